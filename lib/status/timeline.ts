@@ -40,15 +40,18 @@ export function batchSubject(
 
 /**
  * The members that have run a batch, and its target: `web-1, web-2 (target: role=web)`. Many are counted if
- * not all have run it: `role=web (100 of 300)`.
+ * not all have run it: `role=web (100 of 300)`. `isBrief` leaves out `(target: all members)`.
  */
-export function describeReach({ target: { nodes, where }, counts, ranOn }: BatchInfo): string {
+export function describeReach(
+  { target: { nodes, where }, counts, ranOn }: BatchInfo,
+  { isBrief = false } = {},
+): string {
   const names = nodes?.includes("*") ? undefined : nodes && foldNames(nodes).join(", ");
   const target = [names, where].filter(Boolean).join(" with ") || "all members";
   const { answered = 0, targeted = 0 } = counts ?? {};
   const share = answered < targeted ? `${answered} of ${targeted}` : "";
   if (ranOn === undefined || ranOn === target) return share ? `${target} (${share})` : target;
-  return `${ranOn} (target: ${target})`;
+  return isBrief && !names && !where ? ranOn : `${ranOn} (target: ${target})`;
 }
 
 /** The details of a change in one line, such as `version 4: raise the timeout`. */
@@ -58,12 +61,15 @@ export function editText({ version, detail, author }: Omit<Edited, "origin">): s
   return [what, comment].filter(Boolean).join(": ");
 }
 
-/** The text of a silence's edit with the times of its period in another form. Its comment stays as it is. */
-export function withPeriodTimes(text: string, format: (timeMs: number) => string): string {
-  return text.replace(
-    / (?:from \d\S+Z )?until \d\S+Z/,
-    (period) => period.replaceAll(/\d\S+Z/g, (time) => format(Date.parse(time))),
-  );
+/**
+ * Why a batch has not run on all members, if an operator has stopped it and no member has failed. Its
+ * verdict is then `fail` only because the others have skipped it.
+ */
+export function findInterruption(
+  { cancelled, rollout, counts }: BatchInfo,
+): "cancelled" | "paused" | undefined {
+  if (counts === undefined || counts.notPassing + counts.refused > 0) return undefined;
+  return cancelled ? "cancelled" : rollout?.paused ? "paused" : undefined;
 }
 
 function changesTags({ summary, command }: BatchInfo): boolean {

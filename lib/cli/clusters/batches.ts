@@ -131,8 +131,9 @@ function printJoined(
 ): number {
   const { settings: { output, quiet }, color, terminal, columns, verbose, print } = context;
   const options = { color, terminal, columns, verbose, batchShown: !quiet };
-  const noun = output === "text" && isForScreen(options) ? "member" : "node";
-  const joined = joinReports(parts, { ...options, elapsedMs, noun });
+  const onScreen = output === "text" && isForScreen(options) &&
+    { noun: "member", omitsDown: true, nowMs: context.clock.wallMs() };
+  const joined = joinReports(parts, { ...options, elapsedMs, ...onScreen });
   const format = reportFormat(output);
   const exitStatus = format.exitStatus?.(joined) ?? joined.exitStatus;
   if (quiet && joined.exitStatus === EXIT_STATUS.ok) return exitStatus;

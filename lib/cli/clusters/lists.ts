@@ -179,7 +179,12 @@ export async function showClustersHistory(context: CommandContext): Promise<numb
     context,
     parts,
     (options) =>
-      historyText(events, { ...options, nowMs: context.clock.wallMs(), isNamed: Boolean(check) }),
+      historyText(events, {
+        ...options,
+        nowMs: context.clock.wallMs(),
+        isNamed: Boolean(check),
+        hasNodes: Boolean(context.settings.target.nodes),
+      }),
     clustersLines(parts).sort((a, b) => timeOf(a) - timeOf(b)),
   );
   if (fromMs > 0) {

@@ -38,7 +38,6 @@ export function clustersOnScreen(
   const { text } = statusHeadline(
     { nodes, schedules, exit_status: Math.max(0, ...statuses) },
     passing,
-    { isDownFirst: true },
   );
   const gaps = [
     sayOfClusters(parts, "unreached", ["is not reached", "are not reached"]),

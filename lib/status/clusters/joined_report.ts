@@ -5,8 +5,7 @@
  */
 import type { CheckResult } from "../../model/check.ts";
 import { type BatchReport, type FleetDetails, ReportBuilder } from "../batch_report.ts";
-import { noteLines, screenVerdict, summaryText } from "../text/summary.ts";
-import type { TextOptions } from "../text/table.ts";
+import { noteLines, type NoteOptions, screenVerdict, summaryText } from "../text/summary.ts";
 import { type BatchCounts, EXIT_STATUS_OF } from "../verdict.ts";
 import {
   type ClusterPart,
@@ -23,7 +22,7 @@ import {
 const LISTED_MAX = 10;
 
 /** Options of `joinReports`. */
-export interface JoinOptions extends Omit<TextOptions, "color"> {
+export interface JoinOptions extends NoteOptions {
   /** Whether the reports are of `gcheck status`, and not of batches. */
   readonly isStatus?: boolean;
   /** What the notes call a member. Default: `node`. */

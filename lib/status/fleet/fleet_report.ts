@@ -21,6 +21,7 @@ import { type Finding, findingsOf } from "../outcomes.ts";
 import { checkOf, lacksMajority, type ScheduleInfo, scheduleOfVersion } from "../schedule_model.ts";
 import { blockedText, stageNotes } from "../records/schedule_records.ts";
 import { describeUnmatched, receiverProblems } from "../receiver_model.ts";
+import type { SilenceInfo } from "../silence_model.ts";
 import { unjoinedLines } from "../text/batch_status.ts";
 import { countIfAny } from "../text/counts.ts";
 import { silenceText } from "../text/silences.ts";
@@ -35,8 +36,10 @@ const PASS = { status: "pass" } as const;
 export interface NoteTimes {
   /** The counts of a last known state, with the time of its summary. */
   readonly lastKnown: (counts: string, timeMs: number) => string;
-  /** After `from` and `until`. */
+  /** The time of a job's next run. */
   readonly future: (timeMs: number) => string;
+  /** The note of a silence: its id, what it does, when and why. */
+  readonly silence: (silence: SilenceInfo) => string;
   /** Set if the caller shows the members that have failed, so that they need no note. */
   readonly omitsFailed?: true;
 }
@@ -44,6 +47,7 @@ export interface NoteTimes {
 const DATES: NoteTimes = {
   lastKnown: (counts, timeMs) => `last known at ${timeText(timeMs)}: ${counts}`,
   future: timeText,
+  silence: (silence) => `silence ${silence.id} ${silenceText(silence)}`,
 };
 
 /** One check of a member. */
@@ -321,8 +325,7 @@ function notesOf({ members, schedules, silences = [] }: FleetStatus, time: NoteT
     ),
   ].flat().map(({ line }) => line);
   // Accepted findings have their rows.
-  const held = silences.filter(({ kind }) => kind !== "accept")
-    .map((silence) => `silence ${silence.id} ${silenceText(silence, time.future)}`);
+  const held = silences.filter(({ kind }) => kind !== "accept").map(time.silence);
   return [
     ...gaps,
     ...others,

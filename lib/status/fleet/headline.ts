@@ -50,13 +50,12 @@ export function onlyWaits({ stale, overdue, waiting }: MemberStatusRecord): bool
 
 /**
  * The headline of a status, the worst first: `1 check fails on web-2; 300 warnings; shop is paused`.
- * `passing` is the number of members that a brief status leaves out. With `isDownFirst`, members that
- * are down precede the checks, whose cause they may be.
+ * `passing` is the number of members that a brief status leaves out. Members that are down precede the
+ * checks, whose cause they may be.
  */
 export function statusHeadline(
   status: Pick<StatusRecord, "nodes" | "schedules" | "exit_status">,
   passing = 0,
-  { isDownFirst = false } = {},
 ): Headline {
   const { nodes, schedules, exit_status } = status;
   const paused = schedules.filter(({ state }) => state === "paused").map(({ name }) => name);
@@ -65,11 +64,12 @@ export function statusHeadline(
     ...describeGaps(nodes, paused),
     ...sayOfSchedules("paused", paused, ["is paused", "are paused"]),
   ];
-  if (isDownFirst) parts.sort((a, b) => Number(b.tone === "down") - Number(a.tone === "down"));
+  const texts = parts.toSorted((a, b) => Number(b.tone === "down") - Number(a.tone === "down"))
+    .map(({ text }) => text);
   const watched = counted(nodes.filter(isWatched).length + passing, "member");
   if (parts.length > 0) {
     const rest = exit_status === 0 ? [`all other checks pass on ${watched}`] : [];
-    return { tone: parts[0]!.tone, text: [...parts.map(({ text }) => text), ...rest].join("; ") };
+    return { tone: parts[0]!.tone, text: [...texts, ...rest].join("; ") };
   }
   if (nodes.length === 0) return { tone: "unknown", text: "No member is selected" };
   if (schedules.length === 0) return { tone: "unknown", text: "Nothing is checked yet" };

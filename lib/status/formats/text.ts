@@ -10,11 +10,13 @@ import { actionOutputs, descriptions, validateOutputs } from "../text/action_out
 import { countFindings, findFoldedWarnings } from "../text/audits.ts";
 import { isForScreen, labelledText, type ScreenOptions, wrappedText } from "../text/blocks.ts";
 import { commandOutputs } from "../text/command_output.ts";
+import { foldNames } from "../name_list.ts";
 import { memberNoun } from "../text/counts.ts";
 import { groupOutcomes, outcomeTable } from "../text/outcome_rows.ts";
-import { outcomesOnScreen } from "../text/screen_rows.ts";
+import { downLine, outcomesOnScreen } from "../text/screen_rows.ts";
 import {
   batchLine,
+  isDown,
   noteLines,
   screenVerdict,
   senderLine,
@@ -65,11 +67,15 @@ function reportOnScreen(report: BatchReport, options: ReportOptions & ScreenOpti
   return [
     options.batchShown ? "" : linesText(batchLine(report)),
     linesText(senderLine(report)),
+    downLine(
+      foldNames(nodes.filter(isDown).map(({ node }) => printable(node))).join(", "),
+      options,
+    ),
     outcomesOnScreen(checks.filter((check) => !folded.has(check)), { ...options, isLocal }),
     folded.size === 0 ? "" : wrappedText(printable(audit), options),
     commandOutputs(nodes, { ...options, isCompared: report.isCompared }),
     validateOutputs(nodes),
-    ...noteLines(report, options).map((line) => wrappedText(line, options)),
+    ...noteLines(report, { ...options, omitsDown: true }).map((line) => wrappedText(line, options)),
     labelledText(
       verdictCell({ verdict: screenVerdict(report) }),
       summaryText(report, "member"),

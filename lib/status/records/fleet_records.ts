@@ -27,7 +27,7 @@ import type { ReceiverState } from "../receiver_model.ts";
 import { type SilenceRecord, silenceRecord } from "../silence_model.ts";
 import { type ScheduleRecord, scheduleRecord } from "./schedule_records.ts";
 import { type AuthorRecord, authorRecord } from "../author.ts";
-import { batchSubject, describeReach, editText } from "../timeline.ts";
+import { batchSubject, describeReach, editText, findInterruption } from "../timeline.ts";
 import { listedVerdict } from "../verdict.ts";
 import { isoTime } from "../text/times.ts";
 
@@ -134,10 +134,12 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly version?: Integer;
   /** The id of a `batch`. */
   readonly batch?: string;
-  /** In words: the members that have run a `batch` if they are few, and its target. */
+  /** In words: the selected members that have run a `batch` if they are few, and its target. */
   readonly ran_on?: string;
   /** The outcomes `repaired` of a `batch`; absent if there is none. */
   readonly repaired?: Integer;
+  /** `paused` or `cancelled`, if an operator has stopped a `batch` that has failed nowhere. */
+  readonly interruption?: string;
   /** Who made an `edit` or sent a `batch`, through `node`. */
   readonly author?: AuthorRecord;
   readonly signer?: string;
@@ -287,7 +289,8 @@ function eventRecord(event: TimelineEvent): HistoryEventRecord {
     const status = listedVerdict(batch);
     const subject = { batch: batchId, ...batchSubject(batch), ran_on: describeReach(batch) };
     const repaired = batch.counts?.repaired || undefined;
-    return { ...head, ...subject, status, repaired, author, signer };
+    const interruption = findInterruption(batch);
+    return { ...head, ...subject, status, repaired, interruption, author, signer };
   }
   return event.type === "member"
     ? { ...head, change: event.change, seen_by: event.seenBy }

@@ -7,7 +7,7 @@ import { printable } from "../../base/printable.ts";
 import { reasonText } from "../findings.ts";
 import { authorText, editLabel } from "../author.ts";
 import { listedVerdict } from "../verdict.ts";
-import { batchSubject, describeReach, editText, withPeriodTimes } from "../timeline.ts";
+import { batchSubject, describeReach, editText, findInterruption } from "../timeline.ts";
 import type { TimelineEvent } from "../fleet_model.ts";
 import { describeNames, foldNames } from "../name_list.ts";
 import { blockOf, linesOf } from "./action_output.ts";
@@ -17,6 +17,7 @@ import { actionLine } from "../../model/action_line.ts";
 import { printableCell } from "./cell_text.ts";
 import type { Column } from "./columns.ts";
 import { explainAction, explainResult, membersOnScreen } from "./screen_rows.ts";
+import { describeSilenceEdit, spanFrom } from "./silence_edits.ts";
 import { type Cell, table, type TextOptions } from "./table.ts";
 import { ageText, timeText } from "./times.ts";
 
@@ -39,6 +40,8 @@ export interface HistoryTextOptions extends TextOptions {
   readonly nowMs: number;
   /** Whether the user has named a schedule or a check, so that all its events are listed. */
   readonly isNamed?: boolean;
+  /** Whether the user has selected members. As with `isNamed`, a batch then names only some of its own. */
+  readonly hasNodes?: boolean;
 }
 
 interface Row {
@@ -74,14 +77,15 @@ function historyOnScreen(
   const blocks = rows.flatMap((row) => {
     const key = keyOf(row);
     const same = runs.get(key)!;
-    if (key === false || same.length <= UNFOLDED_MAX) return [blockRow(row, options.nowMs)];
-    return same[0] === row ? [blockRow(row, options.nowMs, same.length)] : [];
+    if (key === false || same.length <= UNFOLDED_MAX) return [blockRow(row, options)];
+    return same[0] === row ? [blockRow(row, options, same.length)] : [];
   });
   return tableOrBlocks(SCREEN_HEADS, blocks, options);
 }
 
 /** A row on a terminal. It may stand for the same event of a `count` of checks. */
-function blockRow({ first, nodes, cells }: Row, nowMs: number, count = 1): BlockRow {
+function blockRow({ first, nodes, cells }: Row, options: HistoryTextOptions, count = 1): BlockRow {
+  const { nowMs, isNamed, hasNodes } = options;
   const age = ageText(nowMs - first.atMs);
   let [members, event] = [membersOnScreen(nodes), cells[1]!];
   let [name = "", , cause = "", action = ""] = cells.map(({ text }) => text);
@@ -95,16 +99,23 @@ function blockRow({ first, nodes, cells }: Row, nowMs: number, count = 1): Block
   }
   // An edit concerns the members that its text names, not the one that has accepted it.
   if (first.type === "edited" || first.type === "edit_lost") {
-    [action, members] = [`${action} through ${members}`.trim(), ""];
+    [action, members] = [describeAuthor(first.type === "edited" ? first : {}, members), ""];
   }
   if (first.type === "edited" && first.kind === "silence") {
     event = { text: editLabel(first.kind, first.change, first.detail) };
-    cause = withPeriodTimes(
-      cause,
-      (atMs) => atMs < nowMs ? `${ageText(nowMs - atMs)} ago` : `${ageText(atMs - nowMs)} from now`,
-    );
+    [name, cause] = ["", describeSilenceEdit(cause, first.change, spanFrom(first.atMs))];
   }
-  if (first.type === "batch") name = name.slice(0, ID_START_LENGTH);
+  if (first.type === "batch") {
+    const { batch } = first;
+    name = name.slice(0, ID_START_LENGTH);
+    members = printable(describeReach(batch, { isBrief: !isNamed && !hasNodes }));
+    action = describeAuthor({ ...batch, author: { ...batch.sender, atMs: 0 } }, first.node);
+    const interruption = findInterruption(batch);
+    const kind = batchSubject(batch).change.replace(/^run$/, batch.command ? "run" : "check");
+    event = interruption
+      ? { text: `${kind}: ${interruption}`, style: "yellow" }
+      : { ...event, text: event.text.replace(/^[^:]+/, kind) };
+  }
   if (first.type === "edited" && first.kind === "schedule" && /^version \d+$/.test(cause)) {
     [name, cause] = [`${name}, ${cause}`, ""];
   }
@@ -186,6 +197,12 @@ function cellsOf(event: TimelineEvent, whole: { readonly whole: boolean }): Cell
     { text: printableCell(reasonText(result), whole) },
     { text: printableCell(actionText(result), whole) },
   ];
+}
+
+/** A token or a key says who it was. The name of a local user needs its member. */
+function describeAuthor(who: Parameters<typeof authorText>[0], node: string): string {
+  const through = who.author?.token || who.signer ? "" : ` through ${node}`;
+  return printable(byText(who) + through).trim();
 }
 
 function byText(who: Parameters<typeof authorText>[0]): string {

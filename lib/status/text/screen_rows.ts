@@ -7,7 +7,7 @@ import { type CheckResult, endText } from "../../model/check.ts";
 import { isHeldReason } from "../../model/held_reason.ts";
 import { splitReason } from "../cause.ts";
 import { describeNames } from "../name_list.ts";
-import { type BlockRow, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
+import { type BlockRow, labelledText, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
 import { actionLine } from "../../model/action_line.ts";
 import { plural } from "./counts.ts";
 import {
@@ -21,7 +21,7 @@ import { ageText } from "./times.ts";
 
 const HEADS = ["MEMBER", "CHECK", "OUTCOME", "REASON", "ACTION", "FOR"];
 /** The reason of a package that is not installed; scripts know it in these words. */
-const MISSING_PACKAGE = /^((?:last known: |flapping: )*package "[^"]+") does not exist$/;
+const MISSING_PACKAGE = /((?:^|: |\()package "[^"]+") does not exist(?=\)?$)/;
 
 /** Options of `outcomesOnScreen`. */
 export interface OutcomesOptions extends ScreenOptions {
@@ -46,6 +46,11 @@ export function outcomesOnScreen(
 /** The names of members for a terminal; a long list has its count first, and is cut. */
 export function membersOnScreen(names: readonly string[]): string {
   return describeNames(names.map(printable), { maxColumns: NAMES_MAX_COLUMNS, terminal: true });
+}
+
+/** The red line of the members that have failed, given as text. Empty without any. */
+export function downLine(members: string, options: ScreenOptions): string {
+  return members && labelledText({ text: "down", style: "red" }, members, options);
 }
 
 /** The cause of a result, and where it comes from. Both are printable, and may be empty. */

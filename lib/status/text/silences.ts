@@ -8,7 +8,8 @@ import { matchesPattern } from "../../model/node_patterns.ts";
 import { NOTE_MAX_BYTES } from "../../model/report.ts";
 import { foldNames } from "../name_list.ts";
 import { effectsOf, type SilenceInfo, type SilenceScope } from "../silence_model.ts";
-import { timeText } from "./times.ts";
+import { describeSilenceEdit, shortenSilence, spanFrom } from "./silence_edits.ts";
+import { isoTime, timeText } from "./times.ts";
 
 /** The silences that a batch names at most, and the problems that an acknowledgement does. */
 const NOTES_MAX = 5;
@@ -32,6 +33,19 @@ export function silenceText(silence: SilenceInfo, time = timeText): string {
     ? `acknowledges ${silence.problems ? problemsText(silence) : scope}`
     : `holds ${effectsOf(silence).join(" and ")} of ${scope}`;
   return `${what} ${periodText(silence, time)}${comment && `: ${comment}`}`;
+}
+
+/** As `silenceText`, with times as lengths from a Unix time: `keeps web-3 in maintenance for 1h`. */
+export function silenceOnScreen(silence: SilenceInfo, nowMs: number): string {
+  return shortenSilence(silenceText(silence, isoTime), spanFrom(nowMs));
+}
+
+/** A silence in the status on a terminal: `maintenance 5f0c: web-3 for 50m more: new disk`. */
+export function silenceNoteOnScreen(silence: SilenceInfo, nowMs: number): string {
+  const [text, span] = [silenceText(silence, isoTime), spanFrom(nowMs, " more")];
+  return silence.kind === undefined
+    ? `silence ${silence.id} ${shortenSilence(text, span)}`
+    : `${silence.kind} ${silence.id}: ${describeSilenceEdit(text, "added", span)}`;
 }
 
 /** The first problems of an acknowledgement: `web/nginx on web-2; the absence or drain of db-1`. */
@@ -64,7 +78,7 @@ export function silenceNotes(
 }
 
 /** When a silence is in effect: `until TIME`, `from TIME until TIME`, or its windows. */
-export function periodText(silence: SilenceInfo, time = timeText): string {
+function periodText(silence: SilenceInfo, time = timeText): string {
   const { kind, windows, nextAtMs, endsAtMs, untilMs = endsAtMs } = silence;
   const from = nextAtMs === undefined ? "" : `from ${time(nextAtMs)} `;
   const until = `${from}until ${time(untilMs)}`;

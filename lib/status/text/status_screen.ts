@@ -14,7 +14,14 @@ import { validateOutputs } from "./action_output.ts";
 import { type CheckGroups, countFindings, LISTED_MAX } from "./audits.ts";
 import { labelledText, type ScreenOptions, wrappedText } from "./blocks.ts";
 import { groupOutcomes } from "./outcome_rows.ts";
-import { explainAction, explainHold, membersOnScreen, outcomesOnScreen } from "./screen_rows.ts";
+import {
+  downLine,
+  explainAction,
+  explainHold,
+  membersOnScreen,
+  outcomesOnScreen,
+} from "./screen_rows.ts";
+import { silenceNoteOnScreen } from "./silences.ts";
 import { screenVerdict, summaryText, verdictCell } from "./summary.ts";
 import { ageText } from "./times.ts";
 
@@ -51,7 +58,7 @@ export function statusOnScreen(status: FleetStatus, options: StatusScreenOptions
   const summary = { ...content, exit_status: content.report.exitStatus };
   return screenText(
     content,
-    statusHeadline(summary, status.passing?.members, { isDownFirst: true }).text,
+    statusHeadline(summary, status.passing?.members).text,
     options,
   );
 }
@@ -61,7 +68,8 @@ export function screenContent(status: FleetStatus, nowMs: number): ScreenContent
   const plain = fleetReport({ ...status, members: status.members.map(withFailedRepairs) }, {
     // A member sends no summary while its results stay the same, so this is not the age of its failure.
     lastKnown: (counts, timeMs) => `last known: ${counts} (summary ${ageText(nowMs - timeMs)} old)`,
-    future: (timeMs) => `${ageText(timeMs - nowMs)} from now`,
+    future: (timeMs) => `in ${ageText(timeMs - nowMs)}`,
+    silence: (silence) => silenceNoteOnScreen(silence, nowMs),
     omitsFailed: true,
   });
   const notes = [...plain.fleet!.notes, ...suggestDrainEnd(status.members)];
@@ -111,10 +119,9 @@ function downText(down: ScreenContent["down"], options: StatusScreenOptions): st
     ({ sinceMs }) => sinceMs === undefined ? "" : `, for ${ageText(options.nowMs - sinceMs)}`,
   );
   const lines = byAge.size > DOWN_LINES_MAX ? [["", newest] as const] : [...byAge];
-  return lines.map(([age, same]) => {
-    const names = membersOnScreen(same.map(({ node }) => node));
-    return labelledText({ text: "down", style: "red" }, names + age, options);
-  }).join("");
+  return lines.map(([age, same]) =>
+    downLine(membersOnScreen(same.map(({ node }) => node)) + age, options)
+  ).join("");
 }
 
 /** A member whose held repairs also say how the last one ended, if that has failed. */

@@ -6,6 +6,7 @@ import { printable } from "../../base/printable.ts";
 import type { BatchReport } from "../batch_report.ts";
 import { countClusters } from "../clusters/cluster_part.ts";
 import { foldNames } from "../name_list.ts";
+import type { NodeResults } from "../node_results.ts";
 import { skippedCount, type Verdict } from "../verdict.ts";
 import {
   leftLines,
@@ -36,15 +37,20 @@ export function verdictCell(
 }
 
 /**
- * The verdict as a terminal shows it. A failure stays `fail` if results are missing too, and a watched
+ * The verdict as a terminal shows it. A failure stays `fail` if results are missing too, and a
  * member that has failed is a failure: a worse outage must not look calmer.
  */
-export function screenVerdict({ verdict, counts, fleet, clusters }: BatchReport): Verdict {
+export function screenVerdict({ verdict, counts, nodes, fleet, clusters }: BatchReport): Verdict {
   if (verdict !== "incomplete") return verdict;
-  const hasFailed = counts.failed + counts.errors > 0 ||
+  const hasFailed = counts.failed + counts.errors > 0 || nodes.some(isDown) ||
     fleet?.gaps.values().some(({ standing }) => standing === "failed") ||
     clusters?.parts.some(({ report }) => report && screenVerdict(report) === "fail");
   return hasFailed ? "fail" : verdict;
+}
+
+/** Whether a member has failed before it reported. */
+export function isDown(member: NodeResults): boolean {
+  return member.state === "unreached" && member.memberState === "dead";
 }
 
 /** The line that names the batch; none for a report without a batch. */
@@ -64,10 +70,16 @@ export function senderLine({ state, elapsedMs }: BatchReport): string[] {
   return [printable(`sent by ${who}${through}${command}`)];
 }
 
+/** Options of `noteLines`. */
+export interface NoteOptions extends Omit<TextOptions, "color"> {
+  /** Set if the caller shows the members that are down, so that they need no note. */
+  readonly omitsDown?: boolean;
+}
+
 /** The lines about members without results, and about the batch as a whole. */
 export function noteLines(
   report: BatchReport,
-  options: Omit<TextOptions, "color">,
+  options: NoteOptions,
 ): string[] {
   if (report.clusters !== undefined) return [...report.clusters.notes];
   if (report.fleet !== undefined) return [...report.fleet.notes];
@@ -81,12 +93,17 @@ export function noteLines(
   const hasPhase = new Set(phased.map(({ node }) => node));
   return [
     ...phaseLines(phased),
-    ...missingLines(nodes.filter(({ node }) => !hasPhase.has(node))),
+    ...missingLines(
+      nodes.filter((each) => !hasPhase.has(each.node) && !(options.omitsDown && isDown(each))),
+    ),
     ...leftLines(state),
     ...provisionalLines(nodes, noun),
     ...orderLines(nodes),
     ...refusalLines(nodes, options),
-    ...owedLines(report.owed, state, options.terminal ? options.nowMs : undefined),
+    // A dry run that a member makes up for changes nothing.
+    ...report.dryRun && options.terminal
+      ? []
+      : owedLines(report.owed, state, options.terminal ? options.nowMs : undefined),
     ...(state === undefined ? [] : standingLines(state, counts.unanswered > 0, noun)),
     ...(state === undefined ? [] : partialLines(state, batchId, noun)),
     ...(report.dryRun ? [dryRunLine(report)] : []),

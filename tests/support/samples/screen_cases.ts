@@ -123,6 +123,15 @@ const SLOW_ROLLOUT = rollout(NGINX, {
 const change = (seconds: number, node: string, schedule: string, result) => (
   { type: "change", atMs: ago(seconds), node, schedule, result }
 );
+const BATCH_COUNTS = {
+  targeted: 1,
+  answered: 1,
+  unreached: 0,
+  owed: 0,
+  skipped: 0,
+  refused: 0,
+  notPassing: 0,
+};
 const batch = (seconds: number, names: string[], more) => ({
   type: "batch",
   atMs: ago(seconds),
@@ -131,15 +140,7 @@ const batch = (seconds: number, names: string[], more) => ({
     batchId: BATCH_ID,
     summary: { type: "checks", names },
     sender: { user: "root" },
-    counts: {
-      targeted: 1,
-      answered: 1,
-      unreached: 0,
-      owed: 0,
-      skipped: 0,
-      refused: 0,
-      notPassing: 0,
-    },
+    counts: BATCH_COUNTS,
     ...more,
   },
 });
@@ -204,6 +205,38 @@ export const SCREEN_CASES = {
     }),
     { ...change(130, "web-2", "shop", NGINX), type: "repair" },
   ]),
+  history_operations: history([
+    batch(900, ["motd", "nginx"], {
+      target: {},
+      ranOn: "web-1",
+      sender: { user: "root", token: "ops" },
+      counts: { ...BATCH_COUNTS, repaired: 1 },
+    }),
+    ...[0, 1].map((notPassing) =>
+      batch(800, ["run"], {
+        target: {},
+        ranOn: "web-1",
+        command: "deploy",
+        rollout: { stage: 1, stages: 2, stopped: true, paused: true },
+        counts: {
+          ...BATCH_COUNTS,
+          targeted: 2,
+          skipped: 1,
+          skippedFor: { rollout_stopped: 1 },
+          notPassing,
+        },
+      })
+    ),
+    ...[
+      "keeps web-3 in maintenance until 2027-01-15T08:50:00Z",
+      "holds alerts and repairs of */* on all members until 2027-01-15T08:50:00Z",
+      'holds alerts of shop/* on web-1 for 2h at "0 3 * * 0" (UTC), next from 2027-01-17T03:00:00Z until 2027-01-17T05:00:00Z',
+      "acknowledges shop/nginx on web-2 until it is resolved, at most until 2027-01-16T08:00:00Z",
+    ].flatMap((detail) => [
+      edit(600, { kind: "silence", name: "5f0c", detail }),
+      edit(60, { kind: "silence", name: "5f0c", detail, change: "removed" }),
+    ]).sort((a, b) => a.atMs - b.atMs),
+  ]),
   rollout_healthy: progress(
     rollout(resultOf("nginx", "pass"), { "web-2": ["draining", 7], "web-3": ["draining", 7] }),
   ),
@@ -217,5 +250,16 @@ export const SCREEN_CASES = {
     "web-1": [...RULES, NGINX],
     "web-2": [...RULES, resultOf("nginx", "pass")],
   }),
+  report_member_down: (options) => {
+    const builder = new ReportBuilder();
+    builder.batchId = BATCH_ID;
+    builder.state = { target: {}, cancelled: false, expiresAtMs: NOW_MS + 900_000 };
+    const results = [resultOf("nginx", "pass")];
+    builder.update({ node: "web-1", state: "done", about: "checks", results });
+    builder.update({ node: "web-3", state: "unreached", memberState: "dead" });
+    return [false, true].map((dryRun) =>
+      TEXT_FORMAT.write(builder.report({ elapsedMs: 410, dryRun }), { ...options, nowMs: NOW_MS })
+    ).join("\n");
+  },
   report_burning: report({ "db-1": [LAG], "web-1": [NGINX], "web-2": [NGINX] }),
 };

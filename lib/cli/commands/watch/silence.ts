@@ -14,7 +14,11 @@ import {
   type SilenceKind,
   silenceRecord,
 } from "../../../status/silence_model.ts";
-import { describeSilencedMembers, silenceText } from "../../../status/text/silences.ts";
+import {
+  describeSilencedMembers,
+  silenceOnScreen,
+  silenceText,
+} from "../../../status/text/silences.ts";
 import { ageText } from "../../../status/text/times.ts";
 import { table, type TextOptions } from "../../../status/text/table.ts";
 import { type Output, printOutput } from "../../output.ts";
@@ -67,7 +71,7 @@ export async function maintenance(context: CommandContext): Promise<number> {
   const done = await changes.endMaintenance({ nodes, target });
   const lines = done.map(silenceChangeRecord);
   printOutput(context, {
-    text: (options) => done.map((each) => changeText(each, options)).join(""),
+    text: (options) => done.map((each) => changeText(each, context, options)).join(""),
     document: { silences: lines },
     lines,
   });
@@ -210,13 +214,13 @@ async function changesOf(
 
 function printChange(context: CommandContext, done: SilenceChange): number {
   printOutput(context, {
-    text: (options) => changeText(done, options),
+    text: (options) => changeText(done, context, options),
     document: silenceChangeRecord(done),
   });
   return receiptsStatus(done.receipts);
 }
 
-function changeText(done: SilenceChange, options: TextOptions): string {
+function changeText(done: SilenceChange, { clock }: CommandContext, options: TextOptions): string {
   const { silence, change, receipts, endsDrain } = done;
   if (endsDrain) {
     const head = `drain of ${describeSilencedMembers(silence)} after a failed roll-out ended`;
@@ -224,9 +228,11 @@ function changeText(done: SilenceChange, options: TextOptions): string {
   }
   const { id, kind, hold, target, nextAtMs, windows } = silence;
   const end = silenceRecord(silence).ends_at.replace(/\.\d+/, "");
-  const isPlain = (kind ?? hold ?? target ?? nextAtMs ?? windows) === undefined;
+  const isPlain = !options.terminal &&
+    (kind ?? hold ?? target ?? nextAtMs ?? windows) === undefined;
+  const text = options.terminal ? silenceOnScreen(silence, clock.wallMs()) : silenceText(silence);
   const until = change === "added" && isPlain ? `, until ${end}` : "";
-  const effect = change === "added" && !isPlain ? `it ${silenceText(silence)}` : undefined;
+  const effect = change === "added" && !isPlain ? `it ${text}` : undefined;
   return receiptsText(`${kind ?? "silence"} ${id} ${change}${until}`, receipts, options) +
     (effect ? `${printable(effect)}\n` : "");
 }

@@ -89,7 +89,12 @@ export async function history(given: CommandContext): Promise<number> {
   if (isEmpty && check) await warnOfUnknownName(context, check);
   const document = historyRecord(found);
   const text = (options: TextOptions) =>
-    historyText(events, { ...options, nowMs: context.clock.wallMs(), isNamed: Boolean(check) });
+    historyText(events, {
+      ...options,
+      nowMs: context.clock.wallMs(),
+      isNamed: Boolean(check),
+      hasNodes: Boolean(nodes),
+    });
   printOutput(context, { text, document, lines: document.events });
   const older = document.next_until ? `-until ${document.next_until}, ` : "";
   if (more) {

@@ -30,6 +30,7 @@ export function eventLabel(
     return { tone: "edit", label: editLabel(record.subject!, change!, record.reason) };
   }
   if (event === "batch") {
+    if (record.interruption) return { tone: "paused", label: `${change} ${record.interruption}` };
     const hasFailed = record.status === "fail";
     if (record.repaired && !hasFailed) return { tone: "repaired", label: "repaired" };
     return { tone: hasFailed ? "fail" : "edit", label: `${change}${hasFailed ? " failed" : ""}` };

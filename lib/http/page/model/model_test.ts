@@ -11,9 +11,9 @@ import { skippedCount, verdictCounts } from "../../../status/verdict.ts";
 import { href, parseRoute } from "../data/route.ts";
 import { batchState, differences, reportState, resultGroups } from "./batches.ts";
 import { cellOf, columnsOf, scheduleTone } from "./cells.ts";
-import { eventRows, foldedRows, periodsOf } from "./events.ts";
+import { eventLabel, eventRows, foldedRows, periodsOf } from "./events.ts";
 import { flappingTexts, sectionsOf } from "./overview.ts";
-import { failingChecks } from "./problems.ts";
+import { describeMember, failingChecks } from "./problems.ts";
 import { filterQuery } from "./search.ts";
 import { memberTone } from "./tones.ts";
 import { percentText, shownText, spanText } from "./words.ts";
@@ -106,6 +106,11 @@ Deno.test("the page's headline is good only if the exit status of the status is 
     ],
     [statusOf([{ ...HEALTHY, ...waitingFor("base") }]), "unknown", "base waits for its next run"],
     [statusOf([HEALTHY, { ...MEMBER_SAMPLE, ...FAILED }]), "down", "n1 has failed"],
+    [
+      statusOf([MEMBER_SAMPLE, { ...HEALTHY, ...FAILED }]),
+      "fail",
+      "n1 has failed; 1 check fails on n0",
+    ],
     [
       statusOf([{ ...HEALTHY, ...LATE }]),
       "unknown",
@@ -347,4 +352,19 @@ Deno.test("a URL of the page keeps any name and filter", () => {
 Deno.test("the page writes a length of time in at most two units", () => {
   const texts = [-5, 400, 59_000, 61_000, 3_600_000, 7_500_000, 90_000_000].map(spanText);
   assertEquals(texts, ["0 s", "0 s", "59 s", "1 min", "1 h", "2 h 5 min", "1 d 1 h"]);
+});
+
+Deno.test("a tile counts only the checks of its worst kind", () => {
+  const tile = (...statuses: string[]) => {
+    const results = statuses.map((status, index) => ({ check: `c${index}`, status }));
+    return describeMember({ ...statusOf([MEMBER_SAMPLE]).nodes[0]!, results });
+  };
+  assertEquals(tile("warning", "fail", "skipped"), "failing: c1");
+  assertEquals(tile("fail", "warning", "fail"), "failing: c0 and 1 more");
+});
+
+Deno.test("the page does not call a roll-out failed that was only paused", () => {
+  const event = { event: "batch", change: "roll-out", status: "fail" };
+  assertEquals(eventLabel(event).label, "roll-out failed");
+  assertEquals(eventLabel({ ...event, interruption: "paused" }).label, "roll-out paused");
 });

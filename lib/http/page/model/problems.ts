@@ -91,13 +91,14 @@ function findFailedAction(
   return action?.code === 0 || action?.end === "refused" ? undefined : action;
 }
 
-/** The label of a member, and its worst check: `failing: nginx and 2 more`. */
+/** The label of a member, and its checks of the worst kind: `failing: nginx and 2 more`. */
 export function describeMember(member: MemberStatusRecord): string {
   const label = memberLabel(member);
   if (member.standing !== "failing") return label;
-  const [worst, ...others] = member.results.filter((result) => !succeeded(result))
+  const [worst, ...rest] = member.results.filter((result) => !succeeded(result))
     .sort((a, b) => compareTones(outcomeTone(a), outcomeTone(b)));
   if (worst?.check === undefined) return label;
+  const others = rest.filter((result) => outcomeTone(result) === outcomeTone(worst));
   return `${label}: ${worst.check}${
     others.length > 0 ? ` and ${numberText(others.length)} more` : ""
   }`;

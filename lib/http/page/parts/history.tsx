@@ -9,7 +9,7 @@ import type {
   HistoryRecord,
   MemberStatusRecord,
 } from "../../../status/records/fleet_records.ts";
-import { withPeriodTimes } from "../../../status/timeline.ts";
+import { describeSilenceEdit } from "../../../status/text/silence_edits.ts";
 import { Fragment, h, useState, type VNode } from "../../../std/preact.ts";
 import { type ApiResource, useResource } from "../data/resource.ts";
 import { href, type PageQuery, type Route, withQuery } from "../data/route.ts";
@@ -198,9 +198,17 @@ export function ChangesBefore({ since }: { since: string }): VNode {
 }
 
 /** The reason of an event: its cause first, and the period of a silence in local times. */
-function describeEvent({ subject, reason = "" }: HistoryEventRecord, nowMs: number): string {
+function describeEvent(
+  { subject, change = "", reason = "" }: HistoryEventRecord,
+  nowMs: number,
+): string {
   if (subject !== "silence") return withCauseFirst(reason);
-  return withPeriodTimes(reason, (timeMs) => clockText(timeMs, nowMs));
+  return describeSilenceEdit(
+    reason,
+    change,
+    ({ fromMs, untilMs }) =>
+      `${fromMs ? `from ${clockText(fromMs, nowMs)} ` : ""}until ${clockText(untilMs, nowMs)}`,
+  );
 }
 
 /** Where a batch ran, who made a change, and through which member. */

@@ -25,8 +25,8 @@ import { Brake, RunNow } from "./schedules.tsx";
 
 /** A longer value of a field gets lines of its own. */
 const INLINE_MAX = 24;
-/** The fields of a check that other parts of the view show. */
-const SHOWN_ELSEWHERE = ["type", "title", "description", "severity"];
+/** The fields of a check that other parts of the view show, and the internal field `templates`. */
+const LEFT_OUT = ["type", "title", "description", "severity", "templates"];
 
 /** The check on one member. */
 interface Place extends GridCell {
@@ -206,7 +206,7 @@ function Definition({ schedule, check }: { schedule: ScheduleRecord; check: stri
   const isOld = schedule.staged_nodes && schedule.checks.length > 0;
   const { type, severity, has_action, values = {} } = checks.find(({ name }) => name === check) ??
     {};
-  const fields = Object.entries(values).filter(([name]) => !SHOWN_ELSEWHERE.includes(name))
+  const fields = Object.entries(values).filter(([name]) => !LEFT_OUT.includes(name))
     .map((
       [name, value],
     ) => [

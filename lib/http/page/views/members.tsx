@@ -68,7 +68,9 @@ function Groups(
             {value}
           </>
         );
-        const counts = <Counts tones={tiles.map(({ tone }) => tone)} labels={LABELS} />;
+        const counts = (
+          <Counts tones={tiles.map(({ tone }) => tone)} labels={LABELS} unit="member" />
+        );
         return (
           <Card key={`${value}`} title={title} aside={counts}>
             <Tiles tiles={tiles} total={members.length} />

@@ -112,10 +112,8 @@ function Checks({ schedule, members, route }: Props): VNode {
                     </h3>
                     {title && <span class="muted">{title}</span>}
                   </div>
-                  <div class="inline">
-                    <Counts tones={tones} />
-                    <span class="muted side">· {type}{has_action && ", with a repair"}</span>
-                  </div>
+                  <Counts tones={tones} unit="member" />
+                  <span class="muted side">{type}{has_action && ", with a repair"}</span>
                 </div>
                 <Bar of={past} schedule={schedule.name} check={name} />
               </div>

@@ -1,0 +1,43 @@
+/**
+ * Shortens the text of a silence for a terminal and the page. The history stores that text with times in
+ * ISO 8601, as `silenceText` has written it.
+ * @module
+ */
+import { ageText } from "./times.ts";
+
+/** The first of these in a text is its period; a comment follows it. */
+const SPAN =
+  /(?<lead> until it is resolved, at most|, next|, now)?(?: from (?<from>\d\S+Z))? until (?<until>\d\S+Z)/;
+const WINDOWS = / for \S+ at "[^"]*" \([^)]*\)/;
+/** The words that the label of an event repeats, such as `maintenance started`. */
+const VERB =
+  /^(?:keeps (.+?) in maintenance|holds alerts and repairs (?:of|on) |acknowledges |accepts )/;
+
+/** Words the time in which a silence is in effect; it has no `fromMs` if it has begun. */
+export type SpanFormat = (span: { readonly fromMs?: number; readonly untilMs: number }) => string;
+
+/** A span as lengths from a Unix time: `for 1h`, or `in 5d, for 2h`. `suffix` follows one that has begun. */
+export function spanFrom(nowMs: number, suffix = ""): SpanFormat {
+  // The stored times are cut to the second, and an event is recorded a moment after its silence.
+  const length = (ms: number) => ageText(ms < 60_000 ? ms : Math.round(ms / 60_000) * 60_000);
+  return ({ fromMs, untilMs }) =>
+    fromMs === undefined || fromMs <= nowMs
+      ? `for ${length(untilMs - nowMs)}${suffix}`
+      : `in ${length(fromMs - nowMs)}, for ${length(untilMs - fromMs)}`;
+}
+
+/** The text of a silence with its period in another form, and without a scope of all checks. */
+export function shortenSilence(text: string, format: SpanFormat): string {
+  return text.replace(/^(holds [a-z ]+) of \*\/\* on /, "$1 on ").replace(SPAN, (...match) => {
+    const { lead = "", from, until } = match.at(-1);
+    if (lead.includes("resolved")) return " until it is resolved";
+    const fromMs = from === undefined ? {} : { fromMs: Date.parse(from) };
+    return `${lead} ${format({ ...fromMs, untilMs: Date.parse(until) })}`;
+  });
+}
+
+/** What follows the label of a silence's edit: `web-3 for 1h: new disk`. An ended one has no period. */
+export function describeSilenceEdit(text: string, change: string, format: SpanFormat): string {
+  const timed = change === "removed" ? text.replace(SPAN, "").replace(WINDOWS, "") : text;
+  return shortenSilence(timed, format).replace(VERB, "$1").replace(/^holds /, "only ");
+}
