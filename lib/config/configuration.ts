@@ -10,8 +10,15 @@ import { describeDoubtfulMatch } from "../notify/select/match.ts";
 import { type DaemonSettings, readDaemonFlags, resolveDaemonSettings } from "./daemon_settings.ts";
 import type { Flag } from "./flag_table.ts";
 import type { HelpRequest } from "./help.ts";
-import { DAEMON_SETTINGS, DEFAULT_CONFIG_FOLDER } from "./settings_table.ts";
-import { effective, fromVariables, type Given, mergeFiles, type WarnOfSetting } from "./sources.ts";
+import { CLUSTER_FILE, DAEMON_SETTINGS, DEFAULT_CONFIG_FOLDER } from "./settings_table.ts";
+import {
+  effective,
+  fromVariables,
+  type Given,
+  mergeFiles,
+  takesList,
+  type WarnOfSetting,
+} from "./sources.ts";
 
 /** Where a configuration is read from. Each method raises `UsageError` that names the file. */
 export interface ConfigMachine {
@@ -52,6 +59,8 @@ export async function loadConfiguration(
   const files: Given[][] = [];
   const paths = configPaths(named, machine, warn);
   for (const path of paths) files.push(await readFile(path, machine, warn));
+  const own = paths.indexOf(CLUSTER_FILE);
+  if (own > 0) warnOfReplaced(files.slice(0, own).flat(), files[own]!, warn);
   const given = effective(DAEMON_SETTINGS, [...direct, mergeFiles(DAEMON_SETTINGS, files)]);
   const settings = resolveDaemonSettings(given);
   for (const receiver of settings.receivers ?? []) {
@@ -103,6 +112,20 @@ async function readFile(
   const secret = values.find(({ name }) => isSecret(name));
   if (secret) withSource(`${secret.source} is a secret`, () => machine.mustBeSecret(path));
   return values;
+}
+
+/** People do not know what `init` and `join` have written, so its precedence surprises them. */
+function warnOfReplaced(
+  earlier: readonly Given[],
+  written: readonly Given[],
+  warn: WarnOfSetting,
+): void {
+  for (const { name, texts, source } of earlier) {
+    if (takesList(DAEMON_SETTINGS[name as keyof typeof DAEMON_SETTINGS])) continue;
+    const later = written.find((given) => given.name === name);
+    if (later === undefined || String(later.texts) === String(texts)) continue;
+    warn(`${source} is ignored, because ${CLUSTER_FILE} sets it too: change it there`);
+  }
 }
 
 function isSecret(name: string): boolean {

@@ -152,6 +152,14 @@ Deno.test("what is read otherwise than it was written gets a warning, without it
     [{ [MAIN]: 'notify: [{name: a, command: " "}]' }, {}, /receiver a is blank/],
     [{ [MAIN]: 'notify: [{name: a, command: "# hidden\\n"}]' }, {}, /only a comment/],
     [{ [MAIN]: "state-dir: false" }, {}, /write none to keep no state/],
+    [
+      {
+        [MAIN]: "http: :3507\nlabel: a\npeers: a",
+        [`${PART}cluster.yaml`]: "http: 127.0.0.1:3507\nlabel: a\npeers: b",
+      },
+      {},
+      /config.yaml:1: http is ignored, because \S+cluster.yaml sets it too/,
+    ],
   ];
   for (const [files, env, expected] of cases) {
     const { warnings } = await load(files, [], env);

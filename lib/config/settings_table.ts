@@ -44,6 +44,8 @@ import { bytesText } from "../base/byte_size.ts";
 
 /** Where the configuration is, unless `-config` says otherwise. */
 export const DEFAULT_CONFIG_FOLDER = "/etc/gossipcheck";
+/** The configuration that `init` and `join` write. */
+export const CLUSTER_FILE = `${DEFAULT_CONFIG_FOLDER}/config.d/cluster.yaml`;
 
 const KEPT = durationOrNever({ least: 60_000, most: 365 * 24 * 3_600_000 });
 const FORGET_AFTER: ValueKind<number> = {

@@ -15,8 +15,6 @@ import { readSecretFile } from "../../../deno/storage/secret_file.ts";
 
 /** The folder of further configuration files. */
 export const PARTS_FOLDER = `${DEFAULT_CONFIG_FOLDER}/config.d`;
-/** The configuration that `init` and `join` write. */
-export const CLUSTER_FILE = `${PARTS_FOLDER}/cluster.yaml`;
 /** A folder of its own: a daemon without privileges must own it to replace its keys. */
 export const KEYS_FOLDER = `${DEFAULT_CONFIG_FOLDER}/keys`;
 /** The keys that `init` and `join` write. */

@@ -6,6 +6,7 @@ import { formatAddress, isLoopback } from "../../../base/address.ts";
 import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import { encodeMessage } from "../../../base/msgpack_codec.ts";
 import { printable } from "../../../base/printable.ts";
+import { CLUSTER_FILE } from "../../../config/settings_table.ts";
 import { SETUP_MACHINE } from "../../../deno/host/setup_machine.ts";
 import { runsInUnit, systemctl, unitProperty } from "../../../deno/host/systemd_unit.ts";
 import { exists } from "../../../deno/storage/exists.ts";
@@ -18,7 +19,6 @@ import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
 import { warnOfArbiters } from "./forget.ts";
 import {
-  CLUSTER_FILE,
   clusterSource,
   configuration,
   configuredNodeName,

@@ -6,7 +6,7 @@ import { equals } from "@std/bytes";
 import { formatAddress, isLoopback } from "../../../base/address.ts";
 import { supports } from "../../../base/features.ts";
 import type { Configuration } from "../../../config/configuration.ts";
-import { DEFAULT_CONFIG_FOLDER } from "../../../config/settings_table.ts";
+import { CLUSTER_FILE, DEFAULT_CONFIG_FOLDER } from "../../../config/settings_table.ts";
 import { readCheckFile } from "../../../deno/storage/check_file.ts";
 import { exists } from "../../../deno/storage/exists.ts";
 import { SETUP_MACHINE } from "../../../deno/host/setup_machine.ts";
@@ -40,7 +40,6 @@ import { warn } from "../../slips.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf, follow } from "../daemon_replies.ts";
 import {
-  CLUSTER_FILE,
   clusterSource,
   configuration,
   configuredNodeName,
