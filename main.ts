@@ -12,6 +12,7 @@ import {
 import type { DaemonSettings } from "./lib/config/daemon_settings.ts";
 import { ownPathsOf } from "./lib/config/own_paths.ts";
 import { Reloader } from "./lib/config/reloader.ts";
+import { namingSources } from "./lib/config/sources.ts";
 import type { Daemon } from "./lib/daemon/daemon.ts";
 import { Service } from "./lib/daemon/service.ts";
 import { type DaemonRuntime, needsInterfaces, needsProcesses } from "./lib/daemon/settings.ts";
@@ -239,7 +240,7 @@ async function main(args: readonly string[], output: LogOutput): Promise<void> {
   const machine = { ...CONFIG_MACHINE, variable: (name: string) => variables[name] };
   const configuration = await loadConfiguration(args, machine);
   if ("help" in configuration) return printOut(configuration.help);
-  const { settings } = configuration;
+  const { settings, given } = configuration;
   const failing = { output, showStack: settings.logLevel === "debug" };
   const log = logTo(output, settings);
   watchUncaught(log, failing);
@@ -259,18 +260,19 @@ async function main(args: readonly string[], output: LogOutput): Promise<void> {
   protect(configuration);
   const runtime = { ...runtimeOf(settings, { log, openFilesMax }), ownPaths: () => [...ownPaths] };
   if (settings.checkConfig) {
-    checkSettings(settings, runtime);
+    await namingSources(given, () => checkSettings(settings, runtime));
     return printOut(describeConfiguration(configuration));
   }
   const stopping = stopSignal();
   // Absolute, because clients have another working directory.
   const { tokenFile } = settings;
   const resolved = tokenFile === undefined ? {} : { tokenFile: resolve(tokenFile) };
-  const service = await Service.start({
-    settings: { ...settings, ...resolved },
-    runtime,
-    onRestart: enlargeReceiveBuffers,
-  });
+  const service = await namingSources(given, () =>
+    Service.start({
+      settings: { ...settings, ...resolved },
+      runtime,
+      onRestart: enlargeReceiveBuffers,
+    }));
   enlargeReceiveBuffers();
   const needs = remainingNeeds(settings, service.daemon);
   const reloader = new Reloader({

@@ -6,7 +6,7 @@ import { errorText, UsageError } from "../base/errors.ts";
 import type { Log } from "../runtime/runtime.ts";
 import type { Configuration } from "./configuration.ts";
 import { type DaemonSettings, resolveDaemonSettings } from "./daemon_settings.ts";
-import type { Given } from "./sources.ts";
+import { type Given, namingSources } from "./sources.ts";
 
 /** The settings that can change while the daemon runs. */
 const RELOADABLE: readonly string[] = [
@@ -94,7 +94,7 @@ export class Reloader {
     for (const path of [keyringFile, allowActionsFile, allowCommandsFile]) {
       if (path !== undefined) await untilAnswered(path);
     }
-    await apply(settings);
+    await namingSources(given, () => apply(settings));
     const changed = differences(this.#applied, given).join(",") || "none";
     this.#applied = given;
     const pending = differences(given, wanted.given);

@@ -2,6 +2,8 @@
  * Where the values of settings come from: flags win over variables, and those over files.
  * @module
  */
+import { UsageError } from "../base/errors.ts";
+import { FlagError } from "../base/flag_errors.ts";
 import type { Flag, FlagTable, FlagTexts } from "./flag_table.ts";
 
 /** The value that one source gives a setting, as the texts of its flag. */
@@ -22,6 +24,20 @@ export function variableOf(name: string): string {
 /** The values of a command line. */
 export function fromFlags(texts: FlagTexts): Given[] {
   return Array.from(texts, ([name, texts]) => ({ name, texts, source: `flag -${name}` }));
+}
+
+/**
+ * Runs what uses the settings. Its `FlagError` then names the line or the variable that has given the
+ * value, in place of a flag that nobody typed.
+ */
+export async function namingSources<T>(given: readonly Given[], use: () => T): Promise<Awaited<T>> {
+  try {
+    return await use();
+  } catch (error) {
+    if (!(error instanceof FlagError)) throw error;
+    const source = given.find(({ name }) => `-${name}` === error.flag)?.source;
+    throw source ? new UsageError(`${source}: ${error.problem}`, { cause: error }) : error;
+  }
 }
 
 /** Gets a line about a setting that is accepted, but may be meant otherwise. */

@@ -5,8 +5,7 @@
  */
 import type { GroupToken } from "../api/credentials.ts";
 import { formatAddress } from "../base/address.ts";
-import { UsageError } from "../base/errors.ts";
-import { inFlag } from "../base/flag_errors.ts";
+import { FlagError, inFlag } from "../base/flag_errors.ts";
 import { DualListener } from "../node/dual_sockets.ts";
 import type { StreamListener } from "../runtime/runtime.ts";
 import { newTokenText, parseToken } from "../trust/token.ts";
@@ -35,8 +34,9 @@ export class ClientAccess {
     const { settings, hasToken } = parts;
     const flag = settings.tokenGroup ? "-token-group" : settings.clientCertFile && "-cli-tls-cert";
     if (flag && !hasToken) {
-      throw new UsageError(
-        `flag ${flag}: this daemon has no token, so it would accept every client: keep state ` +
+      throw new FlagError(
+        flag,
+        "this daemon has no token, so it would accept every client: keep state " +
           "(-state-dir) or give -token-file",
       );
     }

@@ -4,8 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import type { HostPort } from "../base/address.ts";
-import { UsageError } from "../base/errors.ts";
-import { inFlag } from "../base/flag_errors.ts";
+import { FlagError, inFlag } from "../base/flag_errors.ts";
 import { bindListener } from "../node/bind.ts";
 import type { StreamListener } from "../runtime/runtime.ts";
 import type { TlsFiles, TlsIdentity, TlsListener, TlsServers } from "../runtime/tls.ts";
@@ -78,8 +77,8 @@ export class TlsPort {
       for (const socket of this.#sockets) socket.renew(identity);
       log.write("info", `${name}_certificate_read`, `read ${certFile} again`);
     } catch (error) {
-      if (!(error instanceof UsageError)) throw error;
-      const message = `${error.message}; the previous certificate stays in use`;
+      if (!(error instanceof FlagError)) throw error;
+      const message = `${error.problem}; the previous certificate stays in use`;
       log.write("error", `${name}_certificate_failed`, message);
     }
   }

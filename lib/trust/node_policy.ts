@@ -3,8 +3,7 @@
  * @module
  */
 import { formatAddress, isLoopback } from "../base/address.ts";
-import { UsageError } from "../base/errors.ts";
-import { inFlag } from "../base/flag_errors.ts";
+import { FlagError, inFlag } from "../base/flag_errors.ts";
 import { nearWord } from "../base/near_word.ts";
 import type { Address } from "../runtime/runtime.ts";
 import { parseAllowedCommands, Policy } from "./policy.ts";
@@ -102,7 +101,7 @@ function allowedTypes(
     const hint = nearest === undefined
       ? `expected ${known.join(", ")}`
       : `the nearest known one is ${nearest}`;
-    throw new UsageError(`flag -checks: unknown check type ${JSON.stringify(type)}: ${hint}`);
+    throw new FlagError("-checks", `unknown check type ${JSON.stringify(type)}: ${hint}`);
   }
   return new Set(types);
 }

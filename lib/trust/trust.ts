@@ -5,7 +5,8 @@
  */
 import type { Batch } from "../model/batch.ts";
 import { formatAddress, isLoopback } from "../base/address.ts";
-import { GossipcheckError, HostError, UsageError } from "../base/errors.ts";
+import { GossipcheckError, HostError } from "../base/errors.ts";
+import { FlagError } from "../base/flag_errors.ts";
 import type { BatchRefused, Refusal } from "../batches/types.ts";
 import { AUDIT_FILE_MAX_BYTES } from "../base/limits.ts";
 import type { RunContext } from "../run/types.ts";
@@ -288,7 +289,8 @@ export class Trust {
       this.#gate.reload();
     } catch (error) {
       if (!(error instanceof GossipcheckError)) throw error;
-      const kept = `${error.message}; the keys from before stay trusted`;
+      const problem = error instanceof FlagError ? error.problem : error.message;
+      const kept = `${problem}; the keys from before stay trusted`;
       return log.write("error", "trusted_keys_failed", kept);
     }
     log.write(
@@ -339,8 +341,9 @@ export class Trust {
     const { clients, settings } = this.#options;
     if (clients === undefined || this.token !== undefined || settings.insecure) return;
     if (isLoopback(clients.host)) return;
-    throw new UsageError(
-      `flag -cli-bind: ${formatAddress(clients)} is reached from other machines, and without a ` +
+    throw new FlagError(
+      "-cli-bind",
+      `${formatAddress(clients)} is reached from other machines, and without a ` +
         `token anyone who can reach it can command this daemon: ${TOKEN_REMEDY}, or give -insecure`,
     );
   }

@@ -1,5 +1,5 @@
 /** Configuration files of real daemons: `-check-config`, and what SIGHUP applies. */
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { TestCluster } from "../../support/cluster.ts";
 import type { GossipcheckNode } from "../../support/gossipcheck_node.ts";
 import { ApiClient, ownToken } from "../../support/http_client.ts";
@@ -32,7 +32,10 @@ Deno.test("SIGHUP applies tags, peers, policy and keys together or not at all", 
   const peers = `peers: ["file:${write(cluster, "peers", `# members\n${two.address}\n`)}"]`;
 
   configure(`tags: {role: db}\n${peers}\nallow-actions: absent`);
-  assertStringIncludes(await reload(one), "absent does not exist; the previous settings stay");
+  assertMatch(
+    await reload(one),
+    /one.yaml:4: allow-actions: \S+absent does not exist; the previous settings stay/,
+  );
   assertEquals((await one.members()).get("one")?.tags, { role: "web" });
 
   configure(`tags: {role: db}\n${peers}\ncluster-id: ${"a".repeat(16)}`);
@@ -83,4 +86,22 @@ Deno.test("-check-config reads the files that the settings name", async () => {
   const { code, stderr } = await check();
   assertEquals(code, 2);
   assertStringIncludes(stderr, "signers does not exist");
+});
+
+Deno.test("a file that is missing is reported with the line that names it", async () => {
+  await using cluster = new TestCluster();
+  const start = "state-dir: none\nno-cli: true\nbind: 127.0.0.1:0\n";
+  for (
+    const [text, flags] of [
+      ["http-tls-cert: absent\nhttp-tls-key: absent\nhttp: 127.0.0.1:0", ["-check-config"]],
+      ["http-tls-cert: absent\nhttp-tls-key: absent\nhttp: 127.0.0.1:0", []],
+      ["trusted-keys: absent", []],
+    ] as const
+  ) {
+    const config = write(cluster, "one.yaml", start + text);
+    const line = commandOf("gossipcheckd", [`-config=${config}`, ...flags]);
+    const { code, stderr } = await runCommand(line);
+    assertStringIncludes(stderr, `gossipcheckd: ${config}:4: ${text.split(":")[0]}: `);
+    assertEquals(code, 2);
+  }
 });
