@@ -155,7 +155,7 @@ async function openAccess(
       network: takesFlag(command, "ca-file")
         ? await networkOf({ ...settings, server })
         : new DenoNetwork(),
-      findToken: (file) => tokenNamedByDaemon(file, readTokenFile),
+      findToken: (file) => tokenNamedByDaemon(file, readDaemonTokenFile),
       findGroupToken: (file) => tokenNamedByDaemon(file, readGroupTokenFile),
     });
   const agent = settings.signKeyFile
@@ -278,6 +278,17 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
 /** Reads a token file; root may use the daemon of any user. */
 function readTokenFile(path: string): string | undefined {
   return readSecretFile(path, { rootReadsAll: true });
+}
+
+/** Reads the daemon's own token, which an ordinary user may not. */
+function readDaemonTokenFile(path: string): string | undefined {
+  try {
+    return readTokenFile(path);
+  } catch (error) {
+    const cause = error instanceof UsageError ? error.cause : undefined;
+    if (!(cause instanceof Error) || cause.name !== "PermissionDenied") throw error;
+    throw new UsageError("permission denied: use sudo, or give -token-file", { cause });
+  }
 }
 
 /** Reads the token of `-token-group`, which belongs to the daemon's user. */

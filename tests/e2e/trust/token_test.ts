@@ -90,7 +90,7 @@ Deno.test({
       const args = [`-server=${serverOf(node)}`, "list-members"];
       const stranger = await runCommand(await gcheckAsOther(args, { folder }));
       assertEquals([stranger.code, stranger.stdout], [4, ""]);
-      assertStringIncludes(stranger.stderr, token);
+      assertStringIncludes(stranger.stderr, `${token}: permission denied: use sudo`);
       assertEquals(stranger.stderr.trimEnd().split("\n").length, 1);
 
       // Given a token file of their own user, with the same secret, they are let in.
