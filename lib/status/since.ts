@@ -7,6 +7,7 @@ import { UsageError } from "../base/errors.ts";
 
 const DAY_MS = 86_400_000;
 const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:\d\d)?)?$/;
+const TIME_OF_DAY = /^(?:[01]?\d|2[0-3]):[0-5]\d(?:Z|[+-](?:0\d|1[0-4]):[0-5]\d)?$/;
 
 /** A time in the past: an age, or Unix milliseconds. */
 export type Since = { readonly ageMs: number } | { readonly timeMs: number };
@@ -50,23 +51,36 @@ export function periodOf(
   );
 }
 
-/** A start: a delay, or Unix milliseconds. */
-export type From = { readonly delayMs: number } | { readonly timeMs: number };
+/** A start: a delay, Unix milliseconds, or the next `HH:MM`, which may have an offset. */
+export type From =
+  | { readonly delayMs: number }
+  | { readonly timeMs: number }
+  | { readonly timeOfDay: string };
 
-/** Parses a delay such as `2h`, or a time as `parseSince` does. Raises `UsageError`. */
+/**
+ * Parses a delay such as `2h`, a time of day such as `22:00`, or a time as `parseSince` does. Raises
+ * `UsageError`.
+ */
 export function parseFrom(text: string): From {
+  if (TIME_OF_DAY.test(text)) return { timeOfDay: text.replace(/^\d:/, "0$&") };
   const delayMs = parseDuration(text);
   const from = delayMs === undefined ? timeOf(text) : { delayMs };
   if (from !== undefined) return from;
   throw new UsageError(
     `bad value ${JSON.stringify(text)}: expected a delay such as 2h, or a time such as ` +
-      "2025-01-31T14:00 or 2025-01-31T14:00Z",
+      "22:00, 2025-01-31T14:00 or 2025-01-31T14:00Z",
   );
 }
 
-/** The Unix time of a `From`. */
+/** The Unix time of a `From`. A time of day whose minute has not ended is now. */
 export function fromTimeMs(from: From, nowMs: number): number {
-  return "delayMs" in from ? nowMs + from.delayMs : from.timeMs;
+  if ("delayMs" in from) return nowMs + from.delayMs;
+  if ("timeMs" in from) return from.timeMs;
+  // The date of the zone may be a day before that of UTC.
+  for (let dayMs = nowMs - DAY_MS;; dayMs += DAY_MS) {
+    const timeMs = Date.parse(`${new Date(dayMs).toJSON().slice(0, 10)}T${from.timeOfDay}`);
+    if (timeMs + 60_000 > nowMs) return Math.max(timeMs, nowMs);
+  }
 }
 
 function ageOf(text: string): Since | undefined {

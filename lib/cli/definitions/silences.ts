@@ -43,8 +43,8 @@ const TIMING = {
     field: "from",
     value: FROM,
     unset: "now",
-    meaning: "When the silence begins: after a delay such as 2h, or at a time such as " +
-      "2025-01-31T14:00, which is local without an offset.",
+    meaning: "When the silence begins: after a delay such as 2h, at the next 22:00, or at a time " +
+      "such as 2025-01-31T14:00. Without an offset, a time is in the zone of this machine.",
   },
   cron: {
     ...SHARED_FLAGS.cron,

@@ -50,7 +50,7 @@ export interface NewSilenceRecord extends SilenceScope {
   readonly kind?: SilenceKind;
   /** A duration such as `2h`. Only `maintenance` and `ack` have a default. */
   readonly for?: string;
-  /** A delay such as `2h`, or a time such as `2025-01-31T14:00Z`. */
+  /** A delay such as `2h`, or a time such as `22:00Z` or `2025-01-31T14:00Z`. */
   readonly from?: string;
   readonly cron?: string;
   readonly time_zone?: string;
