@@ -72,11 +72,21 @@ as_root() {
 # Unpacks the archive on stdin, and runs its install.sh.
 # shellcheck disable=SC2016 # the server expands it
 INSTALL='work=$(mktemp -d); trap "rm -rf $work" EXIT; tar -xzo -C "$work" -f -; GOSSIPCHECK_BUILD=$work/build sh "$work/install.sh"'
+# Whether a daemon runs another build. That of a launcher is the folder that has its copy of Deno.
 # shellcheck disable=SC2016
-IS_OUTDATED='pid=$(systemctl show --value -p MainPID gossipcheck 2>/dev/null); [ "${pid:-0}" != 0 ] && ! cmp -s "/proc/$pid/exe" /usr/local/bin/gossipcheck'
+IS_OUTDATED='pid=$(systemctl show --value -p MainPID gossipcheck 2>/dev/null)
+[ "${pid:-0}" != 0 ]
+running=$(readlink "/proc/$pid/exe") installed=$(readlink -f /usr/local/bin/gossipcheck)
+case $installed in
+  */launcher) ! diff -rq "${running%/*}" "${installed%/*}" >/dev/null 2>&1 ;;
+  *) ! cmp -s "/proc/$pid/exe" "$installed" ;;
+esac'
 
 server=${1:-} step=${2:-} member=''
-case $server in '' | -*) usage ;; esac
+case $server in
+  -h | -help | --help) exec sed -n '2,/^set /s/^# \{0,1\}//p' "$0" ;;
+  '' | -*) usage ;;
+esac
 case $step in
   '') shift ;;
   init) shift 2 ;;
