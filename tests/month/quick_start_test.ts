@@ -1,4 +1,7 @@
-/** Types the quick start of the README on a laptop that reaches three bare servers by SSH. */
+/**
+ * Types the quick start of the README on a laptop that reaches three bare servers by SSH, and then the
+ * recipes of the manual that follow it.
+ */
 import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
 import { missingForContainer } from "../support/hosts/container.ts";
 import { isOutput, stepsOf } from "../support/hosts/document.ts";
@@ -6,12 +9,23 @@ import { awaitMembers } from "../support/hosts/service_hosts.ts";
 import { bootSshHosts, type } from "../support/hosts/ssh_hosts.ts";
 import { mustRun, TestProcess } from "../support/process.ts";
 import { PROJECT } from "../support/programs.ts";
+import { TestCa } from "../support/samples/certificates.ts";
 import { copySources, shell } from "../support/sources.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
 
-const [[BUILD, ...INSTALLS], [LOG_IN, ...ON_SERVER]] = Deno.readTextFileSync(`${PROJECT}README.md`)
-  .matchAll(/quick_start_test\.ts types it -->\s*(```console[^`]*```)/g)
-  .map(([, block]) => stepsOf(block));
+const read = (page) => Deno.readTextFileSync(PROJECT + page);
+
+/** The commands of each block that a page leaves to this test. */
+function typedBlocks(page) {
+  return read(page).matchAll(/quick_start_test\.ts types it -->\s*(```console[^`]*```)/g)
+    .map(([, block]) => stepsOf(block));
+}
+
+const [[BUILD, ...INSTALLS], [LOG_IN, ...ON_SERVER]] = typedBlocks("README.md");
+const [[REBUILD, UPGRADE, RESTART]] = typedBlocks("docs/guide/upgrading.md");
+const [UNINSTALL] = typedBlocks("docs/guide/install.md");
+const [OWN_TLS, PROXIED, NGINX] = stepsOf(read("docs/guide/page.md"))
+  .filter(({ type }) => type === "file").map(({ content }) => content);
 
 /** Runs its arguments after the first on a terminal, and types the first at a password prompt. */
 const AT_TERMINAL = `
@@ -89,8 +103,52 @@ Deno.test(`the quick start ends with the page${missing ? ` (needs ${missing})` :
       const args = ["-c", AT_TERMINAL, password, "sh", "-c", command];
       const { code, stdout } = await laptop.run({ program: "python3", args, directory: clone });
       assertStringIncludes(stdout, "nothing was changed");
-      assertNotMatch(stdout, /ecret/);
+      assertNotMatch(stdout, /ecret|earlier build/);
       assertEquals(code, 0);
       for (const host of [laptop, db]) assertNotMatch(await host.sh("ls /tmp"), /tmp\.|gossip/);
+    });
+
+    await test.step("the page is served over HTTPS, by the daemon and behind nginx", async () => {
+      const save = (host, path, text) =>
+        host.run({ program: "install", args: ["-Dm600", "/dev/stdin", path] }, text);
+      const ca = new TestCa();
+      const { certificate, key } = ca.issue({ names: ["web-1.example"] });
+      await save(web, "/etc/ssl/web-1.example.crt", certificate);
+      await save(web, "/etc/ssl/private/web-1.example.key", key);
+      await save(laptop, "/ca.pem", ca.certificate);
+      await laptop.sh("sed -i 's/ web-1$/& web-1.example/' /etc/hosts");
+      const status = (path) =>
+        laptop.sh(`curl -sS --cacert /ca.pem -o /dev/null -w '%{http_code}' ${path}`);
+      const configure = async (text) => {
+        await save(web, "/etc/gossipcheck/config.d/page.yaml", text);
+        await web.sh("systemctl restart gossipcheck");
+        return /^http-url: (.*)/m.exec(text)[1];
+      };
+      assertEquals(await status(await configure(OWN_TLS)), "200");
+      const url = await configure(PROXIED);
+      await web.sh("dpkg -i /repository/*.deb");
+      await save(web, "/etc/nginx/conf.d/fleet.conf", NGINX);
+      await web.sh("systemctl restart nginx");
+      for (const [path, code] of [["", "200"], ["api/v1/members", "401"], ["metrics", "404"]]) {
+        assertEquals(await status(url + path), code, path);
+      }
+    });
+
+    await test.step("an upgrade replaces the build of a running daemon", async () => {
+      assertEquals(REBUILD.command, BUILD.command);
+      await web.sh('touch "$(dirname "$(readlink -f /usr/local/bin/gossipcheck)")/earlier"');
+      const upgrade = async () => (await type(laptop, clone, UPGRADE.command)).stderr;
+      assertStringIncludes(await upgrade(), "keeps its earlier build");
+      assertEquals((await type(laptop, clone, RESTART.command)).code, 0);
+      assertEquals(await upgrade(), "");
+      await awaitMembers(web, 3);
+    });
+
+    await test.step("a server is uninstalled", async () => {
+      const typed = UNINSTALL.map(({ command }) => `${command}\n`).join("");
+      await laptop.run({ program: "ssh", args: ["-T", "web-2"] }, typed);
+      const left = "find /etc /usr/local /var/lib -name '*gossipcheck*' -o -name gcheck";
+      assertEquals(await hosts.all[2].sh(left), "");
+      await awaitMembers(web, 2);
     });
   }));
