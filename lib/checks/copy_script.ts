@@ -4,9 +4,13 @@
  * notes.
  * @module
  */
+import type { Probed } from "../model/check.ts";
 
 /** The mode of a new file if the script is given none. */
 export const NEW_FILE_MODE = 0o644;
+
+/** What the script prints if the file is as wanted. */
+export const UNCHANGED = "unchanged";
 
 /**
  * Installs its stdin as a file. Arguments: `[-dry-run] [-mode=M] [-new=M] [-owner=U] [-group=G] NAME
@@ -64,6 +68,20 @@ ${
   })
 }`;
 
+/** The arguments of a check that `gcheck copy` has sent for one file; undefined for any other check. */
+export function readCopy(
+  { type, fields: { command, script } }: Probed,
+): { readonly name: string; readonly destination: string } | undefined {
+  const isCopy = type === "command" && Array.isArray(command) && command.length >= 3 &&
+    [COPY_SCRIPT, VALIDATING_COPY_SCRIPT, LARGE_COPY_SCRIPT].some((each) => each === script);
+  return isCopy ? { name: String(command.at(-2)), destination: String(command.at(-1)) } : undefined;
+}
+
+/** The fields of such a check with `-dry-run`. */
+export function withDryRun(fields: Probed["fields"]): Probed["fields"] {
+  return { ...fields, command: (fields.command as readonly string[]).toSpliced(1, 0, "-dry-run") };
+}
+
 function copyScript(
   parts:
     & Record<"options" | "beforeRename", string>
@@ -113,7 +131,7 @@ if [ -e "$to" ]; then
   [ $((0$mode)) = $((0$1)) ] || changes="$changes, mode $1 to $mode"
   [ "$uid" = "$2" ] || changes="$changes, owner $4 to $owner"
   [ "$gid" = "$3" ] || changes="$changes, group $5 to $group"
-  [ "$changes" ] || { echo unchanged; exit; }
+  [ "$changes" ] || { echo ${UNCHANGED}; exit; }
   verb=change
 else
   verb=create mode=\${mode:-$new}

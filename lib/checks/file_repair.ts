@@ -36,6 +36,7 @@ export const FILE_REPAIR: RepairType = {
     return [`script:${sha256Of(copyScript(fields))} stdin:${sha256Of(content)} copy ${words}`];
   },
   subject: ({ path }) => String(path),
+  writes: ({ path }) => ({ path: PATH.read(path!), isFolder: false }),
   owes: ({ content = "" }) => ({ wanted: JSON.stringify(content), done: "was written" }),
   async plan(fields, context) {
     const path = PATH.read(fields.path!);

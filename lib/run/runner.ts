@@ -5,7 +5,8 @@
  * 2. check: after its dependencies and its `only_if`; one that installs updates, with new lists;
  * 3. audit and record: the start of its action is in the audit log and durable in the journal;
  * 4. act: the action starts, at most once, after those before it with the same `serial`, and never
- *    while the same repair runs; a reboot and another change wait for each other (`host_changes.ts`).
+ *    while the same repair runs, or another one in its folder (`path_locks.ts`); a reboot and another
+ *    change wait for each other (`host_changes.ts`).
  *    With `repair: true`, the steps of the type's plan come first (`repair_steps.ts`);
  * 5. recheck: the check runs again to see whether the action helped;
  * 6. report: the result goes to the journal and to the caller.
@@ -37,6 +38,7 @@ import { dependencyOrder } from "../model/dependencies.ts";
 import { heldReason } from "../model/held_reason.ts";
 import type { TargetedMember } from "../model/target.ts";
 import { validateExpressions } from "../checks/comparison.ts";
+import { readCopy, UNCHANGED, withDryRun } from "../checks/copy_script.ts";
 import { environmentOf } from "../checks/environment.ts";
 import { writesFile } from "../checks/file_repair.ts";
 import { hasFileTemplate } from "../checks/file_templates/packed.ts";
@@ -67,6 +69,7 @@ import { FileTemplates, type ListMembers } from "./file_templates.ts";
 import { type HostChange, HostChanges, type HostTurn } from "./host_changes.ts";
 import { OwedActions } from "./owed_actions.ts";
 import { renewLists } from "./package_lists.ts";
+import { type PathClaim, PathLocks } from "./path_locks.ts";
 import { Dependencies, unmetCondition } from "./preconditions.ts";
 import {
   type BootView,
@@ -130,6 +133,8 @@ interface Task {
   readonly hasRebooted?: boolean;
   /** Its part in the calls that the repairs of its run share. */
   share?: CallShare | undefined;
+  /** Its claim on the file or folder that it may write. */
+  path?: PathClaim | undefined;
   /** Whether the check has started a command. */
   hasRunCommand?: boolean;
   /** Whether the check has found a service in the middle of its start. */
@@ -167,6 +172,7 @@ export class Runner {
   /** By the `queue` of a repair. */
   readonly #repairQueues = new Map<string, Slots>();
   readonly #repairs = new RepairLocks();
+  readonly #paths: PathLocks;
   readonly #changes: HostChanges;
   readonly #owed: OwedActions;
   readonly #prober: Prober;
@@ -177,6 +183,7 @@ export class Runner {
 
   constructor(options: RunnerOptions) {
     this.#options = options;
+    this.#paths = new PathLocks(options);
     this.#changes = new HostChanges(options);
     this.#owed = new OwedActions(options.owedActions);
     this.#prober = new Prober(options);
@@ -260,6 +267,10 @@ export class Runner {
     // The minifier would drop a `using claim` whose only use is in the next statement.
     using _claimed = claim;
     void claim.acquire(stopping.signal);
+    const runnable = () => checkProblem(revealed, this.#options.policy) === undefined;
+    const path = runnable() ? this.#paths.claim(revealed.real) : undefined;
+    using _pathClaimed = path;
+    void path?.acquire(stopping.signal);
     const waits = found.action === undefined && this.#detached.runs(check);
     const action = waits
       ? await this.#detached.wait(run.id ?? "", resumed, run.signal)
@@ -273,8 +284,7 @@ export class Runner {
     await this.#booted(stopping.signal);
     if (this.#isClosedFor(task)) return undefined;
     using slot = this.#checkSlots.slot();
-    const runnable = checkProblem(revealed, this.#options.policy) === undefined;
-    const result = runnable ? await this.#judge(task, this.#probeOf(task, slot), acted) : acted;
+    const result = runnable() ? await this.#judge(task, this.#probeOf(task, slot), acted) : acted;
     return result && this.#report(task, result);
   }
 
@@ -376,6 +386,13 @@ export class Runner {
       const outcome = withShortReason({ status: "error", reason: `not started: ${notPulled}` });
       return stopping.aborted ? stopped() : notRun(outcome);
     }
+    using path = mode === "repair" ? this.#paths.claim(revealed.real) : undefined;
+    task.path = path;
+    if (path && readCopy(check)) {
+      if (!await path.acquire(stopping)) return stopped();
+      const notCopied = await this.#holdCopy(task);
+      if (notCopied !== undefined) return notCopied;
+    }
     using turn = mode === "repair" && isRunCommand(check) ? this.#turnOf(task) : undefined;
     const blocked = turn && await turn.take();
     if (blocked !== undefined) return notRun({ status: "skipped", reason: blocked });
@@ -418,6 +435,33 @@ export class Runner {
     if (refused !== undefined) return this.#actionEnded(task, found, refusedAction(refused));
     task.run.onRepair?.(found);
     return await this.#repair(task, claim, found);
+  }
+
+  /**
+   * Asks `hold` for the copy of a file, unless a dry run finds it unchanged: so an equal file drains no
+   * member. Resolves with the result if the copy is not to run.
+   */
+  async #holdCopy(task: Task): Promise<CheckResult | undefined> {
+    const { run, check, stopping } = task;
+    if (run.hold === undefined || run.refusal !== undefined) return undefined;
+    using slot = this.#checkSlots.slot();
+    if (!await slot.take(stopping)) return undefined;
+    const { type, ...probe } = this.#probeOf(task, slot);
+    const found = await this.#prober.look({
+      ...probe,
+      type: {
+        ...type,
+        commandOf: (fields) => type.commandOf!(withDryRun(fields)),
+        probe: (fields, context) => type.probe(withDryRun(fields), context),
+      },
+    });
+    slot.release();
+    const isUnchanged = found.outcome.status === "pass" && found.output?.text.trim() === UNCHANGED;
+    if (isUnchanged || stopping.aborted || found.outcome.status === "error") return found;
+    const held = await run.hold(check);
+    if (held === undefined) return undefined;
+    const outcome = withShortReason({ status: "error", reason: `not changed: ${held}` });
+    return resultOf(check, { outcome, durationMs: 0 });
   }
 
   #turnOf(task: Task, found?: CheckResult): HostTurn {
@@ -490,11 +534,13 @@ export class Runner {
     const reboot = rebootOptions(check);
     // An earlier reboot holds the claim for as long as it waits for the shutdown.
     if (!reboot?.force && !await claim.acquire(stopping)) return stopped();
+    if (task.path && !await task.path.acquire(stopping)) return stopped();
     const queue = this.#repairQueue(check);
     using inQueue = queue?.slot();
     if (await inQueue?.take(stopping) === false) return stopped();
     using slot = this.#actionSlots.slot();
-    const waits = queued || turn.hasWaited || claim.isStale || !this.#actionSlots.free || !!queue;
+    const isStale = claim.isStale || task.path?.isStale;
+    const waits = queued || turn.hasWaited || isStale || !this.#actionSlots.free || !!queue;
     if (!await slot.take(stopping)) return stopped();
     const probe = this.#probeOf(task, slot);
     const found = waits || task.isStarting ? await this.#lookAfterStart(task, probe) : first;

@@ -89,7 +89,7 @@ export interface Run extends RunContext {
   /** Called with what a check has found if its action is to run, before it waits for its turn. */
   onRepair?(found: CheckResult): void;
   /**
-   * Asked just before an action would start. If it resolves with a reason, the action is `refused`
+   * Asked just before an action would start, or the copy of a file that differs. If it resolves with a reason, the action is `refused`
    * with that, and is not audited. Must not reject.
    */
   hold?(check: Check): Promise<string | undefined>;

@@ -7,6 +7,7 @@ import { readContentName } from "../../model/content.ts";
 import { readFields } from "../check_type.ts";
 import { quoteWord } from "../command_line.ts";
 import { requireContents } from "../content_access.ts";
+import { PATH } from "../kinds.ts";
 import { refuseDeletion } from "../system_folders.ts";
 import { DIRECTORY_FIELDS, readFolderRequest } from "../folder_fields.ts";
 import { RepairRefusal, type RepairType } from "./repair.ts";
@@ -42,6 +43,7 @@ export const DIRECTORY_REPAIR: RepairType = {
     return [`folder:${content.list} copy ${words.map(quoteWord).join(" ")}`];
   },
   subject: ({ path }) => String(path),
+  writes: ({ path }) => ({ path: PATH.read(path!), isFolder: true }),
   owes: ({ content = "" }) => ({ wanted: JSON.stringify(content), done: "was written" }),
   async plan(fields, context) {
     const request = await readFolderRequest(readFields(DIRECTORY_FIELDS, fields), context);

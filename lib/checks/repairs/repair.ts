@@ -53,6 +53,13 @@ export interface PlanContext extends ProbeContext {
   readonly hasNewLists: boolean;
 }
 
+/** A file or a folder that is written. */
+export interface WrittenPath {
+  /** Absolute. */
+  readonly path: string;
+  readonly isFolder: boolean;
+}
+
 /** The repair of one check type. To add one: a field `repair` in the type, and a line in `registry.ts`. */
 export interface RepairType {
   /** The name of the check type. */
@@ -79,6 +86,8 @@ export interface RepairType {
   lines?(fields: FieldValues): readonly string[] | undefined;
   /** What it changes, to begin a sentence: `user "app"`. Checks of the same thing have the same. */
   subject(fields: FieldValues): string;
+  /** What it writes, for `lib/run/path_locks.ts`. The fields are valid. */
+  writes?(fields: FieldValues): WrittenPath;
   /**
    * Present if the action is owed from before the steps until it has succeeded. `wanted` is the state
    * to which the debt belongs, and `done` follows the subject in the reason: `was written`.

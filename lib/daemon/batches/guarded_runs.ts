@@ -6,6 +6,7 @@
  * @module
  */
 import { formatDuration } from "../../base/duration.ts";
+import { readCopy } from "../../checks/copy_script.ts";
 import { hasChangedHost, isRunCommand } from "../../drains/changes.ts";
 import type { Drains } from "../../drains/drains.ts";
 import { GuardedChange } from "../../drains/guarded_change.ts";
@@ -100,7 +101,9 @@ export class GuardedRuns {
         return failure;
       });
     return await this.#finish(run, async () => {
-      const commands = run.refusal === undefined ? run.checks.filter(isRunCommand) : [];
+      // The runner asks `hold` for a copy, once it knows that the file differs.
+      const alwaysChanges = (check: Check) => isRunCommand(check) && !readCopy(check);
+      const commands = run.refusal === undefined ? run.checks.filter(alwaysChanges) : [];
       const allowed = await Promise.all(commands.map((check) => runner.allows(check)));
       const failure = allowed.includes(true) ? await hold() : undefined;
       return failure === undefined ? await work(hold) : notChanged(run.checks, failure);
