@@ -32,6 +32,10 @@ export interface FolderFindings {
   }[];
   /** Why it cannot be made equal. */
   readonly obstacle?: string | undefined;
+  /** The pieces of the files to write. */
+  readonly pieces: readonly string[];
+  /** Those of these files that may have some of their pieces already. */
+  readonly partlyThere: readonly FileEntry[];
 }
 
 /** The contents that a node can get. The methods reject with `HostError`, also if the signal aborts. */
@@ -47,8 +51,8 @@ export interface ContentAccess {
     signal: AbortSignal,
   ): Promise<Uint8Array>;
   compareFolder(request: FolderRequest, signal: AbortSignal): Promise<FolderFindings>;
-  /** Brings to this node the pieces that a folder lacks. */
-  pullFolder(request: FolderRequest, signal: AbortSignal): Promise<void>;
+  /** Brings to this node the pieces that a folder was found to lack. */
+  pullFolder(request: FolderRequest, found: FolderFindings, signal: AbortSignal): Promise<void>;
   /** The command that makes a folder equal after `pullFolder`, and the first line of its input. */
   orderWriting(
     request: FolderRequest,

@@ -19,6 +19,7 @@ import type { FolderThread } from "../runtime/folders.ts";
 import type { Host } from "../runtime/host.ts";
 import type { Clock } from "../runtime/runtime.ts";
 import type { Contents } from "./contents.ts";
+import type { EqualFiles } from "./folders/compare.ts";
 import { admitDestination, type DestinationHost } from "./folders/destination.ts";
 import type { FolderJob, FolderJobResult } from "./folders/jobs.ts";
 import type { WriteOrder } from "./folders/write_order.ts";
@@ -42,8 +43,8 @@ export interface NodeContentsOptions extends DestinationHost {
 /** Compares files and folders with contents, and brings their pieces. */
 export class NodeContents implements ContentAccess {
   readonly #options: NodeContentsOptions;
-  /** The fingerprints of the folders that were found equal, so that their files are not read again. */
-  readonly #equalAt = new BoundedMap<string, string>({ max: 1_000 });
+  /** By request: the files that were found equal, so that they are not read again. */
+  readonly #equalFiles = new BoundedMap<string, EqualFiles>({ max: 1_000 });
 
   constructor(options: NodeContentsOptions) {
     this.#options = options;
@@ -73,12 +74,11 @@ export class NodeContents implements ContentAccess {
     return encodeUtf8(digests.map((digest) => `${directory}/${digest}\0`).join(""));
   }
 
-  compareFolder(request: FolderRequest, signal: AbortSignal): Promise<FolderFindings> {
-    return this.#run(request, signal);
-  }
-
-  async pullFolder(request: FolderRequest, signal: AbortSignal): Promise<void> {
-    const { pieces, partlyThere } = await this.#run(request, signal);
+  async pullFolder(
+    request: FolderRequest,
+    { pieces, partlyThere }: FolderFindings,
+    signal: AbortSignal,
+  ): Promise<void> {
     for (const { path, digests } of partlyThere) {
       await this.#reuse(joinEntryPath(request.path, path), digests, signal);
     }
@@ -92,14 +92,17 @@ export class NodeContents implements ContentAccess {
     const { contents, directory: store, writer: command } = this.#options.pieces!;
     const { parts } = await contents.index(request.content, signal);
     const { mountPoints: _, ...wanted } = await admitDestination(request, this.#options, signal);
-    const order: WriteOrder = { ...wanted, store, parts: parts.map(({ digest }) => digest) };
+    const equalFiles = this.#equalFiles.get(JSON.stringify(request));
+    const order: WriteOrder = {
+      ...wanted,
+      store,
+      parts: parts.map(({ digest }) => digest),
+      equalFiles,
+    };
     return { command, order: encodeUtf8(`${JSON.stringify(order)}\n`) };
   }
 
-  async #run(
-    request: FolderRequest,
-    signal: AbortSignal,
-  ): Promise<FolderJobResult> {
+  async compareFolder(request: FolderRequest, signal: AbortSignal): Promise<FolderFindings> {
     const { thread, readList, clock } = this.#options;
     const list = await readList(request.content, signal);
     if (readTop(list).type !== "directory") {
@@ -107,14 +110,10 @@ export class NodeContents implements ContentAccess {
     }
     const wanted = { ...await admitDestination(request, this.#options, signal), list };
     const key = JSON.stringify(request);
-    const job: FolderJob = {
-      wanted,
-      equalAt: this.#equalAt.get(key),
-      nowMs: clock.wallMs(),
-    };
+    const job: FolderJob = { wanted, equalFiles: this.#equalFiles.get(key), nowMs: clock.wallMs() };
     const result = await thread.run(job, { key: request.path, signal }) as FolderJobResult;
-    if (result.equalAt === undefined) this.#equalAt.delete(key);
-    else this.#equalAt.set(key, result.equalAt);
+    if (result.equalFiles === undefined) this.#equalFiles.delete(key);
+    else this.#equalFiles.set(key, result.equalFiles);
     await requireDecodableNames(
       { top: wanted.path, folders: result.listed ?? [], exclude: wanted.exclude },
       (script, args) => this.#options.host.inspect(script, { args, signal }),

@@ -57,7 +57,7 @@ export const DIRECTORY_REPAIR: RepairType = {
       steps: [{ words: `${countSteps(found)} in ${request.path}`, command, script: WRITE }],
       inputs: { 6: order },
       details: listPaths(found),
-      prepare: (signal) => contents.pullFolder(request, signal),
+      prepare: (signal) => contents.pullFolder(request, found, signal),
     };
   },
 };

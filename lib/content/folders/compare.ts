@@ -18,6 +18,9 @@ import type { EntryStatus, FolderReader, Ownership } from "../../runtime/folders
 /** How the names begin under which files wait for their rename. A crash may leave some. */
 export const STAGED_PREFIX = ".gcheck-staged.";
 
+/** A file that was changed less long ago may change again without a new time. */
+const SETTLED_MS = 2_000;
+
 /** The folder that is wanted. */
 export interface WantedFolder {
   /** Absolute, and without links. */
@@ -61,10 +64,16 @@ export interface FolderDifferences {
   readonly obstacles: string[];
   /** The absolute paths of the folders whose names were read. */
   readonly listed: string[];
-  /** Changes with any entry that was looked at. */
+  /** The files that the next comparison with this list need not read. */
+  readonly equalFiles: EqualFiles;
+}
+
+/** Files of a list that were found equal, and stay so for as long as they have their fingerprint. */
+export interface EqualFiles {
+  /** Of the path, the inode and the time of the last change (ctime) of each. */
   readonly fingerprint: string;
-  /** The last change of such an entry, in Unix milliseconds. */
-  readonly changedMs: number;
+  /** The files of the list that are not among them. */
+  readonly except: readonly string[];
 }
 
 /** Options of `compareFolder`. */
@@ -72,13 +81,18 @@ export interface CompareOptions {
   readonly reader: FolderReader;
   /** Called between steps; raises `HostError` to end the work. */
   readonly proceed: () => void;
-  /** Whether files of the right size count as equal. */
-  readonly skipsContent?: boolean;
+  /** What an earlier comparison with the same list has found. */
+  readonly equalFiles?: EqualFiles | undefined;
+  /** The time before the comparison, in Unix milliseconds. Without it, no file is known to stay equal. */
+  readonly nowMs?: number;
 }
 
 /** Finds all differences. Raises `HostError`, and `WireError` for a bad list. */
 export function compareFolder(wanted: WantedFolder, options: CompareOptions): FolderDifferences {
-  return new FolderComparison(wanted, options).run();
+  const first = new FolderComparison(wanted, options);
+  const found = first.run();
+  if (first.hasAssumedRightly()) return found;
+  return new FolderComparison(wanted, { ...options, equalFiles: undefined }).run();
 }
 
 class FolderComparison {
@@ -86,14 +100,23 @@ class FolderComparison {
   readonly #options: CompareOptions;
   readonly #isExcluded: (path: string) => boolean;
   readonly #buffer = new Uint8Array(PIECE_BYTES);
-  readonly #fingerprint = createHash("sha256");
   readonly #listed: string[] = [];
-  #changedMs = 0;
+  /** The files to read; undefined for all. */
+  readonly #unknown: ReadonlySet<string> | undefined;
+  /** The fingerprint of the files that count as equal without being read. */
+  readonly #assumed = createHash("sha256");
 
   constructor(wanted: WantedFolder, options: CompareOptions) {
     this.#wanted = wanted;
     this.#options = options;
     this.#isExcluded = compileExclusions(wanted.exclude);
+    this.#unknown = options.equalFiles && new Set(options.equalFiles.except);
+  }
+
+  /** After `run`: whether the files that it has not read are those that were equal before. */
+  hasAssumedRightly(): boolean {
+    const { equalFiles } = this.#options;
+    return equalFiles === undefined || this.#assumed.digest("hex") === equalFiles.fingerprint;
   }
 
   run(): FolderDifferences {
@@ -104,6 +127,8 @@ class FolderComparison {
     /** The folders of the list that exist, each with the names that no entry has claimed yet. */
     const present = new Map<string, { readonly device: number; readonly names: Set<string> }>();
     const excluded = new Set<string>();
+    const [equal, except] = [createHash("sha256"), [] as string[]];
+    const settledMs = (this.#options.nowMs ?? 0) - SETTLED_MS;
     for (const entry of decodeList(list)) {
       const { path } = entry;
       const { folder, name } = splitEntryPath(path);
@@ -129,6 +154,9 @@ class FolderComparison {
       }
       const what = old === undefined ? "" : this.#describe(entry, old);
       if (old === undefined || what !== "") entries.push({ entry, old, what });
+      if (entry.type !== "file") continue;
+      if (old && what === "" && old.changedMs < settledMs) equal.update(stampFile(path, old));
+      else except.push(path);
     }
     for (const [folder, { device, names }] of present) {
       for (const name of [...names].sort()) {
@@ -137,9 +165,8 @@ class FolderComparison {
         else if (deletes) this.#collect(path, device, extra);
       }
     }
-    const fingerprint = this.#fingerprint.digest("hex");
-    const [listed, changedMs] = [this.#listed, this.#changedMs];
-    return { entries, inTheWay, extra, obstacles, listed, fingerprint, changedMs };
+    const equalFiles = { fingerprint: equal.digest("hex"), except };
+    return { entries, inTheWay, extra, obstacles, listed: this.#listed, equalFiles };
   }
 
   /** Adds what may be removed at a path and below it. Returns whether that is all. */
@@ -172,9 +199,11 @@ class FolderComparison {
   }
 
   #hasContent({ path, size, digests }: FileEntry, old: EntryStatus): boolean {
-    const { reader, proceed, skipsContent } = this.#options;
+    const { reader, proceed } = this.#options;
     if (old.sizeBytes !== size) return false;
-    if (skipsContent || size === 0) return true;
+    const isAssumed = this.#unknown?.has(path) === false;
+    if (isAssumed) this.#assumed.update(stampFile(path, old));
+    if (isAssumed || size === 0) return true;
     using file = reader.open(joinEntryPath(this.#wanted.path, path));
     return digests.every((digest, index) => {
       proceed();
@@ -190,11 +219,11 @@ class FolderComparison {
 
   #status(path: string): EntryStatus | undefined {
     this.#options.proceed();
-    const status = this.#options.reader.status(joinEntryPath(this.#wanted.path, path));
-    if (status?.type === "file") {
-      this.#fingerprint.update(`${path}\0${status.identity} ${status.changedMs}\0`);
-      this.#changedMs = Math.max(this.#changedMs, status.changedMs);
-    }
-    return status;
+    return this.#options.reader.status(joinEntryPath(this.#wanted.path, path));
   }
+}
+
+/** The part of one file in a fingerprint. */
+function stampFile(path: string, { identity, changedMs }: EntryStatus): string {
+  return `${path}\0${identity} ${changedMs}\0`;
 }

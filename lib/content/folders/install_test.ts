@@ -8,6 +8,7 @@ import { decodeList, encodeListEntry, type ListEntry, PIECE_BYTES } from "../../
 import { SourceListing } from "../source_listing.ts";
 import { compareFolder } from "./compare.ts";
 import { installFolder } from "./install.ts";
+import { summarize } from "./jobs.ts";
 
 function fill(disk: MemoryFolders, top: string, random: SeededRandom, depth = 0): void {
   disk.put(top, { type: "directory", mode: random.pick([0o755, 0o555]) });
@@ -36,7 +37,7 @@ function prepare(disk: MemoryFolders, more = {}) {
     mountPoints: [],
     ...more,
   };
-  const compare = () => compareFolder(wanted, { reader: disk, proceed() {} });
+  const compare = (known = {}) => compareFolder(wanted, { reader: disk, proceed() {}, ...known });
   const readPiece = (digest, buffer) => listing.read(digest, buffer);
   const install = () => installFolder(wanted, compare(), { root: disk.directory(), readPiece });
   const differs = () => {
@@ -69,6 +70,51 @@ Deno.test("any folder becomes equal, also after a crash, and differs until then"
     steps = Infinity;
     install();
     assertEquals(disk.describe("/site"), disk.describe("/source"), `${seed}`);
+  }
+});
+
+Deno.test("a file is read again only if it differed, was new, or any equal one has changed", () => {
+  const disk = new MemoryFolders();
+  for (const name of ["a", "b", "c", "d"]) disk.put(`/source/${name}`, "new");
+  for (const [name, text] of [["a", "new"], ["b", "old"], ["c", "new"]]) {
+    disk.put(`/site/${name}`, text);
+  }
+  disk.entries.get("/site/c")!.changedMs = 9_000;
+  const { compare } = prepare(disk);
+  const open = disk.open.bind(disk);
+  let equalFiles;
+  /** The files that were read, and those that differ. */
+  const look = () => {
+    let read = "";
+    disk.open = (path) => (read += path.at(-1), open(path));
+    const found = compare({ equalFiles, nowMs: 10_000 });
+    equalFiles = found.equalFiles;
+    return [read, found.entries.map(({ entry }) => entry.path).join("")];
+  };
+  assertEquals([look(), look()], [["abc", "bd"], ["bc", "bd"]]);
+  disk.put("/site/b", "new");
+  disk.put("/site/d", "new");
+  assertEquals([look(), look()], [["bcd", ""], ["c", ""]]);
+  disk.put("/site/a", "bad");
+  assertEquals(look(), ["cabcd", "a"]);
+  Object.assign(disk.entries.get("/site/b")!, { identity: "0:7", bytes: new Uint8Array(3) });
+  assertEquals(look()[1], "ab");
+});
+
+Deno.test("earlier findings never hide a difference, and no path is listed twice", () => {
+  for (let seed = 0; seed < 150; seed++) {
+    const [disk, random] = [new MemoryFolders(), new SeededRandom(seed)];
+    fill(disk, "/source", random);
+    fill(disk, "/site", random);
+    const { compare, install } = prepare(disk);
+    const paths = summarize(compare()).lines.map(({ path }) => path.replace(/\/$/, ""));
+    assertEquals(paths, [...new Set(paths)], `${seed}`);
+    if (random.chance(0.7)) install();
+    const { equalFiles } = compare({ nowMs: 10_000 });
+    for (const [path, { type }] of [...disk.entries]) {
+      if (path.startsWith("/site/") && type === "file" && random.chance(0.2)) disk.put(path, "six");
+    }
+    assertEquals(compare({ equalFiles }), compare(), `${seed}`);
   }
 });
 

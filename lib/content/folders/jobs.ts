@@ -4,32 +4,32 @@
  */
 import { HostError, WireError } from "../../base/errors.ts";
 import type { FolderFindings } from "../../checks/content_access.ts";
-import { type FileEntry, listFilePieces, PIECE_BYTES } from "../../model/content.ts";
+import { listFilePieces, PIECE_BYTES } from "../../model/content.ts";
 import type { FolderReader } from "../../runtime/folders.ts";
-import { compareFolder, type FolderDifferences, type WantedFolder } from "./compare.ts";
+import {
+  compareFolder,
+  type EqualFiles,
+  type FolderDifferences,
+  type WantedFolder,
+} from "./compare.ts";
 
 /** Findings name this many paths. */
 const LINES_MAX = 500;
-/** A file that was changed less long ago may change again without a new time. */
-const SETTLED_MS = 2_000;
+/** The equal files are remembered only if at most this many are not among them. */
+const EXCEPTIONS_MAX = 200;
 
 /** What a thread is to do. */
 export interface FolderJob {
   readonly wanted: WantedFolder;
-  /** The fingerprint that the files had when they were last found equal. */
-  readonly equalAt?: string | undefined;
+  /** As the last job with this folder and list has returned them. */
+  readonly equalFiles?: EqualFiles | undefined;
   /** In Unix milliseconds. */
   readonly nowMs: number;
 }
 
 /** How the folder differs. */
 export interface FolderJobResult extends FolderFindings {
-  /** The pieces of the files to write. */
-  readonly pieces: readonly string[];
-  /** Those of these files that may have some of their pieces already. */
-  readonly partlyThere: readonly FileEntry[];
-  /** Present if the files are equal, and stay so for as long as they have this fingerprint. */
-  readonly equalAt?: string;
+  readonly equalFiles?: EqualFiles;
   /** With `deletes`: the folders that were listed. */
   readonly listed?: readonly string[];
 }
@@ -44,25 +44,24 @@ export interface FolderJobHost {
 /** Runs a job. Raises `HostError`. */
 export function runFolderJob(job: FolderJob, host: FolderJobHost): FolderJobResult {
   const found = findDifferences(job, host);
-  return { ...summarize(found, job.nowMs), ...(job.wanted.deletes && { listed: found.listed }) };
+  return { ...summarize(found), ...(job.wanted.deletes && { listed: found.listed }) };
 }
 
 /** Compares the folder of a job. Raises `HostError`. */
 export function findDifferences(
-  { wanted, equalAt }: FolderJob,
+  { wanted, ...known }: FolderJob,
   host: FolderJobHost,
 ): FolderDifferences {
   try {
-    const quick = equalAt && compareFolder(wanted, { ...host, skipsContent: true });
-    return quick && quick.fingerprint === equalAt ? quick : compareFolder(wanted, host);
+    return compareFolder(wanted, { ...host, ...known });
   } catch (cause) {
     throw cause instanceof WireError ? new HostError(cause.message, { cause }) : cause;
   }
 }
 
 /** The differences in short. */
-export function summarize(found: FolderDifferences, nowMs: number): FolderJobResult {
-  const { entries, inTheWay, extra, obstacles: [obstacle] } = found;
+export function summarize(found: FolderDifferences): FolderJobResult {
+  const { entries, inTheWay, extra, obstacles: [obstacle], equalFiles } = found;
   const written = new Set(entries.map(({ entry }) => entry.path));
   const removed = [...inTheWay.filter(({ path }) => !written.has(path)), ...extra];
   const show = (path: string, isDirectory: boolean) => (path || ".") + (isDirectory ? "/" : "");
@@ -78,7 +77,6 @@ export function summarize(found: FolderDifferences, nowMs: number): FolderJobRes
   ];
   const files = entries.flatMap(({ entry, old }) => entry.type === "file" ? { entry, old } : []);
   const changed = entries.filter(({ old }) => old !== undefined).length;
-  const isSettled = files.length === 0 && found.changedMs + SETTLED_MS < nowMs;
   return {
     counts: { add: entries.length - changed, change: changed, remove: removed.length },
     lines,
@@ -86,6 +84,6 @@ export function summarize(found: FolderDifferences, nowMs: number): FolderJobRes
     pieces: [...new Set(files.flatMap(({ entry }) => listFilePieces(entry)))],
     partlyThere: files.filter(({ entry, old }) => entry.size > PIECE_BYTES && old?.type === "file")
       .map(({ entry }) => entry),
-    ...(isSettled && { equalAt: found.fingerprint }),
+    ...(equalFiles.except.length <= EXCEPTIONS_MAX && { equalFiles }),
   };
 }

@@ -8,7 +8,7 @@ import { countSteps, DONE, listPaths } from "../../checks/folder_text.ts";
 import { digestOfPiece, PIECE_BYTES } from "../../model/content.ts";
 import type { FolderReader, OpenDirectory } from "../../runtime/folders.ts";
 import { useOnce } from "../../base/disposal.ts";
-import type { WantedFolder } from "./compare.ts";
+import type { EqualFiles, WantedFolder } from "./compare.ts";
 import { listMountPoints } from "./destination.ts";
 import { installFolder } from "./install.ts";
 import { findDifferences, summarize } from "./jobs.ts";
@@ -19,6 +19,8 @@ export interface WriteOrder extends Omit<WantedFolder, "list" | "mountPoints"> {
   readonly store: string;
   /** The pieces of the list. */
   readonly parts: readonly string[];
+  /** What the daemon has found, so that these files are not read again. */
+  readonly equalFiles?: EqualFiles | undefined;
 }
 
 /** Carries out an order, which the mount table follows. Returns what was done. Raises `HostError`. */
@@ -28,7 +30,7 @@ export function carryOutWriteOrder(
   root: OpenDirectory,
 ): string {
   const end = input.indexOf("\n");
-  const { store, parts, ...order }: WriteOrder = JSON.parse(input.slice(0, end));
+  const { store, parts, equalFiles, ...order }: WriteOrder = JSON.parse(input.slice(0, end));
   const readPiece = (digest: string, buffer: Uint8Array) => {
     if (reader.status(`${store}/${digest}`) === undefined) {
       throw new HostError("the folder has changed since its pieces were pulled: try again");
@@ -43,8 +45,8 @@ export function carryOutWriteOrder(
   }));
   const mountPoints = order.deletes ? listMountPoints(input.slice(end + 1), order.path) : [];
   const wanted = { ...order, list, mountPoints };
-  const found = findDifferences({ wanted, nowMs: 0 }, { reader, proceed() {} });
-  const result = summarize(found, 0);
+  const found = findDifferences({ wanted, equalFiles, nowMs: 0 }, { reader, proceed() {} });
+  const result = summarize(found);
   if (result.obstacle !== undefined) throw new HostError(result.obstacle);
   if (result.lines.length > 0) installFolder(wanted, found, { root, readPiece });
   return `${listPaths(result, DONE)}${countSteps(result, DONE) || "unchanged"}\n`;
