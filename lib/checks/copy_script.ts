@@ -52,28 +52,34 @@ fi`,
 export const VALIDATING_COPY_SCRIPT: string = copyScript(VALIDATING);
 
 /**
- * `VALIDATING_COPY_SCRIPT` for a large file. With `-pieces`, its stdin names the files whose bytes are to
- * be joined, each followed by NUL. It shows no difference.
+ * `VALIDATING_COPY_SCRIPT` for a large file. Its stdin names the files whose bytes are to be joined, each
+ * followed by NUL; with `-whole`, as when a write is undone, it has the bytes. It shows no difference.
  */
 export const LARGE_COPY_SCRIPT: string = `content() {
-  if [ "\${pieces-}" ]; then xargs -0 cat </dev/stdin; else cat /dev/stdin; fi
+  if [ "$whole" ]; then cat /dev/stdin; else xargs -0 cat </dev/stdin; fi
 }
+whole=
 ${
   copyScript({
     ...VALIDATING,
-    options: `${VALIDATING.options}\n    -pieces) pieces=1 ;;`,
+    options: `${VALIDATING.options}\n    -whole) whole=1 ;;`,
     compare: 'content 2>/dev/null | cmp -s "$to" -',
     diff: ":",
     print: "content",
   })
 }`;
 
+/** Whether a value is one of these scripts. */
+export function isCopyScript(script: unknown): boolean {
+  return [COPY_SCRIPT, VALIDATING_COPY_SCRIPT, LARGE_COPY_SCRIPT].some((each) => each === script);
+}
+
 /** The arguments of a check that `gcheck copy` has sent for one file; undefined for any other check. */
 export function readCopy(
   { type, fields: { command, script } }: Probed,
 ): { readonly name: string; readonly destination: string } | undefined {
   const isCopy = type === "command" && Array.isArray(command) && command.length >= 3 &&
-    [COPY_SCRIPT, VALIDATING_COPY_SCRIPT, LARGE_COPY_SCRIPT].some((each) => each === script);
+    isCopyScript(script);
   return isCopy ? { name: String(command.at(-2)), destination: String(command.at(-1)) } : undefined;
 }
 

@@ -64,11 +64,13 @@ function copyArguments(fields: FieldValues): string[] {
   const flags = ["mode", "owner", "group", "validate"].filter((name) => name in fields)
     .map((name) => `-${name}=${fields[name]}`);
   const secret = "validate" in fields && fields.secret ? ["-secret"] : [];
-  const pieces = readContentName(fields.content) ? ["-pieces"] : [];
-  return [...pieces, ...flags, ...secret, "-", PATH.read(fields.path!)];
+  return [...flags, ...secret, "-", PATH.read(fields.path!)];
 }
 
-/** A file that the service refuses would keep it from starting after the next reboot. */
+/**
+ * A file that the service refuses would keep it from starting after the next reboot. The scripts for
+ * small files ignore `-whole`.
+ */
 function undoWrite(path: string): { readonly save: string; readonly restore: string } {
   return {
     save: `old=
@@ -76,7 +78,8 @@ if [ -f ${path} ] && [ ! -L ${path} ]; then
   exec 8<${path}
   old=$(stat -L -c '-mode=%a -owner=%u -group=%g' /proc/self/fd/8) || exit
 fi`,
-    restore: `if [ "$old" ]; then ${COPY} $old - ${path} <&8 >/dev/null; else rm -f ${path}; fi &&
+    restore:
+      `if [ "$old" ]; then ${COPY} -whole $old - ${path} <&8 >/dev/null; else rm -f ${path}; fi &&
   echo "the action has failed, so the write was undone"`,
   };
 }

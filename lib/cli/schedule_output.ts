@@ -117,12 +117,14 @@ export function showOutput(schedule: ScheduleInfo, versions: DefinitionVersions)
     ...checks.flatMap((check) => [`check ${check.name}`, ...indented(checkValues(check))]),
   ];
   return {
-    text: ({ color }) =>
+    text: ({ color, terminal }) =>
       `schedule ${name}, version ${version}: ${
         paint(state, { style: STATE_STYLES[state], color })
       }\n` +
       lines.map((line) => `${printable(line)}\n`).join("") +
-      (staged.length > 0 ? `the new version changes:\n${differenceText(staged, color)}` : ""),
+      (staged.length > 0
+        ? `the new version changes:\n${differenceText(staged, { color, terminal })}`
+        : ""),
     document: scheduleDetailRecord(schedule, checks.map(checkValues)),
   };
 }
@@ -156,7 +158,7 @@ export function printChange(context: CommandContext, change: ScheduleChange): nu
 
 /** Prints the differences of a change before it is made, if the format is text. */
 export function printDifference(context: CommandContext, change: ScheduleChange): void {
-  if (context.settings.output === "text") context.print(shownDifference(change, context.color));
+  if (context.settings.output === "text") context.print(shownDifference(change, context));
 }
 
 /** Prints a line about the progress of a change, if the format is text. */
@@ -176,7 +178,7 @@ export function changeText(change: ScheduleChange, options: TextOptions): string
     }: ${text}`;
     return `${paint(printable(line), { style: "red", color: options.color })}\n`;
   });
-  return shownDifference(change, options.color) + lines.join("") + summaryText(change, options);
+  return shownDifference(change, options) + lines.join("") + summaryText(change, options);
 }
 
 /** The record of a change. */
@@ -201,22 +203,29 @@ export function receiptsStatus(receipts: readonly MemberReceipt[]): number {
   return states.has("unreached") || states.has("too_old") ? EXIT_STATUS.unanswered : EXIT_STATUS.ok;
 }
 
+type DifferenceOptions = Pick<TextOptions, "color" | "terminal">;
+
 /** A new schedule is shown in full only in a dry run. */
-function shownDifference(change: ScheduleChange, color: boolean): string {
+function shownDifference(change: ScheduleChange, options: DifferenceOptions): string {
   const isLeftOut = change.isDifferenceShown || change.change === "added" && !change.dryRun;
-  return isLeftOut ? "" : differenceText(change.differences ?? [], color);
+  return isLeftOut ? "" : differenceText(change.differences ?? [], options);
 }
 
-function differenceText(differences: readonly DefinitionChange[], color: boolean): string {
-  const line = (sign: "-" | "+", name: string, value: string | undefined) => {
+function differenceText(
+  differences: readonly DefinitionChange[],
+  { color, terminal }: DifferenceOptions,
+): string {
+  const line = (sign: "-" | "+" | "~", name: string, value: string | undefined) => {
     if (value === undefined) return "";
     // The line only stands for the content of a file, whose changed lines `-diff` shows.
-    const style = name === "content" ? "dim" : sign === "+" ? "green" : "red";
+    const style = name === "content" ? "dim" : sign === "-" ? "red" : "green";
     return `${paint(printable(`${sign} ${name}: ${value}`), { style, color })}\n`;
   };
   return differences.map(({ check, name, before, after }, index) => {
     const isFirst = check !== undefined && check !== differences[index - 1]?.check;
     const head = isFirst ? `check ${printable(check)}\n` : "";
+    // Only a hidden value looks the same on both sides.
+    if (terminal && before === after) return head + line("~", name, `${after}, changed`);
     return head + line("-", name, before) + line("+", name, after);
   }).join("");
 }

@@ -10,8 +10,12 @@ import { withoutDifference } from "./file_contents.ts";
 /** The line in place of the dropped ones. */
 const GAP = "…\n";
 
-/** The line that stands for the output of an action: the one that names its error, or else the last. */
+/**
+ * The line that stands for the output of an action: the one that names its error, or else the last. A dry
+ * run has none, since its output is a list that its words sum up.
+ */
 export function actionLine({ end, output }: ActionResult): string {
+  if (end.type === "would_run") return "";
   const hasRun = end.type === "exited" && end.code === 0;
   return hasRun ? lastLine(output) : failureLine(output);
 }

@@ -5,6 +5,7 @@
  */
 import { SIGNATURE_MAX_BYTES } from "../base/limits.ts";
 import { boolean, bytes, type Codec, optional, record, text } from "../base/msgpack_codec.ts";
+import { literalPath } from "../base/paths.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import type { Batch } from "./batch.ts";
 import { type ReadBody, readBody } from "./body.ts";
@@ -15,7 +16,7 @@ const COMMAND_MAX_BYTES = 1_024;
 
 /** What a batch does and who sent it. */
 export interface BatchDescription {
-  /** The command of `gcheck run`, as a shell would read it; absent for a check file. */
+  /** The command of `gcheck run` or `copy`, as a shell would read it; absent for a check file. */
   readonly command?: string;
   readonly dryRun?: boolean;
   readonly sender?: Sender;
@@ -51,10 +52,17 @@ export function describeBatch(batch: Batch): BatchDescription {
   return description;
 }
 
-/** `gcheck run` sends one check, named `command`, that keeps its output. */
+/**
+ * `gcheck run` and the `copy` of a file send one check, named `command`, that keeps its output. The `copy`
+ * of a folder sends one named `folder`, which lacks the name of its source.
+ */
 function commandOf(body: ReadBody): string | undefined {
   if (!("checks" in body) || body.checks.length !== 1) return undefined;
-  const { name, type, fields: { command, output, secret } } = body.checks[0]!;
+  const { name, type, fields } = body.checks[0]!;
+  const { command, output, secret, path, repair, delete: deletes } = fields;
+  if (name === "folder" && type === "directory_equals" && repair === true) {
+    return `copy ${deletes ? "-delete " : ""}(folder) ${quoted(literalPath(String(path)))}`;
+  }
   if (name !== "command" || type !== "command" || output !== true || secret) return undefined;
   return Array.isArray(command) ? command.map(String).map(quoted).join(" ") : String(command);
 }

@@ -23,7 +23,7 @@ import {
   statusText,
   VARIABLES,
 } from "../command_line.ts";
-import { VALIDATING_COPY_SCRIPT } from "../copy_script.ts";
+import { isCopyScript } from "../copy_script.ts";
 import { BOOLEAN, LINES_MATCHER, MATCHER, NAME, PATH, quantity } from "../kinds.ts";
 import { type Attribute, judge, measured } from "../observed.ts";
 import { INPUT, SCRIPT, sha256Of } from "../probes/command_input.ts";
@@ -137,7 +137,7 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
       const show = (text: string) => secret ? "" : redactor?.output(text) ?? text;
       return { ...end, stdout: show(end.stdout), stderr: show(end.stderr) };
     };
-    const refusal = fields.script === VALIDATING_COPY_SCRIPT && readRefusal(shown().stderr);
+    const refusal = isCopyScript(fields.script) && readRefusal(shown().stderr);
     if (refusal) {
       const output = { text: refusal.reason, droppedBytes: 0, status: end.status };
       return { status: "fail", ...refusal, output };

@@ -121,11 +121,12 @@ export interface CommandContext {
   readonly checkFile: ExtendedFile;
   /**
    * Reads a file of at most `maxBytes`, or stdin for `-`; `mode` is that of a regular file. Rejects
-   * with `UsageError`.
+   * with `UsageError`, which ends with `remedy` if the file is longer.
    */
   readonly readInput: (
     path: string,
     maxBytes: number,
+    remedy?: string,
   ) => Promise<{ readonly bytes: Uint8Array; readonly mode?: number }>;
   /** The large files and folders of this command. */
   readonly sourceFiles: () => Promise<SourceFiles>;

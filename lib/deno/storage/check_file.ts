@@ -48,11 +48,12 @@ async function readStart(path: string): Promise<Uint8Array> {
 
 /**
  * Reads a file of at most `maxBytes`, or stdin for `-`; `mode` is that of a regular file. Raises
- * `UsageError` that names the file.
+ * `UsageError` that names the file, and ends with `remedy` if it is longer.
  */
 export async function readInput(
   path: string,
   maxBytes: number,
+  remedy?: string,
 ): Promise<{ readonly bytes: Uint8Array; readonly mode?: number }> {
   try {
     using file = path === "-" ? undefined : await Deno.open(path);
@@ -60,7 +61,9 @@ export async function readInput(
     const status = await file?.stat();
     if (bytes.length <= maxBytes) return { bytes, ...(status?.isFile && { mode: status.mode! }) };
     const size = status?.isFile ? status.size : `over ${maxBytes}`;
-    throw new UsageError(`it is ${size} bytes long; maximum ${maxBytes}`);
+    throw new UsageError(
+      `it is ${size} bytes long; maximum ${maxBytes}${remedy ? `: ${remedy}` : ""}`,
+    );
   } catch (cause) {
     const name = path === "-" ? "stdin" : JSON.stringify(path);
     throw new UsageError(`cannot send ${name}: ${reasonOf(cause)}`, { cause });

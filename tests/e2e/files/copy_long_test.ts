@@ -41,6 +41,7 @@ Deno.test("members spread folders and large files", (t) =>
       const before = describeTree(at("n01/site"));
       const preview = await gcheck(["-v", "copy", "-delete", "-dry-run", at("site"), each("site")]);
       assertMatch(preview, /change media\/ \(symlink to directory\)[^]*remove old\/page/);
+      assertMatch(preview, / would add \d+ in \S+\/site\n/);
       assertEquals(describeTree(at("n01/site")), before);
       assertMatch(
         await gcheck(["copy", at("site"), each("site")]),
@@ -123,10 +124,31 @@ Deno.test("members spread folders and large files", (t) =>
     await t.step("a large file behaves as a small one", async () => {
       put(at("app.tgz"), randomBytes(5_000_000), 0o700);
       const copy = (...flags: string[]) => gcheck(["copy", ...flags, at("app.tgz"), each("")]);
-      assertMatch(await copy("-validate", "false"), /^1 [^]*not written/);
+      assertMatch(
+        await copy("-validate", "echo no; false"),
+        /^1 [^]*not written: validate exited with 1\nvalidate of .*\n +\| no\n/,
+      );
       assertMatch(await copy(), /^0 [^]*created: mode 700/);
       assertMatch(await copy(), /^0 [^]*unchanged/);
       assertCopies("app.tgz", "app.tgz");
+      assertMatch(await copy("-template"), /^2 .*maximum 4194304: copy it without -template/);
+      assertMatch(await gcheck(["copy", "/dev/zero", at("x")]), /^2 .*: save it in a file, and/);
+    });
+
+    await t.step("the write of a large file is undone if its action fails", async () => {
+      put(at("undone"), "old");
+      const app = { type: "file_equals", path: at("undone"), source: "app.tgz", mode: "0644" };
+      const file = cluster.writeChecks("undone.json", {
+        app: { ...app, repair: true, action: "false", recheck: "0" },
+      });
+      assertMatch(await gcheck(["-nodes", "n01", "check", "-file", file]), /^1 [^]*was undone/);
+      assertEquals(Deno.readTextFileSync(at("undone")), "old");
+    });
+
+    await t.step("the history names each copy as it was typed", async () => {
+      const history = await gcheck(["history"]);
+      assertMatch(history, / copy -new=700 app.tgz /);
+      assertMatch(history, / copy -delete \(folder\) \S+\/site/);
     });
 
     const checks = cluster.writeChecks("kept.json", {

@@ -40,12 +40,11 @@ export async function planCopy(context: CommandContext): Promise<PlannedChange> 
   if (listing?.type === "folder") return await planFolder(context, listing, destination);
   const { bytes, mode: sourceMode = NEW_FILE_MODE } = listing
     ? { bytes: undefined, mode: listing.mode }
-    : await context.readInput(source, Math.min(INPUT_MAX_BYTES, settings.maxFileBytes));
+    : await readSmallSource(context, source);
   // As cp with the usual umask: a private file stays private.
   const newMode = sourceMode & 0o755;
   const words = [
     "copy",
-    ...(listing ? ["-pieces"] : []),
     ...(dryRun ? ["-dry-run"] : []),
     ...(mode === undefined ? [] : [`-mode=${mode}`]),
     ...(mode !== undefined || newMode === NEW_FILE_MODE ? [] : [`-new=${newMode.toString(8)}`]),
@@ -73,6 +72,16 @@ export async function planCopy(context: CommandContext): Promise<PlannedChange> 
     { fields: { command, script, ...large }, ...templates },
     bytes,
   );
+}
+
+/** Reads a small file, a template or a pipe. Raises `UsageError`. */
+function readSmallSource(
+  { readInput, settings: { isTemplate, maxFileBytes } }: CommandContext,
+  source: string,
+): ReturnType<CommandContext["readInput"]> {
+  if (maxFileBytes < INPUT_MAX_BYTES) return readInput(source, maxFileBytes, "raise -max-size");
+  const remedy = isTemplate ? "copy it without -template" : "save it in a file, and copy that";
+  return readInput(source, INPUT_MAX_BYTES, remedy);
 }
 
 /** Reads a folder or a large file; undefined for a small one. Raises `UsageError`. */

@@ -56,7 +56,10 @@ export async function planRun(context: CommandContext): Promise<PlannedChange> {
       `the ${password.field} has a password, which every member gets and stores; let it read a file in the secrets-dir of the nodes`,
     );
   }
-  const input = sendsStdin ? (await context.readInput("-", INPUT_MAX_BYTES)).bytes : undefined;
+  const remedy = "copy it to the members as a file, and let the command read that";
+  const input = sendsStdin
+    ? (await context.readInput("-", INPUT_MAX_BYTES, remedy)).bytes
+    : undefined;
   const check = { fields, ...(dryRun && { skip: true }) };
   if (!settings.detaches) return await planCommand(context, check, input);
   const { overRestart } = await import("./reboot.ts");
