@@ -123,9 +123,9 @@ export const UPDATES: CheckType = defineCheckType({
       subject: repair ? `updates (${name})` : `updates (${name}, by lists of ${age} ago)`,
       exists: true,
       attributes: [
-        counted("security", fields.security, () => updates.security()),
-        counted("pending", pending, () => updates.pending()),
-        counted("unneeded", fields.autoremove ? NONE : undefined, () => updates.unneeded()),
+        packageCount("security", fields.security, () => updates.security()),
+        packageCount("pending", pending, () => updates.pending()),
+        packageCount("unneeded", fields.autoremove ? NONE : undefined, () => updates.unneeded()),
         measured("list_age", {
           expected: fields.list_age,
           read: () => ({ ms: oldest.ageMs! }),
@@ -181,7 +181,7 @@ function firstOf(names: readonly string[], count = NAMES_MAX, separator = ", "):
 }
 
 /** An attribute that is the number of some packages; a message names the first of them. */
-function counted(
+function packageCount(
   name: string,
   expected: Quantity | undefined,
   list: () => Promise<readonly string[]>,
