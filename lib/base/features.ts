@@ -38,6 +38,10 @@ const FEATURES = {
   batch_order: { since: "0.2.0" },
   /** Reads every spelling of an amount or a bound in a check. */
   free_spellings: { since: "0.2.0" },
+  /** Reports the end and the digest of a command's output. */
+  output_digests: { since: "0.2.0" },
+  /** Lets a check pass whose condition does not hold, if the check asks for that. */
+  passing_conditions: { since: "0.2.0" },
   /** Enforces the roles and limits that a token has in `later`; see `lib/access/token_entry.ts`. */
   scoped_tokens: { since: "0.3.0", isAssumed: true },
   /** Marks the checks of the role `check` that could reach a daemon's files, and confines them. */
@@ -56,6 +60,10 @@ const FEATURES = {
   entry_authors: { since: "0.3.0" },
   /** Has the edits of schedules in the history, and reads a history up to a time. */
   timelines: { since: "0.3.0" },
+  /** Decodes the hold `booting` in a summary. */
+  boot_holds: { since: "0.3.0" },
+  /** Has what the verdict of a batch needs in the list of batches. */
+  verdict_counts: { since: "0.3.0" },
   /** Carries the requests of a command on one connection. */
   multiplexing: { since: "0.4.0" },
   /** Only counts the members that pass, if a client asks for that. */

@@ -214,7 +214,7 @@ export class OwnChecks {
     const earlier = new Map(last?.checks.map((state) => [state.result.check, state]));
     // The runs of a withdrawn version count neither towards `-alert-after` nor as flapping.
     const countsAnew = last !== undefined && isWithdrawn(last, this.#applied.get(schedule)?.info);
-    // Release 0.2.0 cannot decode `booting`; the result has the reason.
+    // A member without `boot_holds` cannot decode `booting`; the result has the reason.
     const holds = new Map(
       held.map((
         { check, why },

@@ -59,7 +59,7 @@ export type Condition =
   | {
     readonly type: "check";
     readonly check: Probed;
-    /** Whether the outcome is `pass` if it does not hold. Release 0.1.0 reports `skipped`. */
+    /** Whether the outcome is `pass` if it does not hold. Without `passing_conditions` it is `skipped`. */
     readonly passesOtherwise?: boolean;
   };
 
@@ -296,7 +296,7 @@ export interface CommandOutput {
   readonly text: string;
   /** How many bytes were dropped after `text`. */
   readonly droppedBytes: number;
-  /** The text after the dropped bytes. Release 0.1.0 sends none of the fields from here on. */
+  /** The text after the dropped bytes. Without `output_digests`, the fields from here on are absent. */
   readonly end?: string;
   /** Equal only for commands that wrote the same bytes to stdout, and to stderr. */
   readonly digest?: string;

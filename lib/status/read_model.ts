@@ -103,9 +103,9 @@ export interface BatchState {
 
 /** The counts of a batch in the list that only its verdict needs. */
 export interface VerdictCounts {
-  /** Members whose results may still change; absent if there are none, and before release 0.3.0. */
+  /** Members whose results may still change; absent if there are none, and without `verdict_counts`. */
   readonly provisional?: number;
-  /** `skipped` by reason; absent if there are none, and before release 0.3.0. */
+  /** `skipped` by reason; absent if there are none, and without `verdict_counts`. */
   readonly skippedFor?: Readonly<Partial<Record<SkipReason, number>>>;
 }
 

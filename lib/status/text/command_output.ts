@@ -54,7 +54,7 @@ export function groupOutputs(nodes: readonly NodeResults[]): Iterable<OutputGrou
         output === undefined ? [] : [{ check, output, node: printable(progress.node) }]
       )
   );
-  // Release 0.1.0 sends no digest: its whole text joins the equal one of a command that succeeded.
+  // Without `output_digests`, a whole text joins the equal one of a command that succeeded.
   const digests = new Map<string, string | undefined>();
   for (const { output: { text, droppedBytes, digest, status, binary } } of outputs) {
     if (droppedBytes === 0 && status === 0 && !binary) digests.set(text, digest);
