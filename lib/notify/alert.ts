@@ -160,11 +160,6 @@ export function findWorst(incidents: readonly { readonly severity: Severity }[])
   return incidents.some(({ severity }) => severity === "critical") ? "critical" : "warning";
 }
 
-/** Whether the check of an alert flaps on all its members. */
-export function isFlapping(alert: Alert | undefined): boolean {
-  return Boolean(alert?.incidents.length) && alert!.incidents.every((each) => each.isFlapping);
-}
-
 /** The alert with only some of its incidents; none if that leaves none, held or not. */
 export function narrowAlert(alert: Alert, isKept: (incident: Incident) => boolean): Alert[] {
   const [incidents, held] = [alert.incidents.filter(isKept), alert.held.filter(isKept)];

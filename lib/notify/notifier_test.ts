@@ -105,6 +105,20 @@ Deno.test("reminders follow at the receiver's interval", async () => {
   assertEquals(await world.after(12 * MINUTE), [FIRING, reminder, reminder]);
 });
 
+Deno.test("a resumed schedule reminds of nothing that was mended in its pause", async () => {
+  using world = await started({ size: 1, checks: repaired("c0"), receiver: { repeat: "5m" } });
+  const [n0] = world.daemons;
+  n0.machine.repairHelps = false;
+  n0.break("c0");
+  await world.after(MINUTE);
+  await n0.gcheck("schedule pause base");
+  await world.after(10 * MINUTE);
+  n0.machine.repairHelps = true;
+  n0.machine.repairMs = () => 4_000;
+  await n0.gcheck("schedule resume base");
+  assertEquals((await world.after(MINUTE)).filter((text) => text.includes("REMINDER")), []);
+});
+
 Deno.test("-alert-when waits for so many members", async () => {
   using world = await started({ size: 6, flags: "-every 10s -alert-when 50%" });
   for (const daemon of world.daemons.slice(0, 2)) daemon.break("c0");

@@ -176,7 +176,7 @@ function judgeAbsent(
     const mayReturn = found && isEvent(subject) && isFinal(found) && found !== "forgotten" &&
       ageMs < REPAIR_NEWS_MS;
     const resolution = mayReturn ? "" : found ?? "";
-    const isKeptBack = mayReturn && found === "not_matched" ||
+    const isKeptBack = mayReturn && !proofs.selects(subject, node) ||
       node !== undefined && isHeld(subject, node);
     return isKeptBack ? `${resolution} held` : resolution;
   });

@@ -4,7 +4,7 @@
  * which a crash could lose.
  * @module
  */
-import { type AlertNews, findStartMs, findWorst, FLAP_WINDOW_MS, isFlapping } from "../alert.ts";
+import { type AlertNews, findStartMs, findWorst, FLAP_WINDOW_MS } from "../alert.ts";
 import { isEvent } from "../kinds.ts";
 import { isFinal, type Resolution } from "../observe/proofs.ts";
 import type { ComparedAlert, IncidentGroup, VersionAges } from "./comparison.ts";
@@ -78,6 +78,12 @@ export function listOpen(
   );
 }
 
+/** Whether a check flaps on all the members that a message names as open. */
+export function isFlapping(open: readonly IncidentGroup[]): boolean {
+  const incidents = open.flatMap((each) => each.incidents);
+  return incidents.length > 0 && incidents.every((each) => each.isFlapping);
+}
+
 function isPresent({ state, incidents }: IncidentGroup): boolean {
   return state === "shown" && incidents.some(({ isStale }) => !isStale);
 }
@@ -121,7 +127,7 @@ function findBeginning(
   unsent: readonly IncidentGroup[],
   { ages }: MessageContext,
 ): DueMessage | undefined {
-  const { subject, alert, message, messageVersions, groups } = compared;
+  const { subject, message, messageVersions, groups } = compared;
   // The other side of a partition may have sent an end although these lasted.
   const lasting = groups.filter(({ record, state, isSettled }) =>
     !isOwed(record.delivery) && (state === "shown" || state === "unknown" && isSettled)
@@ -134,7 +140,9 @@ function findBeginning(
   const hasEndedLately = !isEvent(subject) && !isDeliberate(message?.resolution) &&
     messageVersions.some((each) => !ages.isInherited(each) && ages.ageMs(each) < FLAP_WINDOW_MS);
   const starts = hasEndedLately ? message!.starts + 1 : 1;
-  const state = isFlapping(alert) || starts >= FLAP_STARTS ? "flapping" : "firing";
+  const state = isFlapping(listOpen({ compared, reported })) || starts >= FLAP_STARTS
+    ? "flapping"
+    : "firing";
   const startedAtMs = findStartMs(reported.map(({ record }) => record));
   const lastEnd = message?.lastEnd ?? 0;
   return makeMessage(compared, state, reported, { state, starts, startedAtMs, lastEnd });
@@ -162,11 +170,12 @@ function findUpdate(
     const spreadMs = alert?.held.some(({ rising }) => rising) && alert.spreadMs || 0;
     if (holdsUpEnd || ageMs >= Math.max(UPDATE_WAITS * waitMs, spreadMs)) return update;
   }
-  const isReminded = !isEvent(subject) && repeatMs > 0 && ageMs >= repeatMs &&
+  // A reminder waits like a new alert: after a pause or a hold, the next run may end the problem.
+  const isReminded = !isEvent(subject) && repeatMs > 0 && ageMs >= repeatMs - waitMs &&
     groups.some(({ state, incidents }) =>
       state === "shown" && incidents.some(({ isAcknowledged }) => !isAcknowledged)
     );
-  return isReminded ? { ...update, state: "reminder" } : undefined;
+  return isReminded ? { ...update, state: "reminder", delayMs: waitMs } : undefined;
 }
 
 /** An alert is over when every incident that the receiver may know of is closed. */

@@ -137,6 +137,11 @@ export class Proofs {
     };
   }
 
+  /** Whether the receiver gets a problem of a member, even if its check is gone. */
+  selects(subject: AlertSubject, node: string | undefined): boolean {
+    return this.#options.selects?.(subject, this.#status.members[this.#indexOf(node)]) ?? true;
+  }
+
   /** Why an incident that the status does not show is over; undefined if that is not proven. */
   resolve(subject: AlertSubject, incident: OpenIncident): Resolution | undefined {
     const member = this.#status.members[this.#indexOf(incident.node)];

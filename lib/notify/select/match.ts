@@ -50,14 +50,19 @@ export function describeDoubtfulMatch(receiver: string, match: Match | undefined
 
 /** Whether a match selects a check of a schedule; without `check`, any of them. */
 export function matchesSchedule(match: Match, info: ScheduleInfo, check?: string): boolean {
+  return check === undefined
+    ? allChecks(info).some(({ name }) => matchesCheck(match, info.name, name))
+    : matchesCheck(match, info.name, check);
+}
+
+/** Goes by the names alone, so that it also holds for a check that was removed. */
+function matchesCheck(match: Match, schedule: string, check: string): boolean {
   // The name of a check may have a slash too, so a pattern with one is tried in both ways.
-  const hasCheck = (name: string) =>
-    match.check?.some((pattern) =>
-      matchesPattern(pattern, name) ||
-      pattern.includes("/") && matchesPattern(pattern, `${info.name}/${name}`)
-    ) ?? true;
-  return (match.schedule?.some((pattern) => matchesPattern(pattern, info.name)) ?? true) &&
-    (check === undefined ? allChecks(info).some(({ name }) => hasCheck(name)) : hasCheck(check));
+  const hasCheck = match.check?.some((pattern) =>
+    matchesPattern(pattern, check) ||
+    pattern.includes("/") && matchesPattern(pattern, `${schedule}/${check}`)
+  ) ?? true;
+  return hasCheck && (match.schedule?.some((pattern) => matchesPattern(pattern, schedule)) ?? true);
 }
 
 /**
@@ -87,8 +92,8 @@ export function selectIncidents(
     ).map((member) => [member.name, member]),
   );
   const hasSubject = ({ schedule, check }: AlertSubject) =>
-    schedule === undefined || infos.has(schedule) &&
-      (check === undefined || matchesSchedule(match, infos.get(schedule)!, check));
+    schedule === undefined ||
+    (check === undefined ? infos.has(schedule) : matchesCheck(match, schedule, check));
   const hasMember = ({ schedule }: AlertSubject, member: MemberStatus | undefined) =>
     member !== undefined && chosen.has(member.name) &&
     (schedule !== undefined || !match.schedule && !match.check ||

@@ -215,7 +215,7 @@ export class Dispatcher {
       endId: weightOf(String(serial), this.#host.self) * 2 ** 32,
     });
     const name = ({ compared: { key, message }, state }: DueMessage) =>
-      `${state === "resolved"} ${message?.serial ?? 0} ${key}`;
+      `${state === "resolved"} ${state === "reminder"} ${message?.serial ?? 0} ${key}`;
     this.#waits.messages.keep(all.map(name));
     const lateMs = (due: DueMessage) => this.#waits.messages.read(name(due)) - due.delayMs;
     // If one message is this node's to send, the others go with it.

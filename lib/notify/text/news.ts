@@ -4,11 +4,11 @@
  */
 import { NAMED_MEMBERS_MAX } from "../../status/fleet/headline.ts";
 import { sortNames } from "../../status/name_list.ts";
-import { type AlertNews, type Incident, isFlapping, pickSubject } from "../alert.ts";
+import { type AlertNews, type Incident, pickSubject } from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
 import { countMembers, type IncidentGroup, listNames } from "../log/comparison.ts";
 import { isOwed } from "../log/deliveries.ts";
-import { type DueMessage, listOpen } from "../log/due_messages.ts";
+import { type DueMessage, isFlapping, listOpen } from "../log/due_messages.ts";
 import type { Observation } from "../observe/observation.ts";
 import { END_TEXTS, groupReasons, makeLink } from "./wording.ts";
 
@@ -39,7 +39,7 @@ export function describeMessage(due: DueMessage, observation: Observation): Aler
     severity: record.severity,
     count: new Set(listed.map(({ node }) => node)).size || sumMembers(told),
     ...(unknown > 0 && { unknown }),
-    ...(state === "flapping" && !isFlapping(alert) && { recurring: true as const }),
+    ...(state === "flapping" && !isFlapping(open) && { recurring: true as const }),
     reasons: describeReasons(told, listed),
     ...(closed.length > 0 && { past: describePast(closed, observation) }),
     ...(open.length === 0 && { over: true as const }),

@@ -50,6 +50,19 @@ Deno.test("a member counts anew for a schedule that was removed while it was dow
   assertEquals(pages(await assertAgrees({ ...story, steps })), ["firing", "resolved", "firing"]);
 });
 
+Deno.test("a crashed member that no message names leaves a flapping alert its label", async () => {
+  const story = twoMembers(1, [0, "n0", "fp*"], [0, "n1", "f"]);
+  const steps = [
+    { type: "silence", kind: "silence add", node: "n0", forMs: 400_000, afterMs: 0 },
+    ...story.steps,
+    { type: "crash", node: "n1", afterMs: 300_000 },
+  ];
+  const schedules = { base: { ...story.schedules.base, alertWhen: "100%" } };
+  const { messages } = await assertAgrees({ ...story, schedules, steps, restMs: 200_000 });
+  const first = messages.find((it) => it.receiver === "pager" && it.subject === "check base/disk");
+  assertEquals([first.state, first.nodes], ["flapping", ["n0"]]);
+});
+
 Deno.test("other words in a log are an update, and other numbers are none", async () => {
   const story = twoMembers(1, [0, "n1", "fffwwwp"]);
   const trace = await assertAgrees({
@@ -124,6 +137,7 @@ for (
     [225, "a first run that waits for its repair is no change"],
     [226, "a member that fails again is news, also if the others flap"],
     [239, "a job that is due again has recovered, if its repair has helped"],
+    [264, "a repair that a receiver no longer selects is not told when its schedule is removed"],
     [326, "a held repair is not told to a receiver that no longer selects it"],
     [347, "a member that joins as critical is told once, and hides no later incident"],
     [412, "a member that was shut down keeps no other one above -alert-when"],

@@ -68,6 +68,8 @@ interface Member {
   readonly current: Set<string>;
   /** The checks whose results were found under a hold that has ended. */
   readonly rechecking: Set<string>;
+  /** While it is down: the checks that were accepted in its last results. */
+  accepted?: readonly string[];
   drain?: { readonly isChanging: boolean; readonly hasFailed: boolean } | undefined;
 }
 
@@ -129,8 +131,10 @@ export class Truth {
         return;
       }
       case "failed":
-      case "left":
-        return void Object.assign(member!, { state: fact.type, sinceMs: fact.atMs });
+      case "left": {
+        const accepted = [...member!.checks.keys()].filter((it) => this.#isAccepted(fact.node, it));
+        return void Object.assign(member!, { state: fact.type, sinceMs: fact.atMs, accepted });
+      }
       case "forgotten":
         return void this.#members.delete(fact.node);
       case "run":
@@ -372,7 +376,8 @@ export class Truth {
   }
 
   #isAccepted(node: string, check: string): boolean {
-    return this.#covering(node, check, ["accept"]);
+    return this.#covering(node, check, ["accept"]) ||
+      (this.#members.get(node)?.accepted?.includes(check) ?? false);
   }
 
   #covering(node: string, check: string | undefined, kinds: readonly string[]): boolean {
