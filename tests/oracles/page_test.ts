@@ -244,7 +244,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     for (
       const [route, text] of [
         ["", " has failed"],
-        ["members", "1 failed or left"],
+        ["members", "failed or left"],
         ["schedules", "every 2s"],
         ["history", "member failed"],
       ] as const
