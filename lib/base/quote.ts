@@ -1,5 +1,5 @@
 /**
- * Quotes values in messages.
+ * Quotes values in messages, and words for a shell.
  * @module
  */
 
@@ -10,4 +10,12 @@ export const QUOTED_MAX_LENGTH = 80;
 export function quote(text: string): string {
   const short = text.length > QUOTED_MAX_LENGTH ? `${text.slice(0, QUOTED_MAX_LENGTH)}…` : text;
   return JSON.stringify(short);
+}
+
+/** A word that needs no quotes. */
+const PLAIN_WORD = /^(?:--?[\w@%+=:,./-]+|[\w@%+:,./-]+)$/;
+
+/** Writes a text so that the shell reads it as one word. */
+export function quoteWord(text: string): string {
+  return PLAIN_WORD.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

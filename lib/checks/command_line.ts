@@ -5,7 +5,7 @@
 import { concat, indexOfNeedle } from "@std/bytes";
 import { findErrorLine } from "../base/error_line.ts";
 import { HostError, UsageError } from "../base/errors.ts";
-import { quote } from "../base/quote.ts";
+import { quote, quoteWord } from "../base/quote.ts";
 import type { ShellOptions } from "../runtime/host.ts";
 import { ACTION_TIMEOUT_MAX_MS, COMMAND_OUTPUT_MAX_BYTES } from "../base/limits.ts";
 import { encodeUtf8 } from "../base/utf8.ts";
@@ -35,13 +35,6 @@ const WORD: Kind<string> = {
 };
 const WORDS = listOf(WORD);
 const VARIABLE_NAME = /^[A-Za-z_][A-Za-z0-9_]*$/;
-/** A word that needs no quotes. */
-const PLAIN_WORD = /^(?:--?[\w@%+=:,./-]+|[\w@%+:,./-]+)$/;
-
-/** Writes a text so that the shell reads it as one word. */
-export function quoteWord(text: string): string {
-  return PLAIN_WORD.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
-}
 
 /** Environment variables by name. */
 export const VARIABLES: Kind<Readonly<Record<string, string>>> = {

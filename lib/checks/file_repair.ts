@@ -5,7 +5,7 @@
 import { encodeUtf8 } from "../base/utf8.ts";
 import { type CheckResult, isFailure, type Probed } from "../model/check.ts";
 import type { FieldValues } from "./check_type.ts";
-import { quoteWord } from "./command_line.ts";
+import { quoteWord } from "../base/quote.ts";
 import { COPY_SCRIPT, LARGE_COPY_SCRIPT, VALIDATING_COPY_SCRIPT } from "./copy_script.ts";
 import { PATH } from "./kinds.ts";
 import { withShortReason } from "./outcomes.ts";

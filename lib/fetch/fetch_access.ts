@@ -4,7 +4,7 @@
  * in a file that must arrive whole, the daemon's own files are refused, except for its audit log.
  * @module
  */
-import { quoteWord } from "../checks/command_line.ts";
+import { quoteWord } from "../base/quote.ts";
 import { Confinement } from "../checks/confined_host.ts";
 import type { Batch } from "../model/batch.ts";
 import { matchesTarget, type TargetedMember } from "../model/target.ts";

@@ -5,7 +5,7 @@
  */
 import { readContentName } from "../../model/content.ts";
 import { readFields } from "../check_type.ts";
-import { quoteWord } from "../command_line.ts";
+import { quoteWord } from "../../base/quote.ts";
 import { requireContents } from "../content_access.ts";
 import { PATH } from "../kinds.ts";
 import { refuseDeletion } from "../system_folders.ts";

@@ -2,7 +2,7 @@
  * The plan of a repair as text: in words, for the audit log, and as a shell command.
  * @module
  */
-import { quoteWord } from "../command_line.ts";
+import { quoteWord } from "../../base/quote.ts";
 import type { RepairPlan, RepairStep } from "./repair.ts";
 
 /** Lets a script find the tools of root and read their messages, whatever the daemon's environment is. */

@@ -4,7 +4,7 @@
  */
 import type { Check, Probed } from "../../model/check.ts";
 import type { FieldValues } from "../check_type.ts";
-import { quoteWord } from "../command_line.ts";
+import { quoteWord } from "../../base/quote.ts";
 import { fieldProblems } from "../fields.ts";
 import { FILE_REPAIR } from "../file_repair.ts";
 import { sha256Of } from "../probes/command_input.ts";

@@ -1,7 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { concat } from "@std/bytes";
-import { quote } from "../../base/quote.ts";
-import { quoteWord } from "../command_line.ts";
+import { quote, quoteWord } from "../../base/quote.ts";
 import { redact, Redacted, RedactedStream } from "./redactor.ts";
 
 const VALUE = `it's "é" 50% \\n a&b\nsecond line`;

@@ -5,8 +5,7 @@
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
-import { quote } from "../../base/quote.ts";
-import { quoteWord } from "../command_line.ts";
+import { quote, quoteWord } from "../../base/quote.ts";
 import type { Piece } from "./pieces.ts";
 
 /** Words that have a meaning at the start of a command. */
