@@ -70,6 +70,8 @@ export interface ClientSettings extends Omit<ClientFlagSettings, CombinedField> 
   readonly wordsAreVerbatim?: true;
   /** True if `-server` was given: it then wins over a variable and a cluster. */
   readonly namesServer?: true;
+  /** `-ca-file` and `-token-file` as they were typed, for the commands that messages suggest. */
+  readonly credentialFlags?: readonly string[];
   /** The daemons of the cluster's file, if it lists several; `server` is the first. */
   readonly servers?: readonly ServerAddress[];
   /** Whether -timeout was given: `results ID` then waits for what is missing. */

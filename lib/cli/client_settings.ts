@@ -36,7 +36,7 @@ import {
   type TypedLine,
 } from "./definitions/command.ts";
 import { failureCount, rolloutOptions } from "./flag_values.ts";
-import { suggestFlag } from "./synonyms.ts";
+import { adviseWithout, suggestFlag } from "./synonyms.ts";
 
 /** A command line that was parsed with the flags of all commands. */
 interface Line extends TypedLine<typeof CLIENT_FLAGS> {
@@ -70,6 +70,8 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
     : parsed;
   checkLine({ name, args, given, settings });
   const [argument, secondArgument] = args;
+  const credentialFlags = ["ca-file", "token-file"]
+    .flatMap((flag) => parsed.texts.get(flag)?.map((path) => `-${flag}=${path}`) ?? []);
   return {
     command: name,
     ...(maxArguments === Infinity
@@ -81,6 +83,7 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
     ...(command.describesSchedule && given.has("max-failures") &&
       { haltAfter: failureCount(settings.maxFailures) }),
     ...(given.has("server") && { namesServer: true }),
+    ...(credentialFlags.length > 0 && { credentialFlags }),
     waitsForMissing: given.has("timeout"),
     ...combined(command, settings),
   };
@@ -91,16 +94,48 @@ function parseLine(words: readonly string[]) {
   try {
     return parseFlags(words, ...syntaxOf(words));
   } catch (error) {
-    if (!(error instanceof UnknownFlagError)) throw error;
+    if (!(error instanceof UsageError)) throw error;
+    const isUnknown = error instanceof UnknownFlagError;
     // After a flag, a word may be its value: a command is sure only as the first word.
     const name = words[0]!.startsWith("-")
       ? words.map(findCommand).find(Boolean)
-      : readCommand(words[0]);
+      : (isUnknown ? readCommand : findCommand)(words[0]!);
     if (name === undefined) throw error;
-    const flags = flagsOfLine(name, words);
-    const hint = suggestFlag(error.flag, Object.keys(flags)) ?? findNearFlag(error.flag, flags);
+    if (!isUnknown) throw findForeignFlag(name, words) ?? error;
+    const hint = hintForFlag(error.flag, name, words) ??
+      findNearFlag(error.flag, flagsOfLine(name, words));
     throw new UnknownFlagError(error.flag, hint ?? `"gcheck help ${name}" shows its flags`);
   }
+}
+
+/** The error for a flag of another command, which matters more than a fault in its value. */
+function findForeignFlag(name: string, words: readonly string[]): UsageError | undefined {
+  const own = Object.entries<ClientFlagTable[string]>(flagsFor(name))
+    .filter(([flag, { ignoredElsewhere }]) => ignoredElsewhere || flag in COMMANDS[name]!.flags);
+  try {
+    const verbatim = COMMANDS[name]!.takesCommandLine ? { verbatimAfter: name } : {};
+    parseFlags(words, Object.fromEntries(own), verbatim);
+  } catch (error) {
+    const isForeign = error instanceof UnknownFlagError && Object.hasOwn(CLIENT_FLAGS, error.flag);
+    if (isForeign) return inapplicableFlag(error.flag, name, words);
+  }
+  return undefined;
+}
+
+function inapplicableFlag(flag: string, name: string, words: readonly string[]): UsageError {
+  const hint = hintForFlag(flag, name, words) ?? adviseWithout(flag);
+  return new UsageError(`flag -${flag} does not apply to ${name}: ${hint}`);
+}
+
+/** What to type in place of a flag that a command lacks; undefined if it has no synonym there. */
+function hintForFlag(flag: string, name: string, words: readonly string[]): string | undefined {
+  const { argument } = COMMANDS[name]!;
+  const meansArgument =
+    argument?.match(/\w+/)?.[0] === (flag === "f" ? "FILE" : flag.toUpperCase());
+  const flags = Object.keys(flagsOfLine(name, words));
+  const at = words.findIndex((word) => word.replace(/^--?/, "-") === `-${flag}`);
+  const synonym = suggestFlag(flag, flags, at === -1 ? undefined : words[at + 1]);
+  return synonym ?? (meansArgument ? `write "gcheck ${name} ${argument}"` : undefined);
 }
 
 /** The flags that a command takes with the step among some words, if there is one. */
@@ -163,13 +198,7 @@ function checkLine(line: Line): void {
   const unused = [...given].find((flag) =>
     !flags[flag]!.ignoredElsewhere && !takesFlag(name, flag)
   );
-  if (unused) {
-    const isArgument = argument?.match(/\w+/)?.[0] === unused.toUpperCase();
-    const hint = isArgument
-      ? `write "gcheck ${name} ${argument}"`
-      : suggestFlag(unused, Object.keys(flagsOfLine(name, args))) ?? "leave it out";
-    throw new UsageError(`flag -${unused} does not apply to ${name}: ${hint}`);
-  }
+  if (unused) throw inapplicableFlag(unused, name, args);
   if (steps) checkStep(steps, line);
   checkCombinations(line);
   checkStdin(settings);

@@ -2,8 +2,9 @@
  * The code of each command of `gcheck`, which is loaded when the command runs.
  * @module
  */
-import { EXIT_STATUS, NOT_SIGNED_BY } from "../base/errors.ts";
+import { EXIT_STATUS, NOT_SIGNED_BY, UsageError } from "../base/errors.ts";
 import { inFlag } from "../base/flag_errors.ts";
+import { quoteWord } from "../base/quote.ts";
 import { mustCompile } from "../model/target.ts";
 import { type CommandName, takesFlag } from "./definitions/groups.ts";
 import type { CommandContext } from "./commands/context.ts";
@@ -76,6 +77,12 @@ export async function dispatchCommand(context: CommandContext): Promise<number> 
     const isUnsigned = error instanceof Error && error.message.includes(NOT_SIGNED_BY);
     if (isUnsigned && takesFlag(command, "sign") && !context.clusters) {
       error.message += ": give -sign KEYFILE";
+    }
+    const condition = target.nodes?.find((name) => name.includes("="));
+    if (condition && error instanceof UsageError && takesFlag(command, "target")) {
+      if (error.message.includes(JSON.stringify(condition))) {
+        error.message += `; for a tag, use -target ${quoteWord(condition)}`;
+      }
     }
     if (!(error instanceof Interrupted)) throw error;
     if (error.message !== "") context.printError(`gcheck: ${error.message}\n`);

@@ -1,5 +1,5 @@
 /**
- * Answers a guessed command or flag with the one that `gcheck` has. A guess is never run: it only gets
+ * Answers a guessed command, step or flag with the one that `gcheck` has. A guess is never run: it only gets
  * a suggestion.
  * @module
  */
@@ -31,6 +31,40 @@ export const COMMAND_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   "help": ["man", "usage"],
 };
 
+/** Guessed steps, by the command line that does their work. */
+export const STEP_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
+  "schedule add": ["schedule create", "schedule new", "schedule set", "schedule update"],
+  "schedule remove": ["schedule rm", "schedule delete", "schedule del"],
+  "schedule show": ["schedule get", "schedule describe", "schedule info", "schedule cat"],
+  "schedule pause": ["schedule stop", "schedule disable"],
+  "schedule resume": ["schedule enable"],
+  "status": ["schedule status"],
+  "history": ["schedule history", "schedule log", "schedule logs"],
+  "silence add": ["silence create", "silence new", "silence start"],
+  "silence remove": [
+    "silence rm",
+    "silence delete",
+    "silence del",
+    "silence expire",
+    "silence end",
+  ],
+  "silence list": [
+    "silence show",
+    "silence status",
+    "maintenance list",
+    "maintenance ls",
+    "maintenance show",
+    "maintenance status",
+  ],
+  "maintenance start": ["maintenance on", "maintenance begin", "maintenance add"],
+  "maintenance end": ["maintenance off", "maintenance stop", "maintenance remove"],
+  "list-members": ["tags list", "tags ls", "tags show", "tags get"],
+  "tags set": ["tags add"],
+  "tags unset": ["tags rm", "tags remove", "tags delete"],
+  "token create": ["token add", "token new"],
+  "token revoke": ["token rm", "token remove", "token delete"],
+};
+
 /** The flags of other tools, and what each may mean; the first one that a command takes is suggested. */
 export const FLAG_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   f: ["file", "follow", "watch"],
@@ -42,7 +76,6 @@ export const FLAG_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   debug: ["v"],
   q: ["quiet"],
   silent: ["quiet"],
-  n: ["nodes"],
   node: ["nodes"],
   host: ["nodes"],
   hosts: ["nodes"],
@@ -57,6 +90,8 @@ export const FLAG_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   format: ["output"],
   check: ["dry-run"],
   noop: ["dry-run"],
+  preview: ["dry-run"],
+  simulate: ["dry-run"],
   interval: ["every"],
   duration: ["for"],
   m: ["comment"],
@@ -94,11 +129,52 @@ export function suggestCommand(word: string, commands: readonly string[]): strin
   return nearest && `the nearest known one is ${nearest}`;
 }
 
-/** What to type in place of a flag, among the `flags` of a command; undefined without a synonym. */
-export function suggestFlag(name: string, flags: readonly string[]): string | undefined {
+/** What to type in place of an unknown step of a command; undefined if nothing is likely. */
+export function suggestStep(
+  command: string,
+  word: string,
+  steps: readonly string[],
+): string | undefined {
+  const typed = `${command} ${word.toLowerCase()}`;
+  const synonym = Object.entries(STEP_SYNONYMS).find(([, lines]) => lines.includes(typed));
+  if (synonym !== undefined) return `use "gcheck ${synonym[0]}"`;
+  const nearest = nearWord(word, steps.filter((step) => isSlip(word, step)));
+  return nearest && `the nearest known one is ${nearest}`;
+}
+
+/** The advice on a flag that a command lacks. Without `-dry-run`, the command would make its change. */
+export function adviseWithout(flag: string): string {
+  return flag === "dry-run" ? "it has no dry run" : "leave it out";
+}
+
+/**
+ * What to type in place of a flag, among the `flags` of a command; undefined without a synonym. `next` is
+ * the word after it.
+ */
+export function suggestFlag(
+  name: string,
+  flags: readonly string[],
+  next?: string,
+): string | undefined {
+  if (name === "n") return explainN(flags, next);
   const meanings = Object.hasOwn(FLAG_SYNONYMS, name) ? FLAG_SYNONYMS[name]! : [];
   const flag = meanings.find((each) => flags.includes(each));
   return flag && `use -${flag}`;
+}
+
+/** In other tools, `-n` is a count, a dry run or a name. */
+function explainN(flags: readonly string[], next = "-"): string | undefined {
+  const meanings = /^\d+$/.test(next)
+    ? [["since", "-since for a period, such as -since 1h"], [
+      "limit",
+      `-limit ${next} for a sample`,
+    ]]
+    : [
+      ["dry-run", "-dry-run for a preview"],
+      ...next.startsWith("-") ? [] : [["nodes", "-nodes for members"]],
+    ];
+  const hints = meanings.filter(([flag]) => flags.includes(flag!)).map(([, hint]) => hint);
+  return hints.length > 0 ? `use ${hints.join(", or ")}` : undefined;
 }
 
 /** Whether a word is a name with letters missing, doubled or swapped. Other letters make another word. */

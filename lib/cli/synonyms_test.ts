@@ -2,7 +2,7 @@ import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/a
 import { CLIENT_FLAGS } from "./client_flags.ts";
 import { parseClientArguments } from "./client_settings.ts";
 import { COMMANDS, findCommand } from "./definitions/groups.ts";
-import { COMMAND_SYNONYMS, FLAG_SYNONYMS } from "./synonyms.ts";
+import { COMMAND_SYNONYMS, FLAG_SYNONYMS, STEP_SYNONYMS } from "./synonyms.ts";
 
 const errorOf = (line: string) => assertThrows(() => parseClientArguments(line.split(" "))).message;
 
@@ -27,6 +27,26 @@ Deno.test("a guess gets a suggestion that is valid for its command, and no chang
       ["schedule list -evry 1m", '"gcheck help schedule" shows its flags'],
       ["schedule add a -evry 1m", "the nearest known one is -every"],
       ["status -target web-2", "use -nodes web-2"],
+      ["status -target web-*", "use -nodes 'web-*'"],
+      ["history -n 5", "-n: use -since for a period"],
+      ["results -n 5", "-n: use -since for a period"],
+      ["run -n 5 uptime", "-n: use -limit 5 for a sample"],
+      ["status -n 5", '"gcheck help status" shows its flags'],
+      ["status -n web-1", "-n: use -nodes"],
+      ["reboot -n", "-n: use -dry-run"],
+      ["patch -n web-1", "-n: use -dry-run for a preview, or -nodes for members"],
+      ["patch -check", "flag -check does not apply to patch: use -dry-run"],
+      ["status -every x", "flag -every does not apply to status"],
+      ["forget a -dry-run", "it has no dry run"],
+      ["schedule remove a -dry-run", "it has no dry run"],
+      ["apply -f a", 'write "gcheck apply FILE"'],
+      ["schedule rm a", 'use "gcheck schedule remove"'],
+      ["schedule get a", 'use "gcheck schedule show"'],
+      ["schedule status", 'use "gcheck status"'],
+      ["schedule lsit", "the nearest known one is list"],
+      ["schedule fun", "expected add, list"],
+      ["tags list", 'use "gcheck list-members"'],
+      ["maintenance list", 'use "gcheck silence list"'],
     ]
   ) assertStringIncludes(errorOf(line), hint);
 });
@@ -37,6 +57,11 @@ Deno.test("each synonym stands for a command, step or flag that exists, and hide
     const { flags, steps } = COMMANDS[name];
     assert(next === undefined || steps?.[next] || flags[next.slice(1)], line);
     assertEquals(words.filter(findCommand), []);
+  }
+  for (const [line, guesses] of Object.entries(STEP_SYNONYMS)) {
+    const [name, step] = line.split(" ");
+    assert(step === undefined ? COMMANDS[name] : COMMANDS[name].steps[step], line);
+    for (const guess of guesses) assertStringIncludes(errorOf(guess), `"gcheck ${line}"`);
   }
   assertEquals(Object.values(FLAG_SYNONYMS).flat().filter((flag) => !(flag in CLIENT_FLAGS)), []);
 });

@@ -28,6 +28,7 @@ import type { CommandText } from "../../config/help.ts";
 import type { RolloutOptions } from "../../model/progress.ts";
 import { reportFormat } from "../../status/formats/registry.ts";
 import type { NameKind } from "../completion/name_kinds.ts";
+import { adviseWithout, suggestStep } from "../synonyms.ts";
 
 /** Flags of `gcheck` by name, in the order of help. */
 export type ClientFlagTable = Readonly<
@@ -151,7 +152,10 @@ export function checkStep(
 ): void {
   if (!Object.hasOwn(steps, word)) {
     const what = word ? `unknown step ${JSON.stringify(word)}` : `command ${name} needs a step`;
-    throw new UsageError(`${what}: expected ${Object.keys(steps).join(", ")}`);
+    const names = Object.keys(steps);
+    throw new UsageError(
+      `${what}: ${suggestStep(name, word, names) ?? `expected ${names.join(", ")}`}`,
+    );
   }
   const { needs, mayHaveArgument, instead, flags = {} } = steps[word]!;
   const step = `${name} ${word}`;
@@ -163,7 +167,9 @@ export function checkStep(
   const unused = Object.keys(flagsOfSteps(steps)).find((flag) =>
     given.has(flag) && !(flag in flags)
   );
-  if (unused) throw new UsageError(`flag -${unused} does not apply to ${step}: leave it out`);
+  if (unused) {
+    throw new UsageError(`flag -${unused} does not apply to ${step}: ${adviseWithout(unused)}`);
+  }
 }
 
 /** The flags that only some steps of a command take. */

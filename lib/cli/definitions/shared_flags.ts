@@ -4,6 +4,7 @@
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
+import { quoteWord } from "../../base/quote.ts";
 import { formatDuration } from "../../base/duration.ts";
 import {
   ACTION_TIMEOUT_DEFAULT_MS,
@@ -80,7 +81,7 @@ function validTarget(text: string): string {
     throw new UsageError(
       `expected a condition such as role=web, not ${
         JSON.stringify(text)
-      }: for names of members, use -nodes ${text}`,
+      }: for names of members, use -nodes ${quoteWord(text)}`,
     );
   }
   const where = withPlainSizes(text);

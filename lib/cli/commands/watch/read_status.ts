@@ -5,6 +5,7 @@
 import { statusIn } from "../../../api/api_client.ts";
 import type { Reply } from "../../../api/protocol.ts";
 import { GossipcheckError, UnreachableError, UsageError } from "../../../base/errors.ts";
+import { quoteWord } from "../../../base/quote.ts";
 import { briefStatus } from "../../../fleet/brief_status.ts";
 import { statusOfName } from "../../../fleet/selection.ts";
 import { isPattern } from "../../../model/node_patterns.ts";
@@ -39,7 +40,7 @@ export async function suggestNodesFlag(
     throw error;
   });
   const isMember = members.some((member) => member.name === name);
-  return isMember ? `to select that member, use -nodes ${name}` : undefined;
+  return isMember ? `to select that member, use -nodes ${quoteWord(name)}` : undefined;
 }
 
 /** An older daemon sends all members. Each page is then made brief, so that they are never all held. */
