@@ -5,20 +5,19 @@
  */
 import { overviewHelp } from "./lib/cli/client_help.ts";
 import { parseClientArguments } from "./lib/cli/client_settings.ts";
-import { formatFailure } from "./lib/cli/output.ts";
-import { printMessage, printOut } from "./lib/deno/write_all.ts";
+import { formatError, formatFailure } from "./lib/cli/output.ts";
+import { messageColumns, printMessage, printOut } from "./lib/deno/write_all.ts";
 import { errorText, EXIT_STATUS, GossipcheckError } from "./lib/base/errors.ts";
-import { printable } from "./lib/base/printable.ts";
 import { withoutTokens } from "./lib/base/secret_paths.ts";
 
 /**
- * Prints an error as one line and exits with its status, or as the format of `-output` demands. An
+ * Prints an error as one line, wrapped on a terminal, and exits with its status, or as the format of `-output` demands. An
  * unknown error is an internal error.
  */
 function fail(error: unknown, output: string): never {
   const known = error instanceof GossipcheckError;
   const message = `${known ? "" : "internal error: "}${withoutTokens(errorText(error))}`;
-  printMessage(`gcheck: ${printable(message)}\n`);
+  printMessage(formatError(message, messageColumns()));
   const failure = formatFailure(output, message);
   try {
     if (failure !== undefined) printOut(failure.text);

@@ -363,6 +363,7 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     role: "check",
     cluster: "prod",
     caFile: "ca",
+    credentialFlags: ["-ca-file=ca"],
     server: { hostname: "::1", port: 5925, tls: true },
     namesServer: true,
   }],

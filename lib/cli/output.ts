@@ -2,6 +2,7 @@
  * Prints what a command has to show in the format of `-output`.
  * @module
  */
+import { printable } from "../base/printable.ts";
 import type { BatchReport } from "../status/batch_report.ts";
 import { csvText } from "../status/csv_text.ts";
 import { reportFormat } from "../status/formats/registry.ts";
@@ -13,6 +14,7 @@ import {
   type ReportOptions,
 } from "../status/report_format.ts";
 import type { TextOptions } from "../status/text/table.ts";
+import { proseText } from "../status/text/wrap.ts";
 import type { CommandContext, Output } from "./commands/context.ts";
 
 export type { Output };
@@ -43,7 +45,8 @@ export function printResults(context: CommandContext, arrived: readonly ArrivedR
 
 /** Prints a report whose results have been passed to `printResults`. Returns the exit status. */
 export function printReport(
-  { settings, print, color, terminal, columns, verbose, collector, clock }: CommandContext,
+  { settings, print, color, terminal, columns, verbose, collector, clock, completeHints }:
+    CommandContext,
   report: BatchReport,
   shown: Omit<ReportOptions, keyof TextOptions>,
 ): number {
@@ -55,12 +58,18 @@ export function printReport(
     terminal,
     columns,
     verbose,
+    completeHints,
     ...terminal && { nowMs: clock.wallMs() },
     ...shown,
   };
   if (!settings.quiet) print(format.write(report, options));
   else if (report.verdict !== "pass") print(formatReport(format, report, options));
   return format.exitStatus?.(report) ?? report.exitStatus;
+}
+
+/** The text of an error for stderr: one line, wrapped if that is a terminal of this width. */
+export function formatError(message: string, columns: number | undefined): string {
+  return proseText(`gcheck: ${printable(message)}\n`, { columns });
 }
 
 /** What a format prints and how it exits after an error; undefined if it leaves that to the error. */

@@ -11,6 +11,8 @@ import { dispatchCommand } from "./command_table.ts";
 import { CLIENT_FLAGS, type ClientSettings } from "./client_flags.ts";
 import { openClusters, selectClusters, withCluster } from "./access/clusters.ts";
 import { configuredToken, TOKEN_VARIABLE, tokenNamedByDaemon } from "./find_token.ts";
+import { completeHints } from "./hints.ts";
+import { proseText } from "../status/text/wrap.ts";
 import { warn } from "./slips.ts";
 import type { ServerAddress } from "./flag_values.ts";
 import type { GossFiles } from "./goss_files.ts";
@@ -35,9 +37,9 @@ import {
   readEnvironment,
   stdinIsFile,
 } from "../deno/terminal.ts";
-import { printMessage, printOut } from "../deno/write_all.ts";
+import { messageColumns, printMessage, printOut } from "../deno/write_all.ts";
 import { formatAddress } from "../base/address.ts";
-import { UnreachableError, UsageError } from "../base/errors.ts";
+import { GossipcheckError, UnreachableError, UsageError } from "../base/errors.ts";
 import { inFlag, withSource } from "../base/flag_errors.ts";
 import { CLIENT_HANDSHAKE_TIMEOUT_MS, PARALLEL_PER_CORE } from "../base/limits.ts";
 import { inSecretPath } from "../base/secret_paths.ts";
@@ -139,7 +141,7 @@ async function openAccess(
   const settings = await withCluster(
     typed,
     CONFIG_MACHINE,
-    (message) => warn({ printError: printMessage }, message),
+    (message) => warn({ printError: printWrapped }, message),
   );
   const { command, server, servers, tokenFile } = settings;
   const paths = { flag: tokenFile, variable: environment[TOKEN_VARIABLE] };
@@ -181,7 +183,7 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
   const names = selectClusters(
     typed,
     CONFIG_MACHINE,
-    (message) => warn({ printError: printMessage }, message),
+    (message) => warn({ printError: printWrapped }, message),
   );
   const accesses = names
     ? await openClusters(typed, names, CONFIG_MACHINE, access)
@@ -214,10 +216,12 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
   const isTyped = terminal.interactive &&
     (await import("../deno/host/foreground.ts")).leadsForeground();
   revokePermissions({ ...needs, processes: processes || unread.size > 0 });
+  const complete = names ? undefined : (text: string) => completeHints(settings, text);
   return {
     settings,
     print: printOut,
-    printError: printMessage,
+    printError: (text) => printWrapped(text, complete),
+    completeHints: terminal.stdout ? complete : undefined,
     terminal: terminal.stdout,
     columns: terminal.columns,
     readHeight: terminal.rows,
@@ -275,6 +279,16 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
   };
 }
 
+/** Writes to stderr. A terminal gets the messages of `gcheck` wrapped, and other text as it is. */
+function printWrapped(text: string, completeHints?: (text: string) => string): void {
+  printMessage(
+    text.replace(
+      /^gcheck: .*/gm,
+      (line) => proseText(line, { columns: messageColumns(), completeHints }),
+    ),
+  );
+}
+
 /** Reads a token file; root may use the daemon of any user. */
 function readTokenFile(path: string): string | undefined {
   return readSecretFile(path, { rootReadsAll: true });
@@ -305,6 +319,10 @@ export async function runClient(settings: ClientSettings): Promise<number> {
   try {
     return await dispatchCommand(context);
   } catch (error) {
+    const isOnTerminal = messageColumns() !== undefined && context.settings.output === "text";
+    if (error instanceof GossipcheckError && isOnTerminal && !context.clusters) {
+      error.message = completeHints(context.settings, error.message);
+    }
     if (!(error instanceof UnreachableError) || error.reason !== "no_daemon") throw error;
     if (formatAddress(context.settings.server) !== CLIENT_FLAGS.server.default) throw error;
     const { isInNoCluster } = await import("./commands/members/host_service.ts");

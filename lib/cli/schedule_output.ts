@@ -28,6 +28,7 @@ import {
   type StageFailureRecord,
   stageNotes,
 } from "../status/records/schedule_records.ts";
+import { proseText } from "../status/text/wrap.ts";
 import { plural } from "../status/text/counts.ts";
 import { timeText } from "../status/text/times.ts";
 import { paint, type Style, table, type TextOptions } from "../status/text/table.ts";
@@ -86,7 +87,9 @@ export function listOutput(schedules: readonly ScheduleInfo[]): Output {
     .map((note) => `${printable(note)}\n`);
   return {
     text: (options) =>
-      rows.length === 0 ? none : table(heads, { ...options, rows }) + notes.join(""),
+      rows.length === 0
+        ? proseText(none, options)
+        : table(heads, { ...options, rows }) + proseText(notes.join(""), options),
     document: { schedules: lines },
     lines,
   };
@@ -99,9 +102,11 @@ export function showOutput(schedule: ScheduleInfo, versions: DefinitionVersions)
   const record = scheduleRecord(schedule);
   const { name, version, state, origin, signer, halted_by } = record;
   const { nextRunAtMs } = schedule;
-  const indented = (values: ReadonlyMap<string, string>) =>
-    Array.from(values, ([key, value]) => `  ${key}: ${value}`);
-  const lines = [
+  const indented = (values: ReadonlyMap<string, string>, options: TextOptions) =>
+    [...values].filter(([key]) => isShown(key, options)).map(([key, value]) =>
+      `  ${key}: ${value}`
+    );
+  const notes = [
     `  added through ${origin}${signer === undefined ? "" : `, signed by ${signer}`}`,
     ...authorLine("written", schedule.author),
     ...authorLine("last paused, resumed or run", schedule.controlAuthor),
@@ -113,18 +118,19 @@ export function showOutput(schedule: ScheduleInfo, versions: DefinitionVersions)
       : []),
     ...[...arbiterNotes(schedule), ...stageNotes(schedule)].map((note) => `  ${note}`),
     ...(nextRunAtMs ? [`  next run on this node: ${timeText(nextRunAtMs)}`] : []),
-    ...indented(settingValues(schedule)),
-    ...checks.flatMap((check) => [`check ${check.name}`, ...indented(checkValues(check))]),
+  ];
+  const lines = (options: TextOptions) => [
+    ...indented(settingValues(schedule), options),
+    ...checks.flatMap((check) => [`check ${check.name}`, ...indented(checkValues(check), options)]),
   ];
   return {
-    text: ({ color, terminal }) =>
+    text: (options) =>
       `schedule ${name}, version ${version}: ${
-        paint(state, { style: STATE_STYLES[state], color })
+        paint(state, { style: STATE_STYLES[state], color: options.color })
       }\n` +
-      lines.map((line) => `${printable(line)}\n`).join("") +
-      (staged.length > 0
-        ? `the new version changes:\n${differenceText(staged, { color, terminal })}`
-        : ""),
+      proseText(notes.map((line) => `${printable(line)}\n`).join(""), options) +
+      lines(options).map((line) => `${printable(line)}\n`).join("") +
+      (staged.length > 0 ? `the new version changes:\n${differenceText(staged, options)}` : ""),
     document: scheduleDetailRecord(schedule, checks.map(checkValues)),
   };
 }
@@ -162,8 +168,8 @@ export function printDifference(context: CommandContext, change: ScheduleChange)
 }
 
 /** Prints a line about the progress of a change, if the format is text. */
-export function printLine({ settings, print }: CommandContext, line: string): void {
-  if (settings.output === "text") print(`${printable(line)}\n`);
+export function printLine(context: CommandContext, line: string): void {
+  if (context.settings.output === "text") context.print(proseText(`${printable(line)}\n`, context));
 }
 
 /** A change for people. */
@@ -203,18 +209,20 @@ export function receiptsStatus(receipts: readonly MemberReceipt[]): number {
   return states.has("unreached") || states.has("too_old") ? EXIT_STATUS.unanswered : EXIT_STATUS.ok;
 }
 
-type DifferenceOptions = Pick<TextOptions, "color" | "terminal">;
-
 /** A new schedule is shown in full only in a dry run. */
-function shownDifference(change: ScheduleChange, options: DifferenceOptions): string {
+function shownDifference(change: ScheduleChange, options: TextOptions): string {
   const isLeftOut = change.isDifferenceShown || change.change === "added" && !change.dryRun;
   return isLeftOut ? "" : differenceText(change.differences ?? [], options);
 }
 
-function differenceText(
-  differences: readonly DefinitionChange[],
-  { color, terminal }: DifferenceOptions,
-): string {
+/** `templates` is no field of a check file: it lists those with variables. Scripts still get it. */
+function isShown(field: string, { terminal }: TextOptions): boolean {
+  return !terminal || field !== "templates";
+}
+
+function differenceText(all: readonly DefinitionChange[], options: TextOptions): string {
+  const { color, terminal } = options;
+  const differences = all.filter(({ name }) => isShown(name, options));
   const line = (sign: "-" | "+" | "~", name: string, value: string | undefined) => {
     if (value === undefined) return "";
     // The line only stands for the content of a file, whose changed lines `-diff` shows.
@@ -247,8 +255,9 @@ function summaryText(
 export function receiptsText(
   change: string,
   receipts: readonly MemberReceipt[],
-  { columns, terminal, verbose }: TextOptions,
+  options: TextOptions,
 ): string {
+  const { columns, terminal, verbose } = options;
   const lacking = Map.groupBy(
     receipts.filter(({ state }) => state !== "held"),
     ({ state, reason }) => {
@@ -268,5 +277,5 @@ export function receiptsText(
       ([why, members]) => `  ${describeNames(members.map(({ node }) => node), width)}: ${why}`,
     ),
   ];
-  return lines.map((line) => `${printable(line)}\n`).join("");
+  return proseText(lines.map((line) => `${printable(line)}\n`).join(""), options);
 }

@@ -73,3 +73,13 @@ export function printMessage(text: string): void {
 function sleep(durationMs: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs);
 }
+
+/** The width of the terminal of stderr; undefined if it is none, or reports none. */
+export function messageColumns(): number | undefined {
+  try {
+    return Deno.stderr.isTerminal() && Deno.consoleSize().columns || undefined;
+  } catch {
+    // The terminal has been closed.
+    return undefined;
+  }
+}

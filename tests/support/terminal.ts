@@ -112,3 +112,8 @@ export async function runOnTerminal(
   await using session = new TerminalSession(line, options);
   return await session.ended();
 }
+
+/** A screen with each message on one line, as a pipe gets it. */
+export function unwrapped(screen: string): string {
+  return screen.replaceAll("\n    ", " ");
+}

@@ -67,6 +67,7 @@ export async function withCluster(
     ...cluster,
     ...(signKeyFile !== undefined && takesFlag(command, "sign") && { signKeyFile }),
     ...settings,
+    cluster: chosen.cluster,
     server: namesServer ? server : servers[0]!,
     ...(hasSeveral && { servers }),
     ...(nodes && { target: { ...settings.target, nodes } }),

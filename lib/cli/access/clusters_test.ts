@@ -2,6 +2,7 @@ import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { UnreachableError, UsageError } from "../../base/errors.ts";
 import type { ClientSettings } from "../client_flags.ts";
 import { parseClientArguments } from "../client_settings.ts";
+import { completeHints, hintedCommand } from "../hints.ts";
 import { openClusters, selectClusters, withCluster } from "./clusters.ts";
 
 const FOLDER = "/home/ops/.config/gossipcheck/clusters";
@@ -140,5 +141,27 @@ Deno.test("a cluster may list several servers, but not for a command on the daem
   assertEquals((await resolve("-cluster=two -server=c tags unset a")).servers, undefined);
   for (const line of ["maintenance start", "tags unset a"]) {
     await assertRejects(() => resolve(`-cluster=two ${line}`), UsageError, "give -nodes");
+  }
+});
+
+Deno.test("a hinted command reaches the daemon as the given one has", async () => {
+  const cases: [string, Record<string, string>, string][] = [
+    ["status", {}, ""],
+    ["status", { GOSSIPCHECK_CLUSTER: "prod" }, "-cluster=prod "],
+    ["status", { GOSSIPCHECK_SERVER: "tls://a:1" }, "-server=tls://a:1 "],
+    ["status -cluster=prod -server=b:1", {}, "-cluster=prod -server=b:1 "],
+    [
+      "status -server tls://a:1 -ca-file ca -token-file t$",
+      {},
+      "-server=tls://a:1 -ca-file=ca '-token-file=t$' ",
+    ],
+  ];
+  for (const [line, variables, flags] of cases) {
+    const settings = await resolve(line, variables);
+    assertEquals(hintedCommand(settings, ["results"]), `gcheck ${flags}results`);
+    const text = (flags: string) =>
+      `"gcheck ${flags}schedule resume a", "gcheck validate", "gcheck results 01" there`;
+    assertEquals(completeHints(settings, text("")), text(flags));
+    assertEquals(completeHints(settings, text(flags)), text(flags));
   }
 });

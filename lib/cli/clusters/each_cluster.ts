@@ -18,6 +18,7 @@ import { withoutAdvice } from "../access/failover.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { apiOf, Forbidden } from "../commands/daemon_replies.ts";
 import { deriveContext } from "../commands/derived_context.ts";
+import { completeHints } from "../hints.ts";
 import { Interrupted } from "../commands/interrupted.ts";
 import { requireKnownNames } from "../commands/members/list_members.ts";
 import { mistypedCondition } from "../slips.ts";
@@ -66,6 +67,7 @@ export function listSites(context: CommandContext): Site[] {
       clusters: undefined,
       collector: { results() {}, report() {}, output() {} },
       print: (text) => print(text.replace(/^(?=.)/gm, `${cluster}: `)),
+      completeHints: context.terminal ? (text) => completeHints(settings, text) : undefined,
       printError: (text) => printError(withClusterName(cluster, text)),
     });
     return { cluster, context: own };

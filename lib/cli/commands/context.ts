@@ -84,6 +84,8 @@ export interface CommandContext {
   readonly terminal: boolean;
   /** The width of the terminal of stdout; undefined if it is none. */
   readonly columns: number | undefined;
+  /** As in `TextOptions`. Absent for a pipe, and for several clusters. */
+  readonly completeHints?: ((text: string) => string) | undefined;
   /** Reads the present height of that terminal, if it is known. */
   readonly readHeight?: () => number | undefined;
   /** Whether stdin and stderr are terminals: a person is watching. */

@@ -165,13 +165,13 @@ async function receive(
   return { batchId: accepted.batchId, state: accepted.state ?? { target, cancelled: false } };
 }
 
-/** Such as `2/5 nodes, 1 without a file, 120M of 512M, 40M/s, 3.0s`. */
+/** Such as `2/5 members, 1 without a file, 120M of 512M, 40M/s, 3.0s`. */
 function progressText(files: FetchedFiles, nodes: number, elapsedMs: number): string {
   const { ended, progress: { bytes, knownBytes } } = files;
   const failed = ended.values().reduce((sum, { file }) => sum + Number(file === undefined), 0);
   const seconds = elapsedMs / 1_000;
   return [
-    `${ended.size}/${nodes} nodes`,
+    `${ended.size}/${nodes} members`,
     ...countIfAny(failed, "without a file"),
     `${bytesText(bytes)} of ${bytesText(knownBytes)}`,
     `${bytesText(Math.round(bytes / Math.max(seconds, 0.1)))}/s`,

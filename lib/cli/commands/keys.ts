@@ -18,7 +18,9 @@ import { KEY_OPERATION_EXPIRES_MS } from "../../base/limits.ts";
 import { type BatchReport, ReportBuilder, withResults } from "../../status/batch_report.ts";
 import { heldKeyLabel, KEYS_LABEL, type NodeResults } from "../../status/node_results.ts";
 import { reportFormat } from "../../status/formats/registry.ts";
-import { formatReport } from "../../status/report_format.ts";
+import { formatReport, type ReportOptions } from "../../status/report_format.ts";
+import { isForScreen } from "../../status/text/blocks.ts";
+import { table, type TextOptions } from "../../status/text/table.ts";
 import { batchRequest, signerOf } from "../signed_submission.ts";
 import { shownPath } from "../../base/paths.ts";
 import { printable } from "../../base/printable.ts";
@@ -49,7 +51,27 @@ export async function keys(context: CommandContext): Promise<number> {
     sendOperation(context, operation),
     'interrupted: see the keys of each node with "gcheck keys list"',
   );
-  return show(context, operation.type === "list" ? withMissingKeys(report) : report);
+  if (operation.type !== "list") return show(context, report);
+  if (context.settings.output !== "text" || !isForScreen(context)) {
+    return show(context, withMissingKeys(report));
+  }
+  context.print(keysOnScreen(report.nodes, context));
+  return show(context, withMissingKeys(report), { showPassing: false, batchShown: true });
+}
+
+/** A row for each key and its use, with the members that have it so. */
+function keysOnScreen(nodes: readonly NodeResults[], options: TextOptions): string {
+  const uses = [...listingsOf(nodes)].flatMap(([node, { primary, held }]) =>
+    held.map((key) => ({ node, key, use: key === primary ? "encrypts" : "installed" }))
+  );
+  const rows = Array.from(
+    Map.groupBy(uses, ({ key, use }) => `${key} ${use}`).values(),
+    (same) =>
+      [same[0]!.key, same[0]!.use, describeNames(same.map(({ node }) => node), { terminal: true })]
+        .map((text) => ({ text: printable(text) })),
+  );
+  const heads = [{ head: "KEY", fixed: true }, { head: "USE", fixed: true }, "NODES"];
+  return rows.length === 0 ? "" : table(heads, { ...options, rows });
 }
 
 async function readOperation(context: CommandContext): Promise<KeyOperation> {
@@ -183,9 +205,13 @@ function refuse(
   return status;
 }
 
-function show(context: CommandContext, report: BatchReport): number {
+function show(
+  context: CommandContext,
+  report: BatchReport,
+  shown: Omit<ReportOptions, keyof TextOptions> = { showPassing: true },
+): number {
   const { settings, color, terminal, columns, verbose } = context;
-  const options = { color, terminal, columns, verbose, showPassing: true };
+  const options = { color, terminal, columns, verbose, ...shown };
   context.print(formatReport(reportFormat(settings.output), report, options));
   return report.exitStatus;
 }

@@ -12,6 +12,7 @@ import { isForScreen, labelledText, type ScreenOptions, wrappedText } from "../t
 import { commandOutputs } from "../text/command_output.ts";
 import { foldNames } from "../name_list.ts";
 import { memberNoun } from "../text/counts.ts";
+import { proseText } from "../text/wrap.ts";
 import { groupOutcomes, outcomeTable } from "../text/outcome_rows.ts";
 import { downLine, outcomesOnScreen } from "../text/screen_rows.ts";
 import {
@@ -48,7 +49,7 @@ function reportText(report: BatchReport, options: ReportOptions): string {
     commandOutputs(nodes, { ...options, isCompared: report.isCompared }),
     validateOutputs(nodes),
     options.verbose === true ? descriptions(nodes) + actionOutputs(nodes) : "",
-    linesText(noteLines(report, options)),
+    proseText(linesText(noteLines(report, options)), options),
     `${paint(text, { style, color })}  ${summaryText(report, memberNoun(options))}\n`,
     laterLine(options),
   ].join("");
@@ -66,13 +67,15 @@ function reportOnScreen(report: BatchReport, options: ReportOptions & ScreenOpti
   const audit = `${countFindings([...folded])}; "${seeLater} -v" lists them`;
   return [
     options.batchShown ? "" : linesText(batchLine(report)),
-    linesText(senderLine(report)),
+    proseText(linesText(senderLine(report)), { columns: options.columns }),
     downLine(
       foldNames(nodes.filter(isDown).map(({ node }) => printable(node))).join(", "),
       options,
     ),
     outcomesOnScreen(checks.filter((check) => !folded.has(check)), { ...options, isLocal }),
-    folded.size === 0 ? "" : wrappedText(printable(audit), options),
+    folded.size === 0
+      ? ""
+      : wrappedText(printable(options.completeHints?.(audit) ?? audit), options),
     commandOutputs(nodes, { ...options, isCompared: report.isCompared }),
     validateOutputs(nodes),
     ...noteLines(report, { ...options, omitsDown: true }).map((line) => wrappedText(line, options)),

@@ -9,7 +9,8 @@ import type { Integer } from "./json_types.ts";
 import { compareNames, foldNames } from "../name_list.ts";
 import type { BatchState } from "../read_model.ts";
 import { conflictText, leftLines, unjoinedLines } from "../text/batch_status.ts";
-import { countIfAny, plural } from "../text/counts.ts";
+import { countIfAny, memberNoun, plural } from "../text/counts.ts";
+import { proseText } from "../text/wrap.ts";
 import { verdictCell } from "../text/summary.ts";
 import { paint, table, type TextOptions } from "../text/table.ts";
 import { EXIT_STATUS_OF, lacksNodes, type Verdict } from "../verdict.ts";
@@ -133,11 +134,16 @@ export function fetchText(fetch: FetchRecord, state: BatchState, options: TextOp
     ...leftLines(state),
     ...(state.conflicts ?? []).map((conflict) => printable(conflictText(conflict))),
     ...unjoinedLines(state.unjoinedPeers),
-    `${paint(verdict, { ...options, style })}  ` +
-    `${plural(nodes.length, "node")}: ${[`fetched ${total}`, ...counts].join(", ")} in ` +
-    `${(fetch.elapsed_ms / 1_000).toFixed(2)}s`,
   ];
-  return (rows.length > 0 ? table(heads, { ...options, rows }) : "") + `${lines.join("\n")}\n`;
+  const summary = `${paint(verdict, { ...options, style })}  ` +
+    `${plural(nodes.length, memberNoun(options))}: ${
+      [`fetched ${total}`, ...counts].join(", ")
+    } in ` +
+    `${(fetch.elapsed_ms / 1_000).toFixed(2)}s\n`;
+  return (rows.length > 0 ? table(heads, { ...options, rows }) : "") + proseText(
+    lines.map((line) => `${line}\n`).join(""),
+    { columns: options.columns },
+  ) + summary;
 }
 
 function headOf(status: FetchStatus): string {

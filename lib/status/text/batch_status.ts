@@ -181,13 +181,17 @@ export function partialLines(
 /**
  * The state column of the batch list, such as `stage 1/4`, `2 still to run it, expires in
  * 14m` or `finished`. A roll-out or a sample is finished when all reachable members have ended:
- * it does not start a member that returns later.
+ * it does not start a member that returns later. With `isShort` it is a stage or one word.
  */
-export function stateText(batch: BatchInfo, { nowMs }: { nowMs: number }): string {
+export function stateText(
+  batch: BatchInfo,
+  { nowMs, isShort = false }: { nowMs: number; isShort?: boolean },
+): string {
   const { cancelled, rollout, held = false, expiresAtMs, counts } = batch;
   if (cancelled) return "cancelled";
   if (rollout?.stopped === true) {
-    return `${rollout.paused ? "paused" : "stopped"} at stage ${rollout.stage}/${rollout.stages}`;
+    const word = rollout.paused ? "paused" : "stopped";
+    return isShort ? word : `${word} at stage ${rollout.stage}/${rollout.stages}`;
   }
   const leftMs = (expiresAtMs ?? 0) - nowMs;
   const expired = expiresAtMs !== 0 && leftMs <= 0;
@@ -195,11 +199,12 @@ export function stateText(batch: BatchInfo, { nowMs }: { nowMs: number }): strin
     const { answered, targeted, refused, skipped, unreached } = counts;
     const ended = answered + refused + (held ? unreached : 0) + (expired ? 0 : skipped);
     if (ended === targeted) {
-      return unreached === 0 ? "finished" : `finished, ${unreached} unreached`;
+      return unreached === 0 || isShort ? "finished" : `finished, ${unreached} unreached`;
     }
   }
   if (expired) return "expired";
   if (rollout !== undefined && isOpen(batch)) return `stage ${rollout.stage}/${rollout.stages}`;
+  if (isShort) return counts === undefined ? "unknown" : "open";
   const expiry = expiresAtMs === 0 ? "never expires" : `expires in ${shortAgeText(leftMs)}`;
   const owed = counts?.owed ?? 0;
   return owed === 0 ? expiry : `${owed} still to run it, ${expiry}`;

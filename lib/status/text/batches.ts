@@ -10,7 +10,7 @@ import { printableCell } from "./cell_text.ts";
 import type { Column } from "./columns.ts";
 import { type Cell, table, type TextOptions } from "./table.ts";
 
-/** On a narrower terminal, only the start of each id is shown. */
+/** On a narrower terminal, only the start of each id and of each state is shown. */
 const WHOLE_IDS_MIN_COLUMNS = 132;
 /** The characters of an id that encode its time. */
 export const ID_START_LENGTH = 10;
@@ -28,6 +28,13 @@ const COLUMNS: readonly Column[] = [
   { head: "COMMAND OR CHECKS", weight: 2 },
 ];
 
+/** In their place on a narrow terminal. */
+const NARROW_COLUMNS: Readonly<Record<string, Column>> = {
+  "STATE": { head: "STATE", fixed: true },
+  "SENDER": { head: "SENDER", weight: 2 },
+  "COMMAND OR CHECKS": { head: "SUBJECT", weight: 2 },
+};
+
 /** A row for each batch. `nowMs` is the present Unix time, for their ages. */
 export function batchesText(
   batches: readonly BatchInfo[],
@@ -39,13 +46,14 @@ export function batchesText(
   const whole = { whole: !terminal || verbose };
   const isNarrow = columns < WHOLE_IDS_MIN_COLUMNS && !verbose;
   const idLength = isNarrow ? distinctLength(batches.map(({ batchId }) => batchId)) : Infinity;
+  const showsRepairs = !isNarrow || batches.some(({ counts }) => counts?.repaired);
   const rows = batches.map((batch): Cell[] => {
     const { counts } = batch;
     const failing = (counts?.notPassing ?? 0) + (counts?.refused ?? 0);
     return [
       { text: printableCell(batch.batchId.slice(0, idLength)) },
       { text: shortAgeText(nowMs - batch.issuedAtMs) },
-      { text: stateText(batch, { nowMs }) },
+      { text: stateText(batch, { nowMs, isShort: isNarrow }) },
       { text: printableCell(senderText(batch) ?? "") },
       { text: printableCell(batch.origin) },
       {
@@ -53,12 +61,13 @@ export function batchesText(
         style: isOpen(batch) ? "yellow" : "plain",
       },
       { text: counts === undefined ? "-" : String(failing), style: failing > 0 ? "red" : "plain" },
-      { text: String(counts?.repaired ?? "-") },
+      { text: showsRepairs ? String(counts?.repaired ?? "-") : "" },
       { text: printableCell(targetText(batch.target), whole) },
       { text: contentText(batch, verbose) },
     ];
   });
-  return table(COLUMNS, { ...options, rows });
+  const heads = isNarrow ? COLUMNS.map((each) => NARROW_COLUMNS[each.head] ?? each) : COLUMNS;
+  return table(heads, { ...options, rows });
 }
 
 /** The length at which the starts of all ids differ. */

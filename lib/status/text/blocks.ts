@@ -4,8 +4,9 @@
  * @module
  */
 import { COLUMN_GAP } from "./columns.ts";
-import { cutText, displayWidth } from "./display_width.ts";
+import { displayWidth } from "./display_width.ts";
 import { type Cell, cutHint, paint, table, type TextOptions, usedColumns } from "./table.ts";
+import { CONTINUED, wrapLines } from "./wrap.ts";
 
 const INDENT = "  ";
 
@@ -79,27 +80,5 @@ export function labelledText(label: Cell, text: string, options: ScreenOptions):
 /** A text in lines that fit the terminal; those after the first are indented. */
 export function wrappedText(text: string, { columns }: ScreenOptions): string {
   if (displayWidth(text) <= columns) return `${text}\n`;
-  return `${wrapLines(text, columns - 2 * INDENT.length).join(`\n${INDENT}${INDENT}`)}\n`;
-}
-
-/** Breaks a text at blanks, but not within a quoted command of `gcheck`. A longer word is split. */
-function wrapLines(text: string, width: number): string[] {
-  const lines = [""];
-  for (const [, gap = "", word = ""] of text.matchAll(/( *)("gcheck [^"]{1,50}"\S*|[^ ]+)/g)) {
-    const joined = lines.at(-1) + gap + word;
-    if (displayWidth(joined) <= width) lines[lines.length - 1] = joined;
-    else lines.push(...splitWord(word, width));
-  }
-  return lines.filter(Boolean);
-}
-
-function splitWord(word: string, width: number): string[] {
-  const parts: string[] = [];
-  let rest = word;
-  while (displayWidth(rest) > width) {
-    const start = cutText(rest, width).slice(0, -1) || String.fromCodePoint(rest.codePointAt(0)!);
-    parts.push(start);
-    rest = rest.slice(start.length);
-  }
-  return [...parts, rest];
+  return `${wrapLines(text, columns - CONTINUED.length).join(`\n${CONTINUED}`)}\n`;
 }

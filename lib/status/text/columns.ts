@@ -25,19 +25,20 @@ const MIN_WIDTH = 4;
 
 /**
  * The columns that are shown, with their widths. Leaves out optional columns from the right, and then
- * narrows the widest of the others, until all fit in `maxWidth`.
+ * narrows the widest of the others, until all fit in `maxWidth`. Heads are cut last.
  */
 export function fitColumns<T extends Column & { readonly width: number }>(
   columns: readonly T[],
   maxWidth: number,
 ): T[] {
-  const fits = (widths: readonly number[]) =>
-    widths.reduce((sum, width) => sum + width + COLUMN_GAP, -COLUMN_GAP) <= maxWidth;
+  const fits = (widths: readonly number[]) => totalWidth(widths) <= maxWidth;
   const shown = [...columns];
   const limited = (limit: number, { cutFixed = false } = {}) =>
-    shown.map(({ width, weight = 1, fixed }) =>
-      fixed && !cutFixed ? width : Math.min(width, Math.max(MIN_WIDTH, Math.floor(limit * weight)))
-    );
+    shown.map(({ head, width, weight = 1, fixed }) => {
+      if (fixed && !cutFixed) return width;
+      const least = cutFixed ? MIN_WIDTH : Math.max(MIN_WIDTH, head.length);
+      return Math.min(width, Math.max(least, Math.floor(limit * weight)));
+    });
   while (!fits(limited(READABLE_WIDTH))) {
     const last = shown.findLastIndex(({ optional }) => optional);
     if (last === -1) break;
@@ -49,4 +50,21 @@ export function fitColumns<T extends Column & { readonly width: number }>(
   while (limit > 0 && !fits(limited(limit, { cutFixed }))) limit -= 0.5;
   const widths = limited(limit, { cutFixed });
   return shown.map((column, at) => ({ ...column, width: widths[at]! }));
+}
+
+/** The columns that fit whole in `maxWidth` after the widest have been left out. The first one stays. */
+export function keepWholeColumns<T extends { readonly width: number }>(
+  columns: readonly T[],
+  maxWidth: number,
+): T[] {
+  const shown = [...columns];
+  while (shown.length > 1 && totalWidth(shown.map(({ width }) => width)) > maxWidth) {
+    const widest = shown.slice(1).reduce((most, each) => each.width >= most.width ? each : most);
+    shown.splice(shown.indexOf(widest), 1);
+  }
+  return shown;
+}
+
+function totalWidth(widths: readonly number[]): number {
+  return widths.reduce((sum, width) => sum + width + COLUMN_GAP, -COLUMN_GAP);
 }

@@ -5,6 +5,7 @@
  */
 import type { CommandOutput } from "../../model/check.ts";
 import { blockOf, linesOf } from "./action_output.ts";
+import { withPlainShellName } from "../cause.ts";
 import { foldNames } from "../name_list.ts";
 import type { NodeResults } from "../node_results.ts";
 import { printable } from "../../base/printable.ts";
@@ -20,12 +21,20 @@ export interface OutputGroup {
 /** The outputs by check, the most common one first; empty if no check asks for them. */
 export function commandOutputs(
   nodes: readonly NodeResults[],
-  { verbose = false, isCompared }: {
+  { verbose = false, terminal = false, isCompared }: {
+    readonly terminal?: boolean;
     readonly verbose?: boolean;
     readonly isCompared?: boolean | undefined;
   },
 ): string {
-  const byCheck = Map.groupBy(groupOutputs(nodes), ({ check }) => check);
+  const groups = Array.from(
+    groupOutputs(nodes),
+    (group) =>
+      terminal && !verbose
+        ? { ...group, output: { ...group.output, text: withPlainShellName(group.output.text) } }
+        : group,
+  );
+  const byCheck = Map.groupBy(groups, ({ check }) => check);
   return Array.from(byCheck.values(), (same) => {
     const [most, ...others] = same.toSorted((a, b) => b.nodes.length - a.nodes.length);
     if (most === undefined) return "";

@@ -91,7 +91,8 @@ function blockRow({ first, nodes, cells }: Row, options: HistoryTextOptions, cou
   let [name = "", , cause = "", action = ""] = cells.map(({ text }) => text);
   if ("result" in first && count > 1) {
     name = `${count} checks of ${first.schedule}`;
-    [cause, action] = [`"gcheck history ${first.schedule}" lists them`, ""];
+    const hint = `"gcheck history ${first.schedule}" lists them`;
+    [cause, action] = [options.completeHints?.(hint) ?? hint, ""];
   } else if ("result" in first) {
     // "gcheck status" and -v show where the cause comes from.
     [cause] = explainResult(first.result);

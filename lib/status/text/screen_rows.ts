@@ -5,7 +5,7 @@
 import { printable } from "../../base/printable.ts";
 import { type CheckResult, endText } from "../../model/check.ts";
 import { isHeldReason } from "../../model/held_reason.ts";
-import { splitReason } from "../cause.ts";
+import { splitReason, withPlainShellName } from "../cause.ts";
 import { describeNames } from "../name_list.ts";
 import { type BlockRow, labelledText, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
 import { actionLine } from "../../model/action_line.ts";
@@ -64,7 +64,8 @@ export function explainAction(result: CheckResult): string {
   const { action } = result;
   if (action === undefined) return "";
   return printable(
-    explainHold(result) ?? [endText(action.end), actionLine(action)].filter(Boolean).join(": "),
+    explainHold(result) ??
+      [endText(action.end), withPlainShellName(actionLine(action))].filter(Boolean).join(": "),
   );
 }
 

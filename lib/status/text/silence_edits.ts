@@ -26,14 +26,18 @@ export function spanFrom(nowMs: number, suffix = ""): SpanFormat {
       : `in ${length(fromMs - nowMs)}, for ${length(untilMs - fromMs)}`;
 }
 
-/** The text of a silence with its period in another form, and without a scope of all checks. */
+/** The text of a silence with its period in another form, and without `*` for all checks or members. */
 export function shortenSilence(text: string, format: SpanFormat): string {
-  return text.replace(/^(holds [a-z ]+) of \*\/\* on /, "$1 on ").replace(SPAN, (...match) => {
-    const { lead = "", from, until } = match.at(-1);
-    if (lead.includes("resolved")) return " until it is resolved";
-    const fromMs = from === undefined ? {} : { fromMs: Date.parse(from) };
-    return `${lead} ${format({ ...fromMs, untilMs: Date.parse(until) })}`;
-  });
+  return text.replace(/^(holds [a-z ]+) of \*\/\* on /, "$1 on ")
+    .replace(/^(keeps|(?:holds|accepts) [^:]*? on) \* /, "$1 all members ").replace(
+      SPAN,
+      (...match) => {
+        const { lead = "", from, until } = match.at(-1);
+        if (lead.includes("resolved")) return " until it is resolved";
+        const fromMs = from === undefined ? {} : { fromMs: Date.parse(from) };
+        return `${lead} ${format({ ...fromMs, untilMs: Date.parse(until) })}`;
+      },
+    );
 }
 
 /** What follows the label of a silence's edit: `web-3 for 1h: new disk`. An ended one has no period. */

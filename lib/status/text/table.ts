@@ -2,12 +2,13 @@
  * Renders a table for a terminal: aligned columns, and colors if wanted.
  * @module
  */
-import { type Column, COLUMN_GAP, fitColumns } from "./columns.ts";
+import { type Column, COLUMN_GAP, fitColumns, keepWholeColumns } from "./columns.ts";
 import { memberNoun } from "./counts.ts";
 import { cutNames, cutText, displayWidth } from "./display_width.ts";
+import { type ProseOptions, proseText } from "./wrap.ts";
 
 /** How text for people is laid out. */
-export interface TextOptions {
+export interface TextOptions extends ProseOptions {
   /** Whether to use colors. */
   readonly color: boolean;
   /** Whether the text goes to a terminal: long cells are cut there. */
@@ -54,8 +55,8 @@ export function paint(text: string, options: { style: Style; color: boolean }): 
 
 /**
  * Renders rows under their heads, one line each, and leaves out columns that are empty in every row.
- * With `columns` and without `verbose`, no line is wider than that. A last line says if something
- * was cut or left out. On a terminal, the head `NODE` is `MEMBER`.
+ * With `columns`, no line is wider than that. A last line says if something was cut or left out; with
+ * `verbose`, the widest cells stand below their rows instead. On a terminal, the head `NODE` is `MEMBER`.
  */
 export function table(
   heads: readonly (string | Column)[],
@@ -76,9 +77,9 @@ export function table(
     );
     return { ...column, index, width };
   });
-  const shown = maxWidth === undefined
+  const shown = options.columns === undefined
     ? used.map((column) => ({ ...column, width: Math.min(column.width, COLUMN_MAX_WIDTH) }))
-    : fitColumns(used, maxWidth);
+    : (verbose ? keepWholeColumns : fitColumns)(used, options.columns);
   const whole = [
     shown.map(({ head }): Cell => ({ text: head, style: "bold" })),
     ...rows.map((row) => shown.map(({ index }) => row[index] ?? { text: "" })),
@@ -96,8 +97,14 @@ export function table(
     );
   const hidden = used.filter(({ index }) => !shown.some((column) => column.index === index));
   const widths = shown.map(({ width }) => width);
-  return lines.map((line) => lineText(line, widths, color)).join("") +
-    cutHint(isCut, hidden.map(({ head }) => head));
+  const texts = lines.map((line) => lineText(line, widths, color));
+  if (!verbose) return texts.join("") + cutHint(isCut, hidden.map(({ head }) => head));
+  const below = rows.map((row) =>
+    hidden.filter(({ index }) => row[index]?.text).map(({ head, index }) =>
+      proseText(`  ${head.toLowerCase()}: ${row[index]!.text}\n`, { columns: options.columns })
+    ).join("")
+  );
+  return texts.map((text, at) => text + (below[at - 1] ?? "")).join("");
 }
 
 /** The indexes of the columns that have text in some row. */

@@ -91,7 +91,7 @@ Deno.test("changes to a cluster of three", async (test) => {
     await session.type(CONTROL_C);
     const { code, screen } = await session.ended();
     assertEquals(code, 130);
-    const [, id = ""] = /roll-out (\w+) is paused.*\n.* resume \1\n.* cancel \1\n/.exec(screen) ??
+    const [, id = ""] = /roll-out (\w+) is paused[^]* resume \1\n.* cancel \1\n/.exec(screen) ??
       [];
     assert(id !== "", screen);
     assertStringIncludes((await gcheck(origin, "results", id)).stdout, "paused at stage 1 of 2");

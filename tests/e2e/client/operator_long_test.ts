@@ -9,7 +9,7 @@ import { PATIENCE_MS, TestCluster } from "../../support/cluster.ts";
 import type { GossipcheckNode } from "../../support/gossipcheck_node.ts";
 import { eventually, mustRun, runCommand } from "../../support/process.ts";
 import { commandOf } from "../../support/programs.ts";
-import { runOnTerminal, type TerminalOptions } from "../../support/terminal.ts";
+import { runOnTerminal, type TerminalOptions, unwrapped } from "../../support/terminal.ts";
 import { running, testRelease } from "../../upgrade/programs.ts";
 
 function onTerminal(node: GossipcheckNode, args: readonly string[], options?: TerminalOptions) {
@@ -58,12 +58,15 @@ Deno.test("slips, and what happened", async (t) => {
     const flags = await onTerminal(web1, ["run", ...slip]);
     assertEquals(flags.code, 2);
     assertMatch(
-      flags.screen,
+      unwrapped(flags.screen),
       /^gcheck: -nodes and -dry-run after the command .* nothing was sent\n$/,
     );
     const tag = await onTerminal(web1, ["-target=rol!=db", "run", stamp]);
     assertEquals(tag.code, 2);
-    assertStringIncludes(tag.screen, 'tag or fact "rol": the nearest known one is "role"');
+    assertStringIncludes(
+      unwrapped(tag.screen),
+      'tag or fact "rol": the nearest known one is "role"',
+    );
     assertEquals(await batches(web1), []);
   });
 
@@ -79,7 +82,10 @@ Deno.test("slips, and what happened", async (t) => {
     const tag = await onTerminal(web1, ["-target=rol!=db", "run", stamp], {
       redirect: "</dev/null",
     });
-    assertMatch(tag.screen, /gcheck: warning: flag -target: no member has a tag or fact "rol"/);
+    assertMatch(
+      unwrapped(tag.screen),
+      /gcheck: warning: flag -target: no member has a tag or fact "rol"/,
+    );
     assertEquals([tag.code, cluster.stamps().length], [0, 7]);
   });
 
@@ -246,7 +252,7 @@ testRelease("0.1.0", "reports with a member, a daemon and a client of %s", async
   assertStringIncludes((await runCommand(oldClient)).stdout, sent.batch!);
 
   const { screen, code } = await onTerminal(old, ["-target=rol!=db", "run", "true"]);
-  assertEquals([code, screen.includes('the nearest known one is "role"')], [2, true]);
+  assertEquals([code, unwrapped(screen).includes('the nearest known one is "role"')], [2, true]);
   const nagios = await gcheck(old, "-output=nagios", "run", "true");
   assertMatch(nagios.stdout, /^GOSSIPCHECK OK - 2 nodes answered/);
   const since = await gcheck(old, "results", "-since=1h");

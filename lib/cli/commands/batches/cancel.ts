@@ -7,6 +7,7 @@ import { printable } from "../../../base/printable.ts";
 import { cancelRecord } from "../../../status/records/json_records.ts";
 import type { BatchEnd } from "../../../status/read_model.ts";
 import { type Output, printOutput } from "../../output.ts";
+import { proseText } from "../../../status/text/wrap.ts";
 import { memberNoun } from "../../../status/text/counts.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
@@ -34,7 +35,7 @@ export async function cancel(context: CommandContext): Promise<number> {
 /** The output of `cancel`. */
 export function cancelOutput(cancellation: Cancellation): Output {
   return {
-    text: (options) => cancelText(cancellation, memberNoun(options)),
+    text: (options) => proseText(cancelText(cancellation, memberNoun(options)), options),
     document: cancelRecord(cancellation),
   };
 }

@@ -5,16 +5,16 @@
  */
 import { type BatchId, ID_CHARACTERS, isBatchId, issueTimeOf } from "../../../model/id.ts";
 import type { BatchInfo } from "../../../status/read_model.ts";
-import { formatAddress } from "../../../base/address.ts";
 import { UsageError } from "../../../base/errors.ts";
-import { CLIENT_FLAGS } from "../../client_flags.ts";
-import { printable } from "../../../base/printable.ts";
+import { hintedCommand } from "../../hints.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf, repliesIfKnown } from "../daemon_replies.ts";
 import { withReplies } from "../send_ahead.ts";
 
 /** Maximum length of an argument quoted in an error, in characters. */
 const QUOTED_MAX_LENGTH = 40;
+/** Words for the newest batch. */
+const NEWEST = /^(?:last|latest|newest|recent|prev|previous)$/i;
 
 /**
  * Resolves `typed` to a batch id. A complete id is returned without asking the daemon; the first
@@ -34,6 +34,12 @@ export async function batchIdOf(
     const [newest] = (await apiOf(context).ask({ type: "batches" })).batches;
     if (newest === undefined) throw new UsageError("this daemon knows no recent batch");
     return newest.batchId;
+  }
+  if (NEWEST.test(typed)) {
+    const hint = command === "results"
+      ? `for the newest, use "${seeLater(context, "last")}"`
+      : `the newest may be somebody else's, so give an id from "${seeLater(context, undefined)}"`;
+    throw new UsageError(`${quoted(typed)} is not a batch id: ${hint}`);
   }
   // Ids begin with a digit, and most names of schedules with a letter.
   if ((command === "pause" || command === "resume") && /^[a-z][\w.-]*$/i.test(typed)) {
@@ -119,35 +125,25 @@ function quoted(typed: string): string {
   );
 }
 
-/** The command line that shows a batch, or lists all, with the same `-cluster` or `-server`. */
+/** The command line that shows a batch, or lists all. */
 export function seeLater(context: CommandContext, batchId: string | undefined): string {
-  return commandLine(context, ["results", batchId]);
+  return hintedCommand(
+    context.settings,
+    batchId === undefined ? ["results"] : ["results", batchId],
+  );
 }
 
-/** The command line that cancels a batch, with the same `-cluster` or `-server`. */
+/** The command line that cancels a batch. */
 export function cancelCommand(context: CommandContext, batchId: string): string {
-  return commandLine(context, ["cancel", printable(batchId)]);
+  return hintedCommand(context.settings, ["cancel", batchId]);
 }
 
-/** The command line that pauses a roll-out, with the same `-cluster` or `-server`. */
+/** The command line that pauses a roll-out. */
 export function pauseCommand(context: CommandContext, batchId: string): string {
-  return commandLine(context, ["pause", printable(batchId)]);
+  return hintedCommand(context.settings, ["pause", batchId]);
 }
 
-/** The command line that resumes a roll-out, with the same `-cluster` or `-server`. */
+/** The command line that resumes a roll-out. */
 export function resumeCommand(context: CommandContext, batchId: string): string {
-  return commandLine(context, ["resume", printable(batchId)]);
-}
-
-function commandLine({ settings }: CommandContext, words: readonly (string | undefined)[]): string {
-  const { cluster, namesServer } = settings;
-  const server = formatAddress(settings.server);
-  // The file of a cluster also has its token and its certificate.
-  const flags = cluster !== undefined && !namesServer
-    ? [`-cluster=${cluster}`]
-    : server === CLIENT_FLAGS.server.default
-    ? []
-    : [`-server=${server}`];
-  return ["gcheck", ...flags, ...words]
-    .filter((word) => word !== undefined).join(" ");
+  return hintedCommand(context.settings, ["resume", batchId]);
 }

@@ -121,3 +121,17 @@ Deno.test("first characters that match no known batch are refused, and no batch 
     assertEquals(error.exitStatus, 2);
   }
 });
+
+Deno.test("a word for the newest batch gets advice, and cancels nothing", async () => {
+  for (
+    const [line, advice] of [
+      ["results latest", 'use "gcheck results last"'],
+      ["cancel last", 'give an id from "gcheck results"'],
+      ["run -failed-of last true", 'give an id from "gcheck results"'],
+    ]
+  ) {
+    const bench = new CommandBench({ script: [[listOf(ID)]] });
+    await assertRejects(() => bench.run(...line.split(" ")), UsageError, advice);
+    assertEquals(bench.requests.filter(({ type }) => type === "cancel" || type === "check"), []);
+  }
+});

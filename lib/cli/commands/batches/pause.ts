@@ -16,13 +16,16 @@ import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { batchIdOf, cancelCommand, resumeCommand } from "./find_batch.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
+import { proseText } from "../../../status/text/wrap.ts";
 
 /** Pauses the roll-out whose id begins with the argument. Returns the exit status. */
 export async function pause(context: CommandContext): Promise<number> {
   const batchId = await batchIdOf(context, context.settings.argument ?? "");
   await apiOf(context).ask({ type: "pause", batchId });
   printOutput(context, {
-    text: () => pausedText(context, batchId),
+    // The commands on the further lines must stay whole.
+    text: (options) =>
+      pausedText(context, batchId).replace(/.*/, (line) => proseText(line, options)),
     document: { batch: batchId, paused: true },
   });
   return EXIT_STATUS.ok;

@@ -165,10 +165,23 @@ async function sendSteps(
         throw new Interrupted(`interrupted; ${describeChanged(changes)}; ${pending}`);
       });
     changes.push(change);
-    if (context.settings.output === "text") context.print(changeText(change, context));
+    const shown = context.terminal && context.settings.showsFiles
+      ? withoutContents(change, plan)
+      : change;
+    if (context.settings.output === "text") context.print(changeText(shown, context));
     if (change.failures) break;
   }
   return changes;
+}
+
+/** A change without the lines that only stand for the contents which `-diff` has shown. */
+function withoutContents(change: ScheduleChange, { next }: Step["plan"]): ScheduleChange {
+  const isFile = (check: string | undefined) =>
+    next.present?.checks.some(({ name, type }) => name === check && type === "file_equals");
+  const differences = change.differences?.filter(({ check, name }) =>
+    name !== "content" || !isFile(check)
+  );
+  return { ...change, ...differences && { differences } };
 }
 
 /** Such as `added: base, web; removed: old`. */

@@ -19,6 +19,7 @@ import {
   silenceOnScreen,
   silenceText,
 } from "../../../status/text/silences.ts";
+import { proseText } from "../../../status/text/wrap.ts";
 import { ageText } from "../../../status/text/times.ts";
 import { table, type TextOptions } from "../../../status/text/table.ts";
 import { type Output, printOutput } from "../../output.ts";
@@ -124,9 +125,10 @@ export function silencesOutput(
   context: CommandContext,
   silences: readonly (SilenceInfo & { readonly cluster?: string })[],
 ): Output {
+  const { terminal } = context;
   const until = (timeMs: number) => {
     const leftMs = Math.max(0, Math.round((timeMs - context.clock.wallMs()) / 1_000)) * 1_000;
-    if (context.terminal) return ageText(leftMs);
+    if (terminal) return ageText(leftMs);
     return leftMs > 3 * DAY_MS ? `${Math.round(leftMs / DAY_MS)}d` : formatDuration(leftMs);
   };
   const rows = silences.map((silence) => {
@@ -134,12 +136,14 @@ export function silencesOutput(
     const [schedule, check] = [namesOf(silence, "schedule"), namesOf(silence, "check")];
     const { nextAtMs, endsAtMs, untilMs = endsAtMs, windows } = silence;
     const names = [nodes && foldNames(nodes).join(","), target].filter(Boolean).join("; ") || "*";
-    const starts = [nextAtMs && until(nextAtMs), windows && `(${windows.cron})`].filter(Boolean);
+    const cron = windows?.cron ?? "";
+    const starts = [nextAtMs && until(nextAtMs), cron && !terminal && `(${cron})`].filter(Boolean);
     return [
       ...context.clusters ? [silence.cluster ?? ""] : [],
       id,
-      kindText(silence),
+      kindText(silence) || (terminal ? "silence" : ""),
       starts.join(" "),
+      terminal ? cron : "",
       until(untilMs),
       names,
       schedule,
@@ -151,7 +155,8 @@ export function silencesOutput(
     ...context.clusters ? ["CLUSTER"] : [],
     { head: "ID", fixed: true },
     { head: "KIND", fixed: true },
-    "STARTS IN",
+    { head: "STARTS IN", fixed: true },
+    { head: "CRON", fixed: true, optional: true },
     { head: "ENDS IN", fixed: true },
     "NODES",
     "SCHEDULE",
@@ -174,7 +179,7 @@ function namesOf(silence: SilenceInfo, field: "schedule" | "check"): string {
   return names.slice(0, 3).join(",") + (names.length > 3 ? ",…" : "");
 }
 
-/** Empty for a plain silence, so that a list of those has no such column. */
+/** Empty for a plain silence, so that a list of those has no such column in a pipe. */
 function kindText({ kind, hold }: SilenceInfo): string {
   return hold ? `only ${hold}` : kind ?? "";
 }
@@ -234,5 +239,5 @@ function changeText(done: SilenceChange, { clock }: CommandContext, options: Tex
   const until = change === "added" && isPlain ? `, until ${end}` : "";
   const effect = change === "added" && !isPlain ? `it ${text}` : undefined;
   return receiptsText(`${kind ?? "silence"} ${id} ${change}${until}`, receipts, options) +
-    (effect ? `${printable(effect)}\n` : "");
+    (effect ? proseText(`${printable(effect)}\n`, options) : "");
 }

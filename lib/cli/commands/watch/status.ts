@@ -71,10 +71,15 @@ export async function showStatus(
 
 /** The options of a status on a terminal that follow from the command line and the present moment. */
 export function screenOptions(
-  { settings: { argument, watch }, clock, readHeight }: CommandContext,
-): Pick<StatusScreenOptions, "nowMs" | "isNamed" | "rows"> {
+  { settings: { argument, watch }, clock, readHeight, completeHints }: CommandContext,
+): Pick<StatusScreenOptions, "nowMs" | "isNamed" | "rows" | "completeHints"> {
   const isNamed = argument !== undefined;
-  return { nowMs: clock.wallMs(), isNamed, rows: watch ? undefined : readHeight?.() };
+  return {
+    nowMs: clock.wallMs(),
+    isNamed,
+    completeHints,
+    rows: watch ? undefined : readHeight?.(),
+  };
 }
 
 /** Shows the events. Returns the exit status: 3 if those of a member are missing. */

@@ -161,3 +161,21 @@ Deno.test("a member that is down makes the status red, comes first, and keeps ex
   assertEquals(shown.status, 3);
   assertMatch((await gcheck("status", status)).stdout, /^INCOMPLETE /m);
 });
+
+Deno.test("a tag in -nodes suggests -target, if the command takes that", async () => {
+  assertStringIncludes((await gcheck("status -nodes role=web", TALL)).stderr, "-target 'role=web'");
+  assertNotMatch((await gcheck("history -nodes role=web", TALL)).stderr, /-target/);
+});
+
+Deno.test("-v on a terminal cuts nothing, and fits its width", async () => {
+  const { stdout } = await gcheck("status -v", member([FAILED]), TERMINAL);
+  assertMatch(stdout, /^ {2}action: exit 1: cp: error writing x: No space left on device$/m);
+  assertEquals(stdout.split("\n").filter(({ length }) => length > 80), []);
+});
+
+Deno.test("a terminal does not show how the shell of an action was started", async () => {
+  const output = "gossipcheck-action: 1: eval: mend: not found";
+  const status = member([failure({ type: "exited", code: 127 }, output)]);
+  assertStringIncludes((await gcheck("status", status, TERMINAL)).stdout, ": sh: mend: not found");
+  assertStringIncludes((await gcheck("status", status)).stdout, output);
+});

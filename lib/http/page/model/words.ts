@@ -6,6 +6,7 @@ import { failureLine } from "../../../model/action_line.ts";
 import { isHeldReason } from "../../../model/held_reason.ts";
 import { formatDuration } from "../../../base/duration.ts";
 import { printable } from "../../../base/printable.ts";
+import { withPlainShellName } from "../../../status/cause.ts";
 import type { ActionRecord, PerformanceRecord } from "../../../status/records/json_types.ts";
 import type { ScheduleRecord } from "../../../status/records/schedule_records.ts";
 import type { SilenceRecord } from "../../../status/silence_model.ts";
@@ -108,7 +109,7 @@ export function describeActionEnd(
 /** How an action has ended, and if it has failed, the line with its error: `exit 1: no such unit`. */
 export function describeAction(action: ActionRecord): string {
   const line = action.code === 0 ? "" : failureLine(action.output ?? "");
-  return describeActionEnd(action) + (line && `: ${line}`);
+  return describeActionEnd(action) + (line && `: ${withPlainShellName(line)}`);
 }
 
 /** When a schedule runs. */

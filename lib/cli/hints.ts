@@ -1,0 +1,35 @@
+/**
+ * The commands that `gcheck` suggests in its messages. They reach the same daemon as the command that
+ * was given, so they work as printed.
+ * @module
+ */
+import { formatAddress } from "../base/address.ts";
+import { printable } from "../base/printable.ts";
+import { quoteWord } from "../base/quote.ts";
+import { CLIENT_FLAGS, type ClientSettings } from "./client_flags.ts";
+import { findCommand, takesFlag } from "./definitions/groups.ts";
+
+/** The start of a quoted command, unless the words after it say that it is for another member. */
+const QUOTED_COMMAND = /"gcheck ([a-z][a-z-]*)(?=[^"]*"(?! there| on a))/g;
+
+/** A command line with the flags that reach the daemon: `gcheck -cluster=eu results ID`. */
+export function hintedCommand(settings: ClientSettings, words: readonly string[]): string {
+  const { cluster, namesServer, server, credentialFlags = [] } = settings;
+  const address = `${server.tls ? "tls://" : ""}${formatAddress(server)}`;
+  // The file of a cluster has its servers, its token and its certificate.
+  const needsServer = cluster === undefined ? address !== CLIENT_FLAGS.server.default : namesServer;
+  const flags = [
+    ...cluster === undefined ? [] : [`-cluster=${cluster}`],
+    ...needsServer ? [`-server=${address}`] : [],
+    ...credentialFlags,
+  ];
+  return printable(["gcheck", ...flags.map(quoteWord), ...words].join(" "));
+}
+
+/** Adds those flags to each command in double quotes that asks a daemon. */
+export function completeHints(settings: ClientSettings, text: string): string {
+  return text.replace(QUOTED_COMMAND, (start, word) => {
+    const command = findCommand(word);
+    return command && takesFlag(command, "cluster") ? `"${hintedCommand(settings, [word])}` : start;
+  });
+}

@@ -1,0 +1,53 @@
+/**
+ * Breaks text into lines that fit a terminal.
+ * @module
+ */
+import { cutText, displayWidth } from "./display_width.ts";
+
+/** The indent of a line that continues a sentence. */
+export const CONTINUED = "    ";
+/** After its blanks, what stays on one line: a quoted command, an exit status, a count with its noun, or a word. */
+const UNBROKEN =
+  /( *)("gcheck [^"]{1,300}"\S*|exit \d+\S*|\d(?:[\d,]*\d)? [a-z]{1,12}[,;:]?(?![^ ])|[^ ]+)/g;
+
+/** Options of `proseText`. */
+export interface ProseOptions {
+  /** The width of the terminal; absent for a pipe. */
+  readonly columns?: number | undefined;
+  /** Adds the flags that reach the daemon to the commands that a text suggests. Only for a terminal. */
+  readonly completeHints?: ((text: string) => string) | undefined;
+}
+
+/**
+ * Lines of prose for people. On a terminal, each is wrapped, and its commands are completed. A long word
+ * stays whole, so that it can be copied.
+ */
+export function proseText(text: string, { columns, completeHints }: ProseOptions): string {
+  if (columns === undefined) return text;
+  return (completeHints?.(text) ?? text).replace(/^.+$/gm, (line) => {
+    if (displayWidth(line) <= columns) return line;
+    return wrapLines(line, columns - CONTINUED.length, { splits: false }).join(`\n${CONTINUED}`);
+  });
+}
+
+/** Breaks a text at blanks. With `splits`, a longer word is split, unless it is a command. */
+export function wrapLines(text: string, width: number, { splits = true } = {}): string[] {
+  const lines = [""];
+  for (const [, gap = "", word = ""] of text.matchAll(UNBROKEN)) {
+    const joined = lines.at(-1) + gap + word;
+    if (displayWidth(joined) <= width) lines[lines.length - 1] = joined;
+    else lines.push(...splits && !word.startsWith('"gcheck ') ? splitWord(word, width) : [word]);
+  }
+  return lines.filter(Boolean);
+}
+
+function splitWord(word: string, width: number): string[] {
+  const parts: string[] = [];
+  let rest = word;
+  while (displayWidth(rest) > width) {
+    const start = cutText(rest, width).slice(0, -1) || String.fromCodePoint(rest.codePointAt(0)!);
+    parts.push(start);
+    rest = rest.slice(start.length);
+  }
+  return [...parts, rest];
+}
