@@ -11,6 +11,7 @@ import {
 } from "../support/hosts/container_checks.ts";
 
 const updates = (fields: Record<string, string | number>) => ({ type: "updates", ...fields });
+const PREVIEW = { ...updates({ pending: 0 }), preview: true };
 
 /** Rows that hold if exactly these packages or patches are counted. */
 function counts(field: "pending" | "security", names: readonly string[]): Row[] {
@@ -116,7 +117,11 @@ containerTest(
       upgrade | awk '/^Inst/ { print $2 }'`,
     );
     assertEquals(security, ["fixed", "held", "pinned", "superseded"]);
-    await assertRows(container, [...counts("pending", pending), ...counts("security", security)]);
+    await assertRows(container, [...counts("pending", pending), ...counts("security", security), [
+      PREVIEW,
+      "fail",
+      "superseded 1 -> 3",
+    ]]);
 
     await container.sh("mv /repos/dists/two-security /repos/dists/moved");
     await assertOldestCounts(container, "two-security", "apt-get update");
@@ -188,7 +193,11 @@ containerTest("updates agrees with dnf", async (container) => {
   await container.sh("echo exclude=held >>/etc/dnf/dnf.conf");
   const pending = await lines(container, "dnf -q -C repoquery --upgrades --qf '%{name}'");
   assertEquals(pending, ["bugfix", "fixed", "plain", "superseded"]);
-  await assertRows(container, [...counts("pending", pending), ...counts("security", security)]);
+  await assertRows(container, [...counts("pending", pending), ...counts("security", security), [
+    PREVIEW,
+    "fail",
+    "superseded -> 3-1",
+  ]]);
 
   await container.sh("mv /repos/fixes /repos/moved");
   await assertOldestCounts(container, "fixes", "dnf makecache --refresh");
@@ -216,7 +225,11 @@ containerTest("updates agrees with zypper", async (container) => {
   await container.sh("zypper addlock held && zypper addlock -t patch FIX-held");
   const pending = await column("list-updates", 3);
   assertEquals(pending, ["bugfix", "fixed", "plain", "superseded"]);
-  await assertRows(container, [...counts("pending", pending), ...counts("security", security)]);
+  await assertRows(container, [...counts("pending", pending), ...counts("security", security), [
+    PREVIEW,
+    "fail",
+    "superseded 1-1 -> 3-1",
+  ]]);
 
   await container.sh("mv /repos/fixes /repos/moved");
   await assertOldestCounts(container, "fixes", "zypper -n refresh");

@@ -199,3 +199,15 @@ Deno.test("a job with a dead repository patches and restarts once, and ends its 
     assertEquals(member.daemon.drains.of("n1"), undefined);
   }
 });
+
+Deno.test("a dry run shows a terminal the versions and a reboot, and a pipe the names", async () => {
+  const { world, origin, packages } = await patchedWorld();
+  using _ = world;
+  packages.published = ["bash", "kernel"];
+  const shown = async (context) => (await origin.gcheck("patch -dry-run", { context })).stdout;
+  assertMatch(
+    await shown({ terminal: true, columns: 80 }),
+    /\| bash 1 -> 2\n {2}\| kernel 1 -> 2\n {2}\| may require a reboot: kernel\n/,
+  );
+  assertMatch(await shown({}), /\| bash\n {2}\| kernel\n(?! {2}\|)/);
+});

@@ -70,6 +70,12 @@ export const APT: PackageManager = {
     return captures(await askInScope(PENDING_SCRIPT, scope, context), /^Inst (\S+) \[/gm);
   },
 
+  async versions(scope, context) {
+    const plan = await askInScope(PENDING_SCRIPT, scope, context);
+    const found = plan.matchAll(/^Inst (\S+) \[(\S+)\] \(([^\s)]+)/gm);
+    return new Map(found.map(([, name, old, next]) => [name!, `${old} -> ${next}`]));
+  },
+
   async security(scope, context) {
     return lackingSecurityFixes(
       await askInScope(POLICY_SCRIPT, { ...scope, exclude: [] }, context),

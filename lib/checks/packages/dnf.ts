@@ -84,6 +84,12 @@ function dnfOrYum(name: "dnf" | "yum"): PackageManager {
     },
     pending: ({ repositories, exclude }, context) =>
       updates([...exclude.map((each) => `--exclude=${each}`), ...only(repositories)], context),
+    async versions({ repositories }, context) {
+      const list = await query(name, ["check-update", ...only(repositories)], context);
+      // The version of a long name stands on the next line.
+      const found = list.matchAll(/^([^\s:]+)\.\w+\s+(\S+)/gm);
+      return new Map(found.map(([, each, next]) => [each!, `-> ${next}`]));
+    },
     security: ({ repositories }, context) =>
       updates(["--security", ...WITH_HELD, ...only(repositories)], context),
   };

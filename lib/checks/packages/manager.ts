@@ -34,6 +34,8 @@ export interface PackageManager {
   repositories(context: ProbeContext): Promise<readonly Repository[]>;
   /** The packages that an upgrade would replace. */
   pending(scope: UpdateScope, context: ProbeContext): Promise<readonly string[]>;
+  /** By pending package, `OLD -> NEW`, or `-> NEW` if the manager does not print the installed version. */
+  versions?(scope: UpdateScope, context: ProbeContext): Promise<ReadonlyMap<string, string>>;
   /** The packages that lack a security fix, even if they are held; absent if it cannot know. */
   security?(scope: UpdateScope, context: ProbeContext): Promise<readonly string[]>;
   /** What an installation has left unfinished, each in a few words; absent if it cannot know. */

@@ -8,6 +8,10 @@ import type { PackageManager, UpdateScope } from "./manager.ts";
 import { isExcluded } from "./exclusion.ts";
 import { PACKAGES_VARIABLE } from "./script.ts";
 
+/** The packages whose update commonly requires a reboot, by their names in the distributions. */
+const REBOOTING =
+  /^(?:linux-(?:image-.+|firmware)|kernel(?:-core|-default(?:-base)?|-uek|-rt)?|libc6|glibc|systemd|dbus(?:-1|-broker|-daemon)?|microcode_ctl|\w+-microcode)(?::\w+)?$/;
+
 /** The updates of a host within a scope. All methods reject with `HostError`. */
 export class Updates {
   readonly #manager: PackageManager;
@@ -25,6 +29,16 @@ export class Updates {
   /** What a repair would change, by the answers so far. */
   get due(): string[] {
     return [...this.#due].sort();
+  }
+
+  /** `due` with the versions that the manager knows, and a line if some of them may require a reboot. */
+  async preview(): Promise<{ readonly due: string[]; readonly notes: string[] }> {
+    const versions = await this.#manager.versions?.(this.#scope, this.#context);
+    const causes = this.due.filter((name) => REBOOTING.test(name));
+    return {
+      due: this.due.map((name) => versions?.has(name) ? `${name} ${versions.get(name)}` : name),
+      notes: causes.length > 0 ? [`may require a reboot: ${causes.join(", ")}`] : [],
+    };
   }
 
   /** The updates that the answers so far lack because of `exclude`. */

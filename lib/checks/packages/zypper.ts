@@ -98,6 +98,15 @@ export const ZYPPER: PackageManager = {
     );
   },
 
+  async versions({ repositories }, context) {
+    const args = ["list-updates", ...zypperOnly(repositories)];
+    return new Map(
+      (await zypperElements("update", args, context)).map((
+        { name = "", edition, "edition-old": old = "" },
+      ) => [name, `${old} -> ${edition}`.trim()]),
+    );
+  },
+
   async security(scope, context) {
     // With XML output, zypper ignores --category.
     const args = ["list-patches", "--all", ...zypperOnly(scope.repositories)];

@@ -27,6 +27,8 @@ const LIST_MAX_AGE_MS = 7 * 86_400_000;
 const NAMES_MAX = 10;
 /** Names of packages that the output lists; they fit its limit. */
 const LISTED_MAX = 1_000;
+/** The same with their versions. */
+const PREVIEWED_MAX = 400;
 const NONE: Quantity = { expected: "0", matches: ({ number }) => number === 0 };
 
 /** The definition of `updates`. */
@@ -69,6 +71,11 @@ export const UPDATES: CheckType = defineCheckType({
       default: false,
       summary: "If true, the check also fails while apt, dnf or zypper calls a package unneeded, " +
         "and `repair` removes these. The running kernel and the newest one always stay.",
+    }),
+    preview: withDefault(BOOLEAN, {
+      default: false,
+      summary: "If true, the output of a failure lists the updates with their versions (apt, dnf " +
+        "and zypper), and names those that may require a reboot.",
     }),
     repair: withDefault(BOOLEAN, {
       default: false,
@@ -136,8 +143,14 @@ export const UPDATES: CheckType = defineCheckType({
     const { leftOut } = updates;
     const notes = leftOut.length === 0 ? [] : [`left out: ${firstOf(leftOut, LISTED_MAX)}`];
     if (outcome.status === "fail") {
-      const due = repair ? updates.due : [];
-      return withLines(outcome, [firstOf(due, LISTED_MAX, "\n"), ...notes]);
+      const listed = fields.preview
+        ? await updates.preview()
+        : { due: repair ? updates.due : [], notes: [] };
+      return withLines(outcome, [
+        firstOf(listed.due, fields.preview ? PREVIEWED_MAX : LISTED_MAX, "\n"),
+        ...listed.notes,
+        ...notes,
+      ]);
     }
     const outdated = [oldest, ...newer]
       .filter(({ ageMs }) => !fields.list_age?.expected && ageMs! > LIST_MAX_AGE_MS);

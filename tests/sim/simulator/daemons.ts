@@ -370,7 +370,7 @@ export class WorldDaemon {
    */
   async gcheck(
     line: string | readonly string[],
-    options: Partial<Pick<CommandParts, "file" | "input" | "folder" | "clock">> & {
+    options: Partial<Pick<CommandParts, "file" | "input" | "folder" | "clock" | "context">> & {
       readonly token?: Token;
     } = {},
   ): Promise<CommandResult> {
@@ -380,6 +380,7 @@ export class WorldDaemon {
       file: options.file ?? {},
       input: options.input,
       folder: options.folder,
+      context: options.context,
       client,
       clock: options.clock ?? world.operator.host.clock,
       timers: world.operator,

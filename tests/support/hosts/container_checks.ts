@@ -28,8 +28,8 @@ export function containerTest(
   });
 }
 
-/** A check, and its outcome: `pass`, `fail`, `error`, or an expression for `OUTCOME: REASON`. */
-export type Row = readonly [FieldValues, string | RegExp];
+/** A check, and its outcome: `pass`, `fail`, `error`, or an expression for `OUTCOME: REASON`. A line of its output may follow. */
+export type Row = readonly [FieldValues, string | RegExp, string?];
 
 /** The outcome of a check that passes if the tool says yes. */
 export function passIf(yes: boolean): string {
@@ -53,8 +53,11 @@ export async function assertRows(
   const { stdout, stderr } = await container.run(wrap(commandOf("gcheck", flags)), input);
   const results = stdout.split("\n").filter((line) => line !== "").map((line) => JSON.parse(line));
   assertEquals(results.filter(({ check }) => check).length, rows.length, stderr + stdout);
-  const wrong = rows.flatMap(([fields, expected], index) => {
+  const wrong = rows.flatMap(([fields, expected, line], index) => {
     const result = results.find(({ check }) => check === `row ${index}`);
+    if (line !== undefined && !result?.output?.split("\n").includes(line)) {
+      return [`${JSON.stringify(fields)} prints ${result?.output}; expected ${line}`];
+    }
     const found = `${result?.status}: ${result?.reason ?? ""}`;
     const isRight = expected instanceof RegExp ? expected.test(found) : expected === result?.status;
     return isRight ? [] : [`${JSON.stringify(fields)} is ${found}; expected ${expected}`];

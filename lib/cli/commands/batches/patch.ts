@@ -18,6 +18,7 @@ import { isTargeted } from "../../../status/member_selection.ts";
 import { foldNames } from "../../../status/name_list.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import type { CommandContext } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import { planForHosts, rebootCheck } from "./reboot.ts";
 
@@ -40,10 +41,11 @@ export async function planPatch(context: CommandContext): Promise<PlannedChange>
     ...(skipsUnavailable && { skip_unavailable: true }),
     ...(autoremoves && { autoremove: true }),
   };
+  const preview = await showsPreview(context) && { preview: true };
   const updates: Check = {
     name: "updates",
     type: "updates",
-    fields: { [onlySecurity ? "security" : "pending"]: 0, repair: true, ...options },
+    fields: { [onlySecurity ? "security" : "pending"]: 0, repair: true, ...options, ...preview },
     action: NO_COMMAND,
     detach: true,
     timeoutMs: LOOK_TIMEOUT_MS,
@@ -74,11 +76,21 @@ export async function planPatch(context: CommandContext): Promise<PlannedChange>
   });
 }
 
+/** Whether a dry run lists versions. Scripts get the names alone, and an older member would refuse it. */
+async function showsPreview(context: CommandContext): Promise<boolean> {
+  const { dryRun, output, target } = context.settings;
+  if (!dryRun || !context.terminal || output !== "text") return false;
+  const members = await apiOf(context).members();
+  return !members.some((member) => isTargeted(member, target) && lacksOptions(member));
+}
+
+function lacksOptions(member: MemberInfo): boolean {
+  return member.runsGossipcheck && member.state !== "left" && !supports(member, "patch_options");
+}
+
 /** A member without the options would install the updates, and then fail at the restart. */
 function requireOptions(members: readonly MemberInfo[]): void {
-  const tooOld = members.filter((member) =>
-    member.runsGossipcheck && member.state !== "left" && !supports(member, "patch_options")
-  );
+  const tooOld = members.filter(lacksOptions);
   if (tooOld.length === 0) return;
   throw new UsageError(
     "-restart, -autoremove, -exclude and -skip-unavailable need gossipcheckd " +
