@@ -358,11 +358,11 @@ class AlertAudit {
     const [last, { waitMs, repeatMs }] = [told.at(-1)!, this.#story];
     const { isAlertmanager } = this.#course.receiver;
     for (const [node, line] of this.#members) {
-      // A reminder waits for `notify-wait` like a new alert.
+      // A reminder waits for `notify-wait` itself, once its incident is open.
       const ownWaitMs = isAlertmanager ? 0 : waitMs;
       const lasting = (meets: (verdict: Verdict) => unknown, fromMs: number) =>
         line.spans(meets).flatMap((span) => {
-          const waitsFromMs = Math.max(span.fromMs + waitMs, fromMs) - ownWaitMs;
+          const waitsFromMs = Math.max(span.fromMs + waitMs, fromMs - ownWaitMs);
           const dueMs = this.#deadline(waitsFromMs, ownWaitMs);
           return dueMs < Math.min(span.untilMs, nextMs) ? dueMs : [];
         })[0];
