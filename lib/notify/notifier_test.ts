@@ -119,6 +119,18 @@ Deno.test("a resumed schedule reminds of nothing that was mended in its pause", 
   assertEquals((await world.after(MINUTE)).filter((text) => text.includes("REMINDER")), []);
 });
 
+Deno.test("a repair is told, also if its member is then shut down for good", async () => {
+  using world = await started({ checks: repaired("c0") });
+  const n2 = world.daemons[2];
+  n2.break("c0");
+  await world.passUntil(() => !n2.machine.broken.has("c0"), MINUTE);
+  await world.pass(3_000);
+  await n2.shutDown();
+  const told = (await world.after(90 * MINUTE)).filter((text) => text.includes("REPAIR"));
+  assertEquals(told.length, 1);
+  assertMatch(told[0], /ran its repair on n2/);
+});
+
 Deno.test("-alert-when waits for so many members", async () => {
   using world = await started({ size: 6, flags: "-every 10s -alert-when 50%" });
   for (const daemon of world.daemons.slice(0, 2)) daemon.break("c0");

@@ -31,6 +31,7 @@ import {
   scheduleOn,
 } from "../../status/schedule_model.ts";
 import { blockedText } from "../../status/records/schedule_records.ts";
+import { isUp } from "../../status/read_model.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";
 import { type Alert, type AlertSubject, hashIncident, type Incident } from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
@@ -122,12 +123,10 @@ class AlertFinder {
   findOfSchedule(info: ScheduleInfo): Alert[] {
     const { name: schedule, haltedBy = [], paused } = info;
     const members = this.#verdict.status.members
-      .filter(({ state, schedules }) => state !== "left" && schedules.includes(schedule));
+      .filter(({ schedules }) => schedules.includes(schedule));
     const isLate = new Set(this.#listLate(schedule));
     const overdue = members
-      .filter((each) =>
-        each.state !== "failed" && (isOverdue(each, schedule) || isLate.has(each.name))
-      )
+      .filter((each) => isUp(each) && (isOverdue(each, schedule) || isLate.has(each.name)))
       .map(({ name, why }) => this.#critical(name, why ?? "it has not run"));
     const halt =
       `its repair failed; all repairs are halted until "gcheck schedule resume ${schedule}"`;

@@ -29,7 +29,8 @@ export interface CheckVerdict {
   readonly tolerated?: string;
   /**
    * Whether it fails on enough members for `-fail-when` and `-alert-when`; if not, it has no incident.
-   * A member that waits for its first run is left out, so it ends no alert.
+   * A member that waits for its first run is left out, so it ends no alert. Nor does one that has
+   * joined or booted during a pause, and so has no results.
    */
   readonly staysOpen: boolean;
   /** Whether an alert may begin, if `due` of the findings are lasting and not held. */
@@ -111,6 +112,8 @@ function judgeSchedule(
   const targeted = all.filter(({ schedules }) => schedules.includes(schedule));
   const members = targeted.filter(({ state }) => state !== "left");
   const awaited = members.filter((member) => awaitsFirstRun(member, schedule)).length;
+  const hasUnknown = Boolean(info.paused) &&
+    members.some((each) => isUp(each) && !each.runs.some((run) => run.schedule === schedule));
   const tallies = failWhen && tallyFailures(info, targeted, isInMaintenance);
   const found = Map.groupBy(findFailures(info, members), ({ finding }) => finding.check);
   const verdicts = new Map<string, CheckVerdict>();
@@ -126,8 +129,8 @@ function judgeSchedule(
         tolerated: `fails on ${tally.failing} of ${tally.total}, ` +
           `below -fail-when ${amountText(failWhen!)}`,
       }),
-      staysOpen: reaches(ofCheck.length, alertWhen, members.length - awaited) &&
-        fails("failing", awaited),
+      staysOpen: hasUnknown ||
+        reaches(ofCheck.length, alertWhen, members.length - awaited) && fails("failing", awaited),
       mayBegin: (due) => reaches(due, alertWhen, members.length) && fails("lasting"),
     });
   }

@@ -63,6 +63,20 @@ Deno.test("a crashed member that no message names leaves a flapping alert its la
   assertEquals([first.state, first.nodes], ["flapping", ["n0"]]);
 });
 
+Deno.test("a member that boots during a pause ends no alert of -alert-when", async () => {
+  const story = twoMembers(1, [0, "n0", "f"], [0, "n1", "f"]);
+  const schedules = { base: { ...story.schedules.base, alertWhen: "2" } };
+  const steps = [
+    ...story.steps,
+    { type: "pause", schedule: "base", afterMs: 60_000 },
+    { type: "crash", node: "n1", afterMs: 10_000 },
+    { type: "boot", node: "n1", afterMs: 60_000 },
+  ];
+  const { messages } = await assertAgrees({ ...story, schedules, steps });
+  const ofCheck = messages.filter(({ subject }) => subject === "check base/disk");
+  assertEquals(new Set(ofCheck.map(({ state }) => state)), new Set(["firing"]));
+});
+
 Deno.test("other words in a log are an update, and other numbers are none", async () => {
   const story = twoMembers(1, [0, "n1", "fffwwwp"]);
   const trace = await assertAgrees({

@@ -188,7 +188,10 @@ export class Truth {
     if (!isUp) return unknown;
     if (last.level < receiver.level && !flaps) return ENDED;
     const { staysOpen, mayBegin } = this.#count(check);
-    if (!staysOpen) return ENDED;
+    // A member that has joined or booted during a pause has no results, and may be failing too.
+    const hasUnknown = isPaused && this.#members.values()
+      .some((it) => it.state === "alive" && !it.current.has(scheduleOf(check)));
+    if (!staysOpen) return hasUnknown ? UNDECIDED : ENDED;
     const level = findLevel(state, alertAfter);
     if (level < receiver.level) return { is: "undecided", isYoung: true };
     if (!mayBegin || isPaused || this.#isHeld(node, check)) return UNDECIDED;
