@@ -209,7 +209,7 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
     accesses.flatMap(({ settings }) => [settings.signKeyFile, settings.keyFile])
       .filter((path) => path && !path.endsWith(".pub")),
   );
-  if (command === "copy" || settings.files?.length) unread.add(sourceFiles);
+  if (command === "copy" || command === "apply" || settings.files?.length) unread.add(sourceFiles);
   const markRead = (input: string | typeof sourceFiles) => {
     if (unread.delete(input) && unread.size === 0) revokePermissions(needs);
   };
