@@ -103,6 +103,8 @@ Deno.test("members spread folders and large files", (t) =>
       const site = { type: "directory_equals", path: at("n01/latin"), source: "latin" };
       const file = cluster.writeChecks("latin.json", { site });
       assertMatch(await gcheck(["check", "-file", file]), /^2 .*not UTF-8/);
+      const fleet = cluster.writeChecks("fleet.json", { schedules: { a: { file, every: "1h" } } });
+      assertMatch(await gcheck(["apply", "-dry-run", fleet]), /^2 .*not UTF-8/);
       assertMatch(await copy("-delete", "-exclude", "caf*,/img/old*"), /^0 /);
     });
 
