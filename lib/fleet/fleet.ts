@@ -137,7 +137,7 @@ export class Fleet implements FleetView {
       spans: new Spans(records("fleet.spans")),
       crashes: new CrashLoops(records("fleet.crashes"), clock),
       clock,
-      overdueAfterMs: (schedule) => schedules.overdueAfterMs(schedule),
+      overdueAfterMs: (schedule, lastRunMs) => schedules.overdueAfterMs(schedule, lastRunMs),
       hasMissedRun: (schedule, atMs) => schedules.hasMissedRun(schedule, atMs),
       isJobOverdue: (schedule) => schedules.isJobOverdue(schedule),
       record: (event) => this.#log.append(event),

@@ -55,8 +55,8 @@ export interface OwnChecksOptions {
   readonly spans: Spans;
   readonly crashes: CrashLoops;
   readonly clock: Clock;
-  /** The time without a run after which a schedule is overdue. */
-  readonly overdueAfterMs: (schedule: string) => number;
+  /** As in `ScheduleView`. */
+  readonly overdueAfterMs: (schedule: string, lastRunMs?: number) => number;
   /** Whether a further run of a schedule was due after one that began at a time. */
   readonly hasMissedRun: (schedule: string, atMs: number) => boolean;
   /** Whether a run of a job was due, and has not happened. */
@@ -159,7 +159,7 @@ export class OwnChecks {
         continue;
       }
       const run = this.#runOf(name);
-      const limitMs = overdueAfterMs(name);
+      const limitMs = overdueAfterMs(name, run?.durationMs);
       const isRecent = run?.version.hash === info.version.hash && run !== outdated &&
         clock.wallMs() - run.atMs <= limitMs;
       if (isRecent || info.paused) continue;
@@ -328,7 +328,7 @@ export class OwnChecks {
 
   /** For how long a run says what the state is: not at all while its schedule is paused. */
   #validMs(schedule: string): number {
-    const validMs = this.#options.overdueAfterMs(schedule);
+    const validMs = this.#options.overdueAfterMs(schedule, this.#runs.get(schedule)?.durationMs);
     return validMs === Infinity ? 0 : validMs;
   }
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { isSuccess } from "../model/check.ts";
-import { listAwaited } from "../status/fleet/awaited_runs.ts";
+import { describeOverdue, listAwaited } from "../status/fleet/awaited_runs.ts";
 import type {
   Drain,
   MemberStatus,
@@ -106,7 +106,7 @@ function whyStale(evidence: Evidence): Judgement | undefined {
 export function judgeStanding(summary: OwnState, schedules: readonly ScheduleInfo[]): Judgement {
   const { runs, overdue } = summary;
   if (overdue.length > 0) {
-    return { standing: "overdue", why: `it has not run ${overdue.join(", ")} in time` };
+    return { standing: "overdue", why: describeOverdue(overdue) };
   }
   const missing = listAwaited(summary, schedules);
   const why = missing.length > 0

@@ -279,12 +279,16 @@ export class Schedules implements ScheduleView {
     for (const planner of this.#planners.values()) planner.reviewLease();
   }
 
-  /** Returns the age from which a member's last run of a schedule counts as overdue. */
-  overdueAfterMs(name: string): number {
+  /**
+   * Returns the age from which a member's last run of a schedule counts as overdue. The next run begins
+   * only after that one, and may take as long: its checks wait for each other, and for other schedules.
+   */
+  overdueAfterMs(name: string, lastRunMs = 0): number {
     const schedule = this.#catalog.get(name);
     if (schedule === undefined || schedule.control.paused) return Infinity;
     const { timetable, definition } = schedule;
-    return timetable.overdueAfterMs(this.#options.clock.wallMs(), runMs(definition.checks));
+    const nextRunMs = Math.max(runMs(definition.checks), lastRunMs);
+    return lastRunMs + timetable.overdueAfterMs(this.#options.clock.wallMs(), nextRunMs);
   }
 
   /** Whether an `-every` schedule should have run here since a run that began at `atMs`. */

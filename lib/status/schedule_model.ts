@@ -234,9 +234,9 @@ export interface ScheduleView {
   applies(name: string, member: TargetedMember): boolean;
   /**
    * The age of its last run from which a member is overdue now; `Infinity` if the schedule is paused
-   * or unknown. For a cron schedule it changes with the time.
+   * or unknown. For a cron schedule it changes with the time. `lastRunMs` is how long that run took.
    */
-  overdueAfterMs(name: string): number;
+  overdueAfterMs(name: string, lastRunMs?: number): number;
   /**
    * Whether an `-every` schedule should have run on this node since a run that began at `atMs`. The last
    * run of a cron schedule needs no such test, since it is overdue as soon as the next one is missed.

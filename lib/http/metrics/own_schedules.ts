@@ -82,7 +82,7 @@ export class OwnSchedules {
     // A new version reaches all members at once. Until it has run, health follows a recent run of the
     // one before, or a load balancer would lose its whole pool.
     const isRecent = state === "current" || state === "waiting" && run !== undefined &&
-        clock.wallMs() - run.atMs <= schedules.overdueAfterMs(info.name);
+        clock.wallMs() - run.atMs <= schedules.overdueAfterMs(info.name, run.durationMs);
     const isHealthy = isRecent && !isStopping() && !healthProblem(results.values(), info.checks);
     return { info, state, run, checks, isHealthy };
   }

@@ -28,12 +28,14 @@ export class RunDeadlines {
       const limitMs = overdueAfterMs(schedule) + GRACE_MS;
       const names = unproven
         .filter((each) => (isUnheard(each) ? each.schedules : each.waiting).includes(schedule))
-        .map(({ name }) => name).filter((name) => {
+        .filter(({ name, runs }) => {
           const key = `${version.hash} ${name}`;
           const sinceMs = before.get(key) ?? nowMs;
           this.#sinceMs.set(key, sinceMs);
-          return nowMs - sinceMs > limitMs;
-        });
+          // The first run of a new version waits for a run of the old one.
+          const last = runs.find((run) => run.schedule === schedule);
+          return nowMs - sinceMs > limitMs + (last?.durationMs ?? 0);
+        }).map(({ name }) => name);
       return [schedule, names] as const;
     });
     return Object.fromEntries(late.filter(([, names]) => names.length > 0));

@@ -15,3 +15,8 @@ export function listAwaited(
       !runs.some((run) => run.schedule === name && run.version.hash === version.hash))
   ).map(({ name }) => name);
 }
+
+/** Why a member is overdue with some schedules. */
+export function describeOverdue(schedules: readonly string[]): string {
+  return `it has not run ${schedules.join(", ")} in time`;
+}
