@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { check, DaemonWorld } from "../../../tests/sim/simulator/daemons.ts";
+import { check, DaemonWorld, repaired } from "../../../tests/sim/simulator/daemons.ts";
 import { listFiringSets, MEMBER_ALERTS_MAX } from "../text/label_sets.ts";
 import { encodeLedger } from "../log/old_ledger.ts";
 import { parseReceivers } from "../receiver_settings.ts";
@@ -63,6 +63,19 @@ Deno.test("each member has an alert of its own, which any sender ends", async ()
   await n3.start({ tags: new Map([["rack-id", "7"]]) });
   assertEquals(await world.after(40_000), ["firing: a n3", "it continues with other labels: a n3"]);
   assertEquals(world.firing().at(-1).labels.tag_rack_id, "7");
+});
+
+Deno.test("the alert of a repair ends after an hour, also if its member is down", async () => {
+  using world = await started(2, 1);
+  const [n0, n1] = world.daemons;
+  await n0.addSchedule("base", "-every 5m", repaired("a"));
+  n1.break("a");
+  assertEquals(await world.after(6 * 60_000), ["firing: a n1"]);
+  await n0.gcheck("maintenance start -nodes n1 -for 1d -comment moved");
+  await n1.shutDown();
+  assertEquals(await world.after(80 * 60_000), ["timed out: a n1"]);
+  await n1.start();
+  assertEquals(await world.after(2 * 60_000), []);
 });
 
 Deno.test("an open alert goes on under the cluster-name of a reload", async () => {

@@ -4,8 +4,10 @@
  */
 import { NAME_MAX_BYTES } from "../../base/limits.ts";
 import { utf8Length } from "../../base/utf8.ts";
+import { REPAIR_NEWS_MS } from "../../status/fleet_model.ts";
 import { tagLabels } from "../../status/tag_labels.ts";
 import { hashIncident, type Incident } from "../alert.ts";
+import { isEvent } from "../kinds.ts";
 import type { ComparedAlert, IncidentGroup } from "../log/comparison.ts";
 import { type DeliveryState, isOwed } from "../log/deliveries.ts";
 import type { DueMessage } from "../log/due_messages.ts";
@@ -18,6 +20,9 @@ import { END_TEXTS } from "./wording.ts";
 
 /** Maximum alerts of single members for one schedule and severity. Further members share an alert. */
 export const MEMBER_ALERTS_MAX = 5_000;
+
+/** A member that is up has dropped a repair by this time. */
+const EVENT_MAX_MS = REPAIR_NEWS_MS + 10 * 60_000;
 
 /** One alert that fires in Alertmanager. */
 export interface FiringSet {
@@ -87,6 +92,8 @@ export function listFiringSets(
         const id = `${key} ${incident.id}`;
         const known = before.get(id)?.set;
         if (known === undefined && (isPending || node === "")) continue;
+        // The log keeps an event until its member has dropped it, which one that is down does not.
+        if (isEvent(subject) && !isNews && !isWaning && group.ageMs > EVENT_MAX_MS) continue;
         if (known === undefined && !take(subject.schedule, severity)) {
           rest.push({ ...incident, severity });
           continue;
