@@ -93,7 +93,7 @@ for (const [why, end] of Object.entries(ENDS)) {
     await world.pass(MINUTE);
     const [{ text, alerts: [{ state, ended }] }] = world.web.notifications.slice(-1);
     assertEquals([state, ended], ["resolved", why]);
-    assertEquals(text.replace(CLUSTER, ""), `[ENDED] base/disk no longer alerts: ${why}`);
+    assertEquals(text.replace(CLUSTER, ""), `[ENDED] base/disk no longer alerts for n2: ${why}`);
   });
 }
 
@@ -234,7 +234,7 @@ for (const why of ["the check was removed", "a member that had it was forgotten"
       "; its recovery is sent after 10 minutes without a failure",
     ]);
     await ENDS[why](world.daemons);
-    assertEquals(await world.after(MINUTE), [`[ENDED] base/disk no longer alerts: ${why}`]);
+    assertEquals(await world.after(MINUTE), [`[ENDED] base/disk no longer alerts for n2: ${why}`]);
   });
 }
 

@@ -92,7 +92,7 @@ Deno.test("an ephemeral node that stops is forgotten without an alert; one that 
   await world.pass(11 * MINUTE);
   assertEquals(world.web.take().map((text) => text.split(/:| \(/)[0]), [
     "[CRITICAL] b has failed",
-    "[ENDED] the cluster no longer alerts about failed members for b",
+    "[ENDED] the alert about failed members ends for b",
   ]);
   assertEquals(await listed(n0), []);
 });

@@ -4,15 +4,13 @@
  */
 import { NAMED_MEMBERS_MAX } from "../../status/fleet/headline.ts";
 import { sortNames } from "../../status/name_list.ts";
-import { type AlertNews, type Incident, pickSubject } from "../alert.ts";
+import { type AlertNews, findWorst, type Incident, pickSubject } from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
 import { countMembers, type IncidentGroup, listNames } from "../log/comparison.ts";
 import { isOwed } from "../log/deliveries.ts";
 import { type DueMessage, isFlapping, listOpen } from "../log/due_messages.ts";
 import type { Observation } from "../observe/observation.ts";
-import { END_TEXTS, groupReasons, makeLink } from "./wording.ts";
-
-type Named = Pick<Incident, "node" | "reason">;
+import { END_TEXTS, groupReasons, makeLink, type Named } from "./wording.ts";
 
 /** A due message as a receiver gets it. */
 export function describeMessage(due: DueMessage, observation: Observation): AlertNews {
@@ -73,8 +71,8 @@ export function listMembers(
   observation: Observation,
 ): readonly (Named & Partial<Incident>)[] {
   if (state === "shown") return incidents;
-  const { reason, atMs, sinceMs } = record;
-  return listNames(record, observation).map((node) => ({ node, reason, atMs, sinceMs }));
+  const { reason, severity, atMs, sinceMs } = record;
+  return listNames(record, observation).map((node) => ({ node, reason, severity, atMs, sinceMs }));
 }
 
 /** For an `overflow` alert: the members of its unlisted alerts, with a reason that names those. */
@@ -84,10 +82,11 @@ function summarizeParts(listed: readonly (Named & Partial<Incident>)[]): readonl
   const nodes = new Set(
     parts.values().flatMap(({ incidents }) => incidents).map(({ node }) => node),
   );
+  const severity = findWorst(listed);
   const names = new Set(parts.map(({ check }) => check));
   const reason = `${parts.length} further alert${parts.length === 1 ? "" : "s"}, which ` +
     `"gcheck status" shows: ${[...names].join(", ")}`;
-  return Array.from(nodes, (node) => ({ node, reason }));
+  return Array.from(nodes, (node) => ({ node, reason, severity }));
 }
 
 /** Members whose names this node does not know are at least counted. */

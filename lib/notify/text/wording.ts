@@ -14,7 +14,14 @@ import {
 import { ageText } from "../../status/text/times.ts";
 import { foldNames, sortNames } from "../../status/name_list.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
-import { type Alert, type AlertNews, FLAP_WINDOW_MS, type ReasonGroup } from "../alert.ts";
+import {
+  type Alert,
+  type AlertNews,
+  findWorst,
+  FLAP_WINDOW_MS,
+  type Incident,
+  type ReasonGroup,
+} from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
 import type { Resolution } from "../observe/proofs.ts";
 
@@ -37,13 +44,19 @@ export const END_TEXTS: Readonly<Record<Resolution, string | undefined>> = {
   shut_down: "a member is shut down",
 };
 
-/** Groups members by their reason. */
-export function groupReasons(
-  incidents: readonly { readonly node: string; readonly reason: string }[],
-): ReasonGroup[] {
-  return Array.from(Map.groupBy(incidents, ({ reason }) => reason))
-    .sort(([a, some], [b, others]) => others.length - some.length || (a < b ? -1 : 1))
-    .slice(0, REASONS_MAX).map(([reason, group]) => {
+/** A member with its problem. */
+export type Named = Pick<Incident, "node" | "reason" | "severity">;
+
+/** Groups members by their reason. Critical ones come first, so that warnings do not crowd them out. */
+export function groupReasons(incidents: readonly Named[]): ReasonGroup[] {
+  return Array.from(
+    Map.groupBy(incidents, ({ reason }) => reason),
+    ([reason, group]) => ({ reason, group, rank: Number(findWorst(group) === "warning") }),
+  )
+    .sort((a, b) =>
+      a.rank - b.rank || b.group.length - a.group.length || (a.reason < b.reason ? -1 : 1)
+    )
+    .slice(0, REASONS_MAX).map(({ reason, group }) => {
       const names = new Set(group.map(({ node }) => node));
       return {
         reason: truncateUtf8(reason, REASON_BYTES).text,
@@ -64,20 +77,25 @@ export function summarizeAlert(news: AlertNews): string {
 }
 
 function describeEvent(news: AlertNews): string {
-  const [{ state, ended, schedule, node, nodes }, { topic, problem }] = [news, findRules(news)];
+  const [{ state, ended }, { problem }] = [news, findRules(news)];
   const name = nameAlert(news);
-  if (state === "resolved") {
-    // Without its members, the end of an alert of the cluster would read as if it were switched off.
-    const members = node ?? (schedule === undefined ? nodes?.join(", ") : undefined);
-    return ended === undefined
-      ? describeRecovery(news)
-      : `${name} no longer alerts${topic}${members ? ` for ${members}` : ""}: ${ended}`;
-  }
+  if (state === "resolved") return ended === undefined ? describeRecovery(news) : describeEnd(news);
   const { text: members } = nameMembers([news]);
   if (news.over) return describePast(news, members, news.past!, name);
   if (isFlapping(news)) return `${name} is flapping on ${members}`;
   if (problem !== undefined) return `${name} ${problem} ${members}`;
   return describeAlerts([{ ...news, severity: "critical" }]);
+}
+
+/** An end without a recovery. It names its members, or it would read as if alerts were switched off. */
+function describeEnd(news: AlertNews): string {
+  const [{ ended, node, nodes = [], count }, { topic, returns, affectsAll }] = [
+    news,
+    findRules(news),
+  ];
+  const members = node ?? (count > 0 && !affectsAll ? nameOrCount(nodes, count) : undefined);
+  if (returns && members) return `the alert${topic} ends for ${members}: ${ended}`;
+  return `${nameAlert(news)} no longer alerts${topic}${members ? ` for ${members}` : ""}: ${ended}`;
 }
 
 /** A problem that is over: `base/disk failed on web-2 for 3m`, or `web-2 did not answer for 13s`. */
