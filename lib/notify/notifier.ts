@@ -36,6 +36,7 @@ import {
   type ObserverOptions,
   type ObserverSettings,
 } from "./observe/observer.ts";
+import { Pauses } from "./observe/pauses.ts";
 import type { Receiver } from "./receiver_settings.ts";
 import { ERROR_MAX_BYTES } from "./receivers/attempt.ts";
 import { receiverClient } from "./receivers/deliver.ts";
@@ -99,6 +100,7 @@ export class Notifier {
   /** By receiver: the last observation, and the part of it that the receiver gets. */
   readonly #selected = new WeakMap<Receiver, readonly [Observation, Observation]>();
   readonly #observer: Observer;
+  readonly #pauses: Pauses;
   readonly #stopping = new AbortController();
   readonly #timers: TimerSet;
   readonly #startMs: number;
@@ -130,6 +132,7 @@ export class Notifier {
       isMember: (name) => members.member(name) !== undefined,
     });
     this.#timers = new TimerSet(timers);
+    this.#pauses = new Pauses(clock, this.#timers);
     const client = receiverClient(host, timers, this.#stopping.signal);
     const isolation = new Isolation({ ...members, calls, client, clock });
     this.#observer = new Observer(options, isolation);
@@ -266,7 +269,7 @@ export class Notifier {
 
   #scheduleRound(): void {
     this.#isRunning = this.#keys().length > 0 || this.#senders.own().length > 0;
-    if (!this.#isRunning) return;
+    if (!this.#isRunning) return this.#pauses.reset();
     this.#timers.after(ROUND_MS, async () => {
       const { replication, clock } = this.#options;
       if (replication.synced || clock.nowMs() - this.#startMs >= START_MS) await this.#round();
@@ -283,8 +286,11 @@ export class Notifier {
     const ranks = new Map(keys.map((key) => [key, this.#senders.claim(key)]));
     const beats = ranks.get(HEARTBEAT) === 0 && this.#host.clock.nowMs() >= this.#nextBeatMs;
     const sends = this.#channels.keys().some((name) => ranks.get(name) !== undefined);
-    const observed = sends || beats ? await this.#observer.observe(this.#settings) : undefined;
+    const observed = sends || beats
+      ? await this.#pauses.watch(this.#observer.observe(this.#settings))
+      : undefined;
     if (this.#timers.closed) return;
+    if (this.#pauses.mustRest()) return this.#channels.forEach((channel) => channel.catchUp());
     this.#reviewMatches(sends ? observed : undefined);
     const isCurrent = this.#options.replication.synced || this.#options.members.isAlone();
     for (const own of this.#settings.receivers ?? []) {

@@ -30,6 +30,18 @@ async function fleet(letters, fields = {}, flags = "-every 10s") {
   return Object.assign(world, { n0, write, told, failing });
 }
 
+Deno.test("a difference without a majority has begun with the last change", async () => {
+  using world = await fleet("aa");
+  await world.told(10 * MINUTE);
+  const changedAtMs = world.n0.host.clock.wallMs();
+  world.write(1, "b");
+  await world.pass(MINUTE);
+  const { members } = await world.n0.status();
+  const starts = members.map(({ runs }) => runs[0].checks[0].sinceMs);
+  starts.push(Date.parse(world.web.notifications[0].alerts[0].started_at));
+  assertEquals(starts.map((ms) => ms >= changedAtMs - 1_000), [true, true, true]);
+});
+
 Deno.test("the odd member fails and alerts, without a repair, until it is like the others", async () => {
   using world = await fleet("aaa", { action: "repair conf" });
   assertEquals([await world.told(), await world.failing()], [[], {}]);

@@ -6,7 +6,14 @@
  * @module
  */
 import { truncateUtf8 } from "../../base/utf8.ts";
-import { type Alert, findStartMs, findWorst, hashIncident, type Incident } from "../alert.ts";
+import {
+  type Alert,
+  ALERT_RECORDS_MAX,
+  findStartMs,
+  findWorst,
+  hashIncident,
+  type Incident,
+} from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
 import type { Observation } from "../observe/observation.ts";
 import type { ComparedAlert, IncidentGroup, VersionAges } from "./comparison.ts";
@@ -16,8 +23,6 @@ import { isFiring, isQuiet } from "./logged_alerts.ts";
 import type { IncidentRecord, LogEdit } from "./notification_log.ts";
 import { Shares } from "./shares.ts";
 
-/** In an alert of up to so many incidents, each has a record with its own reason and times. */
-export const ALERT_RECORDS_MAX = 100;
 /** The records of single incidents that the alerts share, beside `GUARANTEED_RECORDS` for each. */
 const SHARED_RECORDS_MAX = 1_250;
 const GUARANTEED_RECORDS = 2;
@@ -38,8 +43,8 @@ export interface ChangeContext {
   readonly isCurrent: boolean;
   /** Whether the receiver gets the beginning and the end of each incident. */
   readonly tellsEach: boolean;
-  /** Since when the incidents of an alert have been `ending`, in Unix milliseconds. */
-  readonly endingSinceMs: (key: string) => number;
+  /** Since when a group of an alert has been `ending`, in Unix milliseconds. */
+  readonly endingSinceMs: (key: string, group: IncidentGroup) => number;
 }
 
 type RecordEdits = Pick<LogEdit, "put" | "drop">;
@@ -223,12 +228,13 @@ function closeIncidents(
   // A member whose state is not known keeps a shared alert open, and may bring it up to its threshold.
   const hasUnknown = !context.tellsEach && groups.some(({ state }) => state === "unknown");
   const [put, drop] = [[] as IncidentRecord[], [] as IncidentRecord[]];
-  for (const { record, resolution, isHeld } of groups) {
+  for (const group of groups) {
+    const { record, resolution, isHeld } = group;
     if (resolution === undefined || resolution === "below_threshold" && hasUnknown) continue;
     const isWithdrawn = isInDoubt(record) || isHeld;
     const delivery = isWithdrawn ? advance(record.delivery, "withdraw") : record.delivery;
     if (isWithdrawn && delivery === "waiting") drop.push(record);
-    else put.push({ ...record, resolution, delivery, untilMs: context.endingSinceMs(key) });
+    else put.push({ ...record, resolution, delivery, untilMs: context.endingSinceMs(key, group) });
   }
   return { put, drop };
 }

@@ -21,6 +21,7 @@ import type {
   FleetVerdict,
   MemberFinding,
 } from "../../status/fleet/fleet_verdict.ts";
+import { describeOverdue } from "../../status/fleet/awaited_runs.ts";
 import { isCritical } from "../../status/outcomes.ts";
 import {
   allChecks,
@@ -127,13 +128,15 @@ class AlertFinder {
     const isLate = new Set(this.#listLate(schedule));
     const overdue = members
       .filter((each) => isUp(each) && (isOverdue(each, schedule) || isLate.has(each.name)))
-      .map(({ name, why }) => this.#critical(name, why ?? "it has not run"));
+      .map(({ name, why = "it has not run", standing, stale }) =>
+        this.#critical(name, standing === "overdue" && !stale ? describeOverdue([schedule]) : why)
+      );
     const halt =
       `its repair failed; all repairs are halted until "gcheck schedule resume ${schedule}"`;
     const alerts = [
       ...allChecks(info).flatMap((check) => {
         const judged = this.#verdict.checks(schedule).get(check.name);
-        return judged?.staysOpen ? this.#findOfCheck(info, check, judged) : [];
+        return judged?.warning.staysOpen ? this.#findOfCheck(info, check, judged) : [];
       }),
       this.#group({ kind: "member_overdue", schedule }, overdue),
       this.#group({ kind: "brake", schedule }, haltedBy.map((node) => this.#critical(node, halt))),
@@ -152,13 +155,16 @@ class AlertFinder {
   /**
    * The alerts of a check and of its brake, which is a property of the same incidents. They begin when
    * enough members that are not held have failed for long enough. A check that was skipped for its
-   * dependency neither alerts nor has recovered.
+   * dependency neither alerts nor has recovered. Warnings do not count for the beginning of a critical one.
    */
   #findOfCheck(info: ScheduleInfo, check: ScheduledCheck, judged: CheckVerdict): Alert[] {
     const { name: schedule, timing, alertAfter } = info;
     const subject = { schedule, check: check.name };
     const [lasting, early] = [[] as Incident[], [] as Incident[]];
     const [braked, queued] = [[] as Incident[], [] as Incident[]];
+    const graded: ScheduledCheck = judged.critical.staysOpen
+      ? check
+      : { ...check, severity: "warning" };
     // Most members have the same reason as the one before.
     let [whole, redacted] = ["", ""];
     const redact = (reason: string) =>
@@ -168,7 +174,7 @@ class AlertFinder {
       const incident = makeIncident(
         { id: this.#idOf(found.member.name), redact },
         info,
-        check,
+        graded,
         found,
       );
       const isDue = isLasting && (outcome.status !== "skipped" || outcome.planned);
@@ -186,7 +192,9 @@ class AlertFinder {
       isInstant: alertAfter === 1,
     };
     const alerts = [this.#group({ kind: "brake", ...subject }, braked, queued), failure];
-    return judged.mayBegin(failure.incidents.length) ? alerts : alerts.map(holdAll);
+    if (!judged.warning.mayBegin(failure.incidents.length)) return alerts.map(holdAll);
+    const grave = failure.incidents.filter(({ severity }) => severity === "critical");
+    return judged.critical.mayBegin(grave.length) ? alerts : alerts.map(holdCritical);
   }
 
   /** The alert waits while the arbiters that are expected back would restore the majority. */
@@ -241,6 +249,11 @@ function holdAll(alert: Alert): Alert {
   return { ...alert, incidents: [], held: [...alert.held, ...alert.incidents] };
 }
 
+function holdCritical(alert: Alert): Alert {
+  const { warning = [], critical = [] } = Object.groupBy(alert.incidents, (each) => each.severity);
+  return { ...alert, incidents: warning, held: [...alert.held, ...critical] };
+}
+
 /** An incident has the worst severity that has lasted on its own member. */
 function makeIncident(
   { id, redact }: { readonly id: number; readonly redact: (reason: string) => string },
@@ -276,7 +289,8 @@ function makeIncident(
     node,
     reason,
     severity,
-    sinceMs: state?.sinceMs,
+    // An old difference begins to fail when other members change, leave or return.
+    sinceMs: check.same ? undefined : state?.sinceMs,
     rising: isRising ? last : undefined,
     isFlapping: isFlapping || undefined,
     isStale: isStale || undefined,

@@ -11,7 +11,7 @@ import { judgeFleet } from "../../status/fleet/fleet_verdict.ts";
 import { isUp } from "../../status/read_model.ts";
 import { checkOf } from "../../status/schedule_model.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";
-import { type Alert, alertKey, type Incident } from "../alert.ts";
+import { type Alert, ALERT_RECORDS_MAX, alertKey, type Incident } from "../alert.ts";
 import { isEvent } from "../kinds.ts";
 import type { Isolation } from "./isolation.ts";
 import { type AlertContext, findAlerts, type Observation } from "./observation.ts";
@@ -75,7 +75,7 @@ export class Observer {
   /** The names of the members that any observation has had. */
   readonly #listed = new BoundedMap<string, true>({ max: LISTED_MAX });
   #last: Last | undefined;
-  /** By the key of each alert, and of each incident that is about no check: when it was first observed. */
+  /** By the key of each alert, and of each incident that has no start: when it was first observed. */
   #seenAtMs = new Map<string, number>();
   /** By schedule: a sum that changes when a repair ends, and when a repair was last noticed. */
   #repairs = new Map<string, { readonly sum: number; readonly atMs: number }>();
@@ -159,10 +159,14 @@ export class Observer {
       return before.get(key) ?? nowMs;
     };
     const dated = (alert: Alert, incidents: readonly Incident[]) =>
-      incidents.map((each) => ({ ...each, sinceMs: see(alertKey({ ...alert, node: each.node })) }));
+      incidents.map((each) => (
+        { ...each, sinceMs: each.sinceMs ?? see(alertKey({ ...alert, node: each.node })) }
+      ));
     return alerts.map((alert) => ({
       ...alert,
-      ...alert.check === undefined &&
+      // The members of a large failure of a check share one record, and so one time.
+      ...(alert.check === undefined ||
+        alert.incidents.length + alert.held.length <= ALERT_RECORDS_MAX) &&
         { incidents: dated(alert, alert.incidents), held: dated(alert, alert.held) },
       seenAtMs: see(alertKey(alert)),
       description: checkOf(schedules, alert.schedule, alert.check)?.description,

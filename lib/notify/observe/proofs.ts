@@ -262,7 +262,9 @@ export class Proofs {
     const isGrave = checkOf([info], schedule, check)?.severity !== "warning" &&
       (finding.isCriticalFlapping || isCritical(finding.outcome));
     if (isPaged && !isGrave) return "still_warning";
-    return this.#verdict.checks(info.name).get(check)?.staysOpen ? undefined : "below_threshold";
+    const threshold = this.#verdict.checks(info.name).get(check)
+      ?.[isPaged ? "critical" : "warning"];
+    return threshold?.staysOpen ? undefined : "below_threshold";
   }
 
   #findingsByCheck(run: RunState): ReadonlyMap<string, Finding> | undefined {

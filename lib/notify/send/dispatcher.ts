@@ -9,7 +9,12 @@ import type { LogFields } from "../../runtime/runtime.ts";
 import type { ReceiverState } from "../../status/receiver_model.ts";
 import type { Alert } from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
-import { compareAlerts, type ComparedAlert, type IncidentGroup } from "../log/comparison.ts";
+import {
+  compareAlerts,
+  type ComparedAlert,
+  countMembers,
+  type IncidentGroup,
+} from "../log/comparison.ts";
 import { isOwed } from "../log/deliveries.ts";
 import { recordAcceptance, recordAttempt, recordUnsent } from "../log/delivery_edits.ts";
 import { type DueMessage, findDueMessages } from "../log/due_messages.ts";
@@ -55,8 +60,8 @@ export class Dispatcher {
   readonly #ledger: LedgerBridge;
   readonly #transmitter: Transmitter;
   readonly #poster: AlertPoster;
-  /** For how long each change of an incident, and each message, has been due. */
-  readonly #waits: Record<"changes" | "messages", Stopwatches>;
+  /** For how long each change of an alert and each message has been due, and each incident over. */
+  readonly #waits: Record<"changes" | "messages" | "ends", Stopwatches>;
   #receiver: Receiver;
   #refusals: Refusals;
   #round: SenderRound | undefined;
@@ -86,7 +91,8 @@ export class Dispatcher {
     this.#transmitter = new Transmitter(receiver.name, host, this.health);
     this.#poster = new AlertPoster(host, this.health);
     this.#refusals = new Refusals(host.clock);
-    this.#waits = { changes: new Stopwatches(host.clock), messages: new Stopwatches(host.clock) };
+    const watch = () => new Stopwatches(host.clock);
+    this.#waits = { changes: watch(), messages: watch(), ends: watch() };
   }
 
   get receiver(): Receiver {
@@ -122,6 +128,11 @@ export class Dispatcher {
     return this.#log.log;
   }
 
+  /** Starts to ask the other senders what they have done, if this node has been one. */
+  catchUp(): void {
+    if (this.#rank !== undefined) void this.#log.exchange();
+  }
+
   /** Starts to send what is due. */
   round(input: ChannelRound): void {
     const { observation, rank } = input;
@@ -130,7 +141,7 @@ export class Dispatcher {
     if (rank !== undefined || this.#log.log.seen.size > 0) this.#log.readPublished();
     this.#round = observation && rank !== undefined ? { ...input, observation, rank } : undefined;
     if (this.#round) this.#recordIncidents(this.#round);
-    else this.#waits.changes.keep([]);
+    else for (const each of [this.#waits.changes, this.#waits.ends]) each.keep([]);
     this.#findDue();
     if (rank === undefined) this.health.reset();
     void this.#flush(rank ?? SENDERS_MAX);
@@ -142,16 +153,19 @@ export class Dispatcher {
     const { observation, isCurrent, waitMs } = round;
     this.#log.edit(this.#ledger.read(this.#log.log, observation));
     const name = ({ key, type }: Pick<IncidentChange, "key" | "type">) => `${type} ${key}`;
+    this.#waits.ends.keep(
+      this.#compare(round).flatMap(({ key, groups }) =>
+        groups.filter(({ state }) => state === "ending").map((group) => nameGroup(key, group))
+      ),
+    );
     const findChanges = () =>
       findIncidentChanges(this.#compare(round), {
         observation,
         isCurrent,
         ages: this.#log,
         tellsEach: this.#tellsEach,
-        endingSinceMs: (key) =>
-          Math.floor(
-            this.#host.clock.wallMs() - this.#waits.changes.read(name({ key, type: "closes" })),
-          ),
+        endingSinceMs: (key, group) =>
+          Math.floor(this.#host.clock.wallMs() - this.#waits.ends.read(nameGroup(key, group))),
       });
     const changes = findChanges();
     this.#waits.changes.keep(changes.map(name));
@@ -400,4 +414,9 @@ export class Dispatcher {
       this.#publishRetryAtMs = clock.nowMs() + TAKEOVER_MS;
     }
   }
+}
+
+/** A set gets another name when a further member joins it, so its time is that of the last one. */
+function nameGroup(key: string, { record }: IncidentGroup): string {
+  return `${key} ${record.node} ${countMembers(record)}`;
 }

@@ -151,8 +151,9 @@ function compare(ballots: readonly Ballot[], comparison: Comparison): [string, C
   const isSpreading = groups.some((group) =>
     (majority === undefined || group.length > 1) && group.some((each) => each.compared.settling > 0)
   );
-  const majoritySinceS = (majority ?? [])
-    .reduce((first, { compared }) => Math.min(first, compared.sinceS), majority ? Infinity : 0);
+  // A majority began with its oldest value, and the lack of one with the last change.
+  const othersSinceS = (majority ?? groups.flat()).map(({ compared }) => compared.sinceS)
+    .reduce((one, other) => majority ? Math.min(one, other) : Math.max(one, other));
   const explain = explainer(groups, majority, comparison);
   return ballots.filter(({ compared }) => compared.value !== majority?.[0]?.compared.value)
     .map(({ member, compared, votes }) => {
@@ -162,7 +163,7 @@ function compare(ballots: readonly Ballot[], comparison: Comparison): [string, C
       const about = { ...(title && { title }), ...(description && { description }) };
       return [member.name, {
         result: { check, outcome, durationMs: 0, ...about },
-        sinceMs: 1_000 * Math.max(compared.sinceS, majoritySinceS),
+        sinceMs: 1_000 * Math.max(compared.sinceS, othersSinceS),
         runs: isLasting ? info.alertAfter : 0,
         recent: 0,
         flapping: false,

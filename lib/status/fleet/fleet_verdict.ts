@@ -5,7 +5,7 @@
  */
 import { supports } from "../../base/features.ts";
 import { type Amount, resolveAmount } from "../../model/amount.ts";
-import { isSuccess } from "../../model/check.ts";
+import { isSuccess, type Severity } from "../../model/check.ts";
 import { findDifferences, withDifferences } from "./differences.ts";
 import type { FleetStatus, MemberStatus, RunState } from "../fleet_model.ts";
 import { withRepairs } from "./fleet_report.ts";
@@ -27,13 +27,20 @@ export interface CheckVerdict {
   readonly found: readonly MemberFinding[];
   /** Present if its failures stay below `-fail-when`: the reason that the status gives. */
   readonly tolerated?: string;
+  /** With all findings. Below that, the check has no incident. */
+  readonly warning: Threshold;
+  /** Without the warnings. Below that, its incidents are only warnings. */
+  readonly critical: Threshold;
+}
+
+/** How some findings of a check stand to `-fail-when` and `-alert-when`. */
+export interface Threshold {
   /**
-   * Whether it fails on enough members for `-fail-when` and `-alert-when`; if not, it has no incident.
-   * A member that waits for its first run is left out, so it ends no alert. Nor does one that has
-   * joined or booted during a pause, and so has no results.
+   * Whether enough members have them. A member that waits for its first run is left out, so it ends no
+   * alert. Nor does one that has joined or booted during a pause, and so has no results.
    */
   readonly staysOpen: boolean;
-  /** Whether an alert may begin, if `due` of the findings are lasting and not held. */
+  /** Whether an alert may begin, if `due` of them are lasting and not held. */
   mayBegin(due: number): boolean;
 }
 
@@ -51,10 +58,10 @@ export interface FleetVerdict {
 interface Tally {
   /** Those that count for it. */
   total: number;
-  /** Those on which it does not succeed. */
-  failing: number;
-  /** Those on which it has not succeeded in `-alert-after` runs. */
-  lasting: number;
+  /** Those on which it is at least as bad as a severity. */
+  readonly failing: Record<Severity, number>;
+  /** Those on which it has been so in `-alert-after` runs. */
+  readonly lasting: Record<Severity, number>;
 }
 
 /** Whether a member is in maintenance, or drained for a change. */
@@ -119,19 +126,25 @@ function judgeSchedule(
   const verdicts = new Map<string, CheckVerdict>();
   for (const { name: check } of allChecks(info)) {
     const [ofCheck = [], tally] = [found.get(check), tallies?.get(check)];
-    if (ofCheck.length === 0 && !tally?.failing) continue;
-    const fails = (count: "failing" | "lasting", leftOut = 0) =>
-      tally === undefined || reaches(tally[count], failWhen, tally.total - leftOut);
-    const isTolerated = tally !== undefined && tally.failing > 0 && !fails("failing");
+    const failing = tally?.failing.warning ?? 0;
+    if (ofCheck.length + failing === 0) continue;
+    const fails = (count: number | undefined, leftOut = 0) =>
+      tally === undefined || reaches(count!, failWhen, tally.total - leftOut);
+    const judge = (severity: Severity, count: number): Threshold => ({
+      staysOpen: hasUnknown ||
+        reaches(count, alertWhen, members.length - awaited) &&
+          fails(tally?.failing[severity], awaited),
+      mayBegin: (due) => reaches(due, alertWhen, members.length) && fails(tally?.lasting[severity]),
+    });
     verdicts.set(check, {
       found: ofCheck,
-      ...(isTolerated && {
-        tolerated: `fails on ${tally.failing} of ${tally.total}, ` +
-          `below -fail-when ${amountText(failWhen!)}`,
+      ...(failing > 0 && !fails(failing) && {
+        tolerated: `fails on ${failing} of ${tally!.total}, below -fail-when ${
+          amountText(failWhen!)
+        }`,
       }),
-      staysOpen: hasUnknown ||
-        reaches(ofCheck.length, alertWhen, members.length - awaited) && fails("failing", awaited),
-      mayBegin: (due) => reaches(due, alertWhen, members.length) && fails("lasting"),
+      warning: judge("warning", ofCheck.length),
+      critical: judge("critical", ofCheck.filter(({ finding }) => isGrave(finding)).length),
     });
   }
   return verdicts;
@@ -140,6 +153,11 @@ function judgeSchedule(
 /** Whether some of `total` members are an amount, by default one. All of them always are. */
 function reaches(count: number, amount: Amount | undefined, total: number): boolean {
   return count >= (amount === undefined ? 1 : Math.max(1, resolveAmount(amount, total)));
+}
+
+/** Whether a finding is worse than a warning. A check that was skipped for its dependency may be. */
+function isGrave({ outcome, isCriticalFlapping }: Finding): boolean {
+  return isCriticalFlapping || !isSuccess(outcome) && outcome.status !== "warning";
 }
 
 function findFailures(info: ScheduleInfo, members: readonly MemberStatus[]): MemberFinding[] {
@@ -168,19 +186,25 @@ function tallyFailures(
   const speaks = (member: MemberStatus) =>
     hasRun(member) ? isUp(member) || isInMaintenance(member) : isUp(member) && canRun(member);
   const speaking = new Set(targeted.filter(speaks));
+  const none = () => ({ warning: 0, critical: 0 });
   const tallies = new Map(
-    allChecks(info).map(({ name }) => [name, { total: speaking.size, failing: 0, lasting: 0 }]),
+    allChecks(info).map((
+      { name },
+    ) => [name, { total: speaking.size, failing: none(), lasting: none() }]),
   );
   for (const member of targeted) {
     const isSpeaking = speaking.has(member);
     if (!isSpeaking && member.state === "left") continue;
     const present = member.repairing.length > 0 ? withRepairs(member) : member;
-    for (const { check, outcome, isLasting } of findingsOn(present, info)) {
+    for (const finding of findingsOn(present, info)) {
+      const { check, outcome, isLasting, isCriticalLasting } = finding;
       const tally = tallies.get(check);
       if (tally === undefined) continue;
       if (!isSuccess(outcome)) {
-        tally.failing++;
-        if (isLasting) tally.lasting++;
+        tally.failing.warning++;
+        if (isGrave(finding)) tally.failing.critical++;
+        if (isLasting) tally.lasting.warning++;
+        if (outcome.status === "skipped" ? isLasting : isCriticalLasting) tally.lasting.critical++;
         if (!isSpeaking) tally.total++;
       } else if (outcome.status === "skipped" && isSpeaking) tally.total--;
     }

@@ -38,6 +38,19 @@ Deno.test("one bad run beside a lasting warning pages nobody", async () => {
   assertEquals(pages(trace), []);
 });
 
+for (const flag of ["alertWhen", "failWhen"]) {
+  Deno.test(`a warning does not bring a failure up to ${flag} for the pager`, async () => {
+    const story = twoMembers(2, [0, "n0", "f"], [0, "n1", "wwwwwffffw"]);
+    const schedules = { base: { ...story.schedules.base, [flag]: "2" } };
+    const { messages } = await assertAgrees({ ...story, schedules, restMs: 260_000 });
+    const told = (name) => messages.filter(({ receiver }) => receiver === name);
+    assertEquals(told("chat").map(({ level }) => level).slice(0, 2), [1, 2]);
+    assertEquals(told("chat")[0].nodes, ["n0", "n1"]);
+    assertEquals(pages({ messages }), ["firing", "resolved"]);
+    assert(told("pager")[0].atMs > told("chat")[0].atMs + 60_000);
+  });
+}
+
 Deno.test("a member counts anew for a schedule that was removed while it was down", async () => {
   const story = twoMembers(3, [0, "n1", "f"]);
   const steps = [
@@ -140,6 +153,7 @@ Deno.test("the receivers get what the model says, and nothing else", async (t) =
 
 for (
   const [seed, rule] of [
+    [4, "an alert ends at the time of its last member"],
     [22, "a silenced repair is told at the end of the silence, also if its schedule is gone"],
     [23, "a sender that has just started ends the warning of an incident that it raises"],
     [47, "a second sender does not repeat a warning that has just become critical"],

@@ -6,15 +6,11 @@
  */
 import type { Story } from "./story.ts";
 import { type Course, followCourses, type Span, type Timeline } from "./timeline.ts";
-import type { Level, Message, Trace } from "./trace.ts";
+import { checkTimes } from "./times.ts";
+import { type Finding, type Level, type Message, names, type Trace } from "./trace.ts";
 import type { Verdict } from "./truth.ts";
+import { ROUNDS_MS, Windows } from "./windows.ts";
 
-/** A sender sees a change in its next round of 2 s, and ends its wait in another one. */
-const ROUNDS_MS = 5_000;
-/** The third sender waits 40 s longer than the first. */
-const TAKEOVER_MS = 40_000;
-/** A crashed collector delays a round until it is known to have failed. */
-const DETECTION_MS = 15_000;
 const UPDATE_WAITS = 6;
 const FLAP_WINDOW_MS = 600_000;
 /** An alert that begins for this time in a row keeps returning. */
@@ -69,9 +65,6 @@ function auditCourses(courses: readonly Course[], story: Story, trace: Trace): D
   return [...found, ...Array.from(unclaimed, (message) => ({ ...message, rule }))];
 }
 
-/** A time, a rule and a member. */
-type Finding = readonly [number, string, string?];
-
 const isDue = (verdict: Verdict) => verdict.is === "due";
 const isOver = (verdict: Verdict) => verdict.is === "over";
 const isDeliberate = (it: Verdict) => it.is === "over" && ["removed", "accepted"].includes(it.how);
@@ -86,6 +79,7 @@ class AlertAudit {
   readonly #messages: readonly Message[];
   readonly #story: Story;
   readonly #trace: Trace;
+  readonly #windows: Windows;
 
   constructor(course: Course, messages: readonly Message[], story: Story, trace: Trace) {
     this.#course = course;
@@ -93,12 +87,14 @@ class AlertAudit {
     this.#messages = messages;
     this.#story = story;
     this.#trace = trace;
+    this.#windows = new Windows(story, trace);
   }
 
   *check(): Iterable<Finding> {
     if (this.#course.subject.startsWith("repair")) return yield* this.#checkRepairs();
     for (const [index, message] of this.#messages.entries()) {
       const before = this.#since(message.atMs, index);
+      yield* checkTimes(message, before, this.#course.members, this.#windows);
       const isBeginning = message.state === "firing" || message.state === "flapping";
       if (isBeginning !== (before.length === 0)) {
         yield [message.atMs, `is ${message.state}, and ${isBeginning ? "was" : "is not"} open`];
@@ -139,7 +135,7 @@ class AlertAudit {
     if (this.#course.receiver.isAlertmanager) return;
     let toldMs = 0;
     for (const { fromMs, untilMs } of this.#listNewWords(node)) {
-      const openedMs = this.#deadline(fromMs, this.#story.waitMs);
+      const openedMs = this.#windows.deadline(fromMs, this.#story.waitMs);
       const last = this.#since(openedMs).at(-1);
       // The words before may not have been told, so that these are the known ones again.
       const isKnown = toldMs > 0 &&
@@ -165,7 +161,8 @@ class AlertAudit {
         .filter((each) => each.type === "repair" && each.node === node && each.check === check);
       const told = this.#messages.filter((each) => names(each, node));
       const holds = line.spans(({ is }) => is === "undecided");
-      const deadline = (ms: number) => this.#deadline(ms, (UPDATE_WAITS + 1) * this.#story.waitMs);
+      const deadline = (ms: number) =>
+        this.#windows.deadline(ms, (UPDATE_WAITS + 1) * this.#story.waitMs);
       for (const { atMs } of repairs) {
         const dueMs = deadline(atMs);
         const isOwed = dueMs < this.#trace.endMs && line.during(atMs, dueMs).every(isDue);
@@ -175,7 +172,7 @@ class AlertAudit {
       }
       for (const [index, { atMs }] of told.entries()) {
         const earlier = repairs.filter((each) => each.atMs < atMs);
-        const recent = line.during(this.#seenFrom(atMs), atMs);
+        const recent = line.during(this.#windows.seenFrom(atMs), atMs);
         // What has happened is told, also if its check is removed while the message waits.
         const hasWaited = recent.some(isDeliberate) &&
           earlier.some((each) => {
@@ -205,7 +202,10 @@ class AlertAudit {
   /** A message names the members that have the problem, with their worst severity, and no others. */
   *#checkMembers(message: Message, before: readonly Message[]): Iterable<Finding> {
     const { atMs, nodes, past, level } = message;
-    const [seenMs, waitedMs] = [this.#seenFrom(atMs), this.#seenFrom(atMs - this.#story.waitMs)];
+    const [seenMs, waitedMs] = [
+      this.#windows.seenFrom(atMs),
+      this.#windows.seenFrom(atMs - this.#story.waitMs),
+    ];
     let [least, most] = [0, 0];
     for (const node of [...nodes, ...past].filter((each) => !this.#course.members.has(each))) {
       yield [atMs, "names no member, or a part of the crowd", node];
@@ -241,7 +241,9 @@ class AlertAudit {
   /** An alert waits for `notify-wait`, unless it goes with another message that has. */
   *#checkWait(message: Message, index: number): Iterable<Finding> {
     const { atMs, receiver } = message;
-    const sinceMs = this.#seenFrom((this.#messages[index - 1]?.atMs ?? 0) - this.#story.waitMs);
+    const sinceMs = this.#windows.seenFrom(
+      (this.#messages[index - 1]?.atMs ?? 0) - this.#story.waitMs,
+    );
     const hasWaited = this.#members.some(([, line]) =>
       line.during(sinceMs, atMs - this.#story.waitMs).some(isDue)
     );
@@ -256,7 +258,10 @@ class AlertAudit {
     const { atMs, state, nodes } = message;
     if (this.#course.receiver.isAlertmanager) return;
     const flaps = nodes.map((node) =>
-      this.#course.members.get(node)?.during(this.#seenFrom(atMs - this.#story.waitMs), atMs)
+      this.#course.members.get(node)?.during(
+        this.#windows.seenFrom(atMs - this.#story.waitMs),
+        atMs,
+      )
         .filter(isDue).map((each) => each.is === "due" && each.flaps) ?? []
     );
     const [least, most] = this.#countStarts(this.#messages.indexOf(message));
@@ -289,7 +294,7 @@ class AlertAudit {
     if (state === "reminder") {
       if (atMs - last.atMs < repeatMs - ROUNDS_MS) yield [atMs, "reminds too early"];
       const isWanted = this.#members.some(([, line]) =>
-        line.during(this.#seenFrom(atMs), atMs).some((it) =>
+        line.during(this.#windows.seenFrom(atMs), atMs).some((it) =>
           it.is === "due" && !it.isAcknowledged || lastKnown(it)
         )
       );
@@ -301,10 +306,10 @@ class AlertAudit {
       if (!names(message, node)) return false;
       const told = before.findLast((each) => names(each, node));
       if (told === undefined) return true;
-      const sinceMs = this.#seenFrom(told.atMs - waitMs);
+      const sinceMs = this.#windows.seenFrom(told.atMs - waitMs);
       const changes = this.#listNewWords(node);
       if (changes.some(({ fromMs }) => fromMs > sinceMs && fromMs < atMs)) return true;
-      const verdicts = line.during(this.#seenFrom(told.atMs - waitMs), atMs);
+      const verdicts = line.during(this.#windows.seenFrom(told.atMs - waitMs), atMs);
       const levels = verdicts.map(levelIn);
       const hasRisen = levels.includes(1) && levels.lastIndexOf(2) > levels.indexOf(1);
       return hasRisen || before[0]!.state !== "flapping" && verdicts.some(isOver);
@@ -332,9 +337,12 @@ class AlertAudit {
     for (const [node, line] of this.#members) {
       const told = before.findLast((each) => names(each, node));
       const fromMs = (told ?? before[0]!).atMs;
-      const own = line.during(told?.past.includes(node) ? 0 : this.#seenFrom(fromMs - waitMs), atMs)
+      const own = line.during(
+        told?.past.includes(node) ? 0 : this.#windows.seenFrom(fromMs - waitMs),
+        atMs,
+      )
         .filter(isOver);
-      const hasIt = line.during(this.#seenFrom(atMs - waitMs), atMs).every(isDue);
+      const hasIt = line.during(this.#windows.seenFrom(atMs - waitMs), atMs).every(isDue);
       if (hasIt || told && own.length === 0) yield [atMs, "ends, though it is not over", node];
       if (told || line.during(fromMs, atMs).some(isDue)) ends.push(...own);
     }
@@ -363,7 +371,7 @@ class AlertAudit {
       const lasting = (meets: (verdict: Verdict) => unknown, fromMs: number) =>
         line.spans(meets).flatMap((span) => {
           const waitsFromMs = Math.max(span.fromMs + waitMs, fromMs - ownWaitMs);
-          const dueMs = this.#deadline(waitsFromMs, ownWaitMs);
+          const dueMs = this.#windows.deadline(waitsFromMs, ownWaitMs);
           return dueMs < Math.min(span.untilMs, nextMs) ? dueMs : [];
         })[0];
       const dueMs = isAlertmanager
@@ -375,14 +383,14 @@ class AlertAudit {
       if (dueMs) yield [dueMs, isAlertmanager ? "stays critical" : "no reminder comes", node];
     }
     const candidates = this.#members.flatMap(([, line]) => line.spans(isOver))
-      .map(({ fromMs }) => this.#deadline(Math.max(fromMs + waitMs, last.atMs), 0));
+      .map(({ fromMs }) => this.#windows.deadline(Math.max(fromMs + waitMs, last.atMs), 0));
     for (const closedMs of candidates.sort((a, b) => a - b)) {
       const isRemoved = this.#members.every(([node, line]) =>
         !told.some((each) => names(each, node)) ||
         line.during(told[0]!.atMs, closedMs).every((it) => it.is !== "over" || it.how === "removed")
       );
       const dueMs = told[0]!.state === "flapping" && !isRemoved
-        ? this.#deadline(this.#countedFrom(closedMs, FLAP_WINDOW_MS), 0)
+        ? this.#windows.deadline(this.#countedFrom(closedMs, FLAP_WINDOW_MS), 0)
         : closedMs;
       const isHeldUp = this.#members.some(([node, line]) =>
         line.during(closedMs, dueMs).some(isDue) ||
@@ -401,13 +409,13 @@ class AlertAudit {
       for (const span of line.spans((each) => levelIn(each) >= level)) {
         if (!this.#lasts(span)) continue;
         const { fromMs } = span;
-        const openedMs = this.#deadline(fromMs, waitMs);
+        const openedMs = this.#windows.deadline(fromMs, waitMs);
         const told = this.#since(openedMs);
         const before = this.#since(fromMs);
         const named = before.findLast((each) => names(each, node));
         const mayKnowLevel = level === 1 || before.at(-1)?.level === 2 &&
             (!named || named.level === 2 && named.past.includes(node) ||
-              line.during(this.#seenFrom(named.atMs), fromMs - 1)
+              line.during(this.#windows.seenFrom(named.atMs), fromMs - 1)
                 .some((it) => levelIn(it) === 2 || lastKnown(it) === 2));
         const wasOpen = this.#mayBeOpen(line, fromMs - 1);
         const mayJoin = this.#mayJoin(span, told) && (level === 1 || told.at(-1)!.level === 2);
@@ -436,12 +444,17 @@ class AlertAudit {
 
   /** An update keeps its distance. That is one interval while a member's failure has not lasted yet. */
   #updateDeadline(openedMs: number, lastMs: number): number {
-    const dueMs = Math.max(openedMs, this.#deadline(lastMs, UPDATE_WAITS * this.#story.waitMs));
+    const dueMs = Math.max(
+      openedMs,
+      this.#windows.deadline(lastMs, UPDATE_WAITS * this.#story.waitMs),
+    );
     const { spreadMs } = this.#course.joins.findLast((each) => each.fromMs <= dueMs)!;
     const isSpreading = this.#members.some(([, line]) =>
-      line.during(this.#seenFrom(dueMs), dueMs).some((it) => it.is === "undecided" && it.isYoung)
+      line.during(this.#windows.seenFrom(dueMs), dueMs).some((it) =>
+        it.is === "undecided" && it.isYoung
+      )
     );
-    return isSpreading ? Math.max(dueMs, this.#deadline(lastMs, spreadMs)) : dueMs;
+    return isSpreading ? Math.max(dueMs, this.#windows.deadline(lastMs, spreadMs)) : dueMs;
   }
 
   /** The messages of the alert that is open before a time, or before the message with an index. */
@@ -474,7 +487,7 @@ class AlertAudit {
 
   /** Whether a state has lasted so long that a sender must have acted on it. */
   #lasts({ fromMs, untilMs }: Span): boolean {
-    return untilMs >= this.#deadline(fromMs, this.#story.waitMs);
+    return untilMs >= this.#windows.deadline(fromMs, this.#story.waitMs);
   }
 
   /** The end of a wait that a sender counts anew when it restarts. */
@@ -495,36 +508,4 @@ class AlertAudit {
       it.atMs < untilMs
     );
   }
-
-  /** By when a message must have come that is due `waitMs` after a time. */
-  #deadline(fromMs: number, waitMs: number): number {
-    let dueMs = fromMs + waitMs + ROUNDS_MS;
-    for (const span of this.#delays()) {
-      if (span.fromMs < dueMs && span.untilMs > fromMs) {
-        dueMs = Math.max(dueMs, span.untilMs + waitMs + ROUNDS_MS);
-      }
-    }
-    return dueMs;
-  }
-
-  /** The earliest time that the status of a sender at a time may be from. */
-  #seenFrom(atMs: number): number {
-    const delay = this.#delays().find((it) => it.fromMs < atMs && it.untilMs > atMs - ROUNDS_MS);
-    return (delay?.fromMs ?? atMs) - ROUNDS_MS;
-  }
-
-  /** The times in which a sender takes over, or waits for a collector that has crashed. */
-  #delays(): Span[] {
-    return this.#delaysFound ??= this.#trace.facts.flatMap((fact) => {
-      if (fact.type !== "stopped" && fact.type !== "started" || fact.atMs < 5_000) return [];
-      const forMs = this.#story.senders.includes(fact.node) ? TAKEOVER_MS : DETECTION_MS;
-      return { fromMs: fact.atMs, untilMs: fact.atMs + forMs };
-    });
-  }
-
-  #delaysFound: Span[] | undefined;
-}
-
-function names({ nodes, past }: Message, node: string): boolean {
-  return nodes.includes(node) || past.includes(node);
 }

@@ -4,6 +4,7 @@
  */
 import { expandRanges } from "../../../lib/model/node_patterns.ts";
 import type { AlertChange } from "../simulator/alertmanager.ts";
+import { WALL_START_MS } from "../simulator/host.ts";
 import type { WebServer } from "../simulator/web_server.ts";
 import { foldCrowd } from "./crowd.ts";
 import { CROWD } from "./story.ts";
@@ -32,6 +33,9 @@ export function readMessages(
         nodes: news.over ? [] : read(news.reasons),
         past: read(news.past),
         isEnded: ended !== undefined,
+        startedMs: readTime(news.started_at),
+        endedMs: readTime(news.ended_at),
+        lastedMs: news.past && Math.max(...news.past.map((each) => each.duration_ms)),
       };
     })
   );
@@ -81,6 +85,10 @@ function readAlertmanager(changes: readonly AlertChange[], crowd: number): Messa
 
 function nameSubject(kind: string, schedule?: string, check?: string): string {
   return `${kind} ${[schedule, check].filter(Boolean).join("/")}`.trim();
+}
+
+function readTime(text: string | undefined): number | undefined {
+  return text === undefined ? undefined : Date.parse(text) - WALL_START_MS;
 }
 
 function toLevel(severity: string | undefined): Level {

@@ -55,7 +55,19 @@ export interface Message {
   readonly past: readonly string[];
   /** Of `resolved`: whether it says that it is no recovery. */
   readonly isEnded: boolean;
+  /** When it says that the alert began and ended, and how long the longest of `past` lasted. */
+  readonly startedMs?: number | undefined;
+  readonly endedMs?: number | undefined;
+  readonly lastedMs?: number | undefined;
 }
+
+/** Whether a message names a member, in any tense. */
+export function names({ nodes, past }: Message, node: string): boolean {
+  return nodes.includes(node) || past.includes(node);
+}
+
+/** What is wrong with an alert: a time, a rule and a member. */
+export type Finding = readonly [number, string, string?];
 
 /** How a receiver is configured. */
 export interface Receiver {

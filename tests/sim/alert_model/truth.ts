@@ -187,13 +187,15 @@ export class Truth {
     if (last.level === 0 && !flaps) return PASSED;
     if (!isUp) return unknown;
     if (last.level < receiver.level && !flaps) return ENDED;
-    const { staysOpen, mayBegin } = this.#count(check);
+    const counts = { 1: this.#count(check, 1), 2: this.#count(check, 2) };
     // A member that has joined or booted during a pause has no results, and may be failing too.
     const hasUnknown = isPaused && this.#members.values()
       .some((it) => it.state === "alive" && !it.current.has(scheduleOf(check)));
-    if (!staysOpen) return hasUnknown ? UNDECIDED : ENDED;
-    const level = findLevel(state, alertAfter);
+    if (!counts[receiver.level as 1 | 2].staysOpen) return hasUnknown ? UNDECIDED : ENDED;
+    // Too few failures amid enough warnings are warnings.
+    const level = Math.min(findLevel(state, alertAfter), counts[2].staysOpen ? 2 : 1) as Level;
     if (level < receiver.level) return { is: "undecided", isYoung: true };
+    const mayBegin = counts[1].mayBegin && counts[level as 1 | 2].mayBegin;
     if (!mayBegin || isPaused || this.#isHeld(node, check)) return UNDECIDED;
     if (kind === "brake" && last.held !== "max_repairs") return UNDECIDED;
     const isAcknowledged = this.#holds.values().some((it) =>
@@ -257,8 +259,8 @@ export class Truth {
     return selected.length > 0 || Object.keys(this.match).length === 0;
   }
 
-  /** Applies `-alert-when` and `-fail-when` to a check. */
-  #count(check: string): { staysOpen: boolean; mayBegin: boolean } {
+  /** Applies `-alert-when` and `-fail-when` to the members on which a check is as bad as a level. */
+  #count(check: string, level: 1 | 2): { staysOpen: boolean; mayBegin: boolean } {
     const schedule = scheduleOf(check);
     const { alertAfter, alertWhen, failWhen } = this.#schedules.get(schedule)!;
     const sums = { targeted: 0, found: 0, due: 0, total: 0, failing: 0, lasting: 0 };
@@ -267,15 +269,16 @@ export class Truth {
       const add = (sum: keyof typeof sums, counts: unknown) => sums[sum] += counts ? weight : 0;
       const state = member.checks.get(check);
       const isAccepted = this.#isAccepted(node, check) && Boolean(state?.last.level);
-      const fails = !isAccepted && state?.last.level;
-      const lasts = !isAccepted && state && findLevel(state, alertAfter) > 0;
+      const isBad = !isAccepted && state?.last.level;
+      const fails = isBad && (isBad >= level || state!.series[level].flaps);
+      const lasts = !isAccepted && state && findLevel(state, alertAfter) >= level;
       // A member in maintenance counts with its last result, also while it is down.
       const isExpected = this.#covering(node, undefined, ["maintenance start"]);
       if (member.state === "left" && !isExpected) continue;
       add("targeted", true);
       add("found", fails || lasts);
       add("due", lasts && !this.#isHeld(node, check));
-      add("total", !isAccepted && (member.state === "alive" || isExpected || fails));
+      add("total", !isAccepted && (member.state === "alive" || isExpected || isBad));
       add("failing", fails);
       add("lasting", fails && lasts);
     }

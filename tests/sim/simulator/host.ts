@@ -11,7 +11,7 @@ import type { VirtualNetwork } from "./network.ts";
 import { VirtualDatagramSocket, VirtualListener, type VirtualStream } from "./streams.ts";
 
 /** The wall time at the start of every simulation. */
-const WALL_START_MS = Date.UTC(2025, 0, 1);
+export const WALL_START_MS: number = Date.UTC(2025, 0, 1);
 /** Ports of sockets whose port does not matter. */
 const FIRST_FREE_PORT = 40_000;
 const LAST_FREE_PORT = 59_999;

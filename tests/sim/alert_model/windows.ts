@@ -1,0 +1,48 @@
+/**
+ * The windows of time in which the model expects a sender to act.
+ * @module
+ */
+import type { Story } from "./story.ts";
+import type { Span } from "./timeline.ts";
+import type { Trace } from "./trace.ts";
+
+/** A sender sees a change in its next round of 2 s, and ends its wait in another one. */
+export const ROUNDS_MS = 5_000;
+/** The third sender waits 40 s longer than the first. */
+const TAKEOVER_MS = 40_000;
+/** A crashed collector delays a round until it is known to have failed. */
+const DETECTION_MS = 15_000;
+
+/** The windows of one story. */
+export class Windows {
+  /** The setting `notify-wait`. */
+  readonly waitMs: number;
+  /** The times in which a sender takes over, or waits for a collector that has crashed. */
+  readonly #delays: readonly Span[];
+
+  constructor({ senders, waitMs }: Story, { facts }: Trace) {
+    this.waitMs = waitMs;
+    this.#delays = facts.flatMap((fact) => {
+      if (fact.type !== "stopped" && fact.type !== "started" || fact.atMs < 5_000) return [];
+      const forMs = senders.includes(fact.node) ? TAKEOVER_MS : DETECTION_MS;
+      return { fromMs: fact.atMs, untilMs: fact.atMs + forMs };
+    });
+  }
+
+  /** By when a message must have come that is due `waitMs` after a time. */
+  deadline(fromMs: number, waitMs: number): number {
+    let dueMs = fromMs + waitMs + ROUNDS_MS;
+    for (const span of this.#delays) {
+      if (span.fromMs < dueMs && span.untilMs > fromMs) {
+        dueMs = Math.max(dueMs, span.untilMs + waitMs + ROUNDS_MS);
+      }
+    }
+    return dueMs;
+  }
+
+  /** The earliest time that the status of a sender at a time may be from. */
+  seenFrom(atMs: number): number {
+    const delay = this.#delays.find((it) => it.fromMs < atMs && it.untilMs > atMs - ROUNDS_MS);
+    return (delay?.fromMs ?? atMs) - ROUNDS_MS;
+  }
+}
