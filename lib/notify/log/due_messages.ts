@@ -96,6 +96,14 @@ function isUnsent({ record, state, isSettled }: IncidentGroup): boolean {
   return state === "shown" || state === "closed" && !record.isTentative;
 }
 
+/** Whether a problem has come to stay, which is news in an alert that flaps. */
+function isSteady({ state, incidents, ageMs }: IncidentGroup): boolean {
+  return state === "shown" && ageMs >= FLAP_WINDOW_MS &&
+    incidents.some(({ isFlapping, isStale, isAcknowledged }) =>
+      !isFlapping && !isStale && !isAcknowledged
+    );
+}
+
 function isLowered({ state, severity, record }: IncidentGroup): boolean {
   return state === "shown" && severity === "warning" && record.severity === "critical";
 }
@@ -161,7 +169,9 @@ function findUpdate(
 ): DueMessage | undefined {
   const { subject, alert, messageVersions, groups } = compared;
   const message = compared.message!;
-  const update = makeMessage(compared, "update", unsent, message);
+  const hasSettled = message.state === "flapping" && groups.some(isSteady);
+  const record = hasSettled ? { ...message, state: "firing", starts: 1 } as const : message;
+  const update = makeMessage(compared, "update", unsent, record);
   if (message.severity === "warning" && update.record.severity === "critical") return update;
   const ageMs = Math.min(...messageVersions.map((each) => ages.ageMs(each)));
   if (unsent.length > 0) {
@@ -170,7 +180,8 @@ function findUpdate(
     const spreadMs = alert?.held.some(({ rising }) => rising) && alert.spreadMs || 0;
     if (holdsUpEnd || ageMs >= Math.max(UPDATE_WAITS * waitMs, spreadMs)) return update;
   }
-  // A reminder waits like a new alert: after a pause or a hold, the next run may end the problem.
+  // These wait like a new alert: after a pause or a hold, the next run may end the problem.
+  if (hasSettled && ageMs >= UPDATE_WAITS * waitMs) return { ...update, delayMs: waitMs };
   const isReminded = !isEvent(subject) && repeatMs > 0 && ageMs >= repeatMs - waitMs &&
     groups.some(({ state, incidents }) =>
       state === "shown" && incidents.some(({ isAcknowledged }) => !isAcknowledged)

@@ -289,8 +289,8 @@ function makeIncident(
     node,
     reason,
     severity,
-    // An old difference begins to fail when other members change, leave or return.
-    sinceMs: check.same ? undefined : state?.sinceMs,
+    // An old difference begins to fail when other members change, and a check that flaps may have passed.
+    sinceMs: check.same || isFlapping ? undefined : state?.sinceMs,
     rising: isRising ? last : undefined,
     isFlapping: isFlapping || undefined,
     isStale: isStale || undefined,

@@ -63,6 +63,29 @@ Deno.test("a member counts anew for a schedule that was removed while it was dow
   assertEquals(pages(await assertAgrees({ ...story, steps })), ["firing", "resolved", "firing"]);
 });
 
+Deno.test("a check that flaps and then fails for good is an update, and ends at once", async () => {
+  const story = twoMembers(3, [0, "n1", "fpfpfpfpf"], [1_300_000, "n1", "p"]);
+  assertEquals(pages(await assertAgrees({ ...story, repeatMs: 14_400_000 })), [
+    "flapping",
+    "update",
+    "resolved",
+  ]);
+});
+
+Deno.test("a member that keeps returning and then stays down is an update", async () => {
+  const steps = [1, 2, 3].flatMap(() => [
+    { type: "crash", node: "n1", afterMs: 60_000 },
+    { type: "boot", node: "n1", afterMs: 60_000 },
+  ]).concat({ type: "crash", node: "n1", afterMs: 60_000 });
+  const trace = await assertAgrees({
+    ...twoMembers(2),
+    steps,
+    repeatMs: 14_400_000,
+    restMs: 900_000,
+  });
+  assertEquals(pages(trace).slice(-2), ["flapping", "update"]);
+});
+
 Deno.test("a crashed member that no message names leaves a flapping alert its label", async () => {
   const story = twoMembers(1, [0, "n0", "fp*"], [0, "n1", "f"]);
   const steps = [

@@ -66,6 +66,7 @@ function auditCourses(courses: readonly Course[], story: Story, trace: Trace): D
 }
 
 const isDue = (verdict: Verdict) => verdict.is === "due";
+const isSteady = (it: Verdict) => it.is === "due" && !it.flaps && !it.isAcknowledged;
 const isOver = (verdict: Verdict) => verdict.is === "over";
 const isDeliberate = (it: Verdict) => it.is === "over" && ["removed", "accepted"].includes(it.how);
 const levelIn = (verdict: Verdict): Level => verdict.is === "due" ? verdict.level : 0;
@@ -302,6 +303,7 @@ class AlertAudit {
       return;
     }
     if (level > last.level || this.#course.receiver.isAlertmanager && level !== last.level) return;
+    if (!this.#mustFlap([...before, message]) && this.#mayFlap(before)) return;
     const news = this.#members.filter(([node, line]) => {
       if (!names(message, node)) return false;
       const told = before.findLast((each) => names(each, node));
@@ -312,7 +314,7 @@ class AlertAudit {
       const verdicts = line.during(this.#windows.seenFrom(told.atMs - waitMs), atMs);
       const levels = verdicts.map(levelIn);
       const hasRisen = levels.includes(1) && levels.lastIndexOf(2) > levels.indexOf(1);
-      return hasRisen || before[0]!.state !== "flapping" && verdicts.some(isOver);
+      return hasRisen || !this.#mustFlap(before) && verdicts.some(isOver);
     });
     if (news.length === 0) return yield [atMs, "is an update without news"];
     // Nothing but this update keeps the alert from ending.
@@ -356,7 +358,7 @@ class AlertAudit {
       line.spans(isDue).filter((it) => it.fromMs < atMs && this.#lasts(it))
         .every((it) => it.untilMs < atMs - FLAP_WINDOW_MS)
     );
-    if (before[0]!.state === "flapping" && !isQuiet && !ends.some(isDeliberate)) {
+    if (this.#mustFlap(before) && !isQuiet && !ends.some(isDeliberate)) {
       yield [atMs, "ends within ten minutes of its flapping"];
     }
   }
@@ -382,6 +384,11 @@ class AlertAudit {
         );
       if (dueMs) yield [dueMs, isAlertmanager ? "stays critical" : "no reminder comes", node];
     }
+    const steadyMs = told[0]!.state === "flapping" && this.#mustFlap(told) &&
+      this.#findSteady(told[0]!.atMs, last.atMs);
+    if (steadyMs && steadyMs < nextMs) {
+      yield [steadyMs, "a failure that has become steady is not told"];
+    }
     const candidates = this.#members.flatMap(([, line]) => line.spans(isOver))
       .map(({ fromMs }) => this.#windows.deadline(Math.max(fromMs + waitMs, last.atMs), 0));
     for (const closedMs of candidates.sort((a, b) => a - b)) {
@@ -389,7 +396,7 @@ class AlertAudit {
         !told.some((each) => names(each, node)) ||
         line.during(told[0]!.atMs, closedMs).every((it) => it.is !== "over" || it.how === "removed")
       );
-      const dueMs = told[0]!.state === "flapping" && !isRemoved
+      const dueMs = this.#mayFlap(told) && !isRemoved
         ? this.#windows.deadline(this.#countedFrom(closedMs, FLAP_WINDOW_MS), 0)
         : closedMs;
       const isHeldUp = this.#members.some(([node, line]) =>
@@ -419,7 +426,7 @@ class AlertAudit {
                 .some((it) => levelIn(it) === 2 || lastKnown(it) === 2));
         const wasOpen = this.#mayBeOpen(line, fromMs - 1);
         const mayJoin = this.#mayJoin(span, told) && (level === 1 || told.at(-1)!.level === 2);
-        const isKnown = (before[0]?.state === "flapping" || wasOpen) &&
+        const isKnown = (this.#mayFlap(before) || wasOpen) &&
           this.#mayKnow(node, line, before, fromMs - 1);
         // What was told of an earlier incident does not matter to a new one that joins.
         const needsNoMessage = (isKnown || mayJoin) && mayKnowLevel || mayJoin && !wasOpen;
@@ -461,6 +468,49 @@ class AlertAudit {
   #since(atMs: number, index?: number): Message[] {
     const earlier = this.#messages.slice(0, index).filter((each) => each.atMs <= atMs);
     return earlier.slice(earlier.findLastIndex(({ state }) => state === "resolved") + 1);
+  }
+
+  /** Whether an alert has begun as flapping, and none of its messages can have told that it is steady. */
+  #mustFlap(told: readonly Message[]): boolean {
+    const maySettle = ({ atMs }: Message) =>
+      this.#members.some(([, line]) =>
+        line.during(this.#windows.seenFrom(atMs), atMs).some(isSteady) &&
+        line.spans(isDue).some(({ fromMs }) => fromMs < atMs - FLAP_WINDOW_MS) &&
+        !line.spans(isOver).some(({ fromMs, untilMs }) =>
+          untilMs > atMs - FLAP_WINDOW_MS + ROUNDS_MS &&
+          this.#lasts({ fromMs, untilMs: Math.min(untilMs, atMs) })
+        )
+      );
+    return told[0]?.state === "flapping" && !told.slice(1).some(maySettle);
+  }
+
+  /** Whether an alert has begun as flapping, and none of its messages must have told that it is steady. */
+  #mayFlap(told: readonly Message[]): boolean {
+    if (told[0]?.state !== "flapping") return false;
+    return !told.some(({ atMs }) => (this.#findSteady(told[0]!.atMs, 0) ?? Infinity) < atMs);
+  }
+
+  /** By when an alert that flaps must have told that a member has been steady for ten minutes. */
+  #findSteady(beganMs: number, lastMs: number): number | undefined {
+    const { waitMs } = this.#story;
+    const times = this.#members.flatMap(([, line]) =>
+      ([1, 2] as const).flatMap((level) =>
+        line.spans((it) => isSteady(it) && levelIn(it) === level)
+      )
+    ).flatMap(({ fromMs, untilMs }) => {
+      // The record of an incident counts from the message that has told it.
+      const toldMs = this.#updateDeadline(
+        this.#windows.deadline(Math.max(fromMs, beganMs), waitMs),
+        Math.max(fromMs, beganMs),
+      );
+      const readyMs = Math.max(
+        this.#countedFrom(toldMs, FLAP_WINDOW_MS),
+        lastMs + UPDATE_WAITS * waitMs,
+      );
+      const dueMs = this.#windows.deadline(readyMs, waitMs);
+      return dueMs < untilMs ? dueMs : [];
+    });
+    return times.length > 0 ? Math.min(...times) : undefined;
   }
 
   /** Whether an incident may have begun by a time, and need not have been closed. */

@@ -45,8 +45,8 @@ export function* checkTimes(
     if (!wasUnwell) yield [atMs, "says that it began when all was well"];
   }
   if (endedMs !== undefined) {
-    const ends = (episodes: Episode[][]) =>
-      episodes.flat().map(({ untilMs }) => untilMs).filter((ms) => ms < atMs);
+    const ends = [...members.values()].flatMap((line) => line.spans(({ is }) => is === "over"))
+      .map(({ fromMs }) => fromMs).filter((ms) => ms < atMs);
     const told = [...members].flatMap(([node, line]) => {
       const last = before.findLast((each) => each.nodes.includes(node));
       const episode = last &&
@@ -56,7 +56,7 @@ export function* checkTimes(
     if (endedMs < Math.max(...told) - RUN_MS) {
       yield [atMs, "says that it ended earlier than it did"];
     }
-    if (endedMs > windows.deadline(Math.max(...ends(listEpisodes(() => true))), 0)) {
+    if (endedMs > windows.deadline(Math.max(...ends), 0)) {
       yield [atMs, "says that it ended later than it did"];
     }
   }
@@ -75,7 +75,7 @@ export function* checkTimes(
 /** The episodes that were due by a time. */
 function findEpisodes(line: Timeline, atMs: number): Episode[] {
   const due = line.spans(({ is }) => is === "due").filter(({ fromMs }) => fromMs <= atMs);
-  const unwell = line.spans((it) => it.is !== "over" || it.how !== "passed");
+  const unwell = line.spans((it) => it.is !== "over" || it.how !== "passed" || it.hovers);
   return line.spans(({ is }) => is !== "over").flatMap(({ fromMs, untilMs }) => {
     const first = due.find((it) => it.fromMs >= fromMs && it.fromMs < untilMs);
     if (first === undefined) return [];

@@ -27,8 +27,8 @@ export type Verdict =
   /** No news: it is held, not known, or has not lasted. An incident neither begins nor ends. While its member has crashed, messages go on naming it, with the `lastKnown` level.
    */
   | { is: "undecided"; lastKnown?: Level; isYoung?: true }
-  /** `passed` is a recovery. After `removed`, an alert cannot return. */
-  | { is: "over"; how: "passed" | "ended" | "removed" | "accepted" };
+  /** `passed` is a recovery. After `removed`, an alert cannot return. It `hovers` if it flaps as a warning. */
+  | { is: "over"; how: "passed" | "ended" | "removed" | "accepted"; hovers?: boolean };
 
 const UNDECIDED: Verdict = { is: "undecided" };
 const PASSED: Verdict = { is: "over", how: "passed" };
@@ -184,7 +184,7 @@ export class Truth {
     }
     const flaps = ([1, 2] as const).some((it) => it >= receiver.level && series[it].flaps);
     if (kind === "brake" && (last.level === 0 || state.isRepaired)) return PASSED;
-    if (last.level === 0 && !flaps) return PASSED;
+    if (last.level === 0 && !flaps) return { is: "over", how: "passed", hovers: series[1].flaps };
     if (!isUp) return unknown;
     if (last.level < receiver.level && !flaps) return ENDED;
     const counts = { 1: this.#count(check, 1), 2: this.#count(check, 2) };

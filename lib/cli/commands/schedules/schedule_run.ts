@@ -39,7 +39,7 @@ export async function runSchedule(
   if (info.haltedBy) {
     printLine(context, `its repairs stay halted until "gcheck schedule resume ${schedule}"`);
   } else if (!endsBackOff) {
-    printLine(context, "this has not ended the back-off after a failed repair: -retry does");
+    printLine(context, "if a repair has failed, its back-off goes on: -retry ends it");
   }
   return status;
 }
