@@ -4,10 +4,22 @@
  * which a crash could lose.
  * @module
  */
-import { type AlertNews, findStartMs, findWorst, FLAP_WINDOW_MS } from "../alert.ts";
+import {
+  type AlertNews,
+  type AlertSubject,
+  findStartMs,
+  findWorst,
+  FLAP_WINDOW_MS,
+} from "../alert.ts";
 import { isEvent } from "../kinds.ts";
+import type { Observation } from "../observe/observation.ts";
 import { isFinal, type Resolution } from "../observe/proofs.ts";
-import type { ComparedAlert, IncidentGroup, VersionAges } from "./comparison.ts";
+import {
+  type ComparedAlert,
+  type IncidentGroup,
+  listNames,
+  type VersionAges,
+} from "./comparison.ts";
 import { isOwed } from "./deliveries.ts";
 import { isFiring, isQuiet } from "./logged_alerts.ts";
 import type { MessageRecord } from "./notification_log.ts";
@@ -37,6 +49,7 @@ export interface DueMessage {
 
 /** What decides which messages are due, beside the alerts. */
 export interface MessageContext {
+  readonly observation: Observation;
   readonly ages: VersionAges;
   /**
    * Whether this node has caught up with the others since its start. If not, it sends only what fails
@@ -190,13 +203,16 @@ function findUpdate(
 }
 
 /** An alert is over when every incident that the receiver may know of is closed. */
-function findEnd(compared: ComparedAlert, { endId }: MessageContext): DueMessage | undefined {
-  const { subject, message, groups } = compared;
+function findEnd(compared: ComparedAlert, context: MessageContext): DueMessage | undefined {
+  const [{ subject, message, groups }, { endId, observation }] = [compared, context];
   if (isEvent(subject) || isQuiet(message) || groups.some(needsEnd)) return undefined;
-  const mayReturn = message!.state === "flapping" &&
-    !groups.every(({ record: { resolution } }) => resolution && isFinal(resolution));
+  const flaps = message!.state === "flapping";
+  // While an alert waits out its flapping, its check or its members may go.
+  const resolutions = groups.flatMap((group) =>
+    flaps && findFinal(subject, group, observation) || group.record.resolution || []
+  );
+  const mayReturn = flaps && (resolutions.length < groups.length || !resolutions.every(isFinal));
   const lastEnd = message!.state === "resolved" ? message!.lastEnd : endId;
-  const resolutions = groups.flatMap(({ record }) => record.resolution ?? []);
   // That a member still fails matters more than why the others are over.
   const resolution = resolutions.length === 0
     ? message!.resolution
@@ -211,6 +227,20 @@ function findEnd(compared: ComparedAlert, { endId }: MessageContext): DueMessage
     lowered: [],
     ended: groups.filter(({ state }) => state === "closed"),
   };
+}
+
+/** Why the incidents of a group cannot return; undefined if one of them can. */
+function findFinal(
+  subject: AlertSubject,
+  { record, isSettled }: IncidentGroup,
+  observation: Observation,
+): Resolution | undefined {
+  let found: Resolution | undefined;
+  for (const node of listNames(record, observation)) {
+    found = observation.proofs.resolve(subject, { node, isSettled });
+    if (found === undefined || !isFinal(found)) return undefined;
+  }
+  return found;
 }
 
 function needsEnd({ record, state }: IncidentGroup): boolean {

@@ -221,6 +221,7 @@ export class Dispatcher {
     this.#serial = serial;
     const compared = this.#compare(round);
     const all = findDueMessages(compared, {
+      observation: round.observation,
       ages: this.#log,
       isCurrent: round.isCurrent,
       repeatMs: this.#receiver.repeatMs,

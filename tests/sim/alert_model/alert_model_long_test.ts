@@ -86,6 +86,13 @@ Deno.test("a member that keeps returning and then stays down is an update", asyn
   assertEquals(pages(trace).slice(-2), ["flapping", "update"]);
 });
 
+Deno.test("an alert that waits out its flapping ends when its schedule is removed", async () => {
+  const story = twoMembers(1, ...["n1", "n0", "n1"].map((node) => [120_000, node, "fp"]));
+  const steps = [...story.steps, { type: "remove", schedule: "base", afterMs: 90_000 }];
+  const trace = await assertAgrees({ ...story, steps });
+  assertEquals(pages(trace).slice(-2), ["flapping", "resolved"]);
+});
+
 Deno.test("a crashed member that no message names leaves a flapping alert its label", async () => {
   const story = twoMembers(1, [0, "n0", "fp*"], [0, "n1", "f"]);
   const steps = [

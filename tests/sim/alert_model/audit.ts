@@ -68,6 +68,7 @@ function auditCourses(courses: readonly Course[], story: Story, trace: Trace): D
 const isDue = (verdict: Verdict) => verdict.is === "due";
 const isSteady = (it: Verdict) => it.is === "due" && !it.flaps && !it.isAcknowledged;
 const isOver = (verdict: Verdict) => verdict.is === "over";
+const isRemoved = (it: Verdict) => it.is === "over" && it.how === "removed";
 const isDeliberate = (it: Verdict) => it.is === "over" && ["removed", "accepted"].includes(it.how);
 const levelIn = (verdict: Verdict): Level => verdict.is === "due" ? verdict.level : 0;
 
@@ -389,14 +390,16 @@ class AlertAudit {
     if (steadyMs && steadyMs < nextMs) {
       yield [steadyMs, "a failure that has become steady is not told"];
     }
-    const candidates = this.#members.flatMap(([, line]) => line.spans(isOver))
+    const candidates = this.#members.flatMap((
+      [, line],
+    ) => [...line.spans(isOver), ...line.spans(isRemoved)])
       .map(({ fromMs }) => this.#windows.deadline(Math.max(fromMs + waitMs, last.atMs), 0));
     for (const closedMs of candidates.sort((a, b) => a - b)) {
-      const isRemoved = this.#members.every(([node, line]) =>
-        !told.some((each) => names(each, node)) ||
-        line.during(told[0]!.atMs, closedMs).every((it) => it.is !== "over" || it.how === "removed")
+      const isGone = this.#members.every(([node, line]) =>
+        !this.#mayKnow(node, line, told, closedMs) ||
+        line.during(closedMs - waitMs - ROUNDS_MS + 1, closedMs).every(isRemoved)
       );
-      const dueMs = this.#mayFlap(told) && !isRemoved
+      const dueMs = this.#mayFlap(told) && !isGone
         ? this.#windows.deadline(this.#countedFrom(closedMs, FLAP_WINDOW_MS), 0)
         : closedMs;
       const isHeldUp = this.#members.some(([node, line]) =>
