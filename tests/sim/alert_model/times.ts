@@ -5,6 +5,7 @@
  */
 import type { Timeline } from "./timeline.ts";
 import { type Finding, type Message, names } from "./trace.ts";
+import type { Verdict } from "./truth.ts";
 import type { Windows } from "./windows.ts";
 
 /** A run states the time of its start, and the model has that of its end. */
@@ -66,16 +67,31 @@ export function* checkTimes(
     const shortest = over.map((all) =>
       Math.min(...all.slice(-2).map((it) => it.untilMs - windows.deadline(it.dueMs, 0)))
     );
-    const longest = over.flat().map((it) => windows.deadline(it.untilMs, 0) - it.fromMs);
+    const longest = past.map((node) => findLongest(members.get(node), atMs, windows));
     if (lastedMs < Math.max(...shortest)) yield [atMs, "says that it was shorter than it was"];
     if (lastedMs > Math.max(...longest)) yield [atMs, "says that it was longer than it was"];
   }
 }
 
+/** The longest time in which a member was unwell. A pass that is over before `notify-wait` may not end it. */
+function findLongest(line: Timeline | undefined, atMs: number, windows: Windows): number {
+  let [longestMs, fromMs, untilMs] = [0, 0, -Infinity];
+  for (const span of line?.spans(isUnwell).filter((it) => it.fromMs < atMs) ?? []) {
+    if (span.fromMs > windows.deadline(untilMs, windows.waitMs)) fromMs = span.fromMs;
+    untilMs = Math.min(span.untilMs, atMs);
+    longestMs = Math.max(longestMs, windows.deadline(untilMs, 0) - fromMs);
+  }
+  return longestMs;
+}
+
+function isUnwell(verdict: Verdict): unknown {
+  return verdict.is !== "over" || verdict.how !== "passed" || verdict.hovers;
+}
+
 /** The episodes that were due by a time. */
 function findEpisodes(line: Timeline, atMs: number): Episode[] {
   const due = line.spans(({ is }) => is === "due").filter(({ fromMs }) => fromMs <= atMs);
-  const unwell = line.spans((it) => it.is !== "over" || it.how !== "passed" || it.hovers);
+  const unwell = line.spans(isUnwell);
   return line.spans(({ is }) => is !== "over").flatMap(({ fromMs, untilMs }) => {
     const first = due.find((it) => it.fromMs >= fromMs && it.fromMs < untilMs);
     if (first === undefined) return [];
