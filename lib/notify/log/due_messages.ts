@@ -229,15 +229,15 @@ function findEnd(compared: ComparedAlert, context: MessageContext): DueMessage |
   };
 }
 
-/** Why the incidents of a group cannot return; undefined if one of them can. */
+/** Why the closed incidents of a group cannot return; undefined if one of them can. */
 function findFinal(
   subject: AlertSubject,
-  { record, isSettled }: IncidentGroup,
+  { record }: IncidentGroup,
   observation: Observation,
 ): Resolution | undefined {
   let found: Resolution | undefined;
   for (const node of listNames(record, observation)) {
-    found = observation.proofs.resolve(subject, { node, isSettled });
+    found = observation.proofs.resolve(subject, { node, isSettled: true });
     if (found === undefined || !isFinal(found)) return undefined;
   }
   return found;

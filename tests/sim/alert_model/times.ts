@@ -29,7 +29,9 @@ export function* checkTimes(
 ): Iterable<Finding> {
   const { atMs, startedMs, endedMs, lastedMs, past } = message;
   const listEpisodes = (isMeant: (node: string) => boolean) =>
-    [...members].filter(([node]) => isMeant(node)).map(([, line]) => findEpisodes(line, atMs));
+    [...members].filter(([node]) => isMeant(node)).map(([, line]) =>
+      findEpisodes(line, atMs, windows)
+    );
   if (startedMs !== undefined && before.length > 0 && startedMs !== before[0]!.startedMs) {
     yield [atMs, "changes the time of its start"];
   }
@@ -51,7 +53,7 @@ export function* checkTimes(
     const told = [...members].flatMap(([node, line]) => {
       const last = before.findLast((each) => each.nodes.includes(node));
       const episode = last &&
-        findEpisodes(line, windows.seenFrom(last.atMs - windows.waitMs)).at(-1);
+        findEpisodes(line, windows.seenFrom(last.atMs - windows.waitMs), windows).at(-1);
       return episode?.untilMs ?? [];
     });
     if (endedMs < Math.max(...told) - RUN_MS) {
@@ -89,11 +91,13 @@ function isUnwell(verdict: Verdict): unknown {
 }
 
 /** The episodes that were due by a time. */
-function findEpisodes(line: Timeline, atMs: number): Episode[] {
+function findEpisodes(line: Timeline, atMs: number, windows: Windows): Episode[] {
   const due = line.spans(({ is }) => is === "due").filter(({ fromMs }) => fromMs <= atMs);
   const unwell = line.spans(isUnwell);
   return line.spans(({ is }) => is !== "over").flatMap(({ fromMs, untilMs }) => {
-    const first = due.find((it) => it.fromMs >= fromMs && it.fromMs < untilMs);
+    const own = due.filter((it) => it.fromMs >= fromMs && it.fromMs < untilMs);
+    const first = own.find((it) => it.untilMs >= windows.deadline(it.fromMs, windows.waitMs)) ??
+      own.at(-1);
     if (first === undefined) return [];
     const { fromMs: sinceMs } = unwell.findLast((it) => it.fromMs <= fromMs)!;
     return { fromMs: sinceMs, dueMs: first.fromMs, untilMs };
