@@ -48,7 +48,10 @@ export function* checkTimes(
     if (!wasUnwell) yield [atMs, "says that it began when all was well"];
   }
   if (endedMs !== undefined) {
-    const ends = [...members.values()].flatMap((line) => line.spans(({ is }) => is === "over"))
+    // A member that was below a threshold may pass before the message.
+    const ends = [...members.values()].flatMap((
+      line,
+    ) => [...line.spans(({ is }) => is === "over"), ...line.spans((it) => !isUnwell(it))])
       .map(({ fromMs }) => fromMs).filter((ms) => ms < atMs);
     const told = [...members].flatMap(([node, line]) => {
       const last = before.findLast((each) => each.nodes.includes(node));
