@@ -278,7 +278,10 @@ class AlertAudit {
     const [message, end] = [this.#messages[index]!, this.#messages[index - 1]];
     if (end === undefined) return [1, 1];
     const run = this.#since(end.atMs, index - 1);
-    const [least, most] = this.#countStarts(index - 1 - run.length);
+    let [least, most] = this.#countStarts(index - 1 - run.length);
+    // An alert that has become steady counts as a first one.
+    if (run[0]?.state === "flapping" && !this.#mustFlap(run)) least = 1;
+    if (run[0]?.state === "flapping" && !this.#mayFlap(run)) most = 1;
     const gapMs = message.atMs - end.atMs;
     // An operator's change is no flapping, and a sender that restarts counts anew.
     const isReset = this.#hasRestart(end.atMs, message.atMs) ||
