@@ -17,6 +17,7 @@ export const RELEASES: readonly Release[] = [
   { version: "0.2.0", commit: "379293e7f74da5e74d324fb936af05261c25f8e2" },
   { version: "0.3.0", commit: "4c63e9fa72f9d26eedd4747f048bfc5bab94d9a1" },
   { version: "0.4.0", commit: "9d0104e2165dde79cbce0db964eda9a5d4bd78d3" },
+  { version: "0.5.0", commit: "9282bced944549aaa3a10f14875ecce48696ec1d" },
 ];
 
 /** The releases from this version on. */
