@@ -102,6 +102,8 @@ export interface ProbeContext {
   readonly contents?: ContentAccess | undefined;
   /** Whether the check is of the role `check`: `host` then refuses some paths. */
   readonly isConfined?: boolean;
+  /** The host without that confinement, for the directories above a path that the check may see. */
+  readonly wholeHost?: Host;
   /** Whether this is the first look after the check's action. */
   readonly followsAction?: boolean | undefined;
   /** Whether a later check of the run restarts the services with replaced code, and names the rest. */

@@ -10,6 +10,7 @@ import { COPY_SCRIPT, LARGE_COPY_SCRIPT, VALIDATING_COPY_SCRIPT } from "./copy_s
 import { PATH } from "./kinds.ts";
 import { withShortReason } from "./outcomes.ts";
 import { INPUT, sha256Of } from "./probes/command_input.ts";
+import { findPlace } from "./repairs/places.ts";
 import type { RepairType } from "./repairs/repair.ts";
 import { readRefusal } from "./validation.ts";
 import { readContentName } from "../model/content.ts";
@@ -40,6 +41,7 @@ export const FILE_REPAIR: RepairType = {
   owes: ({ content = "" }) => ({ wanted: JSON.stringify(content), done: "was written" }),
   async plan(fields, context) {
     const path = PATH.read(fields.path!);
+    await findPlace(path, context);
     const script = { name: "copy", text: `exec ${COPY} "$@" <&6` };
     const large = readContentName(fields.content);
     const input = large

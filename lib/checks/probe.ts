@@ -131,6 +131,7 @@ export class Prober {
     const context = {
       host: check.confinedTo ? this.#confinement.hostFor(check.confinedTo) : host,
       isConfined: check.confinedTo !== undefined,
+      wholeHost: host,
       signal: ended.signal,
       stalled: () => slot.release(),
       isStarting: () => options.onStarting?.(),

@@ -51,7 +51,8 @@ import {
   followingAction,
   precedesRestart,
 } from "../checks/repairs/registry.ts";
-import type { RepairPlan } from "../checks/repairs/repair.ts";
+import { findPlace } from "../checks/repairs/places.ts";
+import { type RepairPlan, RepairRefusal } from "../checks/repairs/repair.ts";
 import { type Revealed, Secrets } from "../checks/secrets/secrets.ts";
 import { Slots } from "../checks/slots.ts";
 import { HostError } from "../base/errors.ts";
@@ -390,6 +391,8 @@ export class Runner {
     task.path = path;
     if (path && readCopy(check)) {
       if (!await path.acquire(stopping)) return stopped();
+      const unsafe = await this.#refuseCopy(task);
+      if (unsafe !== undefined) return notRun(unsafe);
       const notCopied = await this.#holdCopy(task);
       if (notCopied !== undefined) return notCopied;
     }
@@ -435,6 +438,18 @@ export class Runner {
     if (refused !== undefined) return this.#actionEnded(task, found, refusedAction(refused));
     task.run.onRepair?.(found);
     return await this.#repair(task, claim, found);
+  }
+
+  /** The outcome of the copy of a file whose destination lies behind a link of another user. */
+  async #refuseCopy({ check, stopping: signal }: Task): Promise<Outcome | undefined> {
+    const { destination } = readCopy(check)!;
+    const context = { host: this.#options.host, signal };
+    try {
+      await findPlace(destination, context, { follow: true });
+      return undefined;
+    } catch (error) {
+      return error instanceof RepairRefusal ? { status: "fail", reason: error.message } : undefined;
+    }
   }
 
   /**

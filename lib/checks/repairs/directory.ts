@@ -10,6 +10,7 @@ import { requireContents } from "../content_access.ts";
 import { PATH } from "../kinds.ts";
 import { refuseDeletion } from "../system_folders.ts";
 import { DIRECTORY_FIELDS, readFolderRequest } from "../folder_fields.ts";
+import { findPlace } from "./places.ts";
 import { RepairRefusal, type RepairType } from "./repair.ts";
 import { countSteps, listPaths } from "../folder_text.ts";
 
@@ -46,6 +47,7 @@ export const DIRECTORY_REPAIR: RepairType = {
   writes: ({ path }) => ({ path: PATH.read(path!), isFolder: true }),
   owes: ({ content = "" }) => ({ wanted: JSON.stringify(content), done: "was written" }),
   async plan(fields, context) {
+    await findPlace(PATH.read(fields.path!), context);
     const request = await readFolderRequest(readFields(DIRECTORY_FIELDS, fields), context);
     if (typeof request === "string") throw new RepairRefusal(request);
     const contents = requireContents(context);

@@ -86,6 +86,7 @@ export class WorldMachine extends FakeHost {
   }
 
   override fileStatus(path: string, call?: FileStatusCall): Promise<FileStatus | undefined> {
+    if (path === "/") return Promise.resolve(this.folders.status(""));
     if (path.startsWith(SERVED)) return Promise.resolve(this.folders.status(path));
     if (!path.startsWith(CHECKS_FOLDER)) return super.fileStatus(path, call);
     const name = path.slice(CHECKS_FOLDER.length);

@@ -1,0 +1,52 @@
+/**
+ * Finds where a repair would write, by the writer's rule on links.
+ * @module
+ */
+import type { FileStatus } from "../../runtime/host.ts";
+import {
+  type PathWalker,
+  type Place,
+  UnsafePathError,
+  type WalkOptions,
+  walkPath,
+} from "../../writer/links.ts";
+import type { ProbeContext } from "../check_type.ts";
+import { RepairRefusal } from "./repair.ts";
+import { ownIds } from "./steps.ts";
+
+/** An entry that was found by its path. The path of the root directory is empty. */
+export interface NamedEntry {
+  readonly path: string;
+  readonly status: FileStatus;
+}
+
+/** Walks a path. Rejects with `RepairRefusal` if the writer would refuse it, and with `HostError`. */
+export async function findPlace(
+  path: string,
+  context: ProbeContext,
+  options: Pick<WalkOptions<NamedEntry>, "follow" | "below"> = {},
+): Promise<Place<NamedEntry>> {
+  const { wholeHost: host = context.host } = context;
+  // A confined host refuses a path that its check may not look at, and also the directories above.
+  if (host !== context.host) {
+    await context.host.fileStatus(path, { ...context, follow: options.follow ?? false });
+  }
+  const open = async (path: string) => {
+    const status = await host.fileStatus(path || "/", { ...context, follow: false });
+    return status && { path, status };
+  };
+  const walker: PathWalker<NamedEntry> = {
+    root: (await open(""))!,
+    open: (directory, name) => open(`${directory.path}/${name}`),
+    isTrusted: async (id) => id === 0 || (await ownIds("Uid", context)).includes(id),
+    async listGroups(id) {
+      const user = await host.accounts.user(id, context);
+      return user === undefined ? [] : await host.accounts.groupIds(user, context);
+    },
+  };
+  try {
+    return await walkPath(path, walker, options);
+  } catch (cause) {
+    throw cause instanceof UnsafePathError ? new RepairRefusal(cause.message, { cause }) : cause;
+  }
+}
