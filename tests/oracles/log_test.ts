@@ -42,9 +42,9 @@ Deno.test({
           args: ["-f", "-s", `${folder}/s`, `${folder}/conf`],
         });
       };
-      const assertCounted = async () => {
+      const assertCounted = async (quoted) => {
         const reasons = names.map((name) =>
-          `fail: ${written - 1} lines within 1h in ${folder}/${name}.log: "ERROR number ${written}"`
+          `fail: ${written - 1} lines within 1h in ${folder}/${name}.log: "ERROR number ${quoted}"`
         );
         const found = (await run()).outcomes;
         assertEquals(names.map((name) => found[name]), reasons);
@@ -70,7 +70,7 @@ Deno.test({
         write();
         await rotate();
         write();
-        await assertCounted();
+        await assertCounted(2);
       }
       for (let round = 0; round < 2; round++) {
         await rotate();
@@ -78,7 +78,7 @@ Deno.test({
       }
       await using _daemon = await start();
       await gcheck("schedule", "add", "logs", "-every=2h", `-file=${folder}/checks.json`);
-      await assertCounted();
+      await assertCounted(written);
     }),
 });
 

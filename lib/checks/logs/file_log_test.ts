@@ -1,64 +1,7 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { HostError } from "../../base/errors.ts";
 import { findNews } from "../../model/log_reason.ts";
-import { LOG } from "../types/log.ts";
-
-const PATH = "/log/app.log";
-
-/** A disk in memory that reuses inodes, and a schedule's check of it. `between` runs at each call. */
-function bench(fields = {}) {
-  const files = new Map();
-  const disk = { files, wallMs: 1e12, nowMs: 0, callMs: 0, opened: 0, between() {} };
-  const call = () => (disk.nowMs += disk.callMs, disk.between());
-  const create = (path, text = "", more = {}) => {
-    const used = new Set([...files.values()].map(({ inode }) => inode));
-    let inode = 1;
-    while (used.has(inode)) inode++;
-    files.set(path, { inode, text, modifiedMs: ++disk.wallMs, ...more });
-    return files.get(path);
-  };
-  const write = (text, file = files.get(PATH)) =>
-    Object.assign(file, { text: file.text + text, modifiedMs: ++disk.wallMs });
-  const rename = (from, to) => files.has(from) && files.set(to, files.get(from)).delete(from);
-  const host = {
-    services: { clock: { wallMs: () => disk.wallMs, nowMs: () => disk.nowMs } },
-    realPath: (path) => Promise.resolve(files.has(path) ? path : undefined),
-    list: () => (call(), Promise.resolve([...files.keys()].map((path) => path.slice(5)))),
-    fileStatus(path) {
-      call();
-      const { inode, text, modifiedMs } = files.get(path) ?? {};
-      return Promise.resolve(
-        inode && { type: "file", identity: `${inode}`, sizeBytes: text.length, modifiedMs },
-      );
-    },
-    openFile(path, { fromByte }) {
-      call();
-      disk.opened++;
-      const file = files.get(path);
-      const read = (buffer) => {
-        call();
-        if (file.isDamaged) return Promise.reject(new HostError(`${path} cannot be decompressed`));
-        const { written } = new TextEncoder().encodeInto(file.text.slice(fromByte), buffer);
-        fromByte += written;
-        return Promise.resolve(written || undefined);
-      };
-      return Promise.resolve(file && { read, close() {} });
-    },
-    compute: (computation, input) => Promise.resolve(computation.prepare(input)()),
-  };
-  let stored;
-  const run = (more = {}, { isKilled = false, ...context } = {}) => {
-    const own = () => ({
-      read: () => stored && JSON.parse(stored),
-      write: (value) => void (isKilled || (stored = JSON.stringify(value))),
-    });
-    const signal = new AbortController().signal;
-    const all = { path: PATH, regex: "ERROR", ...fields, ...more };
-    return LOG.probe(all, { host, signal, memory: { own }, ...context });
-  };
-  create(PATH);
-  return Object.assign(disk, { create, write, rename, run });
-}
+import { logBench, PATH } from "../../../tests/support/log_bench.ts";
 
 const countOf = ({ performance }) => Number(performance?.split("=")[1]);
 
@@ -106,7 +49,7 @@ async function story(seed) {
     state ^= state << 13, state ^= state >>> 17, state ^= state << 5;
     return (state >>> 0) % bound;
   };
-  const disk = bench({ within: "24h" });
+  const disk = logBench({ within: "24h" });
   const compression = ["none", "delayed", "at once"][below(3)];
   const options = { isCopied: below(2) === 0, compression, kept: below(4) === 0 ? 2 : 30 };
   disk.write("ERROR of last year\n".repeat(below(2) * 90));
@@ -158,15 +101,15 @@ Deno.test("log counts each line once amid rotations and kills, or reports the lo
   for (const seed of [96, 102, 251, 252, 1_200, 1_821, 2_123, 2_503, 3_847]) await story(seed);
 });
 
-Deno.test("log begins at the end, shows the newest words first, and forgets", async () => {
-  const disk = bench({ except: "favicon" });
+Deno.test("log begins at the end, shows new words first, and forgets", async () => {
+  const disk = logBench({ except: "favicon" });
   disk.write("ERROR old\n");
   assertEquals((await disk.run()).status, "pass");
   disk.write('12:00 ERROR disk\nERROR favicon\nfine\n12:01 ERROR "\x1b[2J" card\n');
   const { reason } = await disk.run();
   assertEquals(
     reason,
-    String.raw`2 lines within 15m in ${PATH}: "12:01 ERROR \"\u001b[2J\" card", "12:00 ERROR disk"`,
+    String.raw`2 lines within 15m in ${PATH}: "12:00 ERROR disk", "12:01 ERROR \"\u001b[2J\" card"`,
   );
   disk.write("12:02 ERROR disk\n");
   assertEquals(findNews((await disk.run()).reason), findNews(reason));
@@ -180,7 +123,7 @@ Deno.test("log begins at the end, shows the newest words first, and forgets", as
 });
 
 Deno.test("log ends its failure after an action, and with a filter that rejects the lines", async () => {
-  const disk = bench();
+  const disk = logBench();
   await disk.run();
   disk.write("ERROR a\n");
   assertEquals((await disk.run({ regex: "ERROR|FATAL" })).status, "fail");
@@ -191,7 +134,7 @@ Deno.test("log ends its failure after an action, and with a filter that rejects 
 });
 
 Deno.test("log does not pass after a truncation without a copy, or while it is behind", async () => {
-  const disk = bench();
+  const disk = logBench();
   disk.write("fine\n");
   await disk.run();
   disk.files.get(PATH).text = "";
@@ -205,7 +148,7 @@ Deno.test("log does not pass after a truncation without a copy, or while it is b
 });
 
 Deno.test("log counts a last line without its end after a minute, once", async () => {
-  const disk = bench();
+  const disk = logBench();
   await disk.run();
   disk.write("ERROR crash");
   assertEquals((await disk.run()).status, "pass");
@@ -214,7 +157,7 @@ Deno.test("log counts a last line without its end after a minute, once", async (
 });
 
 Deno.test("log searches old lines outside a schedule, and replaces secrets before it cuts", async () => {
-  const disk = bench();
+  const disk = logBench();
   disk.write(`ERROR ${"x".repeat(290)}hunter2-hunter2`);
   const redactor = { output: (text) => text.replace("hunter2-hunter2", "{{s}}") };
   const { reason } = await disk.run({}, { memory: undefined, redactor });
@@ -225,14 +168,14 @@ Deno.test("log searches old lines outside a schedule, and replaces secrets befor
 });
 
 Deno.test("log gives an error for a file in UTF-16, also if it was empty at first", async () => {
-  const disk = bench();
+  const disk = logBench();
   await disk.run();
   disk.write("ERROR a\r\n".replace(/[^]/g, "$&\0"));
   const message = `${PATH} is in UTF-16LE; expected UTF-8 or Latin-1`;
   for (const memory of [{}, {}, { memory: undefined }]) {
     await assertRejects(() => disk.run({}, memory), HostError, message);
   }
-  const other = bench();
+  const other = logBench();
   other.write("fine\n".replace(/[^]/g, "\0$&"));
   await assertRejects(() => other.run(), HostError, "is in UTF-16BE");
 });
@@ -241,7 +184,7 @@ Deno.test("log quotes the match of a long line, but no part of a secret", async 
   const secret = "s".repeat(2_000);
   const redactor = { output: (text) => text.replace(secret, "{{s}}") };
   const quoted = async (line) => {
-    const disk = bench({ regex: ["FATAL", "ERROR \\d+"] });
+    const disk = logBench({ regex: ["FATAL", "ERROR \\d+"] });
     disk.write(`${line}\n`);
     return JSON.parse((await disk.run({}, { memory: undefined, redactor })).reason.match(/".*/)[0]);
   };

@@ -1,21 +1,23 @@
 /**
- * Counts the lines of a log that match, and keeps the newest of them.
+ * Counts the lines of a log that match, and keeps the first and the last of each wording.
  * @module
  */
 import { isPlainAlternation, searchSteps } from "../../base/regular_expression.ts";
-import { extractWords } from "../../model/log_reason.ts";
 import type { Computation } from "../../runtime/host.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { type LineFinder, lineFinder, linesIn } from "../content/text_search.ts";
 import { decodeUtf8OrLatin1 } from "../content/text_stream.ts";
+import { extractWording, Wordings } from "./wordings.ts";
 
 const LINE_FEED = 0x0a;
 /** Bytes that are decoded at a time. Each larger string brings a full garbage collection closer. */
 const PIECE_BYTES = 32 * 1024;
-/** Number of lines with different words that are kept. */
-export const KEPT_LINES_MAX = 20;
-/** Of each block, only the words of this many last lines are compared. */
-const COMPARED_LINES_MAX = 200;
+/** Number of wordings that one run keeps. It is more than a check remembers, so some of them are new. */
+const WORDINGS_MAX = 1_000;
+/** Number of lines whose wordings are compared without a pause. */
+const COMPARED_LINES = 200;
+/** A number, or an id with a digit. */
+const NUMBERS = /\b[A-Za-z_]*\d\w*/g;
 /** What a native search for one text reads in the time of a step of `Host.compute`. */
 const NATIVE_BYTES_PER_STEP = 32;
 /** Characters of a line in which secrets are replaced, before it is cut for the reason. */
@@ -28,34 +30,57 @@ export interface LineFilter {
   readonly except: readonly string[];
 }
 
+/** The first and the last of several lines that report the same. */
+export interface LinePair {
+  readonly first: string;
+  readonly last: string;
+}
+
 /** The lines of a text that count. */
 export interface LineMatches {
   readonly count: number;
-  /** The newest line for each of the last different words, in the order in which these appeared. */
-  readonly lines: readonly string[];
+  /** In the order in which their wordings appeared. Only the wordings are without secrets. */
+  readonly lines: readonly (LinePair & { readonly wording: string })[];
 }
 
-/** The matches in a block of whole lines. */
-export const COUNT_LINES: Computation<LineFilter & { readonly block: Uint8Array }, LineMatches> = {
+/** The matches in a block of whole lines. Lines that differ only in numbers are one pair. */
+export const COUNT_LINES: Computation<
+  LineFilter & { readonly block: Uint8Array },
+  { readonly count: number; readonly pairs: readonly LinePair[] }
+> = {
   name: "count_lines",
   prepare: ({ regex, except, block }) => () => {
     const finders = (regex.length === 0 ? ["."] : regex).map((expression) =>
       lineFinder({ expression })
     );
     const exceptions = except.map((expression) => lineFinder({ expression }));
-    let [count, last] = [0, [] as string[]];
+    const pairs = new Map<string, { first: string; last: string }>();
+    let count = 0;
     for (let start = 0, end; start < block.length; start = end) {
       end = block.indexOf(LINE_FEED, start + PIECE_BYTES) + 1 || block.length;
-      const lines = findLines(decodeUtf8OrLatin1(block.subarray(start, end)), finders, exceptions);
-      count += lines.length;
-      if (lines.length > 0) last = [...last, ...lines].slice(-COMPARED_LINES_MAX);
+      const text = decodeUtf8OrLatin1(block.subarray(start, end));
+      for (const whole of findLines(removeNonText(text), finders, exceptions)) {
+        const line = whole.slice(0, LINE_MAX_LENGTH);
+        const key = line.replace(NUMBERS, "");
+        const pair = pairs.get(key);
+        if (pair === undefined) pairs.set(key, { first: line, last: line });
+        else pair.last = line;
+        count++;
+      }
     }
-    // A writer that does not append leaves null bytes before its first line after a truncation.
-    const shown = (line: string) =>
-      line.replace(/^\0+/, "").slice(0, LINE_MAX_LENGTH).toWellFormed();
-    return { count, lines: distinct(last.map(shown)) };
+    return { count, pairs: [...pairs.values()] };
   },
 };
+
+/**
+ * Removes the codes for colours, as `journalctl` does, and the null bytes that a writer which does not
+ * append leaves before its first line after a truncation.
+ */
+function removeNonText(text: string): string {
+  // deno-lint-ignore no-control-regex -- the codes begin with the escape character
+  const plain = text.includes("\x1b") ? text.replace(/\x1b\[[\d;:]*[mK]/g, "") : text;
+  return plain.includes("\0") ? plain.replace(/^\0+/gm, "") : plain;
+}
 
 /** The lines of a text that count, in their order. */
 function findLines(
@@ -77,21 +102,21 @@ function estimateSteps(pattern: string, bytes: number): number {
     : searchSteps(pattern, bytes);
 }
 
-function distinct(lines: readonly string[]): string[] {
-  const byWords = new Map(lines.map((line) => [extractWords(line), line]));
-  return [...byWords.values()].slice(-KEPT_LINES_MAX);
-}
-
 /** Adds up the matches of several blocks. */
 export class MatchCounter implements LineMatches {
   count = 0;
-  lines: readonly string[] = [];
+  readonly #lines = new Map<string, LineMatches["lines"][number]>();
+  readonly #wordings = new Wordings();
   readonly #filter: LineFilter;
   readonly #context: ProbeContext;
 
   constructor(filter: LineFilter, context: ProbeContext) {
     this.#filter = filter;
     this.#context = context;
+  }
+
+  get lines(): LineMatches["lines"] {
+    return [...this.#lines.values()];
   }
 
   /** Searches whole lines, and resolves with whether one counts. Rejects with `HostError`. */
@@ -102,9 +127,19 @@ export class MatchCounter implements LineMatches {
       .reduce((sum, each) => sum + estimateSteps(each, block.length), 0);
     const context = this.#context;
     const found = await context.host.compute(COUNT_LINES, { regex, except, block }, steps, context);
-    if (found.count === 0) return false;
     this.count += found.count;
-    this.lines = distinct([...this.lines, ...found.lines]);
-    return true;
+    for (let start = 0; start < found.pairs.length; start += COMPARED_LINES) {
+      const some = found.pairs.slice(start, start + COMPARED_LINES);
+      await context.host.pace(() => some.forEach((pair) => this.#keep(pair)));
+    }
+    return found.count > 0;
+  }
+
+  #keep(pair: LinePair): void {
+    const own = extractWording(this.#context.redactor?.output(pair.first) ?? pair.first);
+    if (this.#lines.size >= WORDINGS_MAX && !this.#lines.has(own)) return;
+    const wording = this.#wordings.add(own);
+    const { first } = this.#lines.get(wording) ?? pair;
+    this.#lines.set(wording, { wording, first, last: pair.last });
   }
 }

@@ -17,7 +17,7 @@ const UNSAFE_END_LENGTH = 4_096;
 
 /** The line without secrets, cut so that it shows the first fixed text of a pattern. */
 export function quoteLine(line: string, { regex }: LineFilter, { redactor }: ProbeContext): string {
-  const text = redactor?.output(line) ?? line;
+  const text = (redactor?.output(line) ?? line).toWellFormed();
   const { text: plain, droppedBytes } = truncateUtf8(text, QUOTE_BYTES);
   if (droppedBytes === 0) return plain;
   const safe = line.length < LINE_MAX_LENGTH ? text : text.slice(0, -UNSAFE_END_LENGTH);

@@ -35,10 +35,14 @@ import { type JournalPlace, readJournalLog } from "../logs/journal_log.ts";
 import { type LineFilter, MatchCounter } from "../logs/matching_lines.ts";
 import { quoteLine } from "../logs/quoted_line.ts";
 import type { LogReading, Loss } from "../logs/reading.ts";
-import { addLines, countLines, NO_LINES, type RecentLines } from "../logs/recent_lines.ts";
-
-/** Lines in a reason. */
-const SHOWN_LINES = 3;
+import {
+  addLines,
+  countLines,
+  type LineWindow,
+  NO_LINES,
+  type RecentLines,
+  selectQuotes,
+} from "../logs/recent_lines.ts";
 
 const FIELDS = {
   path: optional(PATH, "Absolute path of the log file; symbolic links are followed."),
@@ -117,11 +121,13 @@ export const LOG: CheckType = defineCheckType({
     const nowMs = context.host.services.clock.wallMs();
     const shown = (line: string) => quoteLine(line, filter, context);
     const { count, lines } = reading.matches;
-    const added = { count, lines: secret ? [] : lines.map(shown) };
+    const quotes = (secret ? [] : lines)
+      .map(({ wording, first, last }) => ({ wording, first: shown(first), last: shown(last) }));
+    const window = { nowMs, withinMs, allowed: fields.count };
     // What an action has answered must not start it again.
     const recent = memory && context.followsAction
       ? NO_LINES
-      : addLines(await keptLines(before, filter, context), added, { nowMs, withinMs });
+      : addLines(await keptLines(before, filter, context), { count, lines: quotes }, window);
     const last = reading.loss ? { ...reading.loss, atMs: nowMs } : before?.loss;
     const loss = last && Math.abs(nowMs - last.atMs) < withinMs ? last : undefined;
     // A run that has timed out must not move the place under the next one.
@@ -131,7 +137,7 @@ export const LOG: CheckType = defineCheckType({
     const period = memory === undefined && path !== undefined
       ? `in the last ${bytesText(TRIAL_BYTES)} of`
       : `within ${formatDuration(withinMs)} in`;
-    return judgeLog({ ...fields, secret }, { ...reading, loss, recent, source, period });
+    return judgeLog({ ...fields, secret }, { ...reading, loss, recent, window, source, period });
   },
 });
 
@@ -172,7 +178,12 @@ function digestOf(filter: LineFilter): string {
 
 function judgeLog(
   { count: allowed, secret }: LogFields,
-  found: LogReading<unknown> & { recent: RecentLines; source: string; period: string },
+  found: LogReading<unknown> & {
+    recent: RecentLines;
+    window: LineWindow;
+    source: string;
+    period: string;
+  },
 ): ProbeOutcome {
   const { recent, source, period, loss, isBehind, isMissing } = found;
   const count = countLines(recent);
@@ -183,7 +194,7 @@ function judgeLog(
   ];
   if (count > allowed) {
     const where = `${period} ${source}${allowed > 0 ? `, expected at most ${allowed}` : ""}`;
-    const lines = secret ? [] : recent.lines.slice(-SHOWN_LINES).map(({ text }) => text).reverse();
+    const lines = selectQuotes(secret ? NO_LINES : recent, found.window);
     const reason = [describeLines(count, where, lines), ...gaps].join("; ");
     return { status: "fail", reason, performance };
   }

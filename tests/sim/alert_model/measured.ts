@@ -23,7 +23,7 @@ export const MEASURED_CHECKS = {
 
 /** The words of the line in the reason of a result, if it has one. */
 export function findWords(reason = ""): string | undefined {
-  return Object.values(WORDS).find((words) => reason.includes(words));
+  return /"ERROR ([a-z ]+) at /.exec(reason)?.[1];
 }
 
 /** Gives a machine the log and the command. `letterOf` says how the next run of a check ends. */
@@ -33,6 +33,7 @@ export function addMeasured(
 ): void {
   Object.assign(machine.services.clock, { nowMs, wallMs: nowMs });
   let [text, writtenMs] = ["started\n", -1];
+  let [lastLetter, tag] = ["", ""];
   machine.files.set(LOG_PATH, text);
   const realPath = machine.realPath.bind(machine);
   machine.realPath = (path) => {
@@ -40,7 +41,12 @@ export function addMeasured(
     // Each line has another number, which is no news.
     if (path === LOG_PATH && letter !== "p" && writtenMs !== nowMs()) {
       writtenMs = nowMs();
-      machine.files.set(LOG_PATH, text += `ERROR ${WORDS[letter]} at ${writtenMs}\n`);
+      // Words that return while the check fails are not new, so each change has words of its own.
+      if (letter !== lastLetter) {
+        tag = `${writtenMs}`.replace(/\D/g, "").replace(/\d/g, (at) => "klmnopqrst"[+at]!);
+      }
+      lastLetter = letter;
+      machine.files.set(LOG_PATH, text += `ERROR ${WORDS[letter]} ${tag} ${tag} at ${writtenMs}\n`);
     }
     return realPath(path);
   };
