@@ -39,10 +39,12 @@ const SCRIPT = `
     esac
   }
   (
-    ID=linux VERSION_ID=
+    ID=linux VERSION_ID= ID_LIKE= VERSION_CODENAME=
     if [ -r /etc/os-release ]; then . /etc/os-release; else . /usr/lib/os-release; fi
     echo "os=$ID"
     echo "os_version=$VERSION_ID"
+    echo "os_like=$ID_LIKE"
+    echo "os_codename=$VERSION_CODENAME"
   )
   show kernel /proc/sys/kernel/osrelease
   show cores /sys/devices/system/cpu/online
@@ -59,8 +61,21 @@ const SCRIPT = `
   printf virtualization=; virtualization
 `;
 
+/** The families of distributions, each with the names that its members have in `ID` or `ID_LIKE`. */
+const FAMILIES = Object.entries({
+  debian: ["debian", "ubuntu"],
+  redhat: ["rhel", "fedora", "centos"],
+  suse: ["suse", "opensuse", "sles"],
+  alpine: ["alpine"],
+  arch: ["arch"],
+});
+
 /** The values of facts that the script prints in another form; `lines` has what it prints, by name. */
 const DERIVED: Partial<Record<FactName, (lines: ReadonlyMap<string, string>) => string>> = {
+  os_family: (lines) => {
+    const ids = [lines.get("os") ?? "", ...(lines.get("os_like") ?? "").split(" ")];
+    return FAMILIES.find(([, names]) => names.some((name) => ids.includes(name)))?.[0] ?? ids[0]!;
+  },
   /** A list such as `0-3,6`. */
   cores: (lines) => {
     const ranges = (lines.get("cores") ?? "").matchAll(/(\d+)(?:-(\d+))?/g);

@@ -24,8 +24,23 @@ Deno.test("facts: processors and memory are counted", async () => {
 Deno.test("facts: what a host does not say, or not in one short word, is absent", async () => {
   assertEquals(
     await factsOf("os=arch", "os_version=", "cores=", "memory=", "init=two words", "other=x"),
-    { os: "arch" },
+    { os: "arch", os_family: "arch" },
   );
   assertEquals(await factsOf(`kernel=${"6".repeat(65)}`), {});
   assertEquals(await factsOf(), {});
+});
+
+Deno.test("facts: the family follows from ID and ID_LIKE", async () => {
+  const families = [
+    ["debian", "", "debian"],
+    ["linuxmint", "ubuntu", "debian"],
+    ["rocky", "rhel centos fedora", "redhat"],
+    ["amzn", "fedora", "redhat"],
+    ["opensuse-leap", "suse opensuse", "suse"],
+    ["sles", "", "suse"],
+    ["nixos", "", "nixos"],
+  ];
+  for (const [id, like, family] of families) {
+    assertEquals((await factsOf(`os=${id}`, `os_like=${like}`)).os_family, family, id);
+  }
 });

@@ -18,6 +18,9 @@ export const FACTS = {
   virtualization: "As systemd-detect-virt(1) names it: none, kvm, vmware, docker, lxc",
   package_manager: "dpkg, rpm, apk or pacman",
   init: "What manages the services: systemd, openrc, or else the name of process 1",
+  os_family:
+    "debian, redhat, suse, alpine or arch, by the ID and ID_LIKE of os-release(5); or else its ID",
+  os_codename: "The VERSION_CODENAME of os-release(5), such as bookworm; Red Hat has none",
 } as const;
 
 /** The name of a fact. */

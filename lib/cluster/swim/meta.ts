@@ -25,6 +25,8 @@ const MARK = "1";
  */
 const VALUE =
   /^1 ([0-9a-f]{16}) (\d{1,6}) (\d{1,6}) (\d{1,6})(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: |$)/;
+/** How many of `FACT_NAMES` every release publishes. The later ones are the first to be left out. */
+const FIRST_FACTS = 9;
 /** A release in the syntax of semantic versioning; another word in its place is ignored. */
 const RELEASE = /^\d+\.\d+\.\d+[\w.+-]*$/;
 /** The claim to a cluster begins with its id; another word in its place is ignored. */
@@ -111,14 +113,19 @@ export function decodeMeta(meta: Uint8Array): DecodedMeta {
 function valuesOf(presence: Presence): string[] {
   const { session, protocol, facts, version = "", http, cluster = "", ephemeral } = presence;
   const required = [MARK, session, protocol.min, protocol.max, protocol.current].join(" ");
-  const values = facts?.size ? FACT_NAMES.map((name) => facts.get(name) ?? "").join(",") : "";
-  return [values, ""].flatMap((facts) =>
+  const values = facts?.size ? FACT_NAMES.map((name) => facts.get(name) ?? "") : [];
+  // Tags that fit beside the facts of an earlier release must not displace anything.
+  const first = values.slice(0, FIRST_FACTS).join(",");
+  const all = values.slice(FIRST_FACTS).some(Boolean) ? values.join(",") : first;
+  return [[all, first], [""]].flatMap((choices) =>
     [http ? formatEndpoint(http) : "", ""].flatMap((endpoint) =>
       [cluster, ""].flatMap((claim) =>
         [version, ""].flatMap((release) =>
-          (presence.unreachable ? ["u", ""] : [""]).map((reach) =>
-            [required, facts, release, endpoint, claim, ephemeral ? "e" : "", reach].join(" ")
-              .trimEnd()
+          (presence.unreachable ? ["u", ""] : [""]).flatMap((reach) =>
+            choices.map((facts) =>
+              [required, facts, release, endpoint, claim, ephemeral ? "e" : "", reach].join(" ")
+                .trimEnd()
+            )
           )
         )
       )
