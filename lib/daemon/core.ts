@@ -23,6 +23,7 @@ import type { OpenRecords } from "../runtime/records.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { Trust } from "../trust/trust.ts";
 import { membersBefore } from "./absence.ts";
+import { AwaitedMembers } from "./awaited_members.ts";
 import type { ClientAccess } from "./client_access.ts";
 import { type ChosenState, readKeysAndLabel } from "./cluster.ts";
 import type { DaemonEvents } from "./events.ts";
@@ -102,6 +103,7 @@ export class Core {
       log,
     });
 
+    const awaited = new AwaitedMembers(known?.former() ?? [], clock);
     this.tags = new OwnTags(settings.tags, records("tags"), log);
     const node = this.node = this.tags.withTags(settings.tags, (tags) =>
       new Node({
@@ -117,7 +119,10 @@ export class Core {
         facts: facts.facts,
         http: resources.http?.endpoint(),
         admit: (batch) => this.#admit(batch),
-        onMemberChange: (name) => events.publish({ type: "member_changed", name }),
+        onMemberChange: (name) => {
+          awaited.notice(name);
+          events.publish({ type: "member_changed", name });
+        },
         onGossipEvent: (event) =>
           events.publish(
             event.type === "batch_accepted"
@@ -128,7 +133,7 @@ export class Core {
     this.tags.configure(settings.tags);
 
     const { membership, peers, calls } = node;
-    const members = memberView(node, claim, facts);
+    const members = memberView(node, claim, facts, awaited);
     const common = { clock, timers, random, log, members, calls, records };
     const before = membersBefore({
       known,

@@ -8,6 +8,7 @@ import { isUpMember, type OwnClaim } from "../members/own_claim.ts";
 import type { TargetedMember } from "../model/target.ts";
 import type { Node } from "../node/node.ts";
 import { isUp } from "../status/read_model.ts";
+import type { AwaitedMembers } from "./awaited_members.ts";
 import type { FactWatch } from "./fact_watch.ts";
 
 /** Answers from the present membership; it holds no copy. */
@@ -39,7 +40,12 @@ export interface MemberView {
 }
 
 /** The view of one node. */
-export function memberView(node: Node, claim: OwnClaim, host: FactWatch): MemberView {
+export function memberView(
+  node: Node,
+  claim: OwnClaim,
+  host: FactWatch,
+  awaited: AwaitedMembers,
+): MemberView {
   const { peers, calls } = node;
   const self = peers.self.name;
   const asTarget = () => ({ ...peers.self, facts: host.facts });
@@ -48,9 +54,14 @@ export function memberView(node: Node, claim: OwnClaim, host: FactWatch): Member
     asTarget,
     member: (name) => peers.peer(name),
     all: () => [asTarget(), ...peers.peers().filter((peer) => peer.runsGossipcheck)],
-    listed: () =>
-      [asTarget(), ...peers.peers().filter((peer) => peer.runsGossipcheck && !claim.excludes(peer))]
+    listed: () => [
+      ...[
+        asTarget(),
+        ...peers.peers().filter((peer) => peer.runsGossipcheck && !claim.excludes(peer)),
+      ]
         .map(({ name, address, tags, facts }) => ({ name, address: address.host, tags, facts })),
+      ...claim.excludes(undefined) ? [] : awaited.list(),
+    ],
     isUp: (name) => name === self || isUp(peers.peer(name)),
     up: () => peers.peers().filter(isUp).map(({ name }) => name),
     alive: () =>

@@ -143,8 +143,12 @@ export class KnownMembers {
       case "member_left":
         return this.#update(event.member.name, { left: true, failedMs: this.runningMs });
       case "member_joined":
-      case "member_updated":
         return this.#joined(event.member);
+      case "member_updated": {
+        const { name, state, meta } = event.member;
+        const isDown = state === "dead" || state === "left";
+        return isDown ? this.#update(name, { meta }) : this.#joined(event.member);
+      }
     }
   }
 

@@ -2,8 +2,9 @@
  * Failed and left members: how they enter the table without ever being alive, and when they leave it.
  * @module
  */
+import type { PushPullNode } from "../wire/messages.ts";
 import type { LocalNode } from "./local_node.ts";
-import type { TrackedMember } from "./members.ts";
+import { isActive, type TrackedMember } from "./members.ts";
 import { decodeMeta } from "./meta.ts";
 import type { FormerMember } from "./types.ts";
 
@@ -11,7 +12,10 @@ import type { FormerMember } from "./types.ts";
  * How long an ephemeral member is kept. After it has left, only until old gossip of it has ended; after
  * a failure, long enough for an alert.
  */
-const EPHEMERAL_KEPT_MS = { left: 30_000, dead: 10 * 60_000 };
+export const EPHEMERAL_KEPT_MS: Readonly<Record<"left" | "dead", number>> = {
+  left: 30_000,
+  dead: 10 * 60_000,
+};
 /** By the metadata of members. */
 const IS_EPHEMERAL = new WeakMap<Uint8Array, boolean>();
 
@@ -33,6 +37,20 @@ export function addFormerMembers(node: LocalNode, former: readonly FormerMember[
     const stateSinceMs = nowMs - Math.max(goneMs, settings.deadNodeReclaimMs + 1);
     table.add({ ...member, state: left ? "left" : "dead", incarnation: 0, versions, stateSinceMs });
   }
+}
+
+/**
+ * Takes the tags of a member that is down from a node that has known it alive, if this node knows it only
+ * from before its restart: the member may have changed them meanwhile, and cannot say so itself.
+ */
+export function refreshFormerMember(node: LocalNode, remote: PushPullNode): void {
+  const record = node.table.get(remote.name);
+  if (record === undefined || isActive(record.member.state)) return;
+  if (record.member.incarnation !== 0 || remote.incarnation === 0) return;
+  const listTags = (meta: Uint8Array) => JSON.stringify([...decodeMeta(meta).tags].sort());
+  if (listTags(record.member.meta) === listTags(remote.meta)) return;
+  node.table.update(record, { ...record.member, meta: remote.meta.slice() });
+  node.emit({ type: "member_updated", member: record.member });
 }
 
 /**

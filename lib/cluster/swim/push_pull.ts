@@ -5,7 +5,7 @@
  */
 import { PUSH_PULL_MAX_BYTES } from "../../base/limits.ts";
 import type { PushPull, PushPullNode } from "../wire/messages.ts";
-import { addFormerMembers } from "./failed_members.ts";
+import { addFormerMembers, refreshFormerMember } from "./failed_members.ts";
 import type { LocalNode } from "./local_node.ts";
 import { isActive, type TrackedMember } from "./members.ts";
 import type { StateMessages } from "./state_messages.ts";
@@ -174,6 +174,7 @@ export class StateExchange {
   #mergeNode(remote: PushPullNode, source: MessageSource): void {
     const { stateMessages, probeSoon } = this.#options;
     const { name, incarnation } = remote;
+    if (remote.state !== "alive") refreshFormerMember(this.#node, remote);
     switch (remote.state) {
       case "alive":
         return stateMessages.alive({ ...remote, type: "alive" }, source);

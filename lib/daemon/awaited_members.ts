@@ -1,0 +1,40 @@
+/**
+ * The ephemeral members from before a restart. The membership does not restore them, since they may have
+ * left meanwhile and must not alert. A list of members keeps them as long as it would keep a failed one.
+ * @module
+ */
+import type { ListedMember } from "../checks/file_templates/render.ts";
+import { EPHEMERAL_KEPT_MS } from "../cluster/swim/failed_members.ts";
+import { decodeMeta } from "../cluster/swim/meta.ts";
+import type { FormerMember } from "../cluster/swim/types.ts";
+import type { Clock } from "../runtime/runtime.ts";
+
+/** The ephemeral members that this node has not heard of since its start. */
+export class AwaitedMembers {
+  readonly #clock: Pick<Clock, "nowMs">;
+  readonly #members = new Map<string, { member: ListedMember; untilMs: number }>();
+
+  constructor(former: readonly FormerMember[], clock: Pick<Clock, "nowMs">) {
+    this.#clock = clock;
+    for (const { name, address, meta, goneMs, left } of former) {
+      if (left || goneMs >= EPHEMERAL_KEPT_MS.dead) continue;
+      const { tags, presence } = decodeMeta(meta);
+      if (!presence?.ephemeral) continue;
+      const member = { name, address: address.host, tags, facts: presence.facts };
+      this.#members.set(name, { member, untilMs: clock.nowMs() + EPHEMERAL_KEPT_MS.dead - goneMs });
+    }
+  }
+
+  /** To be called when the membership has news of a member: it then decides alone. */
+  notice(name: string): void {
+    this.#members.delete(name);
+  }
+
+  /** Those that are still awaited. */
+  list(): ListedMember[] {
+    const nowMs = this.#clock.nowMs();
+    return [...this.#members.values()].flatMap(({ member, untilMs }) =>
+      nowMs < untilMs ? member : []
+    );
+  }
+}
