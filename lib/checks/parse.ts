@@ -22,6 +22,13 @@ import { keptTwice } from "./files/kept_twice.ts";
 import { mistakesIn } from "./files/mistakes.ts";
 import { reviewFields } from "./files/review.ts";
 import {
+  adviseOnField,
+  adviseOnList,
+  adviseOnPlaybook,
+  findJinja,
+  warnOfOperator,
+} from "./files/slips.ts";
+import {
   type Positions,
   propertyNamed,
   type SourceNode as Node,
@@ -164,7 +171,8 @@ class CheckFileReader {
     this.#source = source;
     if (root.type === "object") return (root.children ?? []).filter((each) => !isSchema(each));
     const found = root.type === "null" ? "empty" : nameOf(root);
-    const message = `the file is ${found}; expected an object keyed by check name`;
+    const advice = adviseOnPlaybook(root) ?? "expected an object keyed by check name";
+    const message = `the file is ${found}; ${advice}`;
     this.#add(root.offset, { message });
     return [];
   }
@@ -281,7 +289,7 @@ class CheckFileReader {
       for (const problem of fieldProblems(type, ownFields)) {
         const { field = "" } = problem;
         const isOpen = Object.hasOwn(type.fields, field) && found.fields.get(field)?.isOpen;
-        if (!isOpen) this.#addField(found, withNearest(problem, type));
+        if (!isOpen) this.#addField(found, withRemedy(problem, type, ownFields[field]));
       }
     }
     if (type === undefined || this.#problems.length > before) return undefined;
@@ -340,7 +348,11 @@ class CheckFileReader {
   }
 
   #reviewCondition(condition: Condition, found: FoundCheck): Condition {
-    if (condition.type !== "check") return condition;
+    if (condition.type !== "check") {
+      const message = warnOfOperator(condition.target.where ?? "");
+      if (message !== undefined) this.#warnOfField(found, { field: "only_if", message });
+      return condition;
+    }
     const { type } = condition.check;
     const fields = reviewFields(condition.check.fields, {
       type: checkType(type)!,
@@ -361,6 +373,9 @@ class CheckFileReader {
 
   /** Fills in the fields of a check with what is known here. */
   #fill(found: FoundCheck, names: Names | undefined): FoundCheck {
+    const content = found.fields.get("content")?.value;
+    const jinja = names && typeof content === "string" ? findJinja(content) : undefined;
+    if (jinja) this.#warnOfField(found, { field: "content", message: jinja.message });
     if (!found.fields.values().some(({ value }) => hasBraces(value))) return found;
     const raw = new Map([...found.fields].map(([field, { value }]) => [field, value]));
     const { values, templates, problems, warnings } = fillFields(raw, names);
@@ -528,11 +543,14 @@ function unknownType(name: string): string {
   return `is unknown: ${quote(name)}; ${hint}`;
 }
 
-/** Adds the nearest known field to the message about an unknown field. */
-function withNearest(problem: FieldProblem, type: CheckType): FieldProblem {
+/** Adds the right form of a known slip to a message, or else the nearest field to an unknown one. */
+function withRemedy(problem: FieldProblem, type: CheckType, value?: FieldValue): FieldProblem {
   const { field } = problem;
   const known = [...Object.keys(type.fields), ...Object.keys(COMMON_FIELDS)];
-  if (field === undefined || known.includes(field)) return problem;
+  if (field === undefined) return problem;
+  const advice = (known.includes(field) ? adviseOnList : adviseOnField)(field, value, type);
+  if (advice !== undefined) return { field, message: `${problem.message}; ${advice}` };
+  if (known.includes(field)) return problem;
   const nearest = nearWord(field, known);
   const all = known.join(", ");
   const hint = nearest === undefined

@@ -131,7 +131,7 @@ const BAD_CHECKS: readonly (readonly [string, string])[] = [
   ],
   [
     '{"type": "file_exists", "path": ["/x"]}',
-    'column 39: check "a": field "path": must be a string, not an array',
+    'column 39: check "a": field "path": must be a string, not an array; for several, put the list into "for" and write "{{item}}" here',
   ],
   [
     '{"type": "file_exists", "path": null}',

@@ -4,6 +4,7 @@
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
+import { nearWord } from "../../base/near_word.ts";
 import { quote } from "../../base/quote.ts";
 import { mustCompile, type Target } from "../../model/target.ts";
 import { withPlainSizes } from "../../model/target_expression.ts";
@@ -13,7 +14,7 @@ import { PURE_FUNCTIONS } from "../goss/template/functions.ts";
 import { parseGoTemplate } from "../goss/template/parser.ts";
 import { refuse } from "../goss/template/refuse.ts";
 import { Renderer } from "../goss/template/renderer.ts";
-import { Struct, textOf, UnknownValue, type Value } from "../goss/template/values.ts";
+import { isTrue, Struct, textOf, UnknownValue, type Value } from "../goss/template/values.ts";
 import { type SplitName, splitName } from "../variables/names.ts";
 import {
   type Encoding,
@@ -22,6 +23,7 @@ import {
   type Part,
   SOURCES,
 } from "../variables/template.ts";
+import { STRICT_NUMBERS } from "./numbers.ts";
 
 /** What the names of a template stand for. Each method may raise `UsageError`. */
 export interface TemplateWorld {
@@ -33,12 +35,20 @@ export interface TemplateWorld {
   members(target: Target, options: { readonly mayBeEmpty: boolean }): Value;
   /** Whether this is a trial run, in which `fail` does nothing: any branch may be taken. */
   readonly isTrial?: boolean;
+  /** Gets each value that decides a condition, with its offset in the template. */
+  onCondition?(value: Value, at: number): void;
+  /** Gets each target of `matches` and `members`, with its offset. */
+  onTarget?(where: string, at: number): void;
 }
 
 const DOTTED_NAMES = new RegExp(
   String.raw`(?:${SOURCES.join("|")})(?:\.[^\s|{}()"']{1,199}|(?![\p{L}\p{Nd}_]))`,
   "uy",
 );
+
+const TARGET_FUNCTIONS = ["matches", "members", "membersOrNone"];
+/** The functions whose arguments are conditions, beside `and` and `or`. */
+const LOGIC = ["not", "all", "any"];
 
 /**
  * A secret on its way to the output. No template sees its value: the runner fills it in afterwards, and
@@ -105,6 +115,7 @@ class TemplateLanguage {
       });
     this.#functions = {
       ...PURE_FUNCTIONS,
+      ...STRICT_NUMBERS,
       ...FILTERS,
       matches: define(["any"], (where) => world.matches(readTarget(where))),
       members: listing(false),
@@ -113,12 +124,24 @@ class TemplateLanguage {
     };
   }
 
+  adviseOn(word: string): string {
+    const nearest = nearWord(word, Object.keys(this.#functions));
+    const other = nearest === undefined ? "" : `; the nearest function is ${nearest}`;
+    return `a variable is written vars.${word}${other}`;
+  }
+
   has(name: string): boolean {
     this.names.add(name);
     return isName(name) || Object.hasOwn(this.#functions, name);
   }
 
-  call(name: string, values: readonly Value[]): Value {
+  /** Tags and `-var` have only texts, so the text `false` is false. */
+  isTrue(value: Value, at: number): boolean {
+    this.#world.onCondition?.(value, at);
+    return isTrue(value) && !(typeof value === "string" && /^false$/i.test(value));
+  }
+
+  call(name: string, values: readonly Value[], at: number): Value {
     if (isName(name)) {
       if (values.length > 0) throw new UsageError(`${name} is no function, but has arguments`);
       const split = splitName(name);
@@ -130,9 +153,16 @@ class TemplateLanguage {
         `${name} gets a secret, which can only be written: as it is, or with default, json or url`,
       );
     }
-    const isUnknown = values.some((value) => value instanceof UnknownValue);
-    if (isUnknown && !name.startsWith("members")) return new UnknownValue();
-    return this.#functions[name]!(name, values);
+    const [first] = values;
+    if (TARGET_FUNCTIONS.includes(name) && typeof first === "string") {
+      this.#world.onTarget?.(first, at);
+    }
+    const operands = LOGIC.includes(name) ? values.map((each) => this.isTrue(each, at)) : values;
+    const unknown = values.findLast((value) => value instanceof UnknownValue);
+    if (unknown && !name.startsWith("members")) {
+      return name === "default" ? new UnknownValue({ name: unknown.name }) : new UnknownValue();
+    }
+    return this.#functions[name]!(name, operands);
   }
 }
 

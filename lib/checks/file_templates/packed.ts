@@ -18,9 +18,13 @@ export interface FileTemplate {
   readonly variables: readonly {
     readonly target: Target;
     readonly values: Readonly<Record<string, FieldValue>>;
+    /** Which of their texts are numbers; see `spelling.ts`. */
+    readonly numbers?: FieldValue | undefined;
   }[];
   /** The item of its check's `for`. */
   readonly item?: FieldValue | undefined;
+  /** As `numbers`, for the item. */
+  readonly itemNumbers?: FieldValue | undefined;
 }
 
 /** The value of the field `content` or `stdin` for a template. */

@@ -2,21 +2,22 @@
  * Reads the template of a file on the client. A trial run finds its mistakes before anything is sent.
  * @module
  */
-import { CheckFileError, UsageError } from "../../base/errors.ts";
+import { CheckFileError, type Problem, UsageError } from "../../base/errors.ts";
 import { TEMPLATE_FILE_MAX_BYTES } from "../../base/limits.ts";
-import type { FieldValue } from "../../model/check.ts";
-import type { Written } from "../files/source.ts";
-import { UnknownValue } from "../goss/template/values.ts";
+import { findJinja } from "../files/slips.ts";
+import { SourceText } from "../files/source.ts";
 import type { Scope, Variables } from "../variables/names.ts";
-import { differsByMember, readSections } from "../variables/sections.ts";
-import { runTemplate, type TemplateWorld } from "./language.ts";
+import { readSections } from "../variables/sections.ts";
 import type { FileTemplate } from "./packed.ts";
-import { clientValue, MEMBER_FIELDS } from "./render.ts";
+import { markNumbers } from "./spelling.ts";
+import { runTrial, type Trial } from "./trial.ts";
 
 /** A template, and the variables that it names. */
 export interface ReadTemplate {
   readonly template: FileTemplate;
   readonly variableNames: ReadonlySet<string>;
+  /** What is probably not meant so, each with its place in the template. */
+  readonly warnings: readonly Problem[];
 }
 
 /**
@@ -25,32 +26,53 @@ export interface ReadTemplate {
  */
 export function readTemplate(path: string, bytes: Uint8Array, scope: Scope): ReadTemplate {
   const text = decodeTemplate(path, bytes);
-  const variables = withDigits(scope.variables) as Variables;
-  const item = scope.item && withDigits(scope.item);
-  let names: ReadonlySet<string>;
+  const source = new SourceText(text);
+  const place = ({ offset, message }: Trial["warnings"][number]) => ({
+    file: path,
+    ...source.position(offset),
+    message: `the template ${message}`,
+  });
+  const jinja = [findJinja(text) ?? []].flat().map(place);
+  const file = path.slice(path.lastIndexOf("/") + 1);
+  const item = scope.item && { item: scope.item.written, itemNumbers: markNumbers(scope.item) };
+  let trial: Trial;
   try {
-    ({ names } = runTemplate(text, trialWorld(variables, item)));
+    trial = runTrial({ file, text, variables: listVariables(scope), ...item });
   } catch (error) {
     if (!(error instanceof CheckFileError)) throw error;
     const problems = error.problems.map((problem) => ({ file: path, ...problem }));
-    throw new CheckFileError(error.message, { problems });
+    throw new CheckFileError(error.message, { problems: [...problems, ...jinja] });
   }
-  const paths = [...names].map((name) => name.split("."));
+  const paths = [...trial.names].map((name) => name.split("."));
   const variableNames = new Set(
     paths.flatMap(([source, name = ""]) => source === "vars" ? name : []),
   );
   // Every member gets these values, so those that the template does not name stay here.
-  const named = [{ target: {}, values: variables }, ...readSections(variables)].flatMap((each) => {
-    const values = Object.entries(each.values).filter(([name]) => variableNames.has(name));
-    return values.length === 0 ? [] : { ...each, values: Object.fromEntries(values) };
-  });
-  const template = {
-    file: path.slice(path.lastIndexOf("/") + 1),
-    text,
-    variables: named,
-    item: paths.some(([source]) => source === "item") ? item : undefined,
+  const variables = listVariables(scope, variableNames);
+  return {
+    template: { file, text, variables, ...paths.some(([source]) => source === "item") && item },
+    variableNames,
+    warnings: [...jinja, ...trial.warnings.map(place)],
   };
-  return { template, variableNames };
+}
+
+/** The values for all members, and then those of each section: all, or those of some names. */
+function listVariables(
+  { variables }: Scope,
+  names?: ReadonlySet<string>,
+): FileTemplate["variables"] {
+  const withSections = (values: Variables) => [{ target: {}, values }, ...readSections(values)];
+  const numeric = withSections(variables.value);
+  return withSections(variables.written).flatMap(({ target, values: all }, index) => {
+    const pick = (values: Variables) =>
+      names
+        ? Object.fromEntries(Object.entries(values).filter(([name]) => names.has(name)))
+        : values;
+    const values = pick(all);
+    if (Object.keys(values).length === 0) return [];
+    const numbers = markNumbers({ value: pick(numeric[index]!.values), written: values });
+    return { target, values, ...numbers !== undefined && { numbers } };
+  });
 }
 
 /** A byte order mark and the line ends stay, since they are a part of the file that is written. */
@@ -63,29 +85,4 @@ function decodeTemplate(path: string, bytes: Uint8Array): string {
   const text = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
   if (!/[\0\ufffd]/.test(text)) return text;
   throw new UsageError(`the template ${path} is not text in UTF-8; save it as UTF-8`);
-}
-
-/** The value, with a text for each number that would lose digits, such as `3.10` and `0644`. */
-function withDigits({ value, written }: Written<FieldValue>): FieldValue {
-  if (value === null || typeof value !== "object") return written;
-  const digits = new Map<string, FieldValue>(Object.entries(written ?? {}));
-  const entries = Object.entries(value)
-    .map(([key, each]) =>
-      [key, withDigits({ value: each, written: digits.get(key) ?? each })] as const
-    );
-  return Array.isArray(value) ? entries.map(([, each]) => each) : Object.fromEntries(entries);
-}
-
-/** All that differs between members is unknown here. */
-function trialWorld(variables: Variables, item: FieldValue | undefined): TemplateWorld {
-  const member = new Map(MEMBER_FIELDS.map((field) => [field, new UnknownValue()]));
-  return {
-    isTrial: true,
-    value: (name) =>
-      name.source === "item" || name.source === "vars" && !differsByMember(variables, name.rest)
-        ? clientValue(name, { variables, item })
-        : new UnknownValue(),
-    matches: () => new UnknownValue(),
-    members: () => new UnknownValue(member),
-  };
 }

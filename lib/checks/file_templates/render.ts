@@ -4,15 +4,16 @@
  */
 import { CheckFileError, HostError, UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
-import type { FieldValue } from "../../model/check.ts";
 import { matchesTarget, type Target, type TargetedMember } from "../../model/target.ts";
 import { MissingValue } from "../goss/template/refuse.ts";
-import { compareTexts, toValue, type Value } from "../goss/template/values.ts";
-import { type SplitName, valueAt, type Variables, whyUnset } from "../variables/names.ts";
+import { compareTexts, type Value } from "../goss/template/values.ts";
+import { type SplitName, valueAt, whyUnset } from "../variables/names.ts";
 import { type NodeValues, whyMissing } from "../variables/node.ts";
 import type { Part } from "../variables/template.ts";
 import { runTemplate, type TemplateWorld } from "./language.ts";
+import { memoryValue } from "./numbers.ts";
 import type { FileTemplate } from "./packed.ts";
+import { toSpelledValue } from "./spelling.ts";
 
 /** A member as a template lists it. */
 export interface ListedMember extends TargetedMember {
@@ -45,15 +46,20 @@ export function renderFile(rendering: Rendering): readonly Part[] {
   }
 }
 
-/** The value of `vars.NAME` or `item`. Raises `MissingValue`, and `UsageError`. */
+/** The value of `item`, or of `vars.NAME` in the last section that has it. Raises `MissingValue`, and `UsageError`. */
 export function clientValue(
   { source, rest }: SplitName,
-  { variables, item }: { readonly variables: Variables; readonly item: FieldValue | undefined },
+  { variables, item, itemNumbers }: Pick<FileTemplate, "variables" | "item" | "itemNumbers">,
 ): Value {
   const name = rest === "" ? source : `${source}.${rest}`;
-  const within = source === "vars" ? variables : item;
+  const [first = ""] = rest.split(".", 1);
+  const { values: within, numbers = null } = source === "item"
+    ? { values: item, numbers: itemNumbers }
+    : variables.findLast(({ values }) => Object.hasOwn(values, first)) ?? { values: {} };
   if (within === undefined) throw new UsageError(`has {{${name}}}, but its check has no "for"`);
-  const value = toValue(rest === "" ? within : valueAt(within, rest));
+  const value = rest === ""
+    ? toSpelledValue(within, numbers)
+    : toSpelledValue(valueAt(within, rest), valueAt(numbers, rest));
   if (value !== undefined) return value;
   const why = source === "vars" ? whyUnset(name) : "which this item of the list does not have";
   throw new MissingValue(`has {{${name}}}, ${why}`);
@@ -62,18 +68,19 @@ export function clientValue(
 function memberWorld({ template, values, members }: Rendering): TemplateWorld {
   const { node, tags = new Map(), facts } = values;
   const self = { name: node?.get("name") ?? "", tags, facts } as TargetedMember;
-  const own = template.variables.filter(({ target }) => matchesTarget(target, self));
-  const variables = Object.fromEntries(own.flatMap(({ values }) => Object.entries(values)));
+  const variables = template.variables.filter(({ target }) => matchesTarget(target, self));
   // A loop that asks for a list again must not sort the fleet again.
   const lists = new Map<string | undefined, readonly Value[]>();
   return {
     value(name) {
       const { source, rest } = name;
       if (source === "vars" || source === "item") {
-        return clientValue(name, { variables, item: template.item });
+        return clientValue(name, { ...template, variables });
       }
       const value = values[source]?.get(rest);
-      if (value !== undefined) return value;
+      if (value !== undefined) {
+        return source === "facts" && rest === "memory" ? memoryValue(value) : value;
+      }
       throw new MissingValue(`has {{${source}.${rest}}}, ${whyMissing(values, source, rest)}`);
     },
     matches: (target) => matchesTarget(target, self),

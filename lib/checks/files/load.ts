@@ -217,6 +217,12 @@ class Loader {
   async checks(): Promise<Check[]> {
     const checks = this.#read();
     const { inlineBytes = CHECK_FILE_MAX_BYTES } = this.#options;
+    // Many checks may have one template.
+    const warned = new Set<string>();
+    const warn = (warning: Problem) => {
+      const key = JSON.stringify(warning);
+      if (!warned.has(key) && warned.add(key)) this.#options.warn?.(warning);
+    };
     for (const [index, check] of checks.entries()) {
       const { path, item } = this.#withSource.get(check) ?? {};
       if (path === undefined || this.#bytes > CHECKS_MAX_LENGTH) continue;
@@ -232,7 +238,7 @@ class Loader {
       try {
         const scope = { variables: this.#variables, item };
         const onVariable = (name: string) => this.#named.add(name);
-        const templated = await withTemplates(check, { from: path, scope, read, onVariable });
+        const templated = await withTemplates(check, { from: path, scope, read, onVariable, warn });
         place.field = "source";
         checks[index] = await withSources(templated, path, { ...this.#access, read, inlineBytes });
         const name = "source" in check.fields && findUnfilledName(checks[index].fields.content);

@@ -3,7 +3,7 @@
  * @module
  */
 import { dirname, isAbsolute, join } from "@std/path";
-import { UsageError } from "../../base/errors.ts";
+import { type Problem, UsageError } from "../../base/errors.ts";
 import { decodeUtf8 } from "../../base/utf8.ts";
 import type { Check, FieldValue, Probed } from "../../model/check.ts";
 import { packTemplate } from "../file_templates/packed.ts";
@@ -19,6 +19,7 @@ export interface TemplateOrigin {
   readonly read: (path: string) => Promise<Uint8Array>;
   /** Gets each variable that the template names. */
   readonly onVariable: (name: string) => void;
+  readonly warn: (warning: Problem) => void;
 }
 
 const KNOWN_NAME = new RegExp(
@@ -53,8 +54,9 @@ export async function withTemplates(check: Check, origin: TemplateOrigin): Promi
       throw new UsageError(cause.message.replace("the check file ", ""), { cause });
     });
     const { readTemplate } = await import("../file_templates/read.ts");
-    const { template, variableNames } = readTemplate(path, bytes, origin.scope);
+    const { template, variableNames, warnings } = readTemplate(path, bytes, origin.scope);
     variableNames.forEach(origin.onVariable);
+    for (const warning of warnings) origin.warn(warning);
     return { ...probed, fields: { ...fields, content: packTemplate(template) } };
   };
   const { onlyIf } = check;

@@ -11,6 +11,7 @@ import { mistakesIn } from "../files/mistakes.ts";
 import type { FileAccess } from "../files/paths.ts";
 import { asWritten, SourceText, type Written } from "../files/source.ts";
 import { mergeVariables } from "./sections.ts";
+import { findNamesInValues, findSectionSlips, warnOfNameInValue } from "./slips.ts";
 import { NO_VARIABLES, type Variables } from "./names.ts";
 
 /** Where variables come from. */
@@ -44,6 +45,10 @@ export async function loadVariables(
     found.push(
       await variablesIn(() => new SourceText(text), { file: "-vars-inline", format: "yaml", warn }),
     );
+  }
+  for (const [name, value] of Object.entries(variables)) {
+    const message = warnOfNameInValue(String(value));
+    if (message !== undefined) warn?.({ file: "-var", message: `${name} ${message}` });
   }
   found.push({ value: variables, written: variables });
   const merged = (form: "value" | "written") => mergeVariables(found.map((each) => each[form]));
@@ -86,7 +91,8 @@ async function parseVariables(
     names.add(key?.value);
   }
   let warnings = 0;
-  for (const { offset, message, isWarning } of mistakesIn(root)) {
+  const mistakes = [...mistakesIn(root), ...findSectionSlips(root), ...findNamesInValues(root)];
+  for (const { offset, message, isWarning } of mistakes) {
     if (!isWarning) throw source.refusal(message, offset);
     if (++warnings > CHECK_PROBLEMS_MAX) continue;
     warn?.({ file, ...source.position(offset), message: `the file ${message}` });

@@ -19,7 +19,8 @@ export interface VariableSection {
   readonly values: Values;
 }
 
-const SECTION_KEY = /^(target|member) +(\S.*)$/;
+/** The key of a section: its kind, and its target or its names. */
+export const SECTION_KEY: RegExp = /^(target|member) +(\S.*)$/;
 
 function isSection(entry: [string, FieldValue]): entry is [string, Values] {
   return SECTION_KEY.test(entry[0]) && isObject(entry[1]);

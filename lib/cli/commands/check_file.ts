@@ -64,6 +64,12 @@ export function printProblems(
   }
 }
 
+/** Prints a warning to stderr; it is about `file` if it names none. */
+export function printWarning(context: CommandContext, file: string, warning: Problem): void {
+  const problems = [{ ...warning, message: `warning: ${warning.message}` }];
+  printProblems(context, { file, problems });
+}
+
 /** Plans the command `check`, which sends the checks of the files. */
 export async function planCheck(context: CommandContext): Promise<PlannedChange> {
   const checks = await readChecks(context);
@@ -138,8 +144,7 @@ export async function readCheckFiles<T>(
       forBatch: !["local-check", "convert", "render"].includes(context.settings.command),
       ...(["schedule", "apply"].includes(context.settings.command) &&
         { inlineBytes: SCHEDULE_MAX_BYTES }),
-      warn: ({ message, ...place }) =>
-        printProblems(context, { file, problems: [{ ...place, message: `warning: ${message}` }] }),
+      warn: (warning) => printWarning(context, file, warning),
       format,
       variables,
       inlineVariables,

@@ -50,7 +50,8 @@ export async function render(context: CommandContext): Promise<number> {
     const text = renderFile({ template, values, members: members.map(listed) })
       .map((part) => typeof part === "string" ? part : writeTemplate([part])).join("");
     printOutput(context, {
-      text: () => text.replace(/[^\n\t\r]+|\r(?!\n)/g, (piece) => printable(piece)),
+      text: ({ terminal }) =>
+        terminal ? text.replace(/[^\n\t\r]+|\r(?!\n)/g, (piece) => printable(piece)) : text,
       document: { node: name, check: check.name, content: text },
     });
     return EXIT_STATUS.ok;

@@ -51,6 +51,12 @@ export function readCommand(word: string | undefined): string {
   const expected = '"gcheck help" lists the commands';
   if (word === undefined) throw new UsageError(`no command given: ${expected}`);
   const helps = commandsWithStep(word).map((name) => `"gcheck help ${name}"`).join(" or ");
+  if (word === "install") {
+    throw new UsageError(
+      'unknown command "install": a check of type package with repair: true installs one; see ' +
+        '"gcheck help package"',
+    );
+  }
   if (helps !== "") {
     throw new UsageError(`unknown command "${word}": it is a step of a command; see ${helps}`);
   }

@@ -32,8 +32,11 @@ Deno.test("a template follows the members past -max-repairs, and keeps secrets",
   const refused = await gcheck("-token-file=@/token render -nodes=lb lb/conf");
   assertEquals([refused.code, refused.stdout], [2, ""]);
 
-  write("t", "a\r\nb\r\n");
-  assertEquals((await gcheck("render -nodes=lb -file=@/c.json conf")).stdout, "a\r\nb\r\n");
+  write("t", "a\r\n\x1b[1mb\u200d\r");
+  assertEquals(
+    (await gcheck("render -nodes=lb -file=@/c.json conf")).stdout,
+    "a\r\n\x1b[1mb\u200d\r",
+  );
 
   write("u", "{{node.name}} {{vars.a}}\n");
   const copied = await gcheck("copy -template -var=a=1 -nodes=web-* @/u @/of-{{node.name}}");

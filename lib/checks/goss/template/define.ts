@@ -1,7 +1,7 @@
 /** Functions of templates, and the types of their arguments. @module */
 import { UsageError } from "../../../base/errors.ts";
 import { checkListLength, checkTextLength } from "./limits.ts";
-import { isList, isMap, typeOf, type Value } from "./values.ts";
+import { isList, isMap, typeOf, unspelled, type Value } from "./values.ts";
 
 /** The types that a function can ask for. */
 export interface Kinds {
@@ -64,8 +64,9 @@ export function define<
       const expected = `${rest === undefined ? "" : "at least "}${fixed.length}`;
       throw new UsageError(`${name} has ${values.length} arguments; expected ${expected}`);
     }
-    const converted = values.map((value, index) => {
+    const converted = values.map((given, index) => {
       const kind = fixed[index] ?? rest!;
+      const value = kind === "any" ? given : unspelled(given);
       // Go passes nil as an empty map.
       if (kind === "map" && value === undefined) return new Map();
       const [expected, isValid] = CHECKS[kind];

@@ -20,6 +20,8 @@ export interface KnownFunctions {
   has(name: string): boolean;
   /** Matches the names of functions that Go would split, such as `tags.role`. It is sticky. */
   readonly dottedNames?: RegExp;
+  /** What to write in place of an unknown function. */
+  adviseOn?(name: string): string;
 }
 
 /** Parses a template. Raises `CheckFileError` for the first error. */
@@ -260,7 +262,10 @@ class Parser {
     if (text === "true" || text === "false") return { type: "value", value: text === "true", at };
     if (text === "nil") return { type: "value", value: undefined, at };
     if (KEYWORDS.has(text)) this.#refuse(token, `unexpected ${quote(text)}`);
-    if (!this.#functions.has(text)) this.#refuse(token, `unknown function ${quote(text)}`);
+    if (!this.#functions.has(text)) {
+      const advice = this.#functions.adviseOn?.(text);
+      this.#refuse(token, `unknown function ${quote(text)}${advice ? `; ${advice}` : ""}`);
+    }
     return { type: "call", name: text, arguments: [], at };
   }
 }

@@ -52,9 +52,11 @@ const LOOKUPS = new Set(
 /** The functions that a template can call. */
 export interface CalledFunctions {
   /** Raises `UsageError` if an argument is not valid. */
-  call(name: string, values: readonly Value[]): Value;
+  call(name: string, values: readonly Value[], at: number): Value;
   /** Whether it is an error to write nil, and `default` gets nil for a `MissingValue`. */
   readonly isStrict?: boolean;
+  /** Decides a condition at an offset of the template. Default: as Go does. */
+  isTrue?(value: Value, at: number): boolean;
 }
 
 /** Why a list of nodes ended early. */
@@ -148,6 +150,7 @@ export class Renderer {
     const variables = this.#variables;
     const value = this.#pipeline(node.pipeline, dot);
     let signal: Signal;
+    const holds = node.type !== "range" && this.#isTrue(value, node.at);
     if (value instanceof UnknownValue) {
       if (node.type === "range") this.#range(node, [[new UnknownValue(), value.item]]);
       else this.#run(node.body, node.type === "with" ? value : dot);
@@ -158,10 +161,14 @@ export class Renderer {
       else this.#range(node, items);
     } else {
       const inner = node.type === "with" ? value : dot;
-      signal = isTrue(value) ? this.#run(node.body, inner) : this.#run(node.otherwise, dot);
+      signal = holds ? this.#run(node.body, inner) : this.#run(node.otherwise, dot);
     }
     this.#variables = variables;
     return signal;
+  }
+
+  #isTrue(value: Value, at: number): boolean {
+    return this.#functions.isTrue?.(value, at) ?? isTrue(value);
   }
 
   #range(
@@ -265,14 +272,14 @@ export class Renderer {
       let value: Value;
       for (const each of given) {
         value = this.#evaluate(each, dot);
-        if (isTrue(value) === (name === "or")) return value;
+        if (this.#isTrue(value, at) === (name === "or")) return value;
       }
       return value;
     }
     const values = name === "default" && this.#functions.isStrict && given.length === 2
       ? this.#argumentsOfDefault(given[0]!, given[1]!, dot)
       : given.map((each) => this.#evaluate(each, dot));
-    const result = this.#guard(at, () => this.#functions.call(name, values));
+    const result = this.#guard(at, () => this.#functions.call(name, values, at));
     if (!LOOKUPS.has(name)) this.#work += Math.max(weightOf(result), ...values.map(weightOf));
     if (this.#work <= TEMPLATE_MAX_WORK) return result;
     const message = `the functions of the template handle over ${TEMPLATE_MAX_WORK} bytes in all`;

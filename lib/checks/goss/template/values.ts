@@ -2,6 +2,8 @@
  * The values of a template, with the types that Go tells apart, and their texts.
  * @module
  */
+import { UsageError } from "../../../base/errors.ts";
+import { quote } from "../../../base/quote.ts";
 import { checkTextLength, joinTexts } from "./limits.ts";
 
 /** A value: `undefined` is Go's nil, a bigint its int, a number its float64. */
@@ -32,10 +34,13 @@ export class UnknownValue extends Struct {
   readonly goType = "value";
   /** What a loop over it gets. */
   readonly item: Value;
+  /** The name that it stands for, such as `tags.tls`; absent if it was computed. */
+  readonly name: string | undefined;
 
-  constructor(item?: Value) {
+  constructor({ item, name }: { readonly item?: Value; readonly name?: string } = {}) {
     super();
     this.item = item ?? this;
+    this.name = name;
   }
 
   call(): Value {
@@ -49,6 +54,42 @@ export class UnknownValue extends Struct {
   toJSON(): string {
     return "";
   }
+}
+
+/**
+ * A number that keeps its spelling, such as `0.50` or `24G`; files of Goss have none. It is a text for
+ * all functions but those of `file_templates/numbers.ts`.
+ */
+export class SpelledNumber extends Struct {
+  readonly goType = "string";
+  readonly text: string;
+  readonly number: bigint | number;
+  /** Whether it has a unit, and so is a text in JSON. */
+  readonly isSize: boolean;
+
+  constructor(text: string, number: bigint | number, { isSize = false } = {}) {
+    super();
+    this.text = text;
+    this.number = number;
+    this.isSize = isSize;
+  }
+
+  call(name: string): never {
+    throw new UsageError(`a number has no field ${quote(name)}`);
+  }
+
+  toString(): string {
+    return this.text;
+  }
+
+  toJSON(): string {
+    return this.text;
+  }
+}
+
+/** The value, or the text of a `SpelledNumber`. */
+export function unspelled(value: Value): Value {
+  return value instanceof SpelledNumber ? value.text : value;
 }
 
 /** A map of texts alone, in which a missing key stands for the empty text. */
@@ -96,6 +137,7 @@ export function toValue(value: unknown, conversion: Conversion = {}): Value {
 
 /** Whether `if` takes it as true: not nil, false, 0 or empty. */
 export function isTrue(value: Value): boolean {
+  if (value instanceof SpelledNumber) return Boolean(value.number);
   if (isList(value)) return value.length > 0;
   return isMap(value) ? value.size > 0 : Boolean(value);
 }
@@ -154,7 +196,8 @@ export function textsOf(value: Value): string[] {
 export function identityOf(value: Value): string {
   if (isList(value)) return `[${joinTexts(value, identityOf, ",")}]`;
   if (isMap(value)) return `{${joinTexts(entriesOf(value), identityOf, ",")}}`;
-  return typeof value === "string" ? JSON.stringify(value) : `${goTypeOf(value)} ${value}`;
+  if (typeof unspelled(value) === "string") return JSON.stringify(value);
+  return `${goTypeOf(value)} ${value}`;
 }
 
 /** The entries of a map, sorted by their keys. */

@@ -2,7 +2,7 @@
  * The source of `copy -template`.
  * @module
  */
-import { CheckFileError, UsageError } from "../../../base/errors.ts";
+import { CheckFileError, type Problem, UsageError } from "../../../base/errors.ts";
 import { CHECK_FILE_MAX_BYTES } from "../../../base/limits.ts";
 import { shownPath } from "../../../base/paths.ts";
 import { packTemplate } from "../../../checks/file_templates/packed.ts";
@@ -10,6 +10,7 @@ import { readTemplate } from "../../../checks/file_templates/read.ts";
 import { formatProblem } from "../../../checks/parse.ts";
 import { loadVariables } from "../../../checks/variables/load.ts";
 import type { FieldValue } from "../../../model/check.ts";
+import { printWarning } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
 
 /** The field `stdin` for a template, with the variables of the flags. Raises `UsageError`. */
@@ -20,11 +21,15 @@ export async function templateInput(
 ): Promise<FieldValue> {
   const { variables, variableFiles, inlineVariables } = context.settings;
   const read = async (path: string) => (await context.readInput(path, CHECK_FILE_MAX_BYTES)).bytes;
+  const warn = (warning: Problem) => printWarning(context, shownPath(source), warning);
   try {
-    const loaded = await loadVariables({ variables, variableFiles, inlineVariables }, { read });
-    const { template, variableNames } = readTemplate(shownPath(source), bytes, {
+    const loaded = await loadVariables({ variables, variableFiles, inlineVariables, warn }, {
+      read,
+    });
+    const { template, variableNames, warnings } = readTemplate(shownPath(source), bytes, {
       variables: loaded,
     });
+    warnings.forEach(warn);
     const unused = Object.keys(variables ?? {}).find((name) => !variableNames.has(name));
     if (unused === undefined) return packTemplate(template);
     throw new UsageError(

@@ -18,6 +18,7 @@ import {
   TextMap,
   textOf,
   typeOf,
+  unspelled,
   type Value,
 } from "../values.ts";
 import { percentEncoded } from "./paths.ts";
@@ -42,7 +43,7 @@ function isEqual(a: Value, others: readonly Value[]): boolean {
 function index(value: Value, keys: readonly Value[]): Value {
   if (value === undefined) throw new UsageError("index needs a list or a map, not nil");
   let found: Value = value;
-  for (const key of keys) found = itemOf(found, key);
+  for (const key of keys) found = itemOf(found, unspelled(key));
   return found;
 }
 
@@ -106,8 +107,8 @@ export const BUILTINS: FunctionTable = {
   gt: define(["any", "any"], (a, b) => compare(a, b) > 0),
   ge: define(["any", "any"], (a, b) => compare(a, b) >= 0),
   index: define({ fixed: ["any"], rest: "any" }, (value, ...keys) => index(value, keys)),
-  len: define(["any"], lengthOf),
-  print: define(ANY, (...values) => print(values)),
+  len: define(["any"], (value) => lengthOf(unspelled(value))),
+  print: define(ANY, (...values) => print(values.map(unspelled))),
   println: define(ANY, (...values) => joinTexts(values, textOf, " ") + "\n"),
   printf: define(
     { fixed: ["text"], rest: "any" },
@@ -121,6 +122,7 @@ export const BUILTINS: FunctionTable = {
 /** The name of a value's `reflect.Kind`. */
 function kindOf(value: Value): string {
   if (value === undefined) return "invalid";
+  if (typeof unspelled(value) === "string") return "string";
   if (value instanceof Struct) return value.goType.startsWith("*") ? "ptr" : "struct";
   return isList(value) ? "slice" : isMap(value) ? "map" : goTypeOf(value);
 }

@@ -5,7 +5,7 @@ import { quote } from "../../../../base/quote.ts";
 import { encodeUtf8 } from "../../../../base/utf8.ts";
 import { define, type FunctionTable, withMust } from "../define.ts";
 import { joinTexts } from "../limits.ts";
-import { entriesOf, isList, isMap, Struct, toValue, type Value } from "../values.ts";
+import { entriesOf, isList, isMap, SpelledNumber, Struct, toValue, type Value } from "../values.ts";
 
 const BASE32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 
@@ -25,6 +25,7 @@ function jsonOf(value: Value, indent?: string): string {
       ([key, each]) => jsonOf(key) + colon + jsonOf(each, inner),
     );
   }
+  if (value instanceof SpelledNumber && !value.isSize) return value.text;
   if (typeof value !== "string" && !(value instanceof Struct)) return String(value ?? null);
   return withEscapes(JSON.stringify(value), /[\u2028\u2029]/g);
 }

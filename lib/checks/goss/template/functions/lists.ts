@@ -10,6 +10,7 @@ import {
   textOf,
   textsOf,
   typeOf,
+  unspelled,
   type Value,
 } from "../values.ts";
 import { wholeOf } from "./numbers.ts";
@@ -39,7 +40,7 @@ function without(list: readonly Value[], ...others: Value[]): Value {
 function has(value: Value, list: Value): boolean {
   if (list === undefined) return false;
   if (!isList(list)) throw new UsageError(`has needs a list, not ${typeOf(list)}`);
-  if (typeof value !== "object") return list.includes(value);
+  if (typeof value !== "object") return list.some((each) => unspelled(each) === value);
   return identitiesOf(list).includes(identityOf(value));
 }
 

@@ -10,6 +10,7 @@ import {
   TextMap,
   textOf,
   typeOf,
+  unspelled,
   type Value,
 } from "../values.ts";
 
@@ -53,7 +54,7 @@ function copyOf(value: Value): Value {
 /** `dig "a" "b" DEFAULT MAP`. */
 function dig(...values: Value[]): Value {
   let found = values.at(-1);
-  for (const key of values.slice(0, -2)) {
+  for (const key of values.slice(0, -2).map(unspelled)) {
     if (!isMap(found)) throw new UsageError(`dig needs a map, not ${typeOf(found)}`);
     if (typeof key !== "string") throw new UsageError(`dig needs a text, not ${typeOf(key)}`);
     if (!found.has(key)) return values.at(-2);
