@@ -5,9 +5,9 @@
  */
 import { errorText, HostError, UsageError } from "../../base/errors.ts";
 import type { Download, DownloadFolder } from "../../runtime/downloads.ts";
+import { StagedFile } from "./staged_file.ts";
 
 const FOLDER_MODE = 0o700;
-const FILE_MODE = 0o600;
 /** What a shell shows for a program that SIGTERM has ended. */
 const TERMINATED_STATUS = 143;
 
@@ -65,7 +65,7 @@ function createDirectories(folder: string, names: readonly string[]): void {
 
 function createDownload(directory: string, name: string, unfinished: Set<Download>): Download {
   const path = `${directory}/${name}`;
-  const partial = `${directory}/.gcheck-${crypto.randomUUID()}.partial`;
+  const stagedPath = `${directory}/.gcheck-${crypto.randomUUID()}.partial`;
   const attempt = <T>(step: () => T): T => {
     try {
       return step();
@@ -78,25 +78,19 @@ function createDownload(directory: string, name: string, unfinished: Set<Downloa
     if (before === undefined) Deno.mkdirSync(directory, { mode: FOLDER_MODE });
     // A link could lead out of the folder.
     else if (!before.isDirectory) throw new Error(`${directory} is a link, or no directory`);
-    return Deno.openSync(partial, { write: true, createNew: true, mode: FILE_MODE });
+    return new StagedFile(path, { stagedPath, mayBeLost: true });
   });
   const download: Download = {
-    write: (data) =>
-      attempt(() => {
-        for (let done = 0; done < data.length;) done += file.writeSync(data.subarray(done));
-      }),
+    write: (data) => attempt(() => file.write(data)),
     finish: (modifiedMs) =>
       attempt(() => {
-        if (modifiedMs !== undefined) file.utimeSync(new Date(), new Date(modifiedMs));
-        file.syncSync();
-        file.close();
-        Deno.renameSync(partial, path);
+        if (modifiedMs !== undefined) file.setModified(modifiedMs);
+        file.commitSync();
         unfinished.delete(download);
       }),
     discard() {
       unfinished.delete(download);
       file[Symbol.dispose]();
-      removeQuietly(partial);
       if (before === undefined) removeQuietly(directory);
     },
   };

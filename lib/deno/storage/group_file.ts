@@ -6,9 +6,8 @@ import { dirname, join } from "@std/path";
 import { errorText, UsageError } from "../../base/errors.ts";
 import type { GroupFiles } from "../../runtime/group_files.ts";
 import { runHelperSync } from "../host/helper.ts";
-import { writeAll } from "../write_all.ts";
 import { pathFault } from "./own_files.ts";
-import { removeUnfinishedSecretFile } from "./secret_file.ts";
+import { writeWholeFile } from "./staged_file.ts";
 import { directoryNames } from "./state_directory.ts";
 
 /** The folder of the files, unless the service manager names one in `RUNTIME_DIRECTORY`. */
@@ -55,11 +54,5 @@ function writeForGroup(path: string, groupId: number, text: string): void {
   }
   const fault = pathFault(folder);
   if (fault !== undefined) throw new Error(fault);
-  const unfinished = `${path}.new`;
-  removeUnfinishedSecretFile(path);
-  using file = Deno.openSync(unfinished, { write: true, createNew: true, mode: 0o600 });
-  writeAll(file, text);
-  Deno.chownSync(unfinished, null, groupId);
-  Deno.chmodSync(unfinished, 0o640);
-  Deno.renameSync(unfinished, path);
+  writeWholeFile(path, text, { groupId });
 }

@@ -7,9 +7,8 @@
  */
 import { errorText, UsageError } from "../../base/errors.ts";
 import { decodeText } from "../../base/text_encoding.ts";
-import { exists } from "./exists.ts";
 import { isOnReadOnlyMount } from "../host/mounts.ts";
-import { writeAll } from "../write_all.ts";
+import { removeIfExists, writeWholeFile } from "./staged_file.ts";
 
 /** Maximum size of a secret file. */
 const SECRET_FILE_MAX_BYTES = 64 * 1024;
@@ -85,19 +84,8 @@ export function readRulesFile(path: string): string {
  * cannot be created.
  */
 export function createSecretFile(path: string, text: string): void {
-  // A temporary name until all is written, so that a crash leaves no partial secret.
-  const unfinished = `${path}.new`;
   try {
-    using file = Deno.openSync(unfinished, { write: true, createNew: true, mode: 0o600 });
-    try {
-      writeAll(file, text);
-      file.syncSync();
-      if (exists(path)) throw new Error("it exists already");
-      Deno.renameSync(unfinished, path);
-    } catch (error) {
-      Deno.removeSync(unfinished);
-      throw error;
-    }
+    writeWholeFile(path, text, { isNew: true });
   } catch (cause) {
     const text = errorText(cause);
     throw new UsageError(`${path} cannot be created: ${text}`, { cause });
@@ -107,9 +95,8 @@ export function createSecretFile(path: string, text: string): void {
 /** Removes the temporary file of a `createSecretFile` that a crash interrupted. */
 export function removeUnfinishedSecretFile(path: string): void {
   try {
-    Deno.removeSync(`${path}.new`);
+    removeIfExists(`${path}.new`);
   } catch (cause) {
-    if (cause instanceof Deno.errors.NotFound) return;
     const text = errorText(cause);
     throw new UsageError(`${path}.new cannot be removed: ${text}`, { cause });
   }

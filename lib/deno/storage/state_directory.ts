@@ -8,8 +8,8 @@ import { unexpandedPart } from "../../base/paths.ts";
 import type { NodeDirectories, NodeDirectory } from "../../runtime/runtime.ts";
 import { exists } from "./exists.ts";
 import { directoryFault, pathFault } from "./own_files.ts";
+import { writeWholeFile } from "./staged_file.ts";
 import { SqliteStore, type SqliteStoreOptions } from "./store.ts";
-import { writeAll } from "../write_all.ts";
 
 /** File name of the database. */
 const DATABASE = "state.db";
@@ -122,14 +122,7 @@ export class DenoNodeDirectories implements NodeDirectories {
   /** Replaces the identity file of the node `name`, whole or not at all. Raises `StoreError`. */
   writeIdentity(name: string, text: string): void {
     const path = join(nodeDirectory({ root: this.#root, name }), IDENTITY);
-    attempt(`${path} cannot be written`, () => {
-      const unfinished = `${path}.new`;
-      const options = { write: true, create: true, truncate: true, mode: 0o600 };
-      using file = Deno.openSync(unfinished, options);
-      writeAll(file, text);
-      file.syncSync();
-      Deno.renameSync(unfinished, path);
-    });
+    attempt(`${path} cannot be written`, () => writeWholeFile(path, text));
   }
 
   #paths(directory: string): string[] {
