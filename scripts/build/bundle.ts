@@ -1,7 +1,7 @@
 /**
  * Bundles the programs: writes the daemon (`main.js`), the client (`cli.js`) and their lazy libraries
  * to a folder, as one minified script each with V8's code cache (`code_cache.ts`) and a source map.
- * The modules that run them are `gossipcheck.js`, which is the entry of the executable,
+ * The modules that run them are `gossipcheck.js`, which the executable runs,
  * `gossipcheckd.js` and `gcheck.js`. They start faster than the sources and take less memory. The
  * files of the page are beside them.
  *
@@ -44,7 +44,7 @@ export const SCRIPT_FILES = [...SCRIPTS, ...CACHES];
 function modulesOf(commit: string | undefined): Record<string, string> {
   const head = `import { runBundledScript } from "./bundled_script.js";
 globalThis.gossipcheckCommit = ${JSON.stringify(commit)};
-globalThis.gossipcheckWorker = import.meta.resolve("./worker.mjs");
+globalThis.gossipcheckWorker ??= import.meta.resolve("./worker.mjs");
 globalThis.gossipcheckPage = import.meta.resolve("./");
 const exportsOf = (script) => runBundledScript(new URL(script, import.meta.url)).exports;
 `;

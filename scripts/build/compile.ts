@@ -47,22 +47,50 @@ function explain(output: string, variable: string): BuildError {
   return new BuildError(`deno compile failed: ${output}`);
 }
 
+/**
+ * The entry of the executable, and the modules that give it its files if it may not read them
+ * (`lib/deno/startup/bundled_files.ts`).
+ */
+function executableModules(files: readonly string[]): Record<string, string> {
+  const imports = files.map((name, at) => `import f${at} from "./${name}" with { type: "bytes" };`);
+  return {
+    "executable.mjs": `try {
+  Deno.readFileSync(new URL(import.meta.url));
+} catch {
+  await import("./files.mjs");
+}
+await import("./gossipcheck.js");
+`,
+    "files.mjs": `${imports.join("\n")}
+globalThis.gossipcheckFiles = { ${files.map((name, at) => `"${name}": f${at}`).join(", ")} };
+globalThis.gossipcheckWorker = import.meta.resolve("./worker_with_files.mjs");
+`,
+    // Without an `await`, during which a worker would lose its first message.
+    "worker_with_files.mjs": 'import "./files.mjs";\nimport "./worker.mjs";\n',
+  };
+}
+
 /** Compiles the bundle of `writeBundle` to the executable `path`. Raises `BuildError`. */
 async function compileBundle(path: string, cross?: CrossTarget): Promise<void> {
   const variable = cross?.variable ?? "DENORT_BIN";
   const runtime = Deno.env.get(variable);
   // V8's code caches are for this processor.
-  const files = SCRIPT_FILES.filter((name) => cross === undefined || !name.endsWith(".cache"));
+  const scripts = SCRIPT_FILES.filter((name) => cross === undefined || !name.endsWith(".cache"));
+  const files = [...scripts, ...Object.keys(PAGE_TYPES)].map((name) => `${name}.gz`);
+  for (const [name, source] of Object.entries(executableModules(files))) {
+    await Deno.writeTextFile(`${BUNDLE}/${name}`, source);
+  }
   const { ok, output } = await run(Deno.execPath(), [
     ...["compile", "--quiet", "--permission-set=gossipcheck", "--no-prompt"],
     // That cache would be a file in the temporary folder, which any user of the machine can write.
     "--no-code-cache",
     ...engineFlags(),
     ...(cross === undefined ? [] : [`--target=${cross.triple}`]),
-    ...files.map((name) => `--include=${BUNDLE}/${name}.gz`),
-    ...Object.keys(PAGE_TYPES).map((name) => `--include=${BUNDLE}/${name}.gz`),
-    `--include=${BUNDLE}/worker.mjs`,
-    ...[`--output=${path}`, `${BUNDLE}/gossipcheck.js`],
+    "--unstable-raw-imports",
+    ...[...files, "worker.mjs", "worker_with_files.mjs"].map((name) =>
+      `--include=${BUNDLE}/${name}`
+    ),
+    ...[`--output=${path}`, `${BUNDLE}/executable.mjs`],
   ], runtime === undefined ? {} : { DENORT_BIN: runtime });
   if (!ok) throw explain(output, variable);
 }

@@ -1,8 +1,11 @@
 /** The compiled executable, which the variable `GCHECK` names. */
 import { assertEquals } from "@std/assert";
 import { join } from "@std/path";
+import { TestCluster } from "../support/cluster.ts";
+import { httpUrlOf } from "../support/http_client.ts";
 import { mustRun, runCommand } from "../support/process.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
+import { describeTree, put } from "../support/trees.ts";
 
 const executable = Deno.env.get("GCHECK") ?? "";
 /** What the programs look for beside their modules; the executable does not hold all of them. */
@@ -52,5 +55,38 @@ Deno.test({
       'mount -t tmpfs none /dev/shm && cp "$0" /dev/shm/gcheck && /dev/shm/gcheck version';
     const args = ["--mount", "/bin/sh", "-c", script, executable];
     assertEquals((await mustRun({ program: "unshare", args })).split(" ")[0], "gcheck");
+  },
+});
+
+Deno.test({
+  name: "both programs, their libraries, workers and page work with a TMPDIR that Deno refuses",
+  ignore: executable === "",
+  fn: async () => {
+    const TMPDIR = Deno.makeTempDirSync({ dir: "/dev/shm" });
+    using _ = { [Symbol.dispose]: () => Deno.removeSync(TMPDIR, { recursive: true }) };
+    const wrap = (line) => ({ ...line, environment: { ...line.environment, TMPDIR } });
+    await using cluster = new TestCluster({ flags: ["-http=127.0.0.1:0"] });
+    // The socket of -http does not fit into this state directory.
+    await cluster.add("n01", { wrap, stateDirectory: cluster.path("s".repeat(100)) });
+    const [node, at] = [cluster.node(0), (name: string) => cluster.path(name)];
+    put(at("site/index.html"), "home");
+    put(at("motd.tmpl"), "{{node.name}}");
+    const checks = {
+      site: { type: "directory_equals", path: at("kept"), source: "site", repair: true },
+      motd: {
+        type: "file_equals",
+        path: at("motd"),
+        template: "motd.tmpl",
+        mode: "0644",
+        repair: true,
+      },
+    };
+    put(at("role.yaml"), JSON.stringify(checks));
+    const args = [`-server=${node.clientAddress}`, `-file=${at("role.yaml")}`, "check"];
+    await mustRun(wrap({ program: executable, args }));
+    assertEquals(describeTree(at("kept")), describeTree(at("site")));
+    assertEquals(Deno.readTextFileSync(at("motd")), "n01");
+    const page = await fetch(httpUrlOf(node));
+    assertEquals([page.status, (await page.text()).includes("<html")], [200, true]);
   },
 });

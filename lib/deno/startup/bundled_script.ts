@@ -8,6 +8,7 @@
  */
 import process from "node:process";
 import vm from "node:vm";
+import { readBundledFile } from "./bundled_files.ts";
 
 /**
  * The timers that the sources have. Deno 2.6 takes a script for code of Node and would give it the
@@ -105,8 +106,8 @@ function run(script: vm.Script, require: (path: string) => unknown): BundledScri
 
 /** The executable holds its files compressed, since each process has all of them in its own memory. */
 function read(url: URL): Bytes {
-  if (!Deno.build.standalone) return Deno.readFileSync(url);
-  const compressed = Deno.readFileSync(new URL(`${url}.gz`));
+  if (!Deno.build.standalone) return readBundledFile(url);
+  const compressed = readBundledFile(new URL(`${url}.gz`));
   // One chunk for all of it: gzip ends with the unpacked size (RFC 1952, section 2.3.1).
   const size = new DataView(compressed.buffer).getUint32(compressed.length - 4, true);
   const { gunzipSync, constants } = process.getBuiltinModule("node:zlib");

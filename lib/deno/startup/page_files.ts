@@ -4,6 +4,7 @@
  * @module
  */
 import { PAGE_TYPES, type PageFiles } from "../../runtime/page.ts";
+import { readBundledFile } from "./bundled_files.ts";
 
 /**
  * The files of this program's page. From the sources it starts a process before it returns, so the
@@ -13,7 +14,7 @@ export function readPage(): Promise<PageFiles> {
   // `scripts/build/bundle.ts` sets it.
   const folder = (globalThis as { gossipcheckPage?: string }).gossipcheckPage;
   if (folder === undefined) return buildPage();
-  return eachFile((name) => Deno.readFile(new URL(`${name}.gz`, folder)));
+  return eachFile((name) => Promise.try(readBundledFile, new URL(`${name}.gz`, folder)));
 }
 
 /** Builds the files from the sources in `lib/http/page`. Rejects with `Error`. */
