@@ -4,6 +4,9 @@
  * A node stores and serves only the pieces of contents that an accepted batch or schedule names, and for
  * a while those that its own client has sent. Three members hold all of a schedule's contents. For the
  * others the store is a cache: if it is full, the content that was not used for longest goes.
+ *
+ * The batch of a roll-out lasts for weeks, so its pieces go earlier: when it has ended. The content stays
+ * known, and the node pulls and relays it again if the roll-out is resumed.
  * @module
  */
 import { BoundedMap } from "../base/bounded_map.ts";
@@ -53,6 +56,8 @@ export interface ContentNaming {
   readonly targets: (member: string) => boolean;
   /** Whether it is a schedule. */
   readonly isLasting: boolean;
+  /** Of a roll-out: whether it has ended, so that this node need not keep the pieces. Never rejects. */
+  readonly hasEnded?: (() => Promise<boolean>) | undefined;
 }
 
 /** What a content consists of. */
@@ -71,6 +76,8 @@ export interface ContentsOptions extends Runtime, Omit<PieceStoreOptions, "evict
   readonly bulk: BulkService;
   /** The other members that are up and spread contents. */
   readonly others: () => readonly string[];
+  /** False after a start, while `others` may lack members that are up. */
+  readonly knowsMembers: () => boolean;
   /** All that names a content now. */
   readonly namings: () => readonly ContentNaming[];
 }
@@ -82,9 +89,11 @@ interface KnownContent {
   namings: readonly ContentNaming[];
   isNamed: boolean;
   usedMs: number;
+  /** When its roll-outs were last asked whether they have ended. */
+  askedMs?: number;
   readonly puller: PiecePuller;
   /** Kept while it is named: a stored root or index may be dropped with another content. */
-  index?: ContentIndex;
+  index?: ContentIndex | undefined;
   loading?: Promise<ContentIndex> | undefined;
   isBeingHeld?: boolean;
   /** Why this node could not hold it, as it was last logged. */
@@ -95,8 +104,8 @@ interface KnownContent {
 export class Contents {
   readonly #options: ContentsOptions;
   readonly #known = new Map<string, KnownContent>();
-  /** The pieces that clients have sent or asked about. */
-  readonly #uploaded = new Set<string>();
+  /** The pieces that clients have sent or asked about, each with the time of that. */
+  readonly #uploaded = new Map<string, number>();
   #uploadMs = -Infinity;
   readonly #pulls = new BoundedMap<string, Map<string, MemberPull>>({ max: 16 });
   readonly #closing = new AbortController();
@@ -132,7 +141,7 @@ export class Contents {
 
   /** Reads anew what names contents. To be called after each new batch or schedule that names one. */
   refresh(): void {
-    const { namings, clock } = this.#options;
+    const { namings, clock, knowsMembers } = this.#options;
     const named = Map.groupBy(namings(), ({ content }) => content.list);
     for (const [list, all] of named) {
       const known = this.#known.get(list) ?? this.#add(list);
@@ -140,7 +149,8 @@ export class Contents {
     }
     for (const [list, known] of this.#known) {
       known.isNamed = named.has(list);
-      if (this.#isHolder(known)) void this.#hold(known);
+      // A node that knows few members would take itself for a holder of everything.
+      if (knowsMembers() && this.#isHolder(known)) void this.#hold(known);
       if (known.isNamed || clock.nowMs() - known.usedMs < IN_USE_MS) continue;
       this.#known.delete(list);
       this.#pulls.delete(list);
@@ -257,6 +267,7 @@ export class Contents {
   /** Resolves after the next `refresh`, unless the content is known. */
   async #untilKnown(list: string): Promise<void> {
     await this.store.opened;
+    if (!this.#known.has(list)) this.refresh();
     if (!this.#known.has(list)) await this.#named.promise;
   }
 
@@ -375,8 +386,8 @@ export class Contents {
   }
 
   #keepUploaded(digests: readonly string[]): void {
-    for (const digest of digests) this.#uploaded.add(digest);
     this.#uploadMs = this.#options.clock.nowMs();
+    for (const digest of digests) this.#uploaded.set(digest, this.#uploadMs);
     this.#planTidy();
   }
 
@@ -384,10 +395,29 @@ export class Contents {
     if (this.#closing.signal.aborted) return;
     this.#cancelTidy ??= this.#options.timers.after(TIDY_MS, async () => {
       this.refresh();
-      await this.#dropAllBut([...this.#known.values()]);
+      const ended = await this.#findEnded();
+      for (const known of ended) known.index = undefined;
+      await this.#dropAllBut([...this.#known.values()].filter((known) => !ended.has(known)));
       this.#cancelTidy = undefined;
       if (this.#known.size > 0 || this.store.bytes > 0) this.#planTidy();
     });
+  }
+
+  /** The contents that are not in use, and that only roll-outs name which have ended. */
+  async #findEnded(): Promise<Set<KnownContent>> {
+    const nowMs = this.#options.clock.nowMs();
+    const hasEnded = async (known: KnownContent) => {
+      const { namings, usedMs, askedMs = -Infinity } = known;
+      if (nowMs - usedMs < IN_USE_MS || !namings.every((each) => each.hasEnded)) return false;
+      // Without its root, the pieces have gone already.
+      if (!this.store.has(known.list)) return true;
+      if (nowMs - askedMs < IN_USE_MS) return false;
+      known.askedMs = nowMs;
+      return (await Promise.all(namings.map((each) => each.hasEnded!()))).every(Boolean);
+    };
+    const all = [...this.#known.values()];
+    const answers = await Promise.all(all.map(hasEnded));
+    return new Set(all.filter(({ usedMs }, index) => answers[index] && usedMs < nowMs));
   }
 
   async #evict(bytes: number): Promise<void> {
@@ -409,7 +439,9 @@ export class Contents {
     const keep = async (known: KnownContent) => {
       for (const digest of (await this.#listStored(known)).keys()) {
         unneeded.delete(digest);
-        if (known.index !== undefined) this.#uploaded.delete(digest);
+        // An upload that is newer than the use may be that of another content with the same piece.
+        const isTaken = known.index !== undefined && this.#uploaded.get(digest)! <= known.usedMs;
+        if (isTaken) this.#uploaded.delete(digest);
       }
     };
     for (const known of kept) await keep(known);

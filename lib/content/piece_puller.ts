@@ -48,6 +48,8 @@ export interface PiecePullerOptions {
   readonly sources: () => readonly PieceSource[];
   /** All other members that are up and may hold pieces. */
   readonly others: () => readonly string[];
+  /** False after a start, while `others` may lack members that are up. */
+  readonly knowsMembers: () => boolean;
   /** Stores a verified piece. Rejects with `HostError`. */
   readonly store: (digest: string, piece: Uint8Array) => Promise<void>;
   readonly closing: AbortSignal;
@@ -105,7 +107,7 @@ export class PiecePuller {
 
   /** Takes one step for the piece that has been wanted longest. Rejects if there is none. */
   async #advance(): Promise<void> {
-    const { clock, timers, closing, sources, others } = this.#options;
+    const { clock, timers, closing, sources, others, knowsMembers } = this.#options;
     const [digest, wanted] = this.#wanted.entries().next().value!;
     const found = [...this.#found.intersection(new Set(others()))];
     const open = [...sources(), ...found.map((name) => ({ name, relays: false }))]
@@ -119,9 +121,10 @@ export class PiecePuller {
       if (clock.nowMs() - this.#progressMs <= 2 * PATIENCE_MS) return await this.#use(source, next);
       throw new HostError(`no piece of the content has come from ${source.name}: try again`);
     }
+    const mayMissMembers = !knowsMembers() && clock.nowMs() - this.#progressMs <= PATIENCE_MS;
     if (!wanted.isSearched && await this.#search(digest, wanted)) return;
-    wanted.isSearched = true;
-    if (open.length > 0) return await pause(RETRY_MS, timers, closing);
+    wanted.isSearched ||= !mayMissMembers;
+    if (open.length > 0 || mayMissMembers) return await pause(RETRY_MS, timers, closing);
     // Without this piece, the others are of no use.
     throw new ContentLost();
   }

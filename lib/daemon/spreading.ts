@@ -16,6 +16,7 @@ import { matchesTarget, type Target } from "../model/target.ts";
 import type { Schedule } from "../schedules/catalog.ts";
 import { decodeDefinition } from "../schedules/definition.ts";
 import type { Core } from "./core.ts";
+import { hasRolloutEnded } from "./batches/rollout_end.ts";
 import type { Stores } from "./stores.ts";
 
 /** The contents of a daemon. */
@@ -45,9 +46,11 @@ export function startSpreading(
     };
     return listContents(checks).map((content) => ({ content, origin, targets, isLasting }));
   };
-  const ofBatch = remembering(({ body, target, origin }: Batch) => {
+  const ofBatch = remembering(({ id, body, target, origin, held }: Batch) => {
     const read = readBody(body);
-    return "checks" in read ? nameAll(read.checks, target, origin.name, false) : [];
+    const hasEnded = held ? () => hasRolloutEnded(node, id, origin.name) : undefined;
+    return nameAll("checks" in read ? read.checks : [], target, origin.name, false)
+      .map((naming) => ({ ...naming, hasEnded }));
   });
   const ofSchedule = remembering(({ versions: { present, stage, previous }, entry }: Schedule) => [
     ...[stage?.definition, present].flatMap((each) =>
@@ -66,6 +69,7 @@ export function startSpreading(
     maxBytes: settings.maxStoreBytes ?? STORE_DEFAULT_BYTES,
     fileSystem: () => host.fileSystem(parent).catch(() => undefined),
     others: () => members.up().filter((each) => supports(members.member(each)!, "contents")),
+    knowsMembers: () => common.replication.synced || members.isAlone(),
     namings: () => [
       ...node.dissemination.batches().flatMap(ofBatch),
       ...catalog.all().flatMap(ofSchedule),

@@ -1,8 +1,8 @@
 /** The spreading of contents in a model of uplinks, with members that fail, lie or are slow. */
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { PIECE_BYTES } from "../../lib/model/content.ts";
+import { digestOfPiece, PIECE_BYTES } from "../../lib/model/content.ts";
 import { listSources } from "../../lib/content/source_choice.ts";
-import { SpreadWorld, UPLINK_BYTES_PER_MS } from "./simulator/spread_world.ts";
+import { DATA_BYTES, SpreadWorld, UPLINK_BYTES_PER_MS } from "./simulator/spread_world.ts";
 
 const PIECES = 100;
 const ONE_COPY_S = PIECES * PIECE_BYTES / UPLINK_BYTES_PER_MS / 1_000;
@@ -24,10 +24,18 @@ Deno.test("all members take little longer than one, and the origin sends one cop
   assertEquals(world.members[0].sentPieces, PIECES);
 });
 
-Deno.test("members go round a relay that dies, lies, is full or is slow", async () => {
+Deno.test("members go round a relay that dies, loses pieces, lies, is full or is slow", async () => {
   const faults = {
     dies: (relay) => relay.onSend = () => relay.sentPieces === 30 && relay.kill(),
-    lies: (relay) => relay.files.read = () => Promise.resolve(new Uint8Array(9)),
+    loses: (relay) => relay.files.read = () => Promise.resolve(new Uint8Array()),
+    // Its own store would drop a piece of the wrong size, and so never send it.
+    lies: (relay) => {
+      const { read } = relay.files;
+      relay.files.read = async (name) => {
+        const piece = await read(name);
+        return piece.length === DATA_BYTES ? new Uint8Array(DATA_BYTES) : piece;
+      };
+    },
     full: (relay) => relay.freeBytes = 0,
     slow: (relay) => relay.bytesPerMs /= 50,
   };
@@ -38,7 +46,37 @@ Deno.test("members go round a relay that dies, lies, is full or is slow", async 
     befall(relay);
     const others = world.members.slice(1).filter((member) => member !== relay);
     assertWithin(await world.pull(published, others), name === "slow" ? 12 : 2 * ONE_COPY_S);
+    for (const [digest, piece] of others.flatMap(({ files }) => [...files.pieces])) {
+      assertEquals(digestOfPiece(piece), digest, name);
+    }
+    if (name === "lies") assert(relay.sentPieces > 0);
   }
+});
+
+Deno.test("a member that has just started waits for the others, and holds nothing in their place", async () => {
+  const world = new SpreadWorld(8);
+  const published = await world.publish(5, { isLasting: true });
+  await world.pass(1_000);
+  const [idle, repairing] = [world.add(), world.add()];
+  idle.hasJoined = repairing.hasJoined = false;
+  idle.contents.refresh();
+  world.time.after(5_000, () => repairing.hasJoined = true);
+  assertWithin(await world.pull(published, [repairing]), 8);
+  await world.pass(5 * 60_000);
+  assertEquals([idle.logged, idle.files.pieces.size], [[], 0]);
+  idle.hasJoined = false;
+  assertMatch(String(await world.pull(published, [idle])), /apply the file again/);
+});
+
+Deno.test("an upload keeps the pieces that it shares with a roll-out that ends meanwhile", async () => {
+  const world = new SpreadWorld(1);
+  const [{ contents, files }] = world.members;
+  const { digests: [shared] } = await world.publish(5);
+  world.namings[0] = { ...world.namings[0], hasEnded: () => Promise.resolve(true) };
+  await world.pass(8 * 60_000);
+  assertEquals(await contents.offer([{ digest: shared, size: DATA_BYTES }]), []);
+  await world.pass(5 * 60_000);
+  assertEquals([...files.pieces.keys()], [shared]);
 });
 
 Deno.test("content outlives its origin, until no member has it", async () => {

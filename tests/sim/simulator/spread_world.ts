@@ -16,7 +16,7 @@ import { Schedule } from "./time.ts";
 export const UPLINK_BYTES_PER_MS = 12_500;
 const DELAY_MS = 1;
 /** The size of the data of a piece here. */
-const DATA_BYTES = 9;
+export const DATA_BYTES = 9;
 
 /** One member. */
 export class SpreadMember {
@@ -26,6 +26,7 @@ export class SpreadMember {
   readonly logged: string[] = [];
   contents!: Contents;
   isUp = true;
+  hasJoined = true;
   bytesPerMs = UPLINK_BYTES_PER_MS;
   freeBytes = Infinity;
   sentPieces = 0;
@@ -87,7 +88,9 @@ export class SpreadWorld {
       maxBytes: this.maxBytes,
       fileSystem: () => Promise.resolve({ totalBytes: 0, availableBytes: member.freeBytes }),
       others: () =>
-        this.members.filter((each) => each.isUp && each !== member).map(({ name }) => name),
+        this.members.filter((each) => member.hasJoined && each.isUp && each !== member)
+          .map(({ name }) => name),
+      knowsMembers: () => member.hasJoined,
       namings: () => this.namings,
     });
     this.members.push(member);

@@ -1,0 +1,43 @@
+/**
+ * Decides when a node can drop the content of a roll-out, long before its batch expires.
+ *
+ * No member starts without the origin. So the origin alone keeps the content for a member that may
+ * start much later, and the others keep it only while the origin waits for somebody, or cannot be asked.
+ * @module
+ */
+import { RESULTS_COUNTS } from "../../api/origin_results.ts";
+import type { Dissemination } from "../../batches/dissemination.ts";
+import { isResumable, isSettled } from "../../batches/stages.ts";
+import type { PeerView } from "../../batches/types.ts";
+import type { PeerCalls } from "../../cluster/transport/peer_calls.ts";
+import type { BatchId } from "../../model/id.ts";
+
+/** What `hasRolloutEnded` needs of a node. */
+export interface RolloutEndNode {
+  readonly dissemination: Pick<Dissemination, "progress" | "isCancelled">;
+  readonly peers: Pick<PeerView, "self" | "peer">;
+  readonly calls: Pick<PeerCalls, "call">;
+}
+
+/** Whether no member will ask this node for the content of a held batch. Never rejects. */
+export async function hasRolloutEnded(
+  { dissemination, peers, calls }: RolloutEndNode,
+  batchId: BatchId,
+  origin: string,
+): Promise<boolean> {
+  if (dissemination.isCancelled(batchId) || peers.peer(origin) === undefined) return true;
+  if (origin === peers.self.name) {
+    return [...dissemination.progress(batchId) ?? []].every(([name, progress]) => {
+      // A member that went down after its start may still run its part.
+      const mayRun = !isSettled(progress) || isResumable(progress) ||
+        progress.state === "unreached";
+      return !mayRun || peers.peer(name) === undefined;
+    });
+  }
+  const result = await calls.call(origin, RESULTS_COUNTS, { batchIds: [batchId] });
+  // An origin that has no counts of the batch starts no further member.
+  return result.ok && result.response.every(({ counts }) =>
+    counts === undefined ||
+    counts.answered + counts.unreached + counts.skipped + counts.refused === counts.targeted
+  );
+}
