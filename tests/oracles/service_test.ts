@@ -287,9 +287,18 @@ StartLimitIntervalSec=0'
     unit kept.service Type=oneshot ExecStart= ExecStart=true RemainAfterExit=yes
     unit bad.service Type=oneshot ExecStart= ExecStart=false
     unit never.service Type=oneshot ExecStart= ExecStart=true
+    polite='ExecStart=sh -c "trap \\"exit 0\\" TERM; touch /run/%N; sleep 600 & wait"'
+    unit stopped.service
+    unit rebooted.service
+    unit polite.service ExecStart= "$polite"
+    unit polite-once.service Type=oneshot ExecStart= "$polite"
+    for name in good bad; do printf '[Timer]\\nOnCalendar=2199-01-01\\n' >/etc/systemd/system/$name.timer; done
     mkdir -p /var/log/journal && journalctl --flush
     systemctl daemon-reload
-    systemctl start loop once good kept
+    systemctl start loop once good kept stopped rebooted good.timer bad.timer
+    systemctl start --no-block polite polite-once
+    until [ -e /run/polite ] && [ -e /run/polite-once ]; do sleep 0.1; done
+    systemctl stop stopped polite polite-once bad.timer
     systemctl start bad || systemctl reset-failed bad
     systemctl kill --signal=KILL once
     until [ "$(systemctl show --value -p NRestarts loop)" -ge 2 ]; do sleep 0.2; done
@@ -300,6 +309,10 @@ StartLimitIntervalSec=0'
       [job("kept"), "pass"],
       [job("bad"), /^fail: .*ended with exit-code/],
       [job("never"), /^fail: .*no run is recorded/],
+      [job("good.timer"), "pass"],
+      [job("bad.timer"), /^fail: .*ended with exit-code/],
+      [job("basic.target"), /^error: basic.target has no runs/],
+      ...["stopped", "polite", "polite-once"].map((name) => [job(name), /^fail: .*with a stop/]),
     ];
     await assertRows(container, [
       [service("loop"), /^fail: .*running is false/],
@@ -310,7 +323,7 @@ StartLimitIntervalSec=0'
     ]);
     await container.sh("systemctl stop loop once");
     await container.reboot();
-    await assertRows(container, jobs);
+    await assertRows(container, [...jobs, [job("rebooted"), /^fail: .*with a stop/]]);
   },
   { boot: true },
 );

@@ -2,22 +2,32 @@
  * Selects the mounts of `disk` with `all`: the file systems on the disks of this host.
  * @module
  */
-import { type Mount, mountHolding } from "../../base/mount_table.ts";
+import { type Mount, mountHolding, optionsInForce } from "../../base/mount_table.ts";
 import { isWithin } from "../../base/paths.ts";
 
 /** Types that are always full. */
 const IMAGES = /^(?:squashfs|erofs|iso9660|udf|cramfs|romfs|fuse\.(?:snapfuse|squashfuse))$/;
 /** Types on disks whose source is not the path of a device. */
 const POOLED = /^(?:zfs|btrfs|bcachefs|ubifs|jffs2|ext[234]|xfs|f2fs)$/;
+/** Options of a mount that cannot be written. Recent kernels add the last two to ext4 after an error. */
+const READ_ONLY = ["ro", "emergency_ro", "shutdown"];
+
+/** A file system on a disk. */
+export interface Disk {
+  /** One of its mounts that is not left out. */
+  readonly mountPoint: string;
+  /** Whether it can be written through any of its mounts. */
+  readonly isWritable: boolean;
+}
 
 /**
- * One visible mount of each file system on a disk, but for those at or below a path of `except`. The
+ * The file systems on disks that have a visible mount which is not at or below a path of `except`. The
  * root counts whatever its type, as in a container. Read-only disks count only with `withReadOnly`.
  */
 export function listDisks(
   mounts: readonly Mount[],
   { except, withReadOnly }: { readonly except: readonly string[]; readonly withReadOnly: boolean },
-): Mount[] {
+): Disk[] {
   const isExcepted = ({ mountPoint }: Mount) =>
     except.map((path) => path.replace(/\/+$/, ""))
       .some((path) => path === "" ? mountPoint === "/" : isWithin(mountPoint, path));
@@ -26,14 +36,27 @@ export function listDisks(
       isDisk(mount, withReadOnly) && mountHolding(mounts, mount.mountPoint) === mount
     )
     .sort((a, b) => rankOf(a) - rankOf(b) || a.mountPoint.length - b.mountPoint.length);
-  // Leaving out a bound folder, or a second mount of the root, must not hide the whole disk.
-  const isSameMount = (first: Mount, other: Mount) =>
-    first.mountPoint === "/" ? other === first : other.root === first.root;
-  // Bind mounts and subvolumes share the space of their device, so the first stands for all.
-  return [...Map.groupBy(disks, ({ source }) => source).values()]
-    .filter((all) => !all.some((mount) => isSameMount(all[0]!, mount) && isExcepted(mount)))
-    .map(([first]) => first!)
-    .sort((a, b) => a.mountPoint < b.mountPoint ? -1 : 1);
+  // Bind mounts and subvolumes share the space of their device, so one stands for all.
+  return [...Map.groupBy(disks, ({ source }) => source).values()].flatMap((all) => {
+    const named = all.find((mount) => !isExcepted(mount) && !isOfSandbox(mount, all));
+    return named ? [{ mountPoint: named.mountPoint, isWritable: all.some(isWritableMount) }] : [];
+  }).sort((a, b) => a.mountPoint < b.mountPoint ? -1 : 1);
+}
+
+/** Whether files can be written through a mount. */
+export function isWritableMount(mount: Mount): boolean {
+  return !optionsInForce(mount).some((each) => READ_ONLY.includes(each));
+}
+
+/**
+ * Whether a mount is a folder that is bound to its own place, or the private /tmp of a unit. The sandbox
+ * of the daemon makes these, so its user cannot be expected to name them.
+ */
+function isOfSandbox(mount: Mount, all: readonly Mount[]): boolean {
+  const parent = all.find(({ id }) => id === mount.parentId);
+  if (parent === undefined || parent === mount) return false;
+  const covered = `${parent.root}/${mount.mountPoint.slice(parent.mountPoint.length)}`;
+  return mount.root.replace(/\/systemd-private-[^/]+\/tmp$/, "") === covered.replace(/\/+/g, "/");
 }
 
 /** Which mount names a disk: the root of the host, else one of the whole file system. */

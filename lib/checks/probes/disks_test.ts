@@ -31,8 +31,9 @@ Deno.test("disk with all judges each real file system once, and names each full 
   assertEquals(await look(), ["fail", "/boot", "/my data", "/tank"]);
   // To leave out a bound folder does not leave out its disk.
   assertEquals(await look({ except: ["/ftp"] }), ["fail", "/boot", "/my data", "/tank"]);
-  assertEquals(await look({ except: ["/boot/", "/my data"] }), ["warning", "/tank"]);
-  assertEquals(await look({ except: ["/boot", "/my data", "/tank"] }), ["pass", ""]);
+  const full = ["/boot/", "/my data", "/srv", "/ftp"];
+  assertEquals(await look({ except: full }), ["warning", "/tank"]);
+  assertEquals(await look({ except: [...full, "/tank"] }), ["pass", ""]);
 });
 
 /** The outcome of `all` on a host whose disks are full, with the disks that it names. */
@@ -52,15 +53,30 @@ Deno.test("disk with all and writable fails for a disk that was remounted read-o
   assertEquals(await judgeFull(TABLE, { writable: true, except: ["/boot", "/archive"] }), ["pass"]);
 });
 
-Deno.test("except of disk knows a file system by each of its mount points", async () => {
+Deno.test("except of disk leaves out a file system only with all its mounts", async () => {
   const table = `
 1 0 8:1 / / rw - ext4 /dev/sda1 rw
-2 1 8:2 / /a rw - xfs /dev/sdb rw
-3 1 8:2 / /mnt/scratch rw - xfs /dev/sdb rw
-4 1 8:1 / /mnt/root rw - ext4 /dev/sda1 rw
+2 1 8:2 /snapshots /a rw - btrfs /dev/sdb rw
+3 1 8:2 /rows /mnt/rows rw - btrfs /dev/sdb rw
+4 1 8:2 /rows /mnt/again rw - btrfs /dev/sdb rw
+5 1 8:1 /usr /usr ro - ext4 /dev/sda1 rw
+6 1 8:1 /tmp/systemd-private-1-a.service-2/tmp /tmp rw - ext4 /dev/sda1 rw
 `;
-  for (const except of ["/a", "/mnt/scratch", "/mnt"]) {
-    assertEquals(await judgeFull(table, { free: ">1%", except }), ["fail", "/"]);
-  }
-  assertEquals(await judgeFull(table, { free: ">1%", except: "/" }), ["fail", "/a"]);
+  const judge = (...except) => judgeFull(table, { free: ">1%", except });
+  assertEquals(await judge("/a"), ["fail", "/", "/mnt/rows"]);
+  assertEquals(await judge("/a", "/mnt/rows"), ["fail", "/", "/mnt/again"]);
+  assertEquals(await judge("/mnt"), ["fail", "/", "/a"]);
+  assertEquals(await judge("/a", "/mnt"), ["fail", "/"]);
+  assertEquals(await judge("/"), ["fail", "/a"]);
+});
+
+Deno.test("a read-only view does not fail a disk that can be written elsewhere", async () => {
+  const table = (options) => `
+1 0 8:1 / / rw - ext4 /dev/sda1 rw
+2 1 8:2 / /v ro - ext4 /dev/sdb ${options}
+3 1 8:2 / /data rw - ext4 /dev/sdb ${options}
+`;
+  assertEquals(await judgeFull(table("rw"), { writable: true }), ["pass"]);
+  assertEquals(await judgeFull(table("rw"), { writable: true, except: "/data" }), ["pass"]);
+  assertEquals(await judgeFull(table("ro"), { writable: true }), ["fail", "/v"]);
 });

@@ -16,11 +16,19 @@ export const HISTORY_PROPERTIES: readonly string[] = [
   "NRestarts",
   "ActiveEnterTimestamp",
   "ActiveEnterTimestampMonotonic",
+  "ActiveExitTimestampMonotonic",
+  "InactiveEnterTimestamp",
+  "InvocationID",
+  "ExecMainCode",
+  "ExecMainStartTimestampMonotonic",
   "ExecMainExitTimestamp",
+  "ExecMainExitTimestampMonotonic",
   "ExecMainStatus",
   "SuccessExitStatus",
   "RemainAfterExit",
   "Result",
+  "Type",
+  "Unit",
 ];
 
 /** Two automatic restarts within this time are a crash loop. */
@@ -32,13 +40,22 @@ const STABLE_MS = 10_000;
 const RESTART_SCHEDULED = "5eb03494b6584870a536b337290809b3";
 const UNIT_SUCCESS = "7ad2d189f7e94e70a38c781354912448";
 const UNIT_FAILURE = "d9b373ed55a64feb8242e02dbe79a49c";
+const UNIT_STARTING = "7d4958e842da4a758f6c1cdc7b36dcc5";
 const UNIT_STARTED = "39f53479d3a045ac8e11786248231fbf";
+const UNIT_STOPPING = "de5b426a63be47a7b6ac3eaac82e2f6f";
+const UNIT_STOPPED = "9d1aaa27d60140bd96365438aad20286";
+const STEPS = [UNIT_STARTING, UNIT_STARTED, UNIT_STOPPING, UNIT_STOPPED];
+
+/** Results of runs that did not end by themselves, although systemd may call them a success. */
+const [STOPPED, KILLED, CUT_OFF] = ["a stop", "signal", "a reboot"];
+/** `CLD_KILLED` and `CLD_DUMPED` in `ExecMainCode`. */
+const KILLED_CODES = ["2", "3"];
 
 /** Prints the newest messages with the ids from $2 on that the first process wrote of the unit $1. */
 const MESSAGES_SCRIPT = `
   unit=$1
   shift
-  journalctl --quiet --no-pager --output=json --lines=5 _PID=1 "UNIT=$unit" "$@" 2>/dev/null
+  journalctl --quiet --no-pager --output=json --lines=20 _PID=1 "UNIT=$unit" "$@" 2>/dev/null
 `;
 const RESTARTS_SCRIPT = 'sleep 1; systemctl show -p NRestarts -- "$1"';
 
@@ -82,6 +99,8 @@ export interface UnitRun {
   readonly endedMs: number;
   /** `success`, or how it failed, such as `exit-code`. */
   readonly result: string;
+  /** The id that systemd has given the run. */
+  readonly invocation?: string | undefined;
 }
 
 /** The last run of a unit that has ended, in any boot; `undefined` if none is recorded. */
@@ -90,32 +109,96 @@ export async function lastRun(
   context: ProbeContext,
 ): Promise<UnitRun | undefined> {
   const memory = context.memory?.shared<UnitRun>(`unit ${unit.Id}`);
-  // Such a unit has its message of success only when it is stopped.
-  const success = unit.RemainAfterExit === "yes" ? UNIT_STARTED : UNIT_SUCCESS;
-  const logged = (await messagesOf(unit, [success, UNIT_FAILURE], context))
-    // A start that a condition has skipped has the id of one that has finished.
-    .filter(({ id, text }) => id !== UNIT_STARTED || /^(?:Finished|Started) /.test(text))
-    .map(({ id, atMs, result }) => ({
-      endedMs: atMs,
-      result: id === success ? "success" : result ?? "failed",
-    }));
+  const logged = await lastLoggedRun(unit, context);
   const nowMs = context.host.services.clock.wallMs();
-  // Of equal times the earlier source wins: `reset-failed` changes what systemd shows.
   const remembered = memory?.read();
-  const last = [logged.at(-1), (remembered?.endedMs ?? 0) <= nowMs && remembered, shownRun(unit)]
+  const last = [logged, (remembered?.endedMs ?? 0) <= nowMs && remembered, shownRun(unit)]
     .filter((run) => !!run)
-    .reduce<UnitRun | undefined>((a, b) => a && a.endedMs >= b.endedMs ? a : b, undefined);
+    .reduce<UnitRun | undefined>((a, b) => a === undefined || replaces(b, a) ? b : a, undefined);
   if (last !== undefined) await memory?.write(last);
   return last;
 }
 
+/**
+ * Whether the run of a later source counts in place of another. Of one run, the earlier source is right,
+ * since `reset-failed` changes what systemd shows; but the journal does not have every signal.
+ */
+function replaces(run: UnitRun, other: UnitRun): boolean {
+  if (!run.invocation || run.invocation !== other.invocation) return run.endedMs > other.endedMs;
+  return other.result === CUT_OFF ||
+    other.result === "success" && [STOPPED, KILLED].includes(run.result);
+}
+
 function shownRun(unit: UnitProperties): UnitRun | undefined {
+  const { ActiveState: state = "", Result: result = "failed", InvocationID: invocation } = unit;
+  // It may have failed before its main command.
+  const failedMs = state === "failed" ? timeOf(unit.InactiveEnterTimestamp) : NaN;
+  if (!Number.isNaN(failedMs)) return { endedMs: failedMs, result, invocation };
   const endedMs = timeOf(unit.ExecMainExitTimestamp);
-  // A unit that runs again has the result `success`, and one with several commands is not done.
-  if (Number.isNaN(endedMs) || unit.ActiveState?.endsWith("activating")) return undefined;
+  // A unit that runs again has the result `success`, and one with several commands is not done. After a
+  // start that a condition has skipped, the times are those of an earlier run.
+  if (Number.isNaN(endedMs) || state.endsWith("activating") || result === "exec-condition") {
+    return undefined;
+  }
+  return { endedMs, result: result === "success" ? findHiddenResult(unit) : result, invocation };
+}
+
+/** How the main process has ended, if systemd shows a success. */
+function findHiddenResult(unit: UnitProperties): string {
+  const stopUs = Number(unit.ActiveExitTimestampMonotonic);
+  const wasRunning = Number(unit.ExecMainStartTimestampMonotonic) < stopUs &&
+    stopUs < Number(unit.ExecMainExitTimestampMonotonic);
+  if (wasRunning) return STOPPED;
+  if (KILLED_CODES.includes(unit.ExecMainCode ?? "")) return KILLED;
   const wasReset = unit.ExecMainStatus !== "0" && !unit.SuccessExitStatus;
-  const { Result: result = "failed" } = unit;
-  return { endedMs, result: result === "success" && wasReset ? "exit-code" : result };
+  return wasReset ? "exit-code" : "success";
+}
+
+async function lastLoggedRun(
+  unit: UnitProperties,
+  context: ProbeContext,
+): Promise<UnitRun | undefined> {
+  // Starts that a condition has skipped must not crowd out the last end.
+  const [ends, steps, boot] = await Promise.all([
+    messagesOf(unit, [UNIT_SUCCESS, UNIT_FAILURE], context),
+    messagesOf(unit, STEPS, context),
+    context.host.kernelText("/proc/sys/kernel/random/boot_id", context),
+  ]);
+  const all = [...steps, ...ends].sort((a, b) => a.atMs - b.atMs);
+  const runs = Map.groupBy(all, (message) => message.invocation ?? message);
+  return [...runs.values()]
+    .map((messages) => judgeMessages(messages, unit, boot?.trim().replaceAll("-", "")))
+    .findLast((run) => run !== undefined);
+}
+
+/** How a run has ended, by its messages; `undefined` if it has not, or if they do not say. */
+function judgeMessages(
+  messages: readonly UnitMessage[],
+  unit: UnitProperties,
+  boot: string | undefined,
+): UnitRun | undefined {
+  const find = (id: string) => messages.find((message) => message.id === id);
+  const end = ({ atMs, invocation }: UnitMessage, result: string) => (
+    { endedMs: atMs, result, invocation }
+  );
+  const [failure, success, started] = [UNIT_FAILURE, UNIT_SUCCESS, UNIT_STARTED].map(find);
+  if (failure !== undefined) return end(failure, failure.result ?? "failed");
+  // A start that a condition has skipped has the id of one that has finished.
+  const hasStarted = started !== undefined && /^(?:Finished|Started) /.test(started.text);
+  if (hasStarted && unit.RemainAfterExit === "yes") {
+    // Such a unit has its message of success only when it is stopped.
+    return ["oneshot", "forking"].includes(unit.Type ?? "") ? end(started, "success") : undefined;
+  }
+  if (success !== undefined) {
+    // A stop before the end of the start has no message of its beginning.
+    const wasStopped = find(UNIT_STOPPING) ??
+      (!started && find(UNIT_STARTING) && find(UNIT_STOPPED));
+    return end(success, wasStopped ? STOPPED : "success");
+  }
+  if (hasStarted && unit.Type === "oneshot") return end(started, "success");
+  const last = messages.at(-1)!;
+  const isOpen = last.invocation !== undefined && (hasStarted || !started && find(UNIT_STARTING));
+  return isOpen && boot !== undefined && last.boot !== boot ? end(last, CUT_OFF) : undefined;
 }
 
 interface UnitMessage {
@@ -123,6 +206,8 @@ interface UnitMessage {
   readonly atMs: number;
   readonly text: string;
   readonly result: string | undefined;
+  readonly invocation: string | undefined;
+  readonly boot: string | undefined;
 }
 
 /** The oldest first; none if the journal cannot be read. */
@@ -140,6 +225,8 @@ async function messagesOf(
       atMs: Math.floor(Number(entry.__REALTIME_TIMESTAMP) / 1_000),
       text: String(entry.MESSAGE),
       result: entry.UNIT_RESULT,
+      invocation: entry.INVOCATION_ID,
+      boot: entry._BOOT_ID,
     };
   });
 }

@@ -9,7 +9,7 @@ import {
   parsePerformance,
   truncatePerformance,
 } from "../../model/performance.ts";
-import { type Mount, mountHolding, optionsInForce, parseMounts } from "../../base/mount_table.ts";
+import { type Mount, mountHolding, parseMounts } from "../../base/mount_table.ts";
 import {
   type CheckType,
   defineCheckType,
@@ -29,11 +29,8 @@ import {
   sized,
   tenths,
 } from "../observed.ts";
-import { listDisks } from "../probes/disks.ts";
+import { isWritableMount, listDisks } from "../probes/disks.ts";
 import type { Quantity } from "../quantity.ts";
-
-/** Options of a mount that cannot be written. Recent kernels add the last two to ext4 after an error. */
-const READ_ONLY = ["ro", "emergency_ro", "shutdown"];
 
 const FIELDS = {
   path: optional(PATH, "Absolute path of any file or directory on the file system."),
@@ -44,7 +41,7 @@ const FIELDS = {
   }),
   except: optional(
     listOf(PATH),
-    "With `all`: mount points to leave out, with those below them; `/` is only the root. A file system that is mounted twice is left out by either mount point, but not by a folder that is bound elsewhere.",
+    "With `all`: mount points to leave out, with those below them; `/` is only the root. A file system is left out only if all its mounts are.",
   ),
   free: optional(quantity("percent", "bytes"), 'Space that can be written: ">10%" or ">=5G".'),
   used: optional(quantity("percent", "bytes"), 'Space in use: "<90%".'),
@@ -62,7 +59,8 @@ const FIELDS = {
   writable: optional(
     BOOLEAN_MATCHER,
     "Whether it is mounted for writing, as the daemon sees it: false also after the kernel has " +
-      "made it read-only for an error. The check writes nothing.",
+      "made it read-only for an error. With `all`, one writable mount of a file system is " +
+      "enough. The check writes nothing.",
   ),
 };
 
@@ -88,7 +86,9 @@ export const DISK: CheckType = defineCheckType({
     return field && all === true ? { field, message: "excludes all; give one of them" } : undefined;
   },
   probe: (fields, context) =>
-    fields.path === undefined ? judgeAll(fields, context) : judgeDisk(fields.path, fields, context),
+    fields.path === undefined
+      ? judgeAll(fields, context)
+      : judgeDisk({ path: fields.path }, fields, context),
 });
 
 /** Judges every disk. The worst outcome wins, and the reason names each disk that does not pass. */
@@ -96,11 +96,11 @@ async function judgeAll(fields: DiskFields, context: ProbeContext): Promise<Prob
   const { except = [] } = fields;
   const mounts = parseMounts(await context.host.kernelText("/proc/self/mountinfo", context) ?? "");
   const withReadOnly = fields.writable !== undefined;
-  const paths = listDisks(mounts, { except, withReadOnly }).map(({ mountPoint }) => mountPoint);
-  if (paths.length === 0) throw new HostError("no file system is left to check; see except");
-  const outcomes = await Promise.all(paths.map(async (path): Promise<ProbeOutcome> => {
+  const disks = listDisks(mounts, { except, withReadOnly });
+  if (disks.length === 0) throw new HostError("no file system is left to check; see except");
+  const outcomes = await Promise.all(disks.map(async (disk): Promise<ProbeOutcome> => {
     try {
-      return await judgeDisk(path, fields, context);
+      return await judgeDisk({ ...disk, path: disk.mountPoint }, fields, context);
     } catch (error) {
       if (error instanceof HostError) return { status: "error", reason: error.message };
       throw error;
@@ -109,7 +109,7 @@ async function judgeAll(fields: DiskFields, context: ProbeContext): Promise<Prob
   const values = outcomes.flatMap(({ performance = "" }, index) =>
     parsePerformance(performance).map((each) => ({
       ...each,
-      label: `${paths[index]} ${each.label}`,
+      label: `${disks[index]!.mountPoint} ${each.label}`,
     }))
   );
   const performance = truncatePerformance(formatPerformance(values), PERFORMANCE_MAX_BYTES);
@@ -125,8 +125,9 @@ async function judgeAll(fields: DiskFields, context: ProbeContext): Promise<Prob
   };
 }
 
+/** Without `isWritable`, the mount that holds the path decides that. */
 async function judgeDisk(
-  path: string,
+  { path, isWritable }: { readonly path: string; readonly isWritable?: boolean },
   { free, used, size, inodes_free, inodes_used, mount, writable }: DiskFields,
   context: ProbeContext,
 ): Promise<ProbeOutcome> {
@@ -134,9 +135,9 @@ async function judgeDisk(
   if (found === undefined) return await judge({ subject: path, exists: false });
   const holding = (mount ?? writable) && await mountOf(path, context);
   const { mountPoint } = holding ?? found;
-  const isWritable = () => {
+  const readWritable = () => {
     if (holding === undefined) throw new HostError(`the mount table has no mount for ${path}`);
-    return !optionsInForce(holding).some((each) => READ_ONLY.includes(each));
+    return isWritable ?? isWritableMount(holding);
   };
   const { totalBytes, freeBytes, availableBytes, totalInodes, freeInodes } = found;
   if (totalBytes === 0 && (free ?? used ?? size) !== undefined) {
@@ -151,7 +152,7 @@ async function judgeDisk(
     exists: true,
     attributes: [
       { name: "mount", expected: mount, read: () => mountPoint },
-      { name: "writable", expected: writable, read: isWritable },
+      { name: "writable", expected: writable, read: readWritable },
       partOfSize("free", { expected: free, part: availableBytes, whole }),
       partOfSize("used", { expected: used, part: usedBytes, whole }),
       sized("size", { expected: size, bytes: totalBytes }),

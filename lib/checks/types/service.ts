@@ -56,8 +56,9 @@ export const SERVICE: CheckType = defineCheckType({
     ),
     succeeded: optional(
       quantity("ms"),
-      'For a job: its last run ended without an error, so long ago: "<26h". One that never ran ' +
-        "fails. After a reboot, the journal or the daemon's memory has that run. Needs systemd.",
+      "For a job, or the timer that starts it: its last run ended by itself and without an error, " +
+        'so long ago: "<26h". One that never ran fails, as does one that a stop, a signal or a ' +
+        "reboot has ended. After a reboot, the journal or the daemon's memory has that run. Needs systemd.",
     ),
     failed: optional(
       BOOLEAN_MATCHER,
@@ -178,7 +179,8 @@ async function successOf(
   context: ProbeContext,
 ): Promise<Attribute[]> {
   if (expected === undefined) return [];
-  const run = await lastRun(unit(), context);
+  const job = await findJob(unit(), context);
+  const run = job && await lastRun(job, context);
   const ms = Math.max(0, context.host.services.clock.wallMs() - (run?.endedMs ?? 0));
   const ago = `${formatTimeSpan(ms)} ago`;
   if (run?.result === "success") {
@@ -191,4 +193,18 @@ async function successOf(
     text: () =>
       `false (${run ? `its last run ended with ${run.result} ${ago}` : "no run is recorded"})`,
   }];
+}
+
+/** The service whose runs count: for a timer or a path unit, the one that it starts, if that exists. */
+async function findJob(
+  unit: UnitProperties,
+  context: ProbeContext,
+): Promise<UnitProperties | undefined> {
+  const name = unit.Unit ?? unit.Id!;
+  if (!name.endsWith(".service")) {
+    throw new HostError(
+      `${name} has no runs; succeeded needs a service, or a timer that starts one`,
+    );
+  }
+  return name === unit.Id ? unit : (await serviceStatus(name, context))?.unit;
 }

@@ -11,23 +11,38 @@ const [RESTART, SUCCESS, FAILURE] = [
   "7ad2d189f7e94e70a38c781354912448",
   "d9b373ed55a64feb8242e02dbe79a49c",
 ];
+const STEPS = [
+  "7d4958e842da4a758f6c1cdc7b36dcc5",
+  "39f53479d3a045ac8e11786248231fbf",
+  "de5b426a63be47a7b6ac3eaac82e2f6f",
+  "9d1aaa27d60140bd96365438aad20286",
+];
+const [STARTING, STARTED, STOPPING, STOPPED] = STEPS;
 
 const ago = (seconds) =>
   new Date(NOW_MS - 1_000 * seconds).toISOString().replace(/(.*)T(.*)\..*/, "Sat $1 $2 UTC");
 
-/** The reason or `pass`. `journal` has pairs of a message's id and its age in seconds. */
+/** The reason or `pass`. `journal` has a message's id, its age in seconds, and further fields. */
 async function look(fields, unit, { journal = [], later = unit, memory = undefined } = {}) {
   const host = new FakeHost();
   host.services.clock.wallMs = () => NOW_MS;
   const shown = (properties) =>
     Object.entries({ Id: "a.service", ActiveState: "active", Result: "success", ...properties })
       .map(([key, value]) => `${key}=${value}\n`).join("");
-  const entries = journal.map(([id, seconds]) =>
-    JSON.stringify({ MESSAGE_ID: id, __REALTIME_TIMESTAMP: `${NOW_MS - 1_000 * seconds}000` })
-  ).join("\n");
+  for (const ids of [[RESTART], [SUCCESS, FAILURE], STEPS]) {
+    const entries = journal.filter(([id]) => ids.includes(id)).map(([id, seconds, more]) =>
+      JSON.stringify({
+        MESSAGE_ID: id,
+        MESSAGE: "Started a",
+        __REALTIME_TIMESTAMP: `${NOW_MS - 1_000 * seconds}000`,
+        ...more,
+      })
+    );
+    host.inspections.set(["a.service", ...ids].join(" MESSAGE_ID="), entries.join("\n"));
+  }
+  host.kernelTexts.set("/proc/sys/kernel/random/boot_id", "this-boot\n");
   host.inspections.set("a a.service", shown(unit)).set("a.service", shown(later))
-    .set(`a.service MESSAGE_ID=${RESTART}`, entries)
-    .set(`a.service MESSAGE_ID=${SUCCESS} MESSAGE_ID=${FAILURE}`, entries);
+    .set("a.timer a.timer", shown({ Id: "a.timer", Unit: "a.service" }));
   const context = { host, memory, signal: new AbortController().signal };
   const outcome = await checkType("service").probe({ name: "a", ...fields }, context);
   return outcome.reason?.replace("service a: ", "") ?? outcome.status;
@@ -94,4 +109,40 @@ Deno.test("service: succeeded goes by the last run that has ended, in any boot",
   const memory = new CheckMemories(new MemoryRecords().open("m")).forCheck(undefined, "a");
   assertEquals(await look(fields, ended(60), { memory }), "pass");
   assertEquals(await look(fields, never, { memory }), "pass");
+});
+
+Deno.test("service: a run that did not end by itself has not succeeded", async () => {
+  const idle = { ActiveState: "inactive", ExecMainStatus: 0, InvocationID: "b" };
+  const how = async (unit, ids, { _BOOT_ID = "thisboot", name = "a", memory } = {}) => {
+    const journal = [
+      [SUCCESS, 900, { INVOCATION_ID: "a" }],
+      ...ids.map((id) => [id, 60, { INVOCATION_ID: "b", _BOOT_ID }]),
+    ];
+    const reason = await look({ name, succeeded: "<1h" }, { ...idle, ...unit }, {
+      journal,
+      memory,
+    });
+    return /with (.*) 1m\w* ago/.exec(reason)?.[1] ?? reason;
+  };
+  assertEquals(await how({}, [STARTED, SUCCESS]), "pass");
+  assertEquals(await how({}, [STARTED, STOPPING, SUCCESS, STOPPED]), "a stop");
+  assertEquals(await how({}, [STARTING, SUCCESS, STOPPED], { name: "a.timer" }), "a stop");
+  assertEquals(await how({}, [STARTED]), "pass");
+  assertEquals(await how({}, [STARTED], { _BOOT_ID: "other" }), "a reboot");
+  const kept = { RemainAfterExit: "yes", Type: "oneshot" };
+  assertEquals(await how(kept, [STARTING, STARTED, STOPPING, SUCCESS, STOPPED]), "pass");
+  const failed = { ActiveState: "failed", Result: "resources", InactiveEnterTimestamp: ago(60) };
+  assertEquals(await how(failed, []), "resources");
+  const trapped = {
+    ExecMainExitTimestamp: ago(60),
+    ExecMainStartTimestampMonotonic: 1,
+    ActiveExitTimestampMonotonic: 2,
+    ExecMainExitTimestampMonotonic: 3,
+  };
+  assertEquals(await how(trapped, []), "a stop");
+  // The journal has a success for SIGTERM, also after the reboot.
+  const memory = new CheckMemories(new MemoryRecords().open("m")).forCheck(undefined, "a");
+  const killed = { ExecMainExitTimestamp: ago(61), ExecMainCode: 2, ExecMainStatus: 15 };
+  assertEquals(await how(killed, [STARTED, SUCCESS], { memory }), "signal");
+  assertEquals(await how({}, [STARTED, SUCCESS], { memory }), "signal");
 });
