@@ -22,7 +22,7 @@ import { invisibleIn } from "./files/pasted.ts";
 import { describe } from "./json_values.ts";
 import type { Matcher } from "./matcher.ts";
 import { compileMatcher } from "./matchers/registry.ts";
-import { pathPartProblem, pathProblem } from "./path_fields.ts";
+import { pathPartProblem, pathPatternProblem, pathProblem } from "./path_fields.ts";
 import {
   parseQuantity,
   portableQuantity,
@@ -142,6 +142,17 @@ export const PATH: Kind<string> = {
   }),
   syntax: "path",
   warning: invisibleWarning,
+};
+
+/** An absolute path whose names may have wildcards. If it has one, `path` keeps its backslashes. */
+export const PATH_PATTERN: Kind<{ readonly path: string; readonly isPattern: boolean }> = {
+  ...PATH,
+  read(value) {
+    if (typeof value !== "string" || value === "" || pathProblem(value) === undefined) {
+      return { path: PATH.read(value), isPattern: false };
+    }
+    return { path: unless(pathPatternProblem)(value), isPattern: true };
+  },
 };
 
 /** A part of a path, with the same backslashes. */

@@ -18,6 +18,13 @@ export function pathProblem(value: string): string | undefined {
     "expected an absolute path, which starts with /";
 }
 
+/** Why a text is not such a path with wildcards in its names; `undefined` if it is. */
+export function pathPatternProblem(value: string): string | undefined {
+  const plain = value.replace(/\\.|[*?[]/gs, (token) => token.length === 1 ? "_" : token);
+  if (value.includes("**")) return "contains **, which is not supported; write a * for each folder";
+  return pathProblem(plain);
+}
+
 /** Why a text cannot be a part of a path; `undefined` if it can. */
 export function pathPartProblem(value: string): string | undefined {
   if (value.includes("\0")) return "contains a NUL character, which is not allowed in a path";

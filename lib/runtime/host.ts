@@ -27,6 +27,8 @@ export interface FileStatus {
   readonly sizeBytes: number;
   /** When its content was last changed, in Unix milliseconds. */
   readonly modifiedMs?: number;
+  /** Set if that change has also set the time of the last access, as `touch` does and a write does not. */
+  readonly isTouched?: boolean;
   /** Its device and inode, which are the same under all its names. */
   readonly identity?: string;
   /** Where a symbolic link leads, as it is written in the link; only if links are not followed. */

@@ -1,7 +1,8 @@
 /** The check type `log` in a daemon, beside the real logrotate and the real journal. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { containerTest } from "../support/hosts/container_checks.ts";
-import { mustRun, runCommand } from "../support/process.ts";
+import { serverRoot } from "../support/hosts/server_root.ts";
+import { eventually, mustRun, runCommand } from "../support/process.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
 import { logDaemon } from "../support/log_daemon.ts";
 
@@ -121,3 +122,106 @@ containerTest("log reads the journal, and it and succeeded outlast a reboot", as
   assertMatch(after.words, /; lines may be lost: the journal has dropped/);
   assertEquals(after.job, "pass");
 }, { boot: true });
+
+containerTest(
+  "log finds the lines of a unit wherever they are, or says why not",
+  async (container) => {
+    const { gcheck, startUnit, run } = logDaemon("/var/lib/node", (line) => container.inside(line));
+    const units = ["store", "shop.target", "store@", "nightly.timer", "apart", "owned", "coloured"];
+    const checks = {
+      ...Object.fromEntries(
+        units.map((unit) => [unit, { type: "log", unit, regex: "ERROR: now" }]),
+      ),
+      sender: { type: "log", unit: "owned", regex: "^sh.[0-9]+.: ERROR" },
+      number: { type: "log", unit: "owned", regex: "[0-9]" },
+      flood: { type: "log", unit: "flood", priority: "err" },
+      mute: { type: "log", unit: "mute" },
+    };
+    const speakers = "store@main nightly apart owned coloured";
+    await container.sh(`
+    mkdir -p /var/log/journal; journalctl --flush; useradd -u 2000 owner
+    cd /etc/systemd/system
+    unit() { name=$1; shift; printf '%s\\n' '[Service]' "$@" >$name.service; }
+    reader="ExecStart=sh -c 'exec cat <>/run/%N.feed'"
+    unit store Type=oneshot RemainAfterExit=yes ExecStart=true '[Unit]' PartOf=shop.target
+    unit store@ "$reader"
+    unit nightly "$reader"
+    unit apart "$reader" LogNamespace=apart
+    unit owned "$reader" User=owner
+    unit coloured "$reader"
+    unit flood "$reader" LogRateLimitBurst=10 LogRateLimitIntervalSec=2s
+    unit mute "$reader" StandardOutput=append:/var/log/mute
+    printf '%s\\n' '[Unit]' Wants=store.service >shop.target
+    printf '%s\\n' '[Timer]' OnCalendar=2199-01-01 >nightly.timer
+    for name in ${speakers} flood mute; do mkfifo -m 666 /run/$name.feed; done
+    systemctl daemon-reload; systemctl start shop.target nightly.timer ${speakers} flood mute
+    echo '${JSON.stringify(checks)}' >/checks.json
+  `);
+    await startUnit();
+    const say = () =>
+      container.sh(`
+      printf '\\033[31mERROR\\033[0m: now\\n' >/run/coloured.feed
+      for name in store@main nightly apart owned; do sleep 0.2; echo 'ERROR: now' >/run/$name.feed; done
+      sleep 0.2; journalctl --sync; journalctl --namespace=apart --sync
+    `);
+    await say();
+    await gcheck("schedule", "add", "logs", "-every=1h", "-file=/checks.json");
+    await run();
+    const { mute, ...others } = (await run()).outcomes;
+    assertEquals(new Set(Object.values(others)), new Set(["pass"]), JSON.stringify(others));
+    assertMatch(mute, /^warning: mute.service writes to \/var\/log\/mute, not to the journal/);
+    await say();
+    await container.sh("seq 500 >/run/flood.feed");
+    await eventually(() =>
+      container.sh("echo calm >/run/flood.feed; journalctl -u flood | grep Suppressed")
+    );
+    await run();
+    const { outcomes } = await run();
+    for (const name of [...units, "sender"]) {
+      assertMatch(outcomes[name], /^fail: 1 line [^;]*: "ERROR: now"$/, name + outcomes[name]);
+    }
+    assertEquals(outcomes.number, "pass");
+    assertMatch(outcomes.flood, /^error: lines may be lost: .*Suppressed \d+ messages from flood/);
+  },
+  { boot: true },
+);
+
+containerTest(
+  "the log checks of the manual notice errors of the real servers",
+  async (container) => {
+    const { gcheck, startUnit, run } = logDaemon("/var/lib/node", (line) => container.inside(line));
+    const read = (path) => Deno.readTextFileSync(new URL(`../../${path}`, import.meta.url));
+    const examples = read("docs/reference/logs.md").matchAll(/^```yaml\n(.*?)^```/gms);
+    const checks = [
+      read("examples/fleet/checks/logs.yaml"),
+      ...examples.map(([, text]) => text),
+      "group: { type: log, unit: postgresql, regex: FATAL }\n",
+    ];
+    const write = { program: "sh", args: ["-c", "cat >/checks.yaml; touch /var/log/app.log"] };
+    await container.run(write, checks.join(""));
+    await startUnit();
+    await gcheck("schedule", "add", "logs", "-every=1h", "-file=/checks.yaml");
+    const { group, ...before } = (await run()).outcomes;
+    assertEquals(new Set(Object.values(before)), new Set(["pass"]), JSON.stringify(before));
+    assertMatch(group, /^warning: postgresql@.* writes to \/var\/log\/postgresql\/.*-main.log/);
+    await container.sh(`
+    echo 'ERROR payment refused' >>/var/log/app.log
+    ! runuser -u postgres -- psql no_such_database
+    kill -s KILL $(pgrep -n -f '^nginx: worker')
+    printf '#!/bin/sh\\necho wrong\\n' | install /dev/stdin /password
+    for try in $(seq 7); do
+      SSH_ASKPASS=/password SSH_ASKPASS_REQUIRE=force ssh -o StrictHostKeyChecking=no nobody@localhost &
+    done
+    wait; journalctl --sync
+  `);
+    const expected = {
+      errors: /^fail: 1 line .*payment refused/,
+      logins: /^fail: 21 lines .*: "Failed password for nobody from [^"]*"$/,
+      database: /^fail: 1 line .*FATAL: +database .*no_such_database/,
+      nginx: /^fail: 1 line .*\[alert\].*exited on signal 9/,
+    };
+    const { outcomes } = await run();
+    for (const name of Object.keys(before)) assertMatch(outcomes[name], expected[name]);
+  },
+  { boot: true, root: serverRoot },
+);

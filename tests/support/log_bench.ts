@@ -33,9 +33,10 @@ export function logBench(fields = {}) {
     list: () => (call(), Promise.resolve([...files.keys()].map((path) => path.slice(5)))),
     fileStatus(path) {
       call();
-      const { inode, text, modifiedMs } = files.get(path) ?? {};
+      const { inode, text, modifiedMs, isTouched } = files.get(path) ?? {};
       return Promise.resolve(
-        inode && { type: "file", identity: `${inode}`, sizeBytes: text.length, modifiedMs },
+        inode &&
+          { type: "file", identity: `${inode}`, sizeBytes: text.length, modifiedMs, isTouched },
       );
     },
     openFile(path, { fromByte }) {

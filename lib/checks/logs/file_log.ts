@@ -13,13 +13,22 @@
  * 4. Any other file is read from its start, unless it is older than the last run.
  *
  * If the mark of the file that was current is then left over, lines may be lost, and the run says so.
+ *
+ * A job may write its log anew with the same bytes. Only the file's time shows that, see `isRewritten`.
  * @module
  */
 import { createHash } from "node:crypto";
 import { concat } from "@std/bytes";
 import { HostError } from "../../base/errors.ts";
-import { wideEncodingOf } from "../../base/text_encoding.ts";
 import type { ProbeContext } from "../check_type.ts";
+import {
+  alignOffset,
+  findEncoding,
+  type LogEncoding,
+  measureFirstLine,
+  measureWholeLines,
+  narrowLines,
+} from "./line_encoding.ts";
 import {
   listLogFiles,
   type LogFile,
@@ -31,7 +40,6 @@ import {
 import { type LineFilter, MatchCounter } from "./matching_lines.ts";
 import { type LogReading, type Loss, startBudget } from "./reading.ts";
 
-const LINE_FEED = 0x0a;
 /** Bytes in each of the two digests of a mark. */
 const DIGEST_BYTES = 1_024;
 /** Fewer bytes may as well begin another file that has got the inode of a rotated one. */
@@ -44,6 +52,8 @@ const UNFINISHED_MS = 60_000;
 const CARRY_MAX_BYTES = 8 * 1024;
 /** The coarsest step of the times of files. */
 const FILE_TIME_STEP_MS = 2_000;
+/** A time of day or a Unix time, which a job that runs again does not repeat. */
+const TIME = /\d\d:\d\d|\d{10}/;
 /** How often a run begins if files are rotated meanwhile. */
 const ATTEMPTS = 5;
 /** Without a place, this many bytes at the end of the file are searched. */
@@ -76,6 +86,7 @@ export interface FilePlace {
   readonly sinceMs: number;
   /** In base64: the start of a line that a rotation has divided. */
   readonly carry?: string | undefined;
+  readonly encoding?: LogEncoding;
 }
 
 /** What to read of a log file. */
@@ -83,6 +94,34 @@ export interface FileLogOptions extends Omit<LogPaths, "lastTarget"> {
   readonly filter: LineFilter;
   /** `end`: reads nothing, and finds the place at the end. `trial`: reads the last `TRIAL_BYTES`. */
   readonly from: FilePlace | "end" | "trial";
+  /** Whether the time for reading is over. Default: `startBudget`. */
+  isSpent?(): boolean;
+}
+
+/** Whether the current file of a place was read to its end, and is as it was. */
+export function isAtEnd(place: FilePlace, file: LogFile): boolean {
+  const mark = findCurrentMark(place, file);
+  return mark !== undefined && mark.isDone && isUnchanged(file, mark);
+}
+
+/** Whether a file is the current one of a place, under any name. Rejects with `HostError`. */
+export async function isFileOf(
+  place: FilePlace,
+  file: LogFile,
+  context: ProbeContext,
+): Promise<boolean> {
+  const { offset = 0, head } = findCurrentMark(place, file) ?? {};
+  const parts = new PartReader(context);
+  try {
+    return offset > 0 &&
+      digest(await parts.bytes(file, 0, Math.min(offset, DIGEST_BYTES))) === head;
+  } finally {
+    parts.close();
+  }
+}
+
+function findCurrentMark({ marks, identity }: FilePlace, file: LogFile): Mark | undefined {
+  return marks.find((mark) => mark.identity === identity && identity === file.identity);
 }
 
 /** Reads a log file. Rejects with `HostError`, and the place then stays as it was. */
@@ -90,9 +129,8 @@ export async function readFileLog(
   options: FileLogOptions,
   context: ProbeContext,
 ): Promise<LogReading<FilePlace>> {
-  const { from } = options;
+  const { from, isSpent = startBudget(context) } = options;
   const lastTarget = typeof from === "object" ? from.target : undefined;
-  const isSpent = startBudget(context);
   for (let attempt = 1;; attempt++) {
     const parts = new PartReader(context);
     try {
@@ -128,6 +166,7 @@ class FileRun {
   readonly #heads = new Map<LogFile, Uint8Array>();
   readonly #marks = new Map<LogFile, Mark>();
   #carry: Uint8Array = new Uint8Array();
+  #encoding: LogEncoding;
   #isBehind = false;
   #hasRead = false;
   #loss: Loss | undefined;
@@ -138,6 +177,7 @@ class FileRun {
     this.#current = current;
     this.#all = current ? [...rotated, current] : rotated;
     this.#parts = options.parts;
+    this.#encoding = typeof options.from === "object" ? options.from.encoding : undefined;
     this.#matches = new MatchCounter(options.filter, context);
     this.#nowMs = context.host.services.clock.wallMs();
   }
@@ -153,12 +193,12 @@ class FileRun {
   async tryEnd(): Promise<LogReading<FilePlace>> {
     const file = this.#current;
     if (file === undefined) return { ...this.#result([], 0), isMissing: true };
-    await this.#head(file);
-    let offset = Math.max(0, file.sizeBytes - TRIAL_BYTES);
+    const encoding = await this.#findEncoding(file);
+    let offset = alignOffset(Math.max(0, file.sizeBytes - TRIAL_BYTES), encoding);
     if (offset > 0) {
-      offset += (await this.#parts.bytes(file, offset, BLOCK_BYTES)).indexOf(LINE_FEED) + 1;
+      offset += measureFirstLine(await this.#parts.bytes(file, offset, BLOCK_BYTES), encoding);
     }
-    await this.#matches.add((await this.#readLines(file, offset)).rest);
+    await this.#search((await this.#readLines(file, offset)).rest);
     return this.#result([], 0);
   }
 
@@ -324,10 +364,15 @@ class FileRun {
       return { ...mark, ...this.#describe(file) };
     }
     const head = await this.#head(file);
-    const start = mark?.offset ?? 0;
+    const encoding = await this.#findEncoding(file);
+    const isAnew = mark !== undefined && file === this.#current &&
+      isRewritten(file, mark, narrowLines(head, encoding));
+    // An append sets the time before the size, so a new time alone is believed only after a while.
+    if (isAnew && !this.#describe(file).isSettled) return { ...mark, identity: file.identity };
+    const start = isAnew ? 0 : alignOffset(mark?.offset ?? 0, encoding);
     if (start > 0 && file === this.#current) {
       // The rest of that line has not come.
-      await this.#matches.add(this.#carry);
+      await this.#search(this.#carry);
       this.#carry = new Uint8Array();
     }
     const { rest, last, end } = await this.#readLines(file, start);
@@ -335,7 +380,7 @@ class FileRun {
     let isDone = !this.#isBehind;
     if (isDone && rest.length > 0) {
       if (isClosed) this.#carry = rest.slice(-CARRY_MAX_BYTES);
-      else if (this.#nowMs - file.modifiedMs >= UNFINISHED_MS && await this.#matches.add(rest)) {
+      else if (this.#nowMs - file.modifiedMs >= UNFINISHED_MS && await this.#search(rest)) {
         if (start === 0) this.#carry = new Uint8Array();
       } else isDone = false;
     }
@@ -379,13 +424,15 @@ class FileRun {
       if (count === 0) break;
       end += count;
       const filled = buffer.subarray(0, rest.length + count);
-      let whole = filled.lastIndexOf(LINE_FEED) + 1;
-      if (whole === 0 && filled.length > BLOCK_BYTES) whole = filled.length;
+      let whole = measureWholeLines(filled, this.#encoding);
+      if (whole === 0 && filled.length > BLOCK_BYTES) {
+        whole = alignOffset(filled.length, this.#encoding);
+      }
       if (whole > 0 && start === 0) this.#carry = new Uint8Array();
       rest = filled.subarray(whole);
       const kept = rest.length + DIGEST_BYTES;
       last = concat([last, space.subarray(Math.max(0, count - kept), count)]).subarray(-kept);
-      searching = this.#matches.add(filled.subarray(0, whole));
+      searching = this.#search(filled.subarray(0, whole));
       this.#hasRead = true;
       const hasMore = file.decompressor ? count === blockBytes : end < file.sizeBytes;
       if (hasMore && whole > 0 && this.#options.isSpent()) this.#isBehind = true;
@@ -395,10 +442,20 @@ class FileRun {
     return { end, rest, last };
   }
 
+  #search(lines: Uint8Array): Promise<boolean> {
+    return this.#matches.add(narrowLines(lines, this.#encoding));
+  }
+
+  /** Sets the encoding of what is searched next. Rejects if no pattern can match in it. */
+  async #findEncoding(file: LogFile): Promise<LogEncoding> {
+    return this.#encoding = findEncoding(file.path, await this.#head(file), this.#encoding);
+  }
+
   /** The mark of a file whose lines do not count. */
   async #markEnd(file: LogFile): Promise<Mark> {
     const mark = { ...this.#describe(file), offset: 0, isDone: true };
     if (file.decompressor !== undefined) return mark;
+    if (file === this.#current) await this.#findEncoding(file);
     const [head, offset] = [digest(await this.#head(file)), file.sizeBytes];
     return { ...mark, offset, head, tail: digest(await this.#before(file, offset)) };
   }
@@ -413,15 +470,9 @@ class FileRun {
     return { identity, sizeBytes, modifiedMs, isSettled, isNeeded };
   }
 
-  /** The first bytes of a file. Rejects if the current one is in an encoding that no pattern matches. */
+  /** The first bytes of a file. */
   async #head(file: LogFile): Promise<Uint8Array> {
     const head = this.#heads.get(file) ?? await this.#parts.bytes(file, 0, DIGEST_BYTES);
-    const encoding = file === this.#current ? wideEncodingOf(head) : undefined;
-    if (encoding !== undefined) {
-      throw new HostError(
-        `${file.path} is in ${encoding}; expected UTF-8 or Latin-1: change what its program writes`,
-      );
-    }
     this.#heads.set(file, head);
     return head;
   }
@@ -454,6 +505,7 @@ class FileRun {
         identity: current?.identity,
         sinceMs: this.#isBehind ? sinceMs : newestMs,
         carry: this.#carry.length === 0 ? undefined : this.#carry.toBase64(),
+        encoding: this.#encoding,
       },
       matches: this.#matches,
       isBehind: this.#isBehind,
@@ -465,6 +517,16 @@ class FileRun {
 
 function isUnchanged({ sizeBytes, modifiedMs }: LogFile, mark: Mark): boolean {
   return sizeBytes === mark.sizeBytes && modifiedMs === mark.modifiedMs;
+}
+
+/**
+ * Whether a file with the bytes of its mark has been written again. Not if it was only touched, or if it
+ * still begins with the same time. Some hosts give the times of files in whole seconds.
+ */
+function isRewritten(file: LogFile, mark: Mark, head: Uint8Array): boolean {
+  return file.sizeBytes > 0 && file.sizeBytes === mark.sizeBytes && !file.isTouched &&
+    Math.floor(file.modifiedMs / 1_000) > Math.floor(mark.modifiedMs / 1_000) &&
+    !TIME.test(new TextDecoder().decode(head));
 }
 
 /** Compressors keep the time of their input. If that is the time of the mark, no line was added. */

@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { HostError } from "../../base/errors.ts";
 import { findNews } from "../../model/log_reason.ts";
@@ -69,7 +70,7 @@ async function story(seed) {
     else if (choice > 5 && !isPaused) {
       const line = `${rest}ERROR ${++written} ${"x".repeat(below(4) === 0 ? 900 : 3)}\n`;
       const cut = below(3) === 0 ? rest.length + below(12) : line.length;
-      disk.write(line.slice(0, cut), open);
+      if (cut > 0) disk.write(line.slice(0, cut), open);
       rest = line.slice(cut);
     }
   };
@@ -167,17 +168,55 @@ Deno.test("log searches old lines outside a schedule, and replaces secrets befor
   assertEquals((await disk.run({ path: "/log/typo" })).reason, "/log/typo does not exist");
 });
 
-Deno.test("log gives an error for a file in UTF-16, also if it was empty at first", async () => {
-  const disk = logBench();
-  await disk.run();
-  disk.write("ERROR a\r\n".replace(/[^]/g, "$&\0"));
-  const message = `${PATH} is in UTF-16LE; expected UTF-8 or Latin-1`;
-  for (const memory of [{}, {}, { memory: undefined }]) {
-    await assertRejects(() => disk.run({}, memory), HostError, message);
+Deno.test("log reads UTF-16, in pieces of any length and after a truncation", async () => {
+  for (const isSwapped of [false, true]) {
+    const encode = (text) => {
+      const bytes = Buffer.from(text, "utf16le");
+      return (isSwapped ? bytes.swap16() : bytes).toString("latin1");
+    };
+    const disk = logBench({ regex: "ERROR.*a$" });
+    disk.write(encode("\ufeffERROR old a\r\n"));
+    await disk.run();
+    // These characters have the byte of a line feed.
+    for (const byte of encode("ERROR \u0a0a\u0100\u0a0a a\r\nfine\r\n")) {
+      disk.write(byte);
+      await disk.run();
+    }
+    assertMatch((await disk.run()).reason, /^1 line .*: "ERROR \u0a0a\u0100\u0a0a a"$/);
+    assertEquals(countOf(await disk.run({}, { memory: undefined })), 2);
+    disk.create(`${PATH}.1`, disk.files.get(PATH).text);
+    disk.write(encode("错误 ERROR a\r\n"), Object.assign(disk.files.get(PATH), { text: "" }));
+    assertMatch((await disk.run()).reason, /^2 lines .*: "错误 ERROR a", [^;]*$/);
   }
   const other = logBench();
-  other.write("fine\n".replace(/[^]/g, "\0$&"));
-  await assertRejects(() => other.run(), HostError, "is in UTF-16BE");
+  other.write("\xff\xfe\0\0");
+  await assertRejects(() => other.run(), HostError, "is in UTF-32LE");
+});
+
+Deno.test("log reads a file again that a job has rewritten with the same words", async () => {
+  const countAfter = async (text, change) => {
+    const disk = logBench();
+    await disk.run();
+    disk.write(text);
+    await disk.run();
+    disk.wallMs += 10_000;
+    change(disk, Object.assign(disk.files.get(PATH), { modifiedMs: disk.wallMs }));
+    await disk.run();
+    disk.wallMs += 10_000;
+    await disk.run();
+    return countOf(await disk.run());
+  };
+  const text = "backup started\nERROR no space\n";
+  assertEquals(await countAfter(text, () => {}), 2);
+  assertEquals(await countAfter(text, (disk) => disk.create(PATH, text)), 2);
+  assertEquals(await countAfter(text, (_, file) => file.isTouched = true), 1);
+  assertEquals(await countAfter(`03:00 ${text}`, () => {}), 1);
+  // The size follows the time of an append.
+  const append = (disk) => {
+    const startMs = disk.wallMs;
+    disk.between = () => disk.wallMs > startMs && (disk.between = () => {}, disk.write("fine\n"));
+  };
+  assertEquals(await countAfter(text, append), 1);
 });
 
 Deno.test("log quotes the match of a long line, but no part of a secret", async () => {

@@ -30,6 +30,7 @@ export interface LogFile {
   readonly identity: string;
   readonly sizeBytes: number;
   readonly modifiedMs: number;
+  readonly isTouched?: boolean | undefined;
   readonly decompressor?: Decompressor | undefined;
 }
 
@@ -81,10 +82,11 @@ async function listOnce(
   const found = new Set(lastTarget === undefined || lastTarget === real ? [] : [lastTarget]);
   for (const { directory, name } of Array.from(bases, splitPath)) {
     const names = await host.list(directory || "/", context).catch(unlessRefused) ?? [];
-    const others = new Set(names.filter((each) => isRotatedName(each, name)));
+    const others = names.filter((each) => isRotatedName(each, name));
     for (const each of others) {
       // The compressor removes its input when the output is whole.
-      if (COMPRESSED.test(each) && others.has(each.replace(COMPRESSED, ""))) continue;
+      const plain = each.replace(COMPRESSED, "");
+      if (plain !== each && names.includes(plain)) continue;
       found.add(`${directory}/${each}`);
     }
   }
@@ -108,12 +110,12 @@ async function examine(
     if (status === undefined || !isRequired) return undefined;
     throw new HostError(`${path} is a ${status.type}; expected a regular file`);
   }
-  const { identity = path, sizeBytes, modifiedMs = 0 } = status;
+  const { identity = path, sizeBytes, modifiedMs = 0, isTouched } = status;
   const decompressor = DECOMPRESSORS[COMPRESSED.exec(path)?.[1] ?? ""];
   if (decompressor !== undefined && isRequired) {
     throw new HostError(`${path} is compressed; expected the file that is written to`);
   }
-  return { path, identity, sizeBytes, modifiedMs, decompressor };
+  return { path, identity, sizeBytes, modifiedMs, isTouched, decompressor };
 }
 
 function splitPath(path: string): { directory: string; name: string } {
@@ -121,8 +123,20 @@ function splitPath(path: string): { directory: string; name: string } {
   return { directory: path.slice(0, slash), name: path.slice(slash + 1) };
 }
 
+/** Whether the name of a file says that it is compressed. */
+export function isCompressed(path: string): boolean {
+  return COMPRESSED.test(path);
+}
+
+/** Whether a path is that of a rotated file of a log. */
+export function isRotatedPath(path: string, logPath: string): boolean {
+  const [file, log] = [splitPath(path), splitPath(logPath)];
+  return file.directory === log.directory && isRotatedName(file.name, log.name);
+}
+
 function isRotatedName(candidate: string, name: string): boolean {
   const plain = candidate.replace(COMPRESSED, "");
+  if (plain === name) return candidate !== name;
   if (plain.startsWith(name) && SUFFIX.test(plain.slice(name.length))) return true;
   const dot = name.lastIndexOf(".");
   return dot > 0 && plain.startsWith(name.slice(0, dot)) && plain.endsWith(name.slice(dot)) &&

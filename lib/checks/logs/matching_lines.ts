@@ -18,6 +18,12 @@ const WORDINGS_MAX = 1_000;
 const COMPARED_LINES = 200;
 /** A number, or an id with a digit. */
 const NUMBERS = /\b[A-Za-z_]*\d\w*/g;
+/** A code for a colour, or one that clears the rest of the line, as `grep --color` adds. */
+// deno-lint-ignore no-control-regex -- the codes begin with the escape character
+const COLOUR = /\x1b\[[\d;:]*[mK]/g;
+/** A pattern that looks for such a code. */
+// deno-lint-ignore no-control-regex -- as above
+const NAMES_COLOUR = /\x1b|\\x\{?0*1b|\\033|\\\[\d[\d;]*m\b/i;
 /** What a native search for one text reads in the time of a step of `Host.compute`. */
 const NATIVE_BYTES_PER_STEP = 32;
 /** Characters of a line in which secrets are replaced, before it is cut for the reason. */
@@ -45,21 +51,23 @@ export interface LineMatches {
 
 /** The matches in a block of whole lines. Lines that differ only in numbers are one pair. */
 export const COUNT_LINES: Computation<
-  LineFilter & { readonly block: Uint8Array },
+  LineFilter & { readonly block: Uint8Array; readonly hasSenders: boolean },
   { readonly count: number; readonly pairs: readonly LinePair[] }
 > = {
   name: "count_lines",
-  prepare: ({ regex, except, block }) => () => {
+  prepare: ({ regex, except, block, hasSenders }) => () => {
     const finders = (regex.length === 0 ? ["."] : regex).map((expression) =>
       lineFinder({ expression })
     );
     const exceptions = except.map((expression) => lineFinder({ expression }));
+    const keepsColours = [...regex, ...except].some((pattern) => NAMES_COLOUR.test(pattern));
+    const find = hasSenders ? findMessages : findLines;
     const pairs = new Map<string, { first: string; last: string }>();
     let count = 0;
     for (let start = 0, end; start < block.length; start = end) {
       end = block.indexOf(LINE_FEED, start + PIECE_BYTES) + 1 || block.length;
       const text = decodeUtf8OrLatin1(block.subarray(start, end));
-      for (const whole of findLines(removeNonText(text), finders, exceptions)) {
+      for (const whole of find(removeNonText(text, keepsColours), finders, exceptions)) {
         const line = whole.slice(0, LINE_MAX_LENGTH);
         const key = line.replace(NUMBERS, "");
         const pair = pairs.get(key);
@@ -76,9 +84,8 @@ export const COUNT_LINES: Computation<
  * Removes the codes for colours, as `journalctl` does, and the null bytes that a writer which does not
  * append leaves before its first line after a truncation.
  */
-function removeNonText(text: string): string {
-  // deno-lint-ignore no-control-regex -- the codes begin with the escape character
-  const plain = text.includes("\x1b") ? text.replace(/\x1b\[[\d;:]*[mK]/g, "") : text;
+function removeNonText(text: string, keepsColours: boolean): string {
+  const plain = !keepsColours && text.includes("\x1b") ? text.replace(COLOUR, "") : text;
   return plain.includes("\0") ? plain.replace(/^\0+/gm, "") : plain;
 }
 
@@ -92,6 +99,24 @@ function findLines(
   return [...byOffset].sort(([a], [b]) => a - b).map(([, line]) => line).filter((line) =>
     !exceptions.some(({ candidate, matches }) => candidate(line, 0) !== -1 && matches(line))
   );
+}
+
+/**
+ * The messages that count, of lines such as `sshd[71]: Failed password`. A pattern may match the message,
+ * or reach into it from the sender. A match in the sender alone does not count: `5\d\d` is no process id.
+ */
+function findMessages(
+  text: string,
+  finders: readonly LineFinder[],
+  exceptions: readonly LineFinder[],
+): string[] {
+  return text.split("\n").flatMap((line) => {
+    const sender = line.slice(0, line.indexOf(" ") + 1);
+    const message = line.slice(sender.length).replace(/\r$/, "");
+    const finds = ({ candidate, matches }: LineFinder) =>
+      candidate(line, 0) !== -1 && (matches(message) || matches(line) && !matches(sender));
+    return sender !== "" && finders.some(finds) && !exceptions.some(finds) ? [message] : [];
+  });
 }
 
 /** Plain texts are searched natively, so that the usual check needs no worker thread. */
@@ -119,14 +144,18 @@ export class MatchCounter implements LineMatches {
     return [...this.#lines.values()];
   }
 
-  /** Searches whole lines, and resolves with whether one counts. Rejects with `HostError`. */
-  async add(block: Uint8Array): Promise<boolean> {
+  /**
+   * Searches whole lines, and resolves with whether one counts. Rejects with `HostError`. With
+   * `hasSenders`, the first word of each line is its sender.
+   */
+  async add(block: Uint8Array, { hasSenders = false } = {}): Promise<boolean> {
     if (block.length === 0) return false;
     const { regex, except } = this.#filter;
     const steps = [...regex.length === 0 ? ["."] : regex, ...except]
       .reduce((sum, each) => sum + estimateSteps(each, block.length), 0);
     const context = this.#context;
-    const found = await context.host.compute(COUNT_LINES, { regex, except, block }, steps, context);
+    const input = { regex, except, block, hasSenders };
+    const found = await context.host.compute(COUNT_LINES, input, steps, context);
     this.count += found.count;
     for (let start = 0; start < found.pairs.length; start += COMPARED_LINES) {
       const some = found.pairs.slice(start, start + COMPARED_LINES);

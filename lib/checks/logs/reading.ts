@@ -9,7 +9,7 @@ import type { LineMatches } from "./matching_lines.ts";
 /** Lines that may have been written, and cannot be read. */
 export interface Loss {
   readonly reason: string;
-  /** Set if the host is configured to lose them at each reboot. */
+  /** Set if the host is configured so, such as to lose them at each reboot. */
   readonly isExpected?: boolean;
 }
 
@@ -21,8 +21,27 @@ export interface LogReading<Place> {
   /** Whether the run has left lines to the next one. */
   readonly isBehind: boolean;
   readonly loss?: Loss | undefined;
+  /** Lines that this run cannot reach. Unlike a loss, that ends with its cause. */
+  readonly unseen?: Loss | undefined;
   /** Set if there is no such log. */
   readonly isMissing?: boolean;
+}
+
+/** Adds up what a run has read of several files or journals. */
+export function joinReadings(
+  readings: readonly Omit<LogReading<unknown>, "place">[],
+): Omit<LogReading<unknown>, "place"> {
+  const worst = (all: (Loss | undefined)[]) =>
+    all.find((each) => each && !each.isExpected) ?? all.find(Boolean);
+  return {
+    matches: {
+      count: readings.reduce((sum, { matches }) => sum + matches.count, 0),
+      lines: readings.flatMap(({ matches }) => matches.lines),
+    },
+    isBehind: readings.some(({ isBehind }) => isBehind),
+    loss: worst(readings.map(({ loss }) => loss)),
+    unseen: worst(readings.map(({ unseen }) => unseen)),
+  };
 }
 
 /** Starts to measure a third of the check's timeout. The result says whether that is over. */

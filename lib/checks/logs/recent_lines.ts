@@ -86,7 +86,7 @@ function mergeLines(
     const before = kept.get(wording);
     if (before === undefined) {
       const text = isTemplate(wording) ? last : first;
-      added.set(wording, { atMs: nowMs, text, wording, sinceMs: nowMs });
+      if (!added.has(wording)) added.set(wording, { atMs: nowMs, text, wording, sinceMs: nowMs });
       continue;
     }
     // A sender would take another name in the first quote for news.

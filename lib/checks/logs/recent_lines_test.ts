@@ -111,9 +111,7 @@ Deno.test("log has no news when a line expires, or when known words return", asy
 });
 
 Deno.test("log finds a line through colours, and after the null bytes of a truncation", async () => {
-  const { run } = await watch({ regex: "^ERROR: pay" });
-  assertMatch(
-    await run("\x1b[1;31mERROR\x1b[0m\x1b[K: pay", "\0\0ERROR: pay"),
-    /^2 .*"ERROR: pay"$/,
-  );
+  const lines = ["\x1b[1;31mERROR\x1b[0m\x1b[K: pay", "\0\0ERROR: pay"];
+  assertMatch(await (await watch({ regex: "^ERROR: pay" })).run(...lines), /^2 .*"ERROR: pay"$/);
+  assertMatch(await (await watch({ regex: "\\x1b\\[1;31m" })).run(...lines), /^1 line/);
 });

@@ -29,10 +29,12 @@ import {
   listOf,
   NAME,
   PATH,
+  PATH_PATTERN,
 } from "../kinds.ts";
 import { type FilePlace, readFileLog, TRIAL_BYTES } from "../logs/file_log.ts";
 import { type JournalPlace, readJournalLog } from "../logs/journal_log.ts";
 import { type LineFilter, MatchCounter } from "../logs/matching_lines.ts";
+import { type PatternPlace, readPatternLog } from "../logs/pattern_log.ts";
 import { quoteLine } from "../logs/quoted_line.ts";
 import type { LogReading, Loss } from "../logs/reading.ts";
 import {
@@ -45,8 +47,14 @@ import {
 } from "../logs/recent_lines.ts";
 
 const FIELDS = {
-  path: optional(PATH, "Absolute path of the log file; symbolic links are followed."),
-  unit: optional(NAME, "A unit of systemd, whose messages are read from the journal instead."),
+  path: optional(
+    PATH_PATTERN,
+    "Absolute path of the log file, or a pattern with `*`, `?` and `[a-z]` for several. Symbolic links are followed.",
+  ),
+  unit: optional(
+    NAME,
+    "A unit of systemd, whose messages are read from the journal instead. For a unit without a process, those of the units that it groups or starts.",
+  ),
   regex: optional(
     listOf(LINE_EXPRESSION),
     "A line counts if one of these regular expressions (RE2) matches it. Default: every line.",
@@ -79,7 +87,7 @@ interface LogState {
   readonly source: string;
   /** A digest of the filter that has selected `recent`. */
   readonly filter: string;
-  readonly place: FilePlace | JournalPlace;
+  readonly place: FilePlace | PatternPlace | JournalPlace;
   readonly recent: RecentLines;
   readonly loss?: Loss & { readonly atMs: number } | undefined;
 }
@@ -91,7 +99,7 @@ export const LOG: CheckType = defineCheckType({
     "Fails while more than `count` matching lines have come within a time. In a schedule it " +
     "begins at the end of the log, and keeps its place over restarts and rotations. If it falls " +
     "behind or has lost its place, the outcome is error. Outside a schedule it has no place: it " +
-    "searches the last 10 MiB of the file, whatever their age, or the journal of that time.",
+    "searches the last 10 MiB of each file, whatever their age, or the journal of that time.",
   fields: FIELDS,
   atLeastOneOf: ["path", "unit"],
   conflictIn({ path, unit, priority, olddir }) {
@@ -103,18 +111,27 @@ export const LOG: CheckType = defineCheckType({
     return priority === undefined ? undefined : { field: "priority", message };
   },
   needsProcesses: true,
-  comparedWith: { tools: ["logrotate 3.21", "journalctl of systemd 252"], notTried: ["NFS"] },
+  comparedWith: {
+    tools: [
+      "logrotate 3.21",
+      "journalctl of systemd 252",
+      "the logs of PostgreSQL 15, OpenSSH 9.2 and nginx 1.22",
+    ],
+    notTried: ["NFS"],
+  },
   example: { path: "/var/log/app.log", regex: "ERROR|FATAL", except: "favicon", within: "15m" },
   async probe(fields, context) {
     const { path, unit, within: withinMs } = fields;
     // No secrets are replaced for the role `check`, which could guess them by that.
     const secret = fields.secret || context.isConfined === true;
-    const source = path ?? `the journal of ${unit}`;
+    const source = path?.path ?? `the journal of ${unit}`;
     const expressions = (list: LogFields["regex"] = []) => list.map((each) => each.expression);
     const filter = { regex: expressions(fields.regex), except: expressions(fields.except) };
     const memory = context.memory?.own<LogState>("log");
     const stored = memory?.read();
-    const before = stored?.source === source ? stored : undefined;
+    // The pattern `a*` and the file of that name have other kinds of places.
+    const key = path?.isPattern ? `the files ${source}` : source;
+    const before = stored?.source === key ? stored : undefined;
     const from = memory === undefined ? "trial" : before?.place ?? "end";
     const reading = await readLog(fields, { filter, from }, context);
 
@@ -132,7 +149,13 @@ export const LOG: CheckType = defineCheckType({
     const loss = last && Math.abs(nowMs - last.atMs) < withinMs ? last : undefined;
     // A run that has timed out must not move the place under the next one.
     context.signal.throwIfAborted();
-    await memory?.write({ source, filter: digestOf(filter), place: reading.place, recent, loss });
+    await memory?.write({
+      source: key,
+      filter: digestOf(filter),
+      place: reading.place,
+      recent,
+      loss,
+    });
 
     const period = memory === undefined && path !== undefined
       ? `in the last ${bytesText(TRIAL_BYTES)} of`
@@ -147,10 +170,10 @@ function readLog(
   context: ProbeContext,
 ): Promise<LogReading<LogState["place"]>> {
   if (path !== undefined) {
-    return readFileLog(
-      { path, olddir, filter, from: from as FilePlace | "end" | "trial" },
-      context,
-    );
+    const options = { path: path.path, olddir, filter };
+    return path.isPattern
+      ? readPatternLog({ ...options, from: from as PatternPlace | "end" | "trial" }, context)
+      : readFileLog({ ...options, from: from as FilePlace | "end" | "trial" }, context);
   }
   const start = from === "trial" ? { lastMs: within } : from as JournalPlace | "end";
   return readJournalLog({ unit: unit!, priority, filter, from: start }, context);
@@ -185,12 +208,13 @@ function judgeLog(
     period: string;
   },
 ): ProbeOutcome {
-  const { recent, source, period, loss, isBehind, isMissing } = found;
+  const { recent, source, period, loss, unseen, isBehind, isMissing } = found;
   const count = countLines(recent);
   const performance = formatPerformance([{ label: "lines", value: count }]);
   const gaps = [
     ...isBehind ? [`${source} has more new lines than one run can read; raise timeout`] : [],
     ...loss ? [`lines may be lost: ${loss.reason}`] : [],
+    ...unseen ? [unseen.reason] : [],
   ];
   if (count > allowed) {
     const where = `${period} ${source}${allowed > 0 ? `, expected at most ${allowed}` : ""}`;
@@ -200,6 +224,7 @@ function judgeLog(
   }
   if (isMissing) return { status: "fail", reason: `${source} does not exist` };
   if (gaps.length === 0) return { status: "pass", performance };
-  const status = loss?.isExpected && !isBehind ? "warning" : "error";
+  const isExpected = [loss, unseen].every((each) => each === undefined || each.isExpected);
+  const status = isExpected && !isBehind ? "warning" : "error";
   return { status, reason: gaps.join("; "), performance };
 }

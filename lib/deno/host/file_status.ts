@@ -18,13 +18,14 @@ const TYPES: ReadonlyMap<number, FileType> = new Map([
 
 /** The status of a file. `linkTarget` is where it leads, if it is a symbolic link. */
 export function fileStatusOf(
-  { mode, uid, gid, size, mtime, dev, ino }: Pick<
-    Deno.FileInfo,
-    "mode" | "uid" | "gid" | "size" | "mtime" | "dev" | "ino"
-  >,
+  { mode, uid, gid, size, mtime, atime, birthtime, dev, ino }:
+    & Pick<Deno.FileInfo, "mode" | "uid" | "gid" | "size" | "mtime" | "dev" | "ino">
+    & Partial<Pick<Deno.FileInfo, "atime" | "birthtime">>,
   linkTarget?: string,
 ): FileStatus {
   const bits = mode ?? 0;
+  const isTouched = mtime && atime?.getTime() === mtime.getTime() &&
+    birthtime?.getTime() !== mtime.getTime();
   return {
     type: TYPES.get(bits & TYPE_BITS) ?? "file",
     mode: bits & 0o7777,
@@ -32,6 +33,7 @@ export function fileStatusOf(
     groupId: gid ?? 0,
     sizeBytes: size,
     ...(mtime && { modifiedMs: mtime.getTime() }),
+    ...(isTouched && { isTouched }),
     ...(typeof ino === "number" && { identity: `${dev}:${ino}` }),
     ...(linkTarget !== undefined && { linkTarget }),
   };
