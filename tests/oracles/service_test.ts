@@ -9,6 +9,8 @@ import {
   succeeds,
 } from "../support/hosts/container_checks.ts";
 import { unpack } from "../support/hosts/debian_root.ts";
+import { serverRoot } from "../support/hosts/server_root.ts";
+import { logDaemon } from "../support/log_daemon.ts";
 import type { CommandLine } from "../support/process.ts";
 
 const service = (name: string, more = {}) => ({ type: "service", name, ...more });
@@ -327,3 +329,25 @@ StartLimitIntervalSec=0'
   },
   { boot: true },
 );
+
+containerTest("service: postgresql does not run while its server is down", async (container) => {
+  const running = service("postgresql");
+  await assertRows(container, [[running, "pass"]]);
+  await container.sh("systemctl stop postgresql@15-main");
+  await assertRows(container, [
+    [running, /^fail: .*running is false \(postgresql@15-main.service is inactive\)/],
+    [service("postgresql", { running: false }), "fail"],
+  ]);
+  await container.sh(`
+    systemctl start postgresql
+    systemctl kill --signal=KILL postgresql@15-main
+    until systemctl -q is-failed postgresql@15-main; do sleep 0.2; done
+  `);
+  await assertRows(container, [[service("postgresql", { failed: false }), "fail"]]);
+  const checks = JSON.stringify({ server: { ...running, repair: true } });
+  const { gcheck, startUnit } = logDaemon("/var/lib/node", (line) => container.inside(line));
+  await container.sh(`echo '${checks}' >/checks.json`);
+  await startUnit();
+  await gcheck("check", "/checks.json");
+  await container.sh("systemctl is-active postgresql@15-main");
+}, { boot: true, root: serverRoot });

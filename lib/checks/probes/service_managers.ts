@@ -36,6 +36,12 @@ export interface ServiceStatus {
   readonly unitFileState?: string;
   /** Those in which it starts; none with systemd. */
   readonly runlevels: readonly string[];
+  /** Set if the unit is active, but only groups instances, and these do not run. */
+  readonly downInstance?: {
+    readonly name: string;
+    readonly state: string;
+    readonly isPausing: boolean;
+  };
   /** Present if a running systemd has answered. */
   readonly unit?: UnitProperties;
 }
@@ -81,6 +87,9 @@ const SHOWN = [
   "ActiveState",
   "SubState",
   "NeedDaemonReload",
+  "ConsistsOf",
+  "Wants",
+  "Requires",
   ...HISTORY_PROPERTIES,
 ];
 
@@ -247,19 +256,52 @@ export async function serviceStatus(
   const startsAtBoot = unitFileState === "enabled" || isLinked;
   const isStarting = state === "starting" ||
     state === "activating" && !values("SubState")[0]?.includes("auto-restart");
+  const unit = values("Id").length > 0
+    ? Object.fromEntries([...SHOWN, "Uptime"].map((key) => [key, values(key)[0]]))
+    : undefined;
+  const downInstance = unit && await findDownInstance(unit, context);
   return {
     state,
-    ...(isStarting && { isStarting }),
+    ...(downInstance && { downInstance }),
+    ...((isStarting || downInstance?.state === "activating" && !downInstance.isPausing) &&
+      { isStarting: true }),
     isEnabled: isUnknown
       ? programError(`it is not known whether ${name} is enabled`, output)
       : exitStatus === undefined
       ? startsAtBoot
       : exitStatus === "0",
     ...(unitFileState && { unitFileState }),
-    ...(values("Id").length > 0 &&
-      { unit: Object.fromEntries([...SHOWN, "Uptime"].map((key) => [key, values(key)[0]])) }),
+    ...(unit && { unit }),
     runlevels: [...new Set(levels.filter((level) => level !== undefined))],
   };
+}
+
+const INSTANCES_SCRIPT = 'systemctl show -p Id,Type,ActiveState,SubState -- "$@"';
+
+/**
+ * A unit such as Debian's `postgresql` has no process, and stays active whatever becomes of the instances
+ * that it has started. Finds one that has failed, or a stopped one if none runs.
+ */
+async function findDownInstance(
+  unit: UnitProperties,
+  context: ProbeContext,
+): Promise<ServiceStatus["downInstance"]> {
+  const started = `${unit.Wants} ${unit.Requires}`.split(" ");
+  const args = (unit.ConsistsOf ?? "").split(" ").filter((name) =>
+    name.startsWith(unit.Id!.replace(/\.service$/, "@")) && started.includes(name)
+  );
+  if (unit.SubState !== "exited" || args.length === 0) return undefined;
+  const output = await runScript(INSTANCES_SCRIPT, args, context);
+  if (output.code !== 0) throw programError(`the instances of ${unit.Id} are not known`, output);
+  const instances = output.stdout.split("\n\n").filter((text) => !/^Type=oneshot$/m.test(text))
+    .map((text) => ({
+      name: /^Id=(.*)/m.exec(text)?.[1] ?? "",
+      state: /^ActiveState=(.*)/m.exec(text)?.[1] ?? "",
+      isPausing: /^SubState=.*auto-restart/m.test(text),
+    }));
+  const isAnyRunning = instances.some(({ state }) => RUNNING_STATES.includes(state));
+  return instances.find(({ state }) => state === "failed") ??
+    (isAnyRunning ? undefined : instances[0]);
 }
 
 /** Whether `systemctl is-enabled` failed because a unit, such as a device, has no unit file. */

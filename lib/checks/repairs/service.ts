@@ -58,7 +58,10 @@ export const SERVICE_REPAIR: RepairType = {
     if (enabled !== undefined && enabled !== known(status?.isEnabled ?? false)) {
       verbs.push(enabled ? "enable" : "disable");
     }
-    if (running !== undefined && running !== RUNNING_STATES.includes(known(status?.state ?? ""))) {
+    // A start of an active unit still starts the instances that it wants.
+    const isRunning = () =>
+      RUNNING_STATES.includes(known(status?.state ?? "")) && !(running && status?.downInstance);
+    if (running !== undefined && running !== isRunning()) {
       if (!isBooted) throw new HostError("systemd is installed but not running");
       verbs.push(running ? "start" : "stop");
     }

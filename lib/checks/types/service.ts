@@ -42,7 +42,7 @@ export const SERVICE: CheckType = defineCheckType({
       BOOLEAN_MATCHER,
       "Whether it runs: systemd says active. Default: true, if none of failed, enabled, " +
         "runlevels and succeeded is given. `true` fails in a crash loop: systemd has restarted it " +
-        "twice within a minute, and it has not yet run for 10 s and for twice that interval.",
+        "twice within a minute, and it has not yet run for 10 s and for twice that interval. For a unit that only groups instances, as postgresql does on Debian, it also fails if one of them has failed, or if none runs.",
     ),
     allow_restarts: withDefault(BOOLEAN, {
       summary:
@@ -121,6 +121,8 @@ export const SERVICE: CheckType = defineCheckType({
     // One that must be stopped is not stopped by crashing.
     const loops = unit !== undefined && !absent && !fields.allow_restarts &&
       expected?.matches(false) === false && isActive() && await isInCrashLoop(unit, context);
+    const down = expected?.matches(false) === false ? status?.downInstance : undefined;
+    const state = down ? `${down.name} is ${down.state}` : status?.state;
     const unitFor = (field: string) => {
       if (unit !== undefined) return unit;
       throw new HostError(`${field} of service ${name} is not known: it needs a running systemd`);
@@ -138,9 +140,9 @@ export const SERVICE: CheckType = defineCheckType({
         {
           name: "running",
           expected,
-          read: () => isPausing || isActive() && !loops,
+          read: () => isPausing || isActive() && !loops && !down,
           text: (isRunning) =>
-            `${isRunning} (${loops ? `crash loop, ${unit.NRestarts} restarts` : status.state})`,
+            `${isRunning} (${loops ? `crash loop, ${unit.NRestarts} restarts` : state})`,
         },
         measured("uptime", {
           expected: fields.uptime,
@@ -155,7 +157,7 @@ export const SERVICE: CheckType = defineCheckType({
         {
           name: "failed",
           expected: failed,
-          read: () => FAILED_STATES.includes(known(status.state)),
+          read: () => FAILED_STATES.includes(status.downInstance?.state ?? known(status.state)),
         },
         {
           name: "enabled",
