@@ -104,6 +104,8 @@ const FEATURES = {
   contents: { since: "0.5.0" },
   /** Gives folders and patterns to `gcheck fetch`, and sends large files on a stream. */
   folder_fetch: { since: "0.5.0" },
+  /** Picks values by target in a field, decides `omit`, has the fact `os_family`, and pulls a large template. */
+  member_values: { since: "0.6.0" },
 } as const satisfies Record<string, FeatureRow>;
 
 /** The name of a feature that not every release has. */

@@ -6,7 +6,7 @@ import { quote } from "../base/quote.ts";
 import type { Check, FieldValue } from "../model/check.ts";
 import { isPattern, matchesPattern } from "../model/node_patterns.ts";
 import { dependencyOrder, type Dependent, unknownDependencies } from "../model/dependencies.ts";
-import { CHECK_PROBLEMS_MAX } from "../base/limits.ts";
+import { CHECK_NAME_MAX_BYTES, CHECK_PROBLEMS_MAX } from "../base/limits.ts";
 import { nearWord } from "../base/near_word.ts";
 import { type FieldValues, readFields } from "./check_type.ts";
 import { COMMON_FIELDS, valueProblem } from "./fields.ts";
@@ -43,6 +43,7 @@ export interface DependencyProblem {
 export function dependencyProblems<T extends { readonly name: string }>(
   checks: readonly T[],
   valueOf: (check: T) => FieldValue | undefined,
+  unmade: readonly string[],
 ): readonly DependencyProblem[] {
   const names = checks.map(({ name }) => name);
   const known = new Set(names);
@@ -51,7 +52,7 @@ export function dependencyProblems<T extends { readonly name: string }>(
     const value = valueOf(check);
     const isValid = value !== undefined && valueProblem(kind, value) === undefined;
     const given = { name: check.name, dependsOn: isValid ? kind.read(value) : [] };
-    return { ...given, dependsOn: expandDependencies(given, names) };
+    return { ...given, dependsOn: expandDependencies(given, names, unmade) };
   });
   const unknown = dependents
     .flatMap((check, index) => unknownDependencies(check, known).map((name) => ({ index, name })))
@@ -76,16 +77,38 @@ export function dependencyProblems<T extends { readonly name: string }>(
 
 /**
  * The dependencies of a check, with the other checks that match in place of each pattern. One that is the
- * name of a check, or that matches nothing, stays.
+ * name of a check, or that matches nothing, stays. `unmade` has the names of the checks whose `for` has no
+ * item, as written: a pattern that could match one of them stands for no check.
  */
 export function expandDependencies(
   { name, dependsOn = [] }: Dependent,
   names: readonly string[],
+  unmade: readonly string[],
 ): readonly string[] {
   const expanded = dependsOn.flatMap((pattern) => {
     if (!isPattern(pattern) || names.includes(pattern)) return pattern;
     const matching = names.filter((other) => other !== name && matchesPattern(pattern, other));
-    return matching.length === 0 ? pattern : matching;
+    const isEmpty = () => unmade.some((other) => canMatch(pattern, other));
+    return matching.length > 0 || isEmpty() ? matching : pattern;
   });
   return [...new Set(expanded)];
+}
+
+/** Whether a pattern matches a name for some values of the expressions in that name. */
+function canMatch(pattern: string, name: string): boolean {
+  const other = name.replace(/\{\{[^{}]*\}\}/g, "*").slice(0, CHECK_NAME_MAX_BYTES);
+  // Whether the beginning of the pattern so far and each beginning of the other have a name in common.
+  let row: boolean[] = [];
+  for (let at = 0; at <= pattern.length; at++) {
+    const next: boolean[] = [];
+    for (let to = 0; to <= other.length; to++) {
+      const [own, theirs] = [pattern[at - 1], other[to - 1]];
+      next[to] = at === 0 && to === 0 ||
+        !!row[to] && (own === "*" || other[to] === "*") ||
+        !!next[to - 1] && (theirs === "*" || pattern[at] === "*") ||
+        !!row[to - 1] && (own === theirs || own === "?");
+    }
+    row = next;
+  }
+  return row[other.length]!;
 }

@@ -33,7 +33,6 @@ import {
   propertyNamed,
   type SourceNode as Node,
   SourceText,
-  type Written,
 } from "./files/source.ts";
 import { NAME, TEXT } from "./kinds.ts";
 import { CHECK_TYPES, checkType } from "./registry.ts";
@@ -42,7 +41,7 @@ import { NO_COMMAND } from "./repairs/repair.ts";
 import { Expansion, type Items } from "./variables/expansion.ts";
 import { fillFields } from "./variables/fields.ts";
 import { fillIn, hasBraces, type Names } from "./variables/fill.ts";
-import { clientNames, NO_VARIABLES, type Scope, type Variables } from "./variables/names.ts";
+import { clientNames, NO_VARIABLES, type Scope, type ScopeVariables } from "./variables/names.ts";
 
 /** A parsed check file: an object keyed by check name. */
 export interface CheckSource {
@@ -51,7 +50,13 @@ export interface CheckSource {
   /** Its name in problems, if there are several files. */
   readonly file?: string;
   /** What `{{vars.x}}` stands for; absent if double braces have no meaning in the file. */
-  readonly variables?: Written<Variables>;
+  readonly variables?: ScopeVariables;
+  /** The include that has given it parameters, for messages: `web.yaml, line 3`. */
+  readonly includedAt?: string | undefined;
+  /** Set if it is included for each item of an empty list: it has no checks, and patterns may name them. */
+  readonly isUnused?: boolean | undefined;
+  /** Gets the fields of each check whose `for` has no item. */
+  readonly onEmptyLoop?: (fields: Node) => void;
   /** Adds to a check of a translated file what check files have no field for. */
   readonly amend?: (check: Check) => Check;
   /** Gets each valid check of this file, with the item of its `for`. */
@@ -59,7 +64,10 @@ export interface CheckSource {
 }
 
 /** Where a check was defined. */
-type Place = Pick<CheckSource, "positions" | "file"> & { readonly key: Node };
+type Place = { readonly key: Node; readonly source: Origin };
+
+/** The file of a check, as messages name it. */
+type Origin = Pick<CheckSource, "positions" | "file" | "includedAt">;
 
 /** A field in the file. */
 interface FoundField {
@@ -77,7 +85,7 @@ interface FoundCheck {
   readonly fields: ReadonlyMap<string, FoundField>;
   /** The fields that its nodes fill in; those of the check of `only_if` as `only_if.path`. */
   readonly templates: readonly string[];
-  readonly source: Pick<CheckSource, "positions" | "file">;
+  readonly source: Origin;
 }
 
 /** A check as the file has it, with the items of its `for`. */
@@ -97,6 +105,9 @@ interface Instance {
 }
 
 const EXPECTED_TYPE = 'expected a type such as "command"; "gcheck help types" lists all';
+/** The message about a check that two includes of its file make differently. */
+export const DIFFERS_BY_INCLUDE: string = "differs between two includes of its file; put a " +
+  "parameter such as {{vars.name}} into its name";
 const TYPE_NAMES = CHECK_TYPES.map((type) => type.name);
 
 /** Gets a warning: something in a file that is accepted, but probably not what its author meant. */
@@ -125,9 +136,11 @@ export function formatProblem(problem: Problem): string {
 }
 
 class CheckFileReader {
-  #source: Pick<CheckSource, "positions" | "file" | "amend"> = { positions: new SourceText("") };
+  #source: Origin & Pick<CheckSource, "amend"> = { positions: new SourceText("") };
   readonly #problems: Problem[] = [];
   readonly #found: FoundCheck[] = [];
+  /** The names of the checks that a `for` without items has not made, as written. */
+  readonly #unmade = new Set<string>();
   readonly #expansion = new Expansion();
   readonly #warn: Warn | undefined;
   /** The values that have a warning: one is enough for all checks of a `for`. */
@@ -145,21 +158,28 @@ class CheckFileReader {
     for (const definition of definitions) this.#checkWriting(definition);
     const instances = definitions.flatMap(instancesOf);
     const places = new Map<string, Place>();
-    const read: { readonly check: Check; readonly instance: Instance }[] = [];
+    const read = new Map<string, { readonly check: Check; readonly instances: Instance[] }>();
     for (const instance of instances) {
       this.#source = instance.source;
       const check = this.#readCheck(instance, places);
-      if (check !== undefined) read.push({ check, instance });
+      if (check === undefined) continue;
+      const first = read.get(check.name);
+      if (first === undefined) read.set(check.name, { check, instances: [instance] });
+      else if (JSON.stringify(first.check) === JSON.stringify(check)) {
+        first.instances.push(instance);
+      } else {this.#add(instance.property.offset, {
+          check: check.name,
+          message: DIFFERS_BY_INCLUDE,
+        });}
     }
-    this.#checkDependencies();
+    const unmade = [...this.#unmade];
+    this.#checkDependencies(unmade);
     if (this.#problems.length > 0) throw this.#refusal();
     const names = [...places.keys()];
-    const checks = read.map(({ check: given, instance: { source, item } }) => {
-      const check = given.dependsOn?.some(isPattern)
-        ? { ...given, dependsOn: expandDependencies(given, names) }
-        : given;
-      source.onCheck?.(check, item);
-      return source.amend?.(check) ?? check;
+    const checks = Array.from(read.values(), ({ check: given, instances }) => {
+      const check = withDependencies(given, names, unmade);
+      for (const { source, item } of instances) source.onCheck?.(check, item);
+      return instances[0]!.source.amend?.(check) ?? check;
     });
     this.#warnOfSharedPaths(checks);
     return checks;
@@ -182,9 +202,18 @@ class CheckFileReader {
     const [key, body] = property.children ?? [];
     const { variables } = source;
     const loop = body?.type === "object" ? propertyNamed("for", body) : undefined;
+    if (source.isUnused) {
+      this.#unmade.add(String(key?.value));
+      return [];
+    }
     if (variables === undefined || loop === undefined) return [{ source, property }];
     try {
-      return [{ source, property, items: this.#expansion.items(loop, { variables }) }];
+      const items = this.#expansion.items(loop, { variables });
+      if (items.value.length === 0) {
+        this.#unmade.add(String(key?.value));
+        source.onEmptyLoop?.(body!);
+      }
+      return [{ source, property, items }];
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       const problem = { check: String(key?.value), field: "for", message: error.message };
@@ -193,9 +222,9 @@ class CheckFileReader {
     }
   }
 
-  #checkDependencies(): void {
+  #checkDependencies(unmade: readonly string[]): void {
     const values = (found: FoundCheck) => found.fields.get("depends_on")?.value;
-    for (const { index, message } of dependencyProblems(this.#found, values)) {
+    for (const { index, message } of dependencyProblems(this.#found, values, unmade)) {
       const found = this.#found[index];
       if (found === undefined) continue;
       this.#source = found.source;
@@ -266,7 +295,7 @@ class CheckFileReader {
     if (key === undefined || body === undefined) return undefined;
     const before = this.#problems.length;
     const name = this.#readName(key, names);
-    this.#checkName(name, { key, places });
+    const isRepeated = this.#checkName(name, { key, places });
     if (body.type !== "object") {
       const message = `must be an object with at least a "type", not ${nameOf(body)}`;
       this.#add(body.offset, { check: name, message });
@@ -280,7 +309,7 @@ class CheckFileReader {
       source: this.#source,
     }, names);
     const found = this.#withRepair(filled);
-    this.#found.push(found);
+    if (!isRepeated) this.#found.push(found);
     const type = this.#readType(found);
     this.#checkCommonFields(found);
     const own = [...found.fields].filter(([field]) => !isCommon(field));
@@ -384,6 +413,7 @@ class CheckFileReader {
     const open = new Set([...templates, ...problems.map(({ field }) => field)]);
     const fields = new Map<string, FoundField>();
     for (const [field, each] of found.fields) {
+      if (!values.has(field)) continue;
       const value = values.get(field) ?? each.value;
       fields.set(field, { ...each, value, isOpen: open.has(field) });
     }
@@ -393,7 +423,8 @@ class CheckFileReader {
   #readName(key: Node, names: Names | undefined): string {
     const name = String(key.value);
     try {
-      const { value, later } = fillIn(name, { names, kind: NAME });
+      const { value, later, isOmitted } = fillIn(name, { names, kind: NAME });
+      if (isOmitted) throw new UsageError("has omit in its name; write skip to leave out a check");
       if (later === undefined) return String(value);
       throw new UsageError(`has ${later} in its name, which must be the same on every node`);
     } catch (error) {
@@ -439,25 +470,28 @@ class CheckFileReader {
     }
   }
 
+  /** Returns whether another include of the same file has made this check already. */
   #checkName(
     name: string,
     { key, places }: { readonly key: Node; readonly places: Map<string, Place> },
-  ): void {
-    const { positions, file } = this.#source;
+  ): boolean {
+    const source = this.#source;
     const first = places.get(name);
     if (first === undefined) {
-      places.set(name, { key, positions, file });
+      places.set(name, { key, source });
     } else if (first.key === key) {
+      if (first.source !== source) return true;
       const message = `has a "for" and one name for several items; put {{item}} into its name`;
       this.#add(key.offset, { check: name, message });
     } else {
-      const where = first.file === file ? "" : ` of ${first.file}`;
-      const line = first.positions.line(first.key.offset);
+      const where = first.source.file === source.file ? "" : ` of ${first.source.file}`;
+      const line = first.source.positions.line(first.key.offset);
       const message = `appears twice, first on line ${line}${where}; rename one`;
       this.#add(key.offset, { check: name, message });
     }
     const message = nameProblem(name);
     if (message !== undefined) this.#add(key.offset, { check: name, message });
+    return false;
   }
 
   #readFields(body: Node, check: string): Map<string, FoundField> {
@@ -486,6 +520,9 @@ class CheckFileReader {
     let message = `is missing; ${EXPECTED_TYPE}`;
     if (value !== undefined) {
       message = valueProblem(TEXT, value) ?? unknownType(String(value));
+    }
+    if (found.name === "defaults") {
+      message += "; with a type, defaults is a check: rename that variable";
     }
     this.#addField(found, { field: "type", message });
     return undefined;
@@ -520,10 +557,23 @@ class CheckFileReader {
         `over ${CHECK_PROBLEMS_MAX} problems; only the first ${CHECK_PROBLEMS_MAX} are listed`,
       );
     }
-    const { positions, file } = this.#source;
+    const { positions, file, includedAt } = this.#source;
     const where = { ...(file !== undefined && { file }), ...positions.position(offset) };
-    this.#problems.push({ ...problem, ...where });
+    const message = includedAt ? `${problem.message} (included by ${includedAt})` : problem.message;
+    this.#problems.push({ ...problem, message, ...where });
   }
+}
+
+/** The check with the names that its patterns in `depends_on` stand for. */
+function withDependencies(
+  check: Check,
+  names: readonly string[],
+  unmade: readonly string[],
+): Check {
+  if (!check.dependsOn?.some(isPattern)) return check;
+  const { dependsOn: _, ...independent } = check;
+  const dependsOn = expandDependencies(check, names, unmade);
+  return dependsOn.length === 0 ? independent : { ...check, dependsOn };
 }
 
 function instancesOf({ source, property, items }: Definition): readonly Instance[] {

@@ -5,7 +5,7 @@
  */
 import type { CheckType } from "./check_type.ts";
 import { COMMON_FIELDS } from "./fields.ts";
-import type { JsonSchema } from "./kinds.ts";
+import { ITEMS, type JsonSchema } from "./kinds.ts";
 import { MATCHERS } from "./matchers/registry.ts";
 import { CHECK_TYPES } from "./registry.ts";
 
@@ -22,9 +22,16 @@ export function checkFileSchema(): JsonSchema {
         description: "Further check files: paths from this file, with the wildcards of a shell.",
         anyOf: [
           { type: "string" },
-          { type: "array", items: { type: "string" } },
+          { type: "array", items: { anyOf: [{ type: "string" }, { $ref: "#/$defs/include" }] } },
+          { $ref: "#/$defs/include" },
           { $ref: "#/$defs/check" },
         ],
+      },
+      defaults: {
+        description: "The values of variables that neither the user nor an include sets.",
+        anyOf: [{ type: ["object", "null"], properties: { type: false } }, {
+          $ref: "#/$defs/check",
+        }],
       },
     },
     additionalProperties: { $ref: "#/$defs/check" },
@@ -43,6 +50,16 @@ export function checkFileSchema(): JsonSchema {
         propertyNames: {
           not: { enum: Object.keys(COMMON_FIELDS).filter((name) => name !== "type") },
         },
+      },
+      include: {
+        type: "object",
+        required: ["file"],
+        properties: {
+          file: { type: "string" },
+          with: { description: "Parameters: variables that win over all others.", type: "object" },
+          for: { description: "A list: the file is included for each item.", ...ITEMS.schema },
+        },
+        additionalProperties: false,
       },
       matcher: matcherSchema(),
       template: { type: "string", pattern: "\\{\\{" },

@@ -42,7 +42,9 @@ export const TOPIC_BLOCKS: Readonly<Record<HelpTopic, () => HelpBlock[]>> = {
     ),
     "Every check may have these fields:",
     { entries: fieldEntries(COMMON_FIELDS) },
-    'The key "include" at the top names further files. "gcheck help types" lists the types, and ' +
+    'The key "include" at the top names further files, each a path or an object such as ' +
+    '{ file: site.yaml, with: { port: 8080 } }. The key "defaults" has the values of variables ' +
+    'that nothing else sets. "gcheck help types" lists the types, and ' +
     '"gcheck help matchers" the ways to compare a value.',
   ],
   types: () => [

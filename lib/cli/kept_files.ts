@@ -15,7 +15,7 @@ import { isTargeted } from "../status/member_selection.ts";
 import type { MemberInfo } from "../status/read_model.ts";
 import { blockOf } from "../status/text/action_output.ts";
 import { paint, type Style } from "../status/text/table.ts";
-import { readContentName } from "../model/content.ts";
+import { listContents } from "../model/content.ts";
 
 /** A difference with more changed lines takes long to find, and nobody reads it. */
 const CHANGED_LINES_MAX = 5_000;
@@ -61,7 +61,7 @@ export async function fileDifferences(
     if (JSON.stringify(old?.fields.content) === JSON.stringify(check.fields.content)) return "";
     const head = printable(`file ${check.fields.path} of check ${check.name}:`);
     if (check.fields.secret || old?.fields.secret) return `${head} it is secret\n`;
-    if ([check, old].some((each) => readContentName(each?.fields.content))) {
+    if (listContents([check, ...old ? [old] : []]).length > 0) {
       return `${head} it is large\n`;
     }
     const [from, to] = [old === undefined ? "" : textOf(old), textOf(check)];

@@ -160,8 +160,16 @@ export function readContentName(value: FieldValue | undefined): ContentName | un
 export function listContents(checks: readonly Check[]): ContentName[] {
   return checks.flatMap(({ fields, onlyIf }) =>
     [fields, ...onlyIf?.type === "check" ? [onlyIf.check.fields] : []]
-      .flatMap(({ content, stdin }) => readContentName(content ?? stdin) ?? [])
+      .flatMap(({ content, stdin }) =>
+        readContentName(content ?? stdin) ?? readTemplateText(content) ?? []
+      )
   );
+}
+
+/** The content that holds the text of a large template, if the value of a field has one. */
+export function readTemplateText(value: FieldValue | undefined): ContentName | undefined {
+  const isTemplate = typeof value === "object" && value !== null && "template" in value;
+  return isTemplate ? readContentName(value.text) : undefined;
 }
 
 /** The pieces that hold the bytes of a file, in order. */

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Check, FieldValue, Probed } from "./check.ts";
+import { listForms } from "./member_values.ts";
 import { inArguments, inShellArguments } from "./password_arguments.ts";
 
 /** Shown in place of a private value. */
@@ -51,6 +52,9 @@ const URL_PASSWORD = /(:\/\/[^\s/:@]{0,200}:)([^\s/]{1,2000})(?=@)/g;
 const URL_QUERY = /(:\/\/[^\s?"']{1,2000}\?)([^\s"']+?)(?=[:;,)\\]{0,4}(?:[\s"']|$))/g;
 /** A value that each node fills in, or one that is hidden already. */
 const REFERENCE = /\{\{(?:secrets|env)\.[^\s}|]+(?: *\| *(?:json|url))?(?:\}\}|$)|^\(hidden\)?$/;
+
+/** How many times its own length the forms of a value may have, which are searched for passwords. */
+const FORMS_LENGTH_FACTOR = 20;
 
 /** The fields whose texts are read by a shell or a server. */
 const COMMANDS = ["command", "script", "action", "validate", "request_body"];
@@ -129,7 +133,7 @@ function mapCheck(check: Check, replaceIn: (field: string) => Replace): Check {
       const isWhole = field === "stdin" ||
         (/^(?:file|directory)_equals$/.test(type) && field === "content") ||
         (fields.secret === true && SECRET_FIELDS.includes(field));
-      const mapped = mapField(field, value, replace);
+      const mapped = mapForms(value, replace, (form, replace) => mapField(field, form, replace));
       if (!isWhole) return mapped;
       // The text may have a reference beside a password.
       const text = typeof value === "string" ? value : JSON.stringify(value);
@@ -138,7 +142,16 @@ function mapCheck(check: Check, replaceIn: (field: string) => Replace): Check {
   return {
     ...check,
     fields: mapFields(check),
-    ...(action && { action: inCommand(action, unlessReference(replaceIn("action"))) }),
+    ...(action &&
+      {
+        action: String(
+          mapForms(
+            action,
+            unlessReference(replaceIn("action")),
+            (form, replace) => inCommand(String(form), replace),
+          ),
+        ),
+      }),
     ...(onlyIf?.type === "check" && {
       onlyIf: {
         ...onlyIf,
@@ -146,6 +159,30 @@ function mapCheck(check: Check, replaceIn: (field: string) => Replace): Check {
       },
     }),
   };
+}
+
+/** Applies `map`. A value that differs by target is private as a whole if any of its forms has such a part. */
+function mapForms(
+  value: FieldValue,
+  replace: Replace,
+  map: (form: FieldValue, replace: Replace) => FieldValue,
+): FieldValue {
+  const found: boolean[] = [];
+  const collect = unlessReference((text, isPassword) => (found.push(isPassword), text));
+  let leftLength: number | undefined;
+  for (const form of listForms(value)) {
+    map(form, collect);
+    // Many values in a long text would take long: it then counts as private.
+    leftLength ??= FORMS_LENGTH_FACTOR * JSON.stringify(value).length;
+    if ((leftLength -= JSON.stringify(form).length) < 0) found.push(false);
+    if (found.length > 0) break;
+  }
+  if (found.length === 0) return map(value, replace);
+  const text = typeof value === "string" ? value : JSON.stringify(value);
+  // A reference beside the values must not keep them open.
+  const masked = text.replaceAll("{{", "{");
+  const replaced = replace(masked, found.includes(true));
+  return replaced === masked ? value : replaced;
 }
 
 /** `key` is the name of the value in its object, or the word before it in its list. */

@@ -3,11 +3,20 @@
  * Secrets stay names in that content, so all later steps treat it as any other.
  * @module
  */
+import { concat } from "@std/bytes";
+import { HostError } from "../base/errors.ts";
+import { readBlocks } from "../checks/content/file_blocks.ts";
+import { type ContentAccess, requireContents } from "../checks/content_access.ts";
+import { type ContentName, readTemplateText } from "../model/content.ts";
 import { BoundedMap } from "../base/bounded_map.ts";
-import { CHECK_TIMEOUT_MS, REASON_MAX_BYTES } from "../base/limits.ts";
-import { encodeUtf8, truncateUtf8 } from "../base/utf8.ts";
+import { CHECK_TIMEOUT_MS, REASON_MAX_BYTES, TEMPLATE_FILE_MAX_BYTES } from "../base/limits.ts";
+import { decodeUtf8, encodeUtf8, truncateUtf8 } from "../base/utf8.ts";
 import { RENDER_FILE } from "../checks/file_templates/computation.ts";
-import { templateField, unpackTemplate } from "../checks/file_templates/packed.ts";
+import {
+  type PackedTemplate,
+  templateField,
+  unpackTemplate,
+} from "../checks/file_templates/packed.ts";
 import type { MemberListing, Rendering } from "../checks/file_templates/render.ts";
 import { messageOf } from "../checks/outcomes.ts";
 import { sha256Of } from "../checks/probes/command_input.ts";
@@ -23,7 +32,9 @@ export type ListMembers = () => MemberListing | undefined;
 
 /** Options of `FileTemplates`. */
 export interface FileTemplatesOptions {
-  readonly host: Pick<Host, "compute">;
+  readonly host: Host;
+  /** Absent without a state directory. */
+  readonly contents?: ContentAccess | undefined;
   readonly timers: Timers;
   /** Absent without a daemon. */
   readonly listMembers?: ListMembers | undefined;
@@ -79,8 +90,12 @@ export class FileTemplates {
       readonly signal: AbortSignal;
     },
   ): Promise<readonly Part[]> {
-    const template = unpackTemplate(packed as { template: string });
     const timeoutMs = check.timeoutMs ?? CHECK_TIMEOUT_MS;
+    const spread = readTemplateText(packed);
+    const template = {
+      ...unpackTemplate(packed as PackedTemplate),
+      ...spread && { text: await this.#pullText(spread, check, signal) },
+    };
     const { node, tags, facts, env } = values;
     const rendering: Rendering = {
       template,
@@ -95,6 +110,31 @@ export class FileTemplates {
       await this.#options.host.compute(RENDER_FILE, rendering, Infinity, { signal, timeoutMs });
     if (JSON.stringify(parts).length <= KEPT_FILE_MAX_LENGTH) this.#kept.set(key, parts);
     return parts;
+  }
+
+  /** The text of a template that is too large for its schedule. */
+  async #pullText(content: ContentName, check: Check, stopping: AbortSignal): Promise<string> {
+    const { host, timers } = this.#options;
+    if (check.confinedTo !== undefined || content.size > TEMPLATE_FILE_MAX_BYTES) {
+      throw new HostError(
+        `a large template needs the role admin, and at most ${TEMPLATE_FILE_MAX_BYTES} bytes`,
+      );
+    }
+    const late = new AbortController();
+    const cancel = timers.after(check.timeoutMs ?? CHECK_TIMEOUT_MS, () => late.abort());
+    const signal = AbortSignal.any([stopping, late.signal]);
+    try {
+      const pieces = await requireContents(this.#options).pullFile(content, [], signal);
+      const blocks: Uint8Array[] = [];
+      for (const path of decodeUtf8(pieces)!.split("\0").slice(0, -1)) {
+        for await (const block of readBlocks(host, path, { signal })) blocks.push(block.slice());
+      }
+      const bytes = concat(blocks);
+      if (bytes.length !== content.size) throw new HostError("the stored template is damaged");
+      return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
+    } finally {
+      cancel();
+    }
   }
 
   /** Waits a little for a node that has just started. */

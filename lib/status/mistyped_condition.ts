@@ -21,6 +21,7 @@ const NO_SINGLE_VALUE = /[*?|;=~<>#]/;
 export function mistypedCondition(
   where: string,
   members: readonly Pick<MemberInfo, "tags" | "facts">[],
+  subject = "flag -target",
 ): string | undefined {
   const known = valuesByName(members);
   for (const [{ name, operator, value }, isNegated] of conditionsOf(parseExpression(where))) {
@@ -30,11 +31,11 @@ export function mistypedCondition(
       const hint = nearest === undefined
         ? '"gcheck list-members" and "gcheck facts" show all'
         : `the nearest known one is ${JSON.stringify(nearest)}`;
-      return `flag -target: no member has a tag or fact ${JSON.stringify(name)}: ${hint}`;
+      return `${subject}: no member has a tag or fact ${JSON.stringify(name)}: ${hint}`;
     }
     const excludes = operator === (isNegated ? "=" : "!=");
     if (!excludes || values.has(value)) continue;
-    const excludesNone = `flag -target: no member has the value ${JSON.stringify(value)} of ` +
+    const excludesNone = `${subject}: no member has the value ${JSON.stringify(value)} of ` +
       `${JSON.stringify(name)}, so none is excluded`;
     if (value === "") return `${excludesNone}: write a value after ${operator}`;
     if (NO_SINGLE_VALUE.test(value) || values.has(value.split(/\s/, 1)[0]!)) {

@@ -14,6 +14,7 @@ import { PURE_FUNCTIONS } from "../goss/template/functions.ts";
 import { parseGoTemplate } from "../goss/template/parser.ts";
 import { refuse } from "../goss/template/refuse.ts";
 import { Renderer } from "../goss/template/renderer.ts";
+import { tokensOf } from "../goss/template/tokens.ts";
 import { isTrue, Struct, textOf, UnknownValue, type Value } from "../goss/template/values.ts";
 import { type SplitName, splitName } from "../variables/names.ts";
 import {
@@ -176,6 +177,21 @@ function readTarget(where: Value): Target {
   const target = { where: withPlainSizes(where) };
   mustCompile(target);
   return target;
+}
+
+/** The template with another name in place of some variables. Raises `CheckFileError`. */
+export function renameVariables(
+  text: string,
+  rename: (variable: string) => string | undefined,
+): string {
+  let [renamed, at] = ["", 0];
+  for (const { type, text: word, offset } of tokensOf(new SourceText(text), DOTTED_NAMES)) {
+    const name = type === "word" && word.startsWith("vars.") && rename(word.slice("vars.".length));
+    if (!name) continue;
+    renamed += text.slice(at, offset) + name;
+    at = offset + word.length;
+  }
+  return renamed + text.slice(at);
 }
 
 /** What a template has written. */

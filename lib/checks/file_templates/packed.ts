@@ -6,6 +6,7 @@
 import { UsageError } from "../../base/errors.ts";
 import { decodeUtf8, encodeUtf8 } from "../../base/utf8.ts";
 import type { Check, FieldValue, Probed } from "../../model/check.ts";
+import { type ContentName, readContentName } from "../../model/content.ts";
 import type { Target } from "../../model/target.ts";
 import { isObject } from "../json_values.ts";
 
@@ -32,17 +33,29 @@ export function packTemplate(template: FileTemplate): FieldValue {
   return { template: encodeUtf8(JSON.stringify(template)).toBase64() };
 }
 
+/** As `packTemplate`, for a text that members pull as a content. Earlier releases refuse the value. */
+export function packSpreadTemplate(
+  { text: _, ...rest }: FileTemplate,
+  text: ContentName,
+): FieldValue {
+  return { template: encodeUtf8(JSON.stringify(rest)).toBase64(), text };
+}
+
+/** A value of `packTemplate`. */
+export type PackedTemplate = { readonly template: string; readonly text?: FieldValue };
+
 /** Whether the value of a field is that of `packTemplate`. */
 export function isPackedTemplate(
   value: FieldValue | undefined,
-): value is { readonly template: string } {
+): value is PackedTemplate {
   return value !== undefined && isObject(value) && typeof value.template === "string";
 }
 
-/** Reads what `packTemplate` has made. Raises `UsageError`. */
-export function unpackTemplate(packed: { readonly template: string }): FileTemplate {
+/** Reads what `packTemplate` has made; a text that is a content is empty. Raises `UsageError`. */
+export function unpackTemplate(packed: PackedTemplate): FileTemplate {
   try {
     const read = JSON.parse(decodeUtf8(Uint8Array.fromBase64(packed.template)) ?? "");
+    if (readContentName(packed.text)) read.text = "";
     const isValid = typeof read.file === "string" && typeof read.text === "string" &&
       read.variables.every(({ target, values }: Record<string, FieldValue>) =>
         isObject(target ?? null) && isObject(values ?? null)

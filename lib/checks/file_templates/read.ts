@@ -8,6 +8,7 @@ import { findJinja } from "../files/slips.ts";
 import { SourceText } from "../files/source.ts";
 import type { Scope, Variables } from "../variables/names.ts";
 import { readSections } from "../variables/sections.ts";
+import { renameVariables } from "./language.ts";
 import type { FileTemplate } from "./packed.ts";
 import { markNumbers } from "./spelling.ts";
 import { runTrial, type Trial } from "./trial.ts";
@@ -25,7 +26,7 @@ export interface ReadTemplate {
  * mistake, and `UsageError`.
  */
 export function readTemplate(path: string, bytes: Uint8Array, scope: Scope): ReadTemplate {
-  const text = decodeTemplate(path, bytes);
+  let text = decodeTemplate(path, bytes);
   const source = new SourceText(text);
   const place = ({ offset, message }: Trial["warnings"][number]) => ({
     file: path,
@@ -36,7 +37,15 @@ export function readTemplate(path: string, bytes: Uint8Array, scope: Scope): Rea
   const file = path.slice(path.lastIndexOf("/") + 1);
   const item = scope.item && { item: scope.item.written, itemNumbers: markNumbers(scope.item) };
   let trial: Trial;
+  const aliased = new Set<string>();
   try {
+    const { aliases } = scope.variables;
+    if (aliases?.size) {
+      text = renameVariables(text, (name) => {
+        if (aliases.has(name)) aliased.add(name);
+        return aliases.get(name);
+      });
+    }
     trial = runTrial({ file, text, variables: listVariables(scope), ...item });
   } catch (error) {
     if (!(error instanceof CheckFileError)) throw error;
@@ -44,14 +53,12 @@ export function readTemplate(path: string, bytes: Uint8Array, scope: Scope): Rea
     throw new CheckFileError(error.message, { problems: [...problems, ...jinja] });
   }
   const paths = [...trial.names].map((name) => name.split("."));
-  const variableNames = new Set(
-    paths.flatMap(([source, name = ""]) => source === "vars" ? name : []),
-  );
+  const named = new Set(paths.flatMap(([source, name = ""]) => source === "vars" ? name : []));
   // Every member gets these values, so those that the template does not name stay here.
-  const variables = listVariables(scope, variableNames);
+  const variables = listVariables(scope, named);
   return {
     template: { file, text, variables, ...paths.some(([source]) => source === "item") && item },
-    variableNames,
+    variableNames: named.union(aliased),
     warnings: [...jinja, ...trial.warnings.map(place)],
   };
 }

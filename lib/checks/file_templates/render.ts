@@ -8,7 +8,7 @@ import { matchesTarget, type Target, type TargetedMember } from "../../model/tar
 import { MissingValue } from "../goss/template/refuse.ts";
 import { compareTexts, type Value } from "../goss/template/values.ts";
 import { type SplitName, valueAt, whyUnset } from "../variables/names.ts";
-import { type NodeValues, whyMissing } from "../variables/node.ts";
+import { asMember, type NodeValues, whyMissing } from "../variables/node.ts";
 import type { Part } from "../variables/template.ts";
 import { runTemplate, type TemplateWorld } from "./language.ts";
 import { memoryValue } from "./numbers.ts";
@@ -66,8 +66,7 @@ export function clientValue(
 }
 
 function memberWorld({ template, values, members }: Rendering): TemplateWorld {
-  const { node, tags = new Map(), facts } = values;
-  const self = { name: node?.get("name") ?? "", tags, facts } as TargetedMember;
+  const self = asMember(values);
   const variables = template.variables.filter(({ target }) => matchesTarget(target, self));
   // A loop that asks for a list again must not sort the fleet again.
   const lists = new Map<string | undefined, readonly Value[]>();

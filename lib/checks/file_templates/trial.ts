@@ -15,7 +15,11 @@ export interface Trial {
   /** The names and functions that the template has. */
   readonly names: ReadonlySet<string>;
   /** At most one for each place; a message follows the words "the template". */
-  readonly warnings: readonly { readonly offset: number; readonly message: string }[];
+  readonly warnings: readonly {
+    readonly offset: number;
+    readonly message: string;
+    readonly isOfTag?: boolean;
+  }[];
 }
 
 /** Whether a text reads as "switched off" although a condition takes it as true. */
@@ -34,7 +38,7 @@ export function runTrial(
   const { variables } = template;
   const sections = variables.filter(({ target }) => Object.keys(target).length > 0);
   const differing = new Set(sections.flatMap(({ values }) => Object.keys(values)));
-  const warnings = new Map<number, string>();
+  const warnings = new Map<number, Trial["warnings"][number]>();
   const possibleValues = (value: Value): readonly unknown[] => {
     if (!(value instanceof UnknownValue)) return [value];
     const [, source, rest = ""] = /^(vars|tags)\.(.*)/.exec(value.name ?? "") ?? [];
@@ -57,12 +61,13 @@ export function runTrial(
       if (text === undefined) return;
       const name = value instanceof UnknownValue ? ` of ${value.name}` : "";
       const remedy = "write false, or compare it with eq";
-      warnings.set(at, `takes the text ${quote(text)}${name} as true in a condition; ${remedy}`);
+      const message = `takes the text ${quote(text)}${name} as true in a condition; ${remedy}`;
+      warnings.set(at, { offset: at, message, isOfTag: name.startsWith(" of tags.") });
     },
     onTarget(where, at) {
       const warning = warnOfOperator(where);
-      if (warning !== undefined) warnings.set(at, warning);
+      if (warning !== undefined) warnings.set(at, { offset: at, message: warning });
     },
   });
-  return { names, warnings: Array.from(warnings, ([offset, message]) => ({ offset, message })) };
+  return { names, warnings: [...warnings.values()] };
 }

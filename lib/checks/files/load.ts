@@ -6,53 +6,30 @@ import { CheckFileError, type Problem, UsageError } from "../../base/errors.ts";
 import {
   BATCH_BODY_MAX_BYTES,
   CHECK_FILE_MAX_BYTES,
-  CHECK_FILES_MAX,
   CHECK_PROBLEMS_MAX,
   CHECKS_MAX_LENGTH,
   MESSAGE_MAX_VALUES,
 } from "../../base/limits.ts";
 import { shownPath } from "../../base/paths.ts";
+import { quote } from "../../base/quote.ts";
 import { encodeBody, readBody } from "../../model/body.ts";
 import { CHECK, type Check } from "../../model/check.ts";
 import type { FormatName } from "../../model/format_names.ts";
 import type { FieldValues } from "../check_type.ts";
-import { type CheckSource, readCheckSources, type Warn } from "../parse.ts";
-import { Expansion } from "../variables/expansion.ts";
+import { type CheckSource, DIFFERS_BY_INCLUDE, readCheckSources } from "../parse.ts";
 import { escapedTexts } from "../variables/fill.ts";
 import { loadVariables, type VariableSources } from "../variables/load.ts";
-import type { Scope, Variables } from "../variables/names.ts";
+import { NO_VARIABLES, type Scope, type Variables } from "../variables/names.ts";
 import type { WrittenCheck } from "./extend.ts";
 import { fieldValueOf } from "./field_value.ts";
-import { formatOfPath, formatOfText, parseSource } from "./formats.ts";
-import { type FileAccess, filesAt, filesMatching } from "./paths.ts";
+import { type FileUse, IncludeReader } from "./include_reader.ts";
+import { type FileAccess, filesAt } from "./paths.ts";
 import { passwordWarnings } from "../../model/passwords.ts";
 import { hasSource, withSources } from "./sources.ts";
 import { findUnfilledName, namesTemplate, unfilledWarning, withTemplates } from "./templates.ts";
-import { asWritten, type SourceNode, SourceText, type Written } from "./source.ts";
-
-/** Reads the files of another program as checks. */
-export interface Translator {
-  /** Whether a text is in the format of that program. */
-  recognizes(text: string): boolean;
-  /** The checks of a file, and of those that it includes. Rejects as `loadChecks` does. */
-  load(file: ReadFile, context: TranslatorContext): Promise<readonly CheckSource[]>;
-}
-
-/** What the files of another program refer to. */
-export interface TranslatorContext {
-  /** Reads the files that they include. */
-  readonly access: FileAccess;
-  readonly variables: Variables;
-  /** A warning without a `file` is about the file that is translated. */
-  readonly warn: Warn;
-}
-
-/** A file whose text was read. */
-export interface ReadFile {
-  /** `-` is stdin. */
-  readonly path: string;
-  readonly source: SourceText;
-}
+import { asWritten, type SourceNode, type Written } from "./source.ts";
+import type { Translator } from "./translator.ts";
+import { writtenCheck } from "./written.ts";
 
 /** What to load. */
 export interface LoadOptions extends VariableSources {
@@ -102,20 +79,23 @@ async function loaded(options: LoadOptions, access: FileAccess): Promise<Loader>
   return loader;
 }
 
+/** A smaller template is never spread. */
+const SPREAD_MIN_BYTES = 4 * 1024;
+/** Room for what a schedule has beside its checks. */
+const SETTINGS_BYTES = 1024;
+
+/** A use of a file that has made a check, with the item of its `for`. */
+type Maker = FileUse & Pick<Scope, "item">;
+
 class Loader {
   readonly #options: LoadOptions;
   readonly #access: FileAccess;
-  readonly #variables: Written<Variables>;
-  readonly #expansion = new Expansion();
-  readonly #seen = new Set<string>();
-  /** The variables that any file names. */
-  readonly #named = new Set<string>();
-  readonly #sources: CheckSource[] = [];
-  /** The checks that name a local file, each with the path of its check file and its item. */
-  readonly #withSource = new Map<Check, Pick<Scope, "item"> & { readonly path: string }>();
+  readonly #files: IncludeReader;
+  /** Several includes of one file can make the same check. */
+  readonly #makers = new Map<Check, Maker[]>();
   readonly #problems: Problem[] = [];
-  /** Bytes of the files that were read. */
-  #bytes = 0;
+  /** The problems and warnings so far: a file or a template that is used often has each of them once. */
+  readonly #reported = new Set<string>();
 
   constructor(
     options: LoadOptions,
@@ -123,133 +103,122 @@ class Loader {
   ) {
     this.#options = options;
     this.#access = access;
-    this.#variables = variables;
+    this.#files = new IncludeReader({
+      ...options,
+      access,
+      variables,
+      warn: (warning) => this.#warn(warning),
+      refuse: (problem) => this.refuse(problem),
+    });
   }
 
   refuse(problem: Problem): void {
-    this.#problems.push(problem);
+    if (this.#isNew(problem)) this.#problems.push(problem);
+  }
+
+  #warn(warning: Problem): void {
+    if (this.#isNew(warning)) this.#options.warn?.(warning);
+  }
+
+  #isNew(problem: Problem): boolean {
+    const { size } = this.#reported;
+    return this.#reported.add(JSON.stringify(problem)).size > size;
   }
 
   /** Loads a file and what it includes. */
-  async load(path: string): Promise<void> {
-    if (this.#seen.has(path) || this.#bytes > CHECKS_MAX_LENGTH) return;
-    this.#seen.add(path);
-    if (this.#seen.size > CHECK_FILES_MAX) {
-      if (this.#seen.size === CHECK_FILES_MAX + 1) {
-        this.refuse({ file: path, message: `there are over ${CHECK_FILES_MAX} check files` });
-      }
-      return;
-    }
-    const file = shownPath(path);
+  load(path: string): Promise<void> {
+    return this.#files.load(path);
+  }
+
+  /** The check with the local files that it names; undefined after a problem. */
+  async #withFiles(
+    check: Check,
+    maker: Maker,
+    { spreads = false } = {},
+  ): Promise<Check | undefined> {
+    const { path, source: { variables = NO_VARIABLES }, item, onVariable } = maker;
+    const { inlineBytes = CHECK_FILE_MAX_BYTES } = this.#options;
+    if (this.#files.bytes > CHECKS_MAX_LENGTH) return undefined;
+    const read = async (source: string) => {
+      const content = await this.#access.read(source);
+      this.#files.bytes += content.length;
+      if (this.#files.bytes <= CHECKS_MAX_LENGTH) return content;
+      throw new UsageError(
+        `makes the checks over ${CHECKS_MAX_LENGTH} bytes long; use gcheck copy`,
+      );
+    };
+    const warn = (warning: Problem) => this.#warn(warning);
+    const place = { file: shownPath(path), check: check.name, field: "template" };
     try {
-      const content = await this.#access.read(path);
-      this.#bytes += content.length;
-      if (this.#bytes > CHECKS_MAX_LENGTH) {
-        const message = `with it the check files are ${this.#bytes} bytes long; maximum`;
-        return this.refuse({ file, message: `${message} ${CHECKS_MAX_LENGTH}` });
-      }
-      const positions = SourceText.decode(content);
-      const { goss, format: named } = this.#options;
-      if (goss && (named === "goss" || !named && goss.recognizes(positions.text))) {
-        const warn: Warn = (warning) => this.#options.warn?.({ file, ...warning });
-        const context = { access: this.#access, variables: this.#variables.value, warn };
-        this.#sources.push(...await goss.load({ path, source: positions }, context));
-        // Its templates can put the name of a variable together.
-        for (const name of Object.keys(this.#variables.value)) this.#named.add(name);
-        return;
-      }
-      const found = named ?? formatOfPath(path) ?? formatOfText(positions.text);
-      const format = found === "goss" ? "yaml" : found;
-      const root = await parseSource(positions, format);
-      for (const [, name = ""] of positions.text.matchAll(/\bvars\.([\w-]+)/g)) {
-        this.#named.add(name);
-      }
-      const onCheck = (check: Check, item: Scope["item"]) =>
-        (hasSource(check) || namesTemplate(check)) && this.#withSource.set(check, { path, item });
-      await this.#add({ root, positions, file, variables: this.#variables, onCheck }, path);
+      const scope = { variables, item };
+      const wanted = {
+        isFolder: false,
+        inlineBytes: SPREAD_MIN_BYTES,
+        exclude: [],
+        deletes: false,
+      };
+      const readContent = async (file: string) =>
+        spreads ? await this.#access.readContent?.(file, wanted) : undefined;
+      const templated = await withTemplates(check, {
+        from: path,
+        scope,
+        read,
+        onVariable,
+        warn,
+        readContent,
+      });
+      place.field = "source";
+      const whole = await withSources(templated, path, { ...this.#access, read, inlineBytes });
+      const name = "source" in check.fields && findUnfilledName(whole.fields.content);
+      if (name) warn({ ...place, message: unfilledWarning(name, "template") });
+      return whole;
     } catch (error) {
-      if (!(error instanceof CheckFileError)) throw error;
-      for (const problem of error.problems) this.refuse({ file, ...problem });
+      if (!(error instanceof UsageError || error instanceof CheckFileError)) throw error;
+      const isInTemplate = error instanceof CheckFileError && place.field === "template";
+      const problems = isInTemplate ? error.problems : [{ ...place, message: error.message }];
+      for (const problem of problems) this.refuse({ check: check.name, ...problem });
+      return undefined;
     }
   }
 
-  /** Loads what a file includes, and then keeps its own checks. */
-  async #add(source: CheckSource, path: string): Promise<void> {
-    const { root } = source;
-    const children = root.type === "object" ? root.children ?? [] : [];
-    const included = children.filter(isInclude);
-    for (const { children: [, value] = [] } of included) {
-      for (const pattern of value?.type === "array" ? value.children ?? [] : [value]) {
-        if (pattern !== undefined) await this.#includeAt(pattern, { source, path });
-      }
+  /**
+   * Makes contents of the largest templates until the checks fit. The others stay in their checks, where
+   * members of earlier releases and `render` can read them.
+   */
+  async #spreadTemplates(given: readonly Check[], checks: Check[]): Promise<void> {
+    const { forBatch, inlineBytes = BATCH_BODY_MAX_BYTES } = this.#options;
+    if (!forBatch || !given.some(namesTemplate)) return;
+    const bytesOf = (check: Check) => encodeBody({ type: "checks", checks: [check] }).length;
+    const sizes = checks.map(bytesOf);
+    let excess = sizes.reduce((sum, bytes) => sum + bytes, SETTINGS_BYTES - inlineBytes);
+    for (const index of [...sizes.keys()].sort((a, b) => sizes[b]! - sizes[a]!)) {
+      if (excess <= 0 || sizes[index]! <= SPREAD_MIN_BYTES) return;
+      const check = given[index]!;
+      if (!namesTemplate(check)) continue;
+      const [maker] = this.#makers.get(check)!;
+      checks[index] = await this.#withFiles(check, maker!, { spreads: true }) ?? check;
+      excess -= sizes[index]! - bytesOf(checks[index]);
     }
-    const own = children.filter((each) => !isInclude(each));
-    if (included.length === 0) this.#sources.push(source);
-    else if (own.length > 0) this.#sources.push({ ...source, root: { ...root, children: own } });
-  }
-
-  /** Loads what an include names, or refuses it with its place. */
-  async #includeAt(
-    pattern: SourceNode,
-    { source, path }: { readonly source: CheckSource; readonly path: string },
-  ): Promise<void> {
-    try {
-      await this.#include(pattern, path);
-    } catch (error) {
-      if (!(error instanceof UsageError)) throw error;
-      const { file, positions } = source;
-      const where = { ...(file !== undefined && { file }), ...positions.position(pattern.offset) };
-      this.refuse({ ...where, field: "include", message: error.message });
-    }
-  }
-
-  async #include(pattern: SourceNode, path: string): Promise<void> {
-    const { value } = this.#expansion.fill(pattern, { variables: this.#variables });
-    if (typeof value !== "string" || value === "") {
-      throw new UsageError("must be a path, or a list of paths");
-    }
-    const files = await filesMatching(value, { from: path, access: this.#access });
-    if (files.length === 0) throw new UsageError(`no file matches ${value}`);
-    for (const each of files) await this.load(each);
   }
 
   /** The checks of all files. Rejects with `CheckFileError`. */
   async checks(): Promise<Check[]> {
-    const checks = this.#read();
-    const { inlineBytes = CHECK_FILE_MAX_BYTES } = this.#options;
-    // Many checks may have one template.
-    const warned = new Set<string>();
-    const warn = (warning: Problem) => {
-      const key = JSON.stringify(warning);
-      if (!warned.has(key) && warned.add(key)) this.#options.warn?.(warning);
-    };
-    for (const [index, check] of checks.entries()) {
-      const { path, item } = this.#withSource.get(check) ?? {};
-      if (path === undefined || this.#bytes > CHECKS_MAX_LENGTH) continue;
-      const read = async (source: string) => {
-        const content = await this.#access.read(source);
-        this.#bytes += content.length;
-        if (this.#bytes <= CHECKS_MAX_LENGTH) return content;
-        throw new UsageError(
-          `makes the checks over ${CHECKS_MAX_LENGTH} bytes long; use gcheck copy`,
-        );
-      };
-      const place = { file: shownPath(path), check: check.name, field: "template" };
-      try {
-        const scope = { variables: this.#variables, item };
-        const onVariable = (name: string) => this.#named.add(name);
-        const templated = await withTemplates(check, { from: path, scope, read, onVariable, warn });
-        place.field = "source";
-        checks[index] = await withSources(templated, path, { ...this.#access, read, inlineBytes });
-        const name = "source" in check.fields && findUnfilledName(checks[index].fields.content);
-        if (name) this.#options.warn?.({ ...place, message: unfilledWarning(name, "template") });
-      } catch (error) {
-        if (!(error instanceof UsageError || error instanceof CheckFileError)) throw error;
-        const isInTemplate = error instanceof CheckFileError && place.field === "template";
-        const problems = isInTemplate ? error.problems : [{ ...place, message: error.message }];
-        for (const problem of problems) this.refuse({ check: check.name, ...problem });
+    const given = this.#read();
+    const checks = [...given];
+    for (const [index, check] of given.entries()) {
+      if (!hasSource(check) && !namesTemplate(check)) continue;
+      const makers = this.#makers.get(check) ?? [];
+      for (const maker of namesTemplate(check) ? makers : makers.slice(0, 1)) {
+        const whole = await this.#withFiles(check, maker);
+        if (whole === undefined) break;
+        if (maker === makers[0]) checks[index] = whole;
+        else if (JSON.stringify(whole) !== JSON.stringify(checks[index])) {
+          this.refuse({ file: maker.source.file, check: check.name, message: DIFFERS_BY_INCLUDE });
+        }
       }
     }
+    if (this.#problems.length === 0) await this.#spreadTemplates(given, checks);
+    if (this.#problems.length === 0) this.#files.warnOfUnusedParameters();
     this.#mustUseVariables();
     if (this.#problems.length === 0) {
       const { forBatch, warn } = this.#options;
@@ -258,7 +227,7 @@ class Loader {
       if (message === undefined) return checks;
       this.refuse({ message });
     }
-    const order = new Map([...this.#seen].map((path, index) => [shownPath(path), index]));
+    const order = new Map(this.#files.paths.map((path, index) => [shownPath(path), index]));
     const isAlone = order.size === 1 &&
       this.#problems.every(({ file }) => file === undefined || order.has(file));
     const placeOf = ({ file = "" }: Problem) => order.get(file) ?? -1;
@@ -271,23 +240,27 @@ class Loader {
     throw new CheckFileError("the check files have errors", { problems });
   }
 
-  /** The checks as they were written; they have no errors. */
+  /** The checks as they were written, and those of roles filled in. Raises `UsageError`. */
   written(): WrittenCheck[] {
-    return this.#sources.flatMap(({ root, variables }) =>
-      (root.children ?? []).flatMap(({ children: [key, body] = [] }) => {
+    const made = Map.groupBy(this.#makers, ([, [first]]) => first!.source);
+    return this.#files.uses.flatMap(({ source, isRole }) => {
+      const { root, variables, isUnused } = source;
+      if (isUnused) return [];
+      if (isRole) return (made.get(source) ?? []).map(([check]) => writtenRoleCheck(check));
+      return (root.children ?? []).flatMap(({ children: [key, body] = [] }) => {
         // The name of the JSON Schema is no check.
         if (key === undefined || body?.type !== "object") return [];
         const check = { name: String(key.value), fields: writtenFields(body) };
         // Double braces have no meaning in the file of another program.
         return [variables === undefined ? escapedTexts(check) as typeof check : check];
-      })
-    );
+      });
+    });
   }
 
   /** A misspelt variable would leave the default of another one in force. */
   #mustUseVariables(): void {
     const unused = Object.keys(this.#options.variables ?? {}).find((name) =>
-      !this.#named.has(name)
+      !this.#files.named.has(name)
     );
     if (unused === undefined || this.#problems.length > 0) return;
     throw new UsageError(
@@ -296,18 +269,36 @@ class Loader {
   }
 
   #read(): Check[] {
-    if (this.#sources.length === 0) {
+    const sources = this.#files.uses.map((use): CheckSource => ({
+      ...use.source,
+      onCheck: (check, item) => {
+        const makers = this.#makers.get(check) ?? [];
+        this.#makers.set(check, makers);
+        makers.push({ ...use, item });
+      },
+    }));
+    if (sources.length === 0) {
       if (this.#problems.length === 0) this.refuse({ message: "the files have no checks" });
       return [];
     }
     try {
-      return readCheckSources(this.#sources, this.#options.warn);
+      return readCheckSources(sources, this.#options.warn);
     } catch (error) {
       if (!(error instanceof CheckFileError)) throw error;
       this.#problems.push(...error.problems);
       return [];
     }
   }
+}
+
+function writtenRoleCheck(check: Check): WrittenCheck {
+  if (!namesTemplate(check)) return writtenCheck(check);
+  throw new UsageError(
+    `check ${
+      quote(check.name)
+    } has a template with parameters or defaults, which one file cannot ` +
+      "hold: keep the includes",
+  );
 }
 
 /** The fields of a check; the items of `for` keep their digits, which may go into texts. */
@@ -319,11 +310,6 @@ function writtenFields({ children = [] }: SourceNode): FieldValues {
     return [[field, value]];
   });
   return Object.fromEntries(entries);
-}
-
-/** Whether a property of the file names other files, and is not a check with that name. */
-function isInclude({ children: [key, value] = [] }: SourceNode): boolean {
-  return key?.value === "include" && value?.type !== "object";
 }
 
 /** Values of a body beside its checks: its row, its type and their list. */

@@ -54,9 +54,8 @@ export function findJinja(
 
 /** A warning about `==` or `=~` in a target, whose second character becomes a part of the value. */
 export function warnOfOperator(where: string): string | undefined {
-  const [operator] =
-    /(?<=^[^=~]*|[,(\s][^=~,]*)!?=[=~]/.exec(where.replace(/"[^"]*"|'[^']*'/g, "x")) ??
-      [];
+  const unquoted = where.replace(/"[^"]*"|'[^']*'/g, "x").replace(/\s+/g, " ");
+  const [, operator] = /(?:^|[,( ])[^=~!,( ]+ ?(!?=[=~])/.exec(unquoted) ?? [];
   if (operator === undefined) return undefined;
   const meant = operator.replace(/=(?=.$)/, "");
   return `has ${operator}, which compares with a value that begins with "${operator.at(-1)}"; ` +

@@ -2,11 +2,13 @@
  * Reads the local files that checks of type `file_equals` name as their `template`.
  * @module
  */
+import { equals } from "@std/bytes";
 import { dirname, isAbsolute, join } from "@std/path";
 import { type Problem, UsageError } from "../../base/errors.ts";
-import { decodeUtf8 } from "../../base/utf8.ts";
+import { decodeUtf8, encodeUtf8 } from "../../base/utf8.ts";
 import type { Check, FieldValue, Probed } from "../../model/check.ts";
-import { packTemplate } from "../file_templates/packed.ts";
+import type { ContentName } from "../../model/content.ts";
+import { packSpreadTemplate, packTemplate } from "../file_templates/packed.ts";
 import { INPUT } from "../probes/command_input.ts";
 import type { Scope } from "../variables/names.ts";
 import { SOURCES } from "../variables/template.ts";
@@ -20,6 +22,8 @@ export interface TemplateOrigin {
   /** Gets each variable that the template names. */
   readonly onVariable: (name: string) => void;
   readonly warn: (warning: Problem) => void;
+  /** Present if the text is to be spread: reads it as a content. */
+  readonly readContent?: ((path: string) => Promise<ContentName | undefined>) | undefined;
 }
 
 const KNOWN_NAME = new RegExp(
@@ -57,7 +61,11 @@ export async function withTemplates(check: Check, origin: TemplateOrigin): Promi
     const { template, variableNames, warnings } = readTemplate(path, bytes, origin.scope);
     variableNames.forEach(origin.onVariable);
     for (const warning of warnings) origin.warn(warning);
-    return { ...probed, fields: { ...fields, content: packTemplate(template) } };
+    // A text with renamed variables is not that of the file.
+    const isAsRead = equals(encodeUtf8(template.text), bytes);
+    const text = isAsRead ? await origin.readContent?.(path) : undefined;
+    const content = text ? packSpreadTemplate(template, text) : packTemplate(template);
+    return { ...probed, fields: { ...fields, content } };
   };
   const { onlyIf } = check;
   return {

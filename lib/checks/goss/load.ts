@@ -5,7 +5,7 @@
  */
 import type { Check, Meta } from "../../model/check.ts";
 import { formatOfPath, formatOfText, parseSource } from "../files/formats.ts";
-import type { ReadFile } from "../files/load.ts";
+import type { ReadFile } from "../files/translator.ts";
 import { type FileAccess, filesMatching } from "../files/paths.ts";
 import { type SourceNode, SourceText, valueOf } from "../files/source.ts";
 import type { CheckSource, Warn } from "../parse.ts";

@@ -1,7 +1,8 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import type { Check } from "../../model/check.ts";
 import { yamlOf } from "../files/extend.ts";
-import { loadChecks, loadWritten, type Translator } from "../files/load.ts";
+import { loadChecks, loadWritten } from "../files/load.ts";
+import type { Translator } from "../files/translator.ts";
 import type { FileAccess } from "../files/paths.ts";
 import { formatProblem } from "../parse.ts";
 import { CheckFileError, UsageError } from "../../base/errors.ts";

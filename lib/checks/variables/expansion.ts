@@ -8,11 +8,15 @@ import { UsageError } from "../../base/errors.ts";
 import { CHECKS_MAX_LENGTH } from "../../base/limits.ts";
 import { asWritten, type SourceNode, type Written } from "../files/source.ts";
 import { ITEMS } from "../kinds.ts";
-import { fillIn } from "./fill.ts";
+import { fillForms } from "./by_target.ts";
+import { fillIn, type Names } from "./fill.ts";
 import { clientNames, type Scope, valueAt } from "./names.ts";
+import { sectionsOf } from "./sections.ts";
 
 /** The names that the client fills in. One outside of braces counts too, which is harmless. */
 const CLIENT_NAME = /\b(?:vars\.|item\b)[^\s|{}"']*/g;
+
+const NO_VALUE: Written<FieldValue> = { value: null, written: null };
 
 /** The items of a `for`, and the same with each number as it was written. */
 export type Items = Written<readonly FieldValue[]>;
@@ -25,29 +29,73 @@ export class Expansion {
   /** Characters of the values that were put together by `fill`. */
   #filledLength = 0;
 
-  /** The items of the value of a `for`. Raises `UsageError`. */
+  /** The items of the value of a `for`; none if `omit` leaves it out. Raises `UsageError`. */
   items(loop: SourceNode, scope: Scope): Items {
-    const { value, written } = this.fill(loop, scope);
+    const { value, written } = this.#fill(loop, scope) ?? { value: [], written: [] };
     return { value: this.#split(value), written: this.#split(written) };
   }
 
   /** Fills in a value that the client needs before the checks are made. Raises `UsageError`. */
-  fill(node: SourceNode, { variables }: Scope): Written<FieldValue> {
+  fill(node: SourceNode, scope: Scope): Written<FieldValue> {
+    return this.#fill(node, scope) ?? NO_VALUE;
+  }
+
+  /**
+   * As `fill`, by `DEFAULT_KEY` and the key of each section that its variables have. A form is undefined
+   * if `omit` leaves it out, and null if a variable has no value there.
+   */
+  fillByTarget(node: SourceNode, scope: Scope): Map<string, Written<FieldValue> | undefined> {
+    const { forms, isComplete } = fillForms((narrow) => this.#fill(node, scope, narrow));
+    if (!isComplete) {
+      throw new UsageError("has variables with values for different targets; pass each by itself");
+    }
+    const errors = [...forms.values()].filter((form) => form instanceof UsageError);
+    if (errors.length === forms.size) throw errors[0];
+    return new Map(
+      forms.entries().map(([key, form]) => [key, form instanceof UsageError ? NO_VALUE : form]),
+    );
+  }
+
+  /** The name that only each node knows, if a value is nothing but that. Raises `UsageError`. */
+  findNodeName({ value }: SourceNode, scope: Scope): string | undefined {
+    const [, name] = typeof value === "string" && /^\{\{\s*([^\s|{}"']+)\s*\}\}$/.exec(value) || [];
+    const meaning = name === undefined ? undefined : clientNames(scope)(name);
+    return meaning?.type === "later" && !meaning.values ? meaning.name ?? name : undefined;
+  }
+
+  #fill(
+    node: SourceNode,
+    { variables, item }: Scope,
+    narrow = (names: Names) => names,
+  ): Written<FieldValue> | undefined {
     const isOneName = typeof node.value === "string" && /^\{\{[^{}]*\}\}$/.test(node.value);
-    if (!isOneName) this.#filledLength += this.lengthOf(node, { variables });
+    const items = item && { value: [item.value], written: [item.written] };
+    if (!isOneName) this.#filledLength += this.lengthOf(node, { variables }, items);
     if (this.#filledLength > CHECKS_MAX_LENGTH) {
       throw new UsageError(
         `makes the files ${this.#filledLength} characters long; maximum ${CHECKS_MAX_LENGTH}`,
       );
     }
-    const filled = (value: FieldValue, scope: Scope) => {
-      const { value: found, later } = fillIn(value, { names: clientNames(scope) });
-      if (later === undefined) return found;
-      throw new UsageError(`has ${later}, which only each node knows`);
+    const known = narrow(clientNames({ variables, item }));
+    const names: Names = (name, values) => {
+      const meaning = known(name, values);
+      if (meaning.type !== "later") return meaning;
+      throw new UsageError(
+        meaning.values === undefined
+          ? `has {{${name}}}, which only each node knows`
+          : `has {{${name}}}, which has values by target, but this is the same on all members; ` +
+            "name such a variable in a field of the check",
+      );
+    };
+    const texts: Names = (name, values) => {
+      const meaning = names(name, values);
+      if (meaning.type !== "value") return meaning;
+      return { type: "value", value: meaning.written ?? meaning.value };
     };
     const { value, written } = asWritten(node);
-    const texts = { value: variables.written, written: variables.written };
-    return { value: filled(value, { variables }), written: filled(written, { variables: texts }) };
+    const filled = fillIn(value, { names });
+    if (filled.isOmitted) return undefined;
+    return { value: filled.value, written: fillIn(written, { names: texts }).value };
   }
 
   /** How many characters a value has when it is filled in: once, or once for each item. */
@@ -59,7 +107,7 @@ export class Expansion {
     for (const [name, count] of counts) {
       const path = name.slice("vars.".length);
       if (name.startsWith("item")) paths.set(path, count);
-      else each += count * this.#valueLength(valueAt(scope.variables.written, path));
+      else each += count * this.#variableLength(scope, path);
     }
     // Over the maximum the items need not be looked at, which may take long.
     const times = items?.written.length ?? 1;
@@ -76,6 +124,14 @@ export class Expansion {
     const items = this.#items.get(value) ?? ITEMS.read(value);
     this.#items.set(value, items);
     return items;
+  }
+
+  /** With all its values by target, which travel together. */
+  #variableLength({ variables: { written } }: Scope, path: string): number {
+    return sectionsOf(written, path).reduce(
+      (sum, [key, values]) => sum + key.length + this.#valueLength(valueAt(values, path)),
+      this.#valueLength(valueAt(written, path)),
+    );
   }
 
   #valueLength(value: FieldValue | undefined): number {

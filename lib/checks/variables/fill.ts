@@ -5,6 +5,8 @@
  */
 import type { FieldValue } from "../../model/check.ts";
 import { UsageError } from "../../base/errors.ts";
+import type { MemberValues } from "../../model/member_values.ts";
+import type { Written } from "../files/source.ts";
 import { valueProblem } from "../fields.ts";
 import { describe } from "../json_values.ts";
 import type { Kind, Syntax } from "../kinds.ts";
@@ -39,11 +41,14 @@ export type Meaning =
   | { readonly type: "value" } & Known
   /** It has no value here; the reason follows the name. */
   | { readonly type: "none"; readonly reason: string }
-  /** Only each node knows it. */
-  | { readonly type: "later" };
+  /** Only each node knows it: by this other name, or as one of these values, if they are given. */
+  | { readonly type: "later"; readonly name?: string; readonly values?: Written<MemberValues> };
 
-/** Finds what a name stands for. Raises `UsageError` if there is no such name. */
-export type Names = (name: string) => Meaning;
+/**
+ * Finds what a name stands for; `values` are those that it has beside it in the text. Raises `UsageError`
+ * if there is no such name.
+ */
+export type Names = (name: string, values?: MemberValues) => Meaning;
 
 /** A value that was filled in. */
 export interface Filled {
@@ -53,6 +58,8 @@ export interface Filled {
    * are templates, and no others are.
    */
   readonly later?: string;
+  /** Set if the whole value is left out by `omit`; `value` is then null. */
+  readonly isOmitted?: boolean;
 }
 
 /** How to fill in a value. */
@@ -93,11 +100,12 @@ export function fillIn(value: FieldValue, options: FillOptions): Filled {
       : undefined,
   });
   let filled = filler.fill(value, "value");
+  if (filled === undefined) return { value: null, isOmitted: true };
   const { later } = filler;
-  if (later !== undefined) filled = filler.fill(value, "template");
+  if (later !== undefined) filled = filler.fill(value, "template")!;
   else if (!isShell && kind !== undefined && valueProblem(kind, filled) !== undefined) {
     const modes = Iterator.from<Mode>(["typed", "text"]);
-    filled = modes.map((mode) => filler.fill(value, mode))
+    filled = modes.map((mode) => filler.fill(value, mode)!)
       .find((other) => valueProblem(kind, other) === undefined) ?? filled;
   }
   if (filler.warning !== undefined) warn?.(filler.warning);
@@ -110,8 +118,8 @@ export function hasBraces(value: FieldValue): boolean {
   return value !== null && typeof value === "object" && Object.values(value).some(hasBraces);
 }
 
-/** What is left of an expression: its value, or terms of which the first is known later. */
-type Reduced = Known | Expression;
+/** What is left of an expression: its value, terms of which the first is known later, or nothing. */
+type Reduced = Known | Expression | undefined;
 
 /** Where a text stands in its field. */
 interface Place {
@@ -147,33 +155,46 @@ class Filler {
     this.#syntax = options.syntax;
   }
 
-  fill(value: FieldValue, mode: Mode): FieldValue {
+  /** Undefined if the value is left out. */
+  fill(value: FieldValue, mode: Mode): FieldValue | undefined {
     this.warning = undefined;
     // Only a list holds patterns: one text is compared as a whole.
     const isWhole = this.#syntax === "line patterns" && !Array.isArray(value);
     return this.#value(value, mode, { key: "", syntax: isWhole ? undefined : this.#syntax });
   }
 
-  #value(value: FieldValue, mode: Mode, place: Place): FieldValue {
+  #value(value: FieldValue, mode: Mode, place: Place): FieldValue | undefined {
     if (typeof value === "string") return this.#text(value, mode, place);
     if (value === null || typeof value !== "object") return value;
     if (Array.isArray(value)) {
-      return value.map((each: FieldValue) => this.#value(each, mode, { ...place, key: "" }));
+      return value.map((each: FieldValue) => this.#value(each, mode, { ...place, key: "" })).filter(
+        (each) => each !== undefined,
+      );
     }
     const syntaxOf = (key: string) =>
       place.syntax === "header" ? "header" : MATCHER_SYNTAX.get(key);
     return Object.fromEntries(
-      Object.entries(value).map((
-        [key, each],
-      ) => [key, this.#value(each, mode, { key, syntax: syntaxOf(key) })]),
+      Object.entries(value).flatMap(([key, each]) => {
+        const filled = this.#value(each, mode, { key, syntax: syntaxOf(key) });
+        return filled === undefined ? [] : [[key, filled]];
+      }),
     );
   }
 
-  #text(text: string, mode: Mode, place: Place): FieldValue {
+  #text(text: string, mode: Mode, place: Place): FieldValue | undefined {
     const parts = parseTemplate(text, { keepsBraces: this.#keepsBraces });
     for (const part of parts) if (typeof part === "string") this.warning ??= mistypedVariable(part);
     const [first] = parts;
     const isWhole = parts.length === 1 && typeof first === "object" && !first.encoding;
+    const omitting = parts.find((part) => typeof part === "object" && part.omits) as Expression;
+    if (omitting && !isWhole) {
+      throw new UsageError(
+        `has ${
+          shown(omitting)
+        } in a longer text, but omit leaves out a whole value; write default ""`,
+      );
+    }
+    if (omitting && this.#reduce(omitting) === undefined) return undefined;
     if (isWhole && this.#quote !== quoteForShell) return this.#whole(first, mode, place);
     const reduced = joined(parts).map((part) => this.#piece(part));
     const pieces = reduced.map(({ piece }) => piece);
@@ -185,7 +206,7 @@ class Filler {
   /** A part of a text; `later` is what a node fills in there. */
   #piece(part: Part): { readonly piece: Piece; readonly later?: Expression } {
     if (typeof part === "string") return { piece: { type: "text", text: part } };
-    const reduced = this.#reduce(part);
+    const reduced = this.#reduce(part)!;
     if ("terms" in reduced) {
       return { piece: { type: "later", text: "", label: shown(part) }, later: reduced };
     }
@@ -194,7 +215,7 @@ class Filler {
 
   /** The value of a text that is one expression keeps its type. */
   #whole(expression: Expression, mode: Mode, { key, syntax }: Place): FieldValue {
-    const reduced = this.#reduce(expression);
+    const reduced = this.#reduce(expression)!;
     if ("terms" in reduced) return written(reduced);
     if (reduced.isSecret && syntax !== undefined) {
       return withSecretsAsText([valuePiece(expression, reduced)], syntax);
@@ -214,7 +235,9 @@ class Filler {
   }
 
   #meaningOf(term: Term): Meaning {
-    const meaning: Meaning = "name" in term ? this.#names(term.name) : { type: "value", ...term };
+    const meaning: Meaning = "name" in term
+      ? this.#names(term.name, term.values)
+      : { type: "value", ...term };
     const isByValue = this.#isNumeric && meaning.type === "value";
     return isByValue ? { type: "value", value: meaning.value } : meaning;
   }
@@ -225,14 +248,17 @@ class Filler {
     for (const term of expression.terms) {
       const meaning = this.#meaningOf(term);
       if (meaning.type === "none") reason ??= `has ${shown({ terms: [term] })}, ${meaning.reason}`;
-      else if (meaning.type === "later") left.push(term);
-      else if (left.length === 0) return meaning;
+      else if (meaning.type === "later") {
+        const { name = (term as { name: string }).name, values } = meaning;
+        left.push({ name, values: this.#isNumeric ? values?.value : values?.written });
+      } else if (left.length === 0) return meaning;
       else {
         left.push({ value: scalar(expression, meaning.written ?? meaning.value) });
         break;
       }
     }
     const [first, ...further] = left;
+    if (first === undefined && expression.omits) return undefined;
     if (first === undefined || !("name" in first)) throw new UsageError(reason ?? "is empty");
     this.later ??= shown({ terms: [first] });
     return { ...expression, terms: [first, ...further] };

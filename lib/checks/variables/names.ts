@@ -7,11 +7,12 @@ import { quote } from "../../base/quote.ts";
 import type { FieldValue } from "../../model/check.ts";
 import { UsageError } from "../../base/errors.ts";
 import { FACT_NAMES } from "../../model/facts.ts";
+import { DEFAULT_KEY, type MemberValues } from "../../model/member_values.ts";
 import { nearWord } from "../../base/near_word.ts";
 import type { Written } from "../files/source.ts";
 import { isObject } from "../json_values.ts";
 import type { Meaning, Names } from "./fill.ts";
-import { differsByMember } from "./sections.ts";
+import { readTarget, sectionsOf } from "./sections.ts";
 import { SOURCES } from "./template.ts";
 
 /** Variables by name. */
@@ -20,9 +21,15 @@ export type Variables = Readonly<Record<string, FieldValue>>;
 /** No variables. */
 export const NO_VARIABLES: Written<Variables> = { value: {}, written: {} };
 
+/** The variables of a file. */
+export interface ScopeVariables extends Written<Variables> {
+  /** The parameters that stand for a name which only each node knows, such as `secrets.db`. */
+  readonly aliases?: ReadonlyMap<string, string>;
+}
+
 /** What the client knows. */
 export interface Scope {
-  readonly variables: Written<Variables>;
+  readonly variables: ScopeVariables;
   /** Present for one of the checks that a `for` makes. */
   readonly item?: Written<FieldValue> | undefined;
 }
@@ -71,15 +78,13 @@ function near(word: string, known: readonly string[]): string {
 
 /** The meanings of names on the client. */
 export function clientNames({ variables, item }: Scope): Names {
-  return (name) => {
+  return (name, given) => {
     const { source, rest } = splitName(name);
     if (source === "vars") {
-      if (differsByMember(variables.value, rest)) {
-        throw new UsageError(
-          `has {{${name}}}, which has values for some members; only a template can use those: ` +
-            "write a tag here, or a variable with one value",
-        );
-      }
+      const alias = variables.aliases?.get(rest);
+      if (alias !== undefined && !given) return { type: "later", name: alias };
+      const values = given ? { value: given, written: given } : findMemberValues(variables, rest);
+      if (values !== undefined) return { type: "later", values };
       return meaningIn(variables, { path: rest, reason: whyUnset(name) });
     }
     if (source !== "item") return { type: "later" };
@@ -87,6 +92,35 @@ export function clientNames({ variables, item }: Scope): Names {
     if (rest === "") return { type: "value", ...item };
     return meaningIn(item, { path: rest, reason: "which this item of the list does not have" });
   };
+}
+
+/** By the variables and a path in them: a loop asks for each of its items. */
+const MEMBER_VALUES = new WeakMap<object, Map<string, Written<MemberValues> | undefined>>();
+
+/** The values by target at a path; undefined if no section has one. Raises `UsageError`. */
+export function findMemberValues(
+  variables: Written<Variables>,
+  path: string,
+): Written<MemberValues> | undefined {
+  const sections = sectionsOf(variables.value, path);
+  if (sections.length === 0) return undefined;
+  const known = MEMBER_VALUES.get(variables) ?? new Map();
+  MEMBER_VALUES.set(variables, known);
+  if (known.has(path)) return known.get(path);
+  for (const [key] of sections) readTarget(key);
+  const collect = (all: Variables) => {
+    const values = new Map([[DEFAULT_KEY, valueAt(all, path) ?? null]]);
+    for (const [key, section] of sectionsOf(all, path)) {
+      values.delete(key.trimEnd());
+      values.set(key.trimEnd(), valueAt(section, path) ?? null);
+    }
+    return Object.fromEntries(values);
+  };
+  const value = collect(variables.value);
+  const isSet = Object.values(value).some((each) => each !== null);
+  return known.set(path, isSet ? { value, written: collect(variables.written) } : undefined).get(
+    path,
+  );
 }
 
 /** What follows the name of a variable without a value, in a message. */

@@ -4,6 +4,7 @@
  */
 import { quote } from "../../base/quote.ts";
 import { type Check, type Condition, type FieldValue, namesOf } from "../../model/check.ts";
+import type { TargetedMember } from "../../model/target.ts";
 import { UsageError } from "../../base/errors.ts";
 import {
   REASON_MAX_BYTES,
@@ -20,9 +21,15 @@ import { checkType } from "../registry.ts";
 import { fillIn, type Names } from "./fill.ts";
 import { type NodeSource, splitName } from "./names.ts";
 import { UnfitValue } from "./pieces.ts";
+import { pickValue } from "./sections.ts";
 
 /** What a node knows of itself, by what a name begins with; only a daemon knows all. */
 export type NodeValues = { readonly [S in NodeSource]?: ReadonlyMap<string, string> };
+
+/** The node as the sections of variables see it. Without a daemon it has only facts. */
+export function asMember({ node, tags = new Map(), facts }: NodeValues): TargetedMember {
+  return { name: node?.get("name") ?? "", tags, facts };
+}
 
 /** Why a name has no value here, and what to do. */
 const MISSING: { readonly [S in NodeSource]: (name: string) => string } = {
@@ -116,15 +123,20 @@ function fillFields<F extends FieldValues>(
   },
 ): F {
   const contentType = contentTypeOf(fields);
-  const filled = Object.entries(fields).map(([field, value]) => {
-    if (!templates.includes(`${prefix}${field}`)) return [field, value];
+  const filled = Object.entries(fields).flatMap(([field, value]) => {
+    if (!templates.includes(`${prefix}${field}`)) return [[field, value]];
     const kind = Object.hasOwn(definitions, field) ? definitions[field]?.kind : undefined;
     try {
       names.count(value);
       const filledAs = kind?.isBody && !validates ? { ...kind, isBody: false } : kind;
-      const { value: found } = fillIn(value, { names: names.find, kind: filledAs, contentType });
+      const { value: found, isOmitted } = fillIn(value, {
+        names: names.find,
+        kind: filledAs,
+        contentType,
+      });
+      if (isOmitted) return [];
       const problem = validates ? kind && valueProblem(kind, found) : undefined;
-      if (problem === undefined) return [field, found];
+      if (problem === undefined) return [[field, found]];
       throw new UsageError(problem);
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
@@ -160,8 +172,13 @@ class NodeNames {
     throw new UsageError(`is one of over ${TEMPLATE_EXPRESSIONS_MAX} expressions in this batch`);
   }
 
-  readonly find: Names = (name) => {
+  readonly find: Names = (name, values) => {
     const { source, rest } = splitName(name);
+    if (values !== undefined) {
+      const value = pickValue(values, asMember(this.#values));
+      if (value !== null) return { type: "value", value };
+      return { type: "none", reason: "which has no value for this member; give it one for all" };
+    }
     if (source === "vars" || source === "item") {
       return { type: "none", reason: "which the client should have filled in" };
     }

@@ -6,8 +6,14 @@
 import { UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import type { FieldValue } from "../../model/check.ts";
+import { DEFAULT_KEY, type MemberValues } from "../../model/member_values.ts";
 import { parseNodePatterns } from "../../model/node_patterns.ts";
-import { mustCompile, type Target } from "../../model/target.ts";
+import {
+  matchesTarget,
+  mustCompile,
+  type Target,
+  type TargetedMember,
+} from "../../model/target.ts";
 import { withPlainSizes } from "../../model/target_expression.ts";
 import { isObject } from "../json_values.ts";
 
@@ -44,15 +50,41 @@ export function mergeVariables(sources: readonly Values[]): Values {
 }
 
 /** A large file of variables is asked for each name of each check. */
-const SECTION_NAMES = new WeakMap<Values, ReadonlySet<string>>();
+const SECTIONS_BY_NAME = new WeakMap<Values, ReadonlyMap<string, readonly KeyedSection[]>>();
 
-/** Whether a section sets the variable that a path such as `web.port` begins with. */
-export function differsByMember(variables: Values, path: string): boolean {
-  const names = SECTION_NAMES.get(variables) ?? new Set(
-    Object.entries(variables).filter(isSection).flatMap(([, values]) => Object.keys(values)),
+/** The key of a section, and its variables. */
+export type KeyedSection = readonly [key: string, values: Values];
+
+/** The sections that set the variable with which a path such as `web.port` begins, as they apply. */
+export function sectionsOf(variables: Values, path: string): readonly KeyedSection[] {
+  let byName = SECTIONS_BY_NAME.get(variables);
+  if (byName === undefined) {
+    const isForMembers = ([key]: KeyedSection) => Number(key.startsWith("member"));
+    const uses = Object.entries(variables).filter(isSection)
+      .sort((a, b) => isForMembers(a) - isForMembers(b))
+      .flatMap((section) => Object.keys(section[1]).map((name) => ({ name, section })));
+    byName = new Map(
+      Map.groupBy(uses, ({ name }) => name).entries()
+        .map(([name, all]) => [name, all.map(({ section }) => section)]),
+    );
+    SECTIONS_BY_NAME.set(variables, byName);
+  }
+  return byName.get(path.split(".", 1)[0]!) ?? [];
+}
+
+/** The names of the variables, also of those that only a section sets. */
+export function listNames(variables: Values): Set<string> {
+  return new Set(
+    Object.entries(variables).flatMap((entry) =>
+      isSection(entry) ? Object.keys(entry[1]) : entry[0]
+    ),
   );
-  SECTION_NAMES.set(variables, names);
-  return names.has(path.split(".", 1)[0]!);
+}
+
+/** The value for a member; null if it has none. Raises `UsageError` for a key that is not valid. */
+export function pickValue(values: MemberValues, member: TargetedMember): FieldValue {
+  const isFor = (key: string) => key === DEFAULT_KEY || matchesTarget(readTarget(key), member);
+  return Object.entries(values).findLast(([key]) => isFor(key))?.[1] ?? null;
 }
 
 /** The sections in the order in which they apply: targets, and then members. Raises `UsageError`. */
@@ -62,8 +94,9 @@ export function readSections(variables: Values): VariableSection[] {
   return sections.toSorted((a, b) => Number("nodes" in a.target) - Number("nodes" in b.target));
 }
 
-function readTarget(key: string): Target {
-  const [, kind, text = ""] = SECTION_KEY.exec(key)!;
+/** The members of a section, by its key. Raises `UsageError`. */
+export function readTarget(key: string): Target {
+  const [, kind, text = ""] = SECTION_KEY.exec(key.trimEnd()) ?? [];
   try {
     if (kind === "member") return { nodes: parseNodePatterns(text) };
     const target = { where: withPlainSizes(text) };

@@ -6,10 +6,16 @@
 import { UsageError } from "../../base/errors.ts";
 import { nearWord } from "../../base/near_word.ts";
 import { quote, QUOTED_MAX_LENGTH } from "../../base/quote.ts";
+import {
+  MEMBER_VALUES_PATTERN,
+  type MemberValues,
+  readMemberValues,
+  writeMemberValues,
+} from "../../model/member_values.ts";
 
-/** A name such as `tags.role`, or a value that the template itself holds. */
+/** A name such as `tags.role`, a variable with its values by target, or a value that the template itself holds. */
 export type Term<V = string | number | boolean> =
-  | { readonly name: string }
+  | { readonly name: string; readonly values?: MemberValues | undefined }
   | { readonly value: V };
 
 /** What stands in double braces. */
@@ -17,6 +23,8 @@ export interface Expression {
   /** The first that has a value counts. */
   readonly terms: readonly [Term, ...Term[]];
   readonly encoding?: Encoding | undefined;
+  /** Whether it ends with `| omit`: without a value, its field, item or key is left out. */
+  readonly omits?: boolean | undefined;
 }
 
 /** What `| json` and `| url` at the end of an expression make of its value. */
@@ -49,7 +57,8 @@ export const BRACES = `{{"{{"}}`;
  */
 const TERM =
   /\s*(?:("(?:[^"\\]|\\.)*"|-?\d+(?:\.\d+)?(?![\w.])|(?:true|false)(?![\w.]))|'([^']*)'|([A-Za-z_]\w{0,99}(?:\.[^\s|{}"']{1,199})?))\s*/y;
-const NEXT = /\|\s*default(?=[\s"'])|(?:\|\s*(json|url)\s*)?\}\}/y;
+const NEXT = /\|\s*default(?=[\s"'])|(?:\|\s*(json|url|omit)\s*)?\}\}/y;
+const VALUES = new RegExp(String.raw`${MEMBER_VALUES_PATTERN}\s*`, "y");
 
 /** The first words of names: where their values come from. */
 export const SOURCES = ["vars", "item", "node", "tags", "facts", "env", "secrets"] as const;
@@ -112,14 +121,20 @@ export function writeTemplate(parts: readonly Part[]): string {
 }
 
 /** An expression as it stands in a template. */
-export function written({ terms, encoding }: Expression): string {
-  const texts = terms.map((term) => "name" in term ? term.name : JSON.stringify(term.value));
-  return `{{${texts.join(" | default ")}${encoding === undefined ? "" : ` | ${encoding}`}}}`;
+export function written({ terms, encoding, omits }: Expression): string {
+  const texts = terms.map((term) => {
+    if ("value" in term) return JSON.stringify(term.value);
+    return term.values ? `${term.name} ${writeMemberValues(term.values)}` : term.name;
+  });
+  const filter = omits ? "omit" : encoding;
+  return `{{${texts.join(" | default ")}${filter === undefined ? "" : ` | ${filter}`}}}`;
 }
 
-/** An expression in a message, cut after `QUOTED_MAX_LENGTH` characters. */
+/** An expression in a message: without values by target, and cut after `QUOTED_MAX_LENGTH` characters. */
 export function shown(expression: Expression): string {
-  const text = written(expression);
+  const [first, ...further] = expression.terms
+    .map((term) => "name" in term ? { name: term.name } : term);
+  const text = written({ ...expression, terms: [first!, ...further] });
   return text.length > QUOTED_MAX_LENGTH ? `${text.slice(0, QUOTED_MAX_LENGTH)}…` : text;
 }
 
@@ -136,10 +151,12 @@ function parseExpression(
   const terms: [Term, ...Term[]] = [first.term];
   for (let at = first.end;;) {
     NEXT.lastIndex = at;
-    const [found, encoding] = NEXT.exec(text) ?? [];
+    const [found, filter] = NEXT.exec(text) ?? [];
     if (found === undefined) throw refusal(text, start);
     if (found.endsWith("}}")) {
-      const expression = { terms, encoding: encoding as Encoding | undefined };
+      const expression = filter === "omit"
+        ? { terms, omits: true }
+        : { terms, encoding: filter as Encoding | undefined };
       return { expression, end: at + found.length };
     }
     const next = termAt(text, { start, at: at + found.length });
@@ -155,7 +172,12 @@ function termAt(
   TERM.lastIndex = at;
   const [all = "", json, single, name] = TERM.exec(text) ?? [];
   const end = at + all.length;
-  if (name !== undefined) return { term: { name }, end };
+  if (name !== undefined) {
+    VALUES.lastIndex = end;
+    const [list = "", inside] = name.startsWith("vars.") && VALUES.exec(text) || [];
+    const values = inside === undefined ? undefined : readMemberValues(inside);
+    return values ? { term: { name, values }, end: end + list.length } : { term: { name }, end };
+  }
   if (single !== undefined) return { term: { value: single }, end };
   try {
     if (json !== undefined) {

@@ -11,6 +11,7 @@ import { type ListedMember, renderFile } from "../../checks/file_templates/rende
 import { writeTemplate } from "../../checks/variables/template.ts";
 import { unknownSchedule } from "../../fleet/selection.ts";
 import type { Check } from "../../model/check.ts";
+import { readTemplateText } from "../../model/content.ts";
 import { decodeVersions, sharedDefinition } from "../../schedules/versions.ts";
 import { isTargeted } from "../../status/member_selection.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
@@ -30,6 +31,13 @@ export async function render(context: CommandContext): Promise<number> {
   if (!isPackedTemplate(content)) {
     throw new UsageError(
       `the check ${quote(check.name)} has no template that you may read; that needs the role admin`,
+    );
+  }
+  if (readTemplateText(content)) {
+    throw new UsageError(
+      `the template of the check ${
+        quote(check.name)
+      } is too large to be in its schedule: give -file FILE`,
     );
   }
   requireKnownNames(target, all);

@@ -52,6 +52,15 @@ other:
 list: {type: process_running, check: 'sh', scope: "host"}
 `;
 
+const ROLE = `defaults:
+  port: 80
+  root: "/srv/{{vars.port}}"
+  who: "{{tags.who}}"
+  target os=a: {port: 81}
+include: [{file: "{{item}}", for: [], with: {a: "{{item}}"}}]
+a: {type: file_exists, path: "{{vars.root}}/{{vars.who}}", owner: "{{vars.owner | omit}}"}
+`;
+
 const TOML = `hosts = {type = "file_exists", path = "/etc/hosts", detach = true, action = 'true'}
 [shell] # comment
 type = "process_running"
@@ -189,6 +198,22 @@ export const CHECK_DECODERS: readonly Subject[] = [
     },
   }),
   subject({
+    name: "check files with defaults",
+    form: "text",
+    samples: [encoder.encode(ROLE)],
+    decode: (content) => load("yaml", content),
+    errors: [CheckFileError, UsageError],
+    costly: {
+      "defaults that double": (bytes) => {
+        const lines = Array.from(
+          { length: bytes / 50 },
+          (_, at) => `  v${at + 1}: ["{{vars.v${at}}}", "{{vars.v${at}}}"]\n`,
+        );
+        return encoder.encode(`defaults:\n  v0: a\n${lines.join("")}`);
+      },
+    },
+  }),
+  subject({
     name: "check files in TOML",
     form: "text",
     samples: [encoder.encode(TOML)],
@@ -207,6 +232,7 @@ export const CHECK_DECODERS: readonly Subject[] = [
     samples: [
       `echo "{{tags.a | default 'x'}}" $(id {{node.name}}) '{{"{{"}}' # {{env.X}}`,
       "{{ tags.a | default true | default -1.5 }}; case $(echo {{tags.a}}) in a) ;; esac",
+      `echo {{vars.a ("default": "x", "target a~b": [1], "member n,m-[1-2]": 2) | default 1}}`,
     ].map((text) => encoder.encode(text)),
     decode: (content) => {
       const action = new TextDecoder().decode(content);
@@ -227,6 +253,8 @@ export const CHECK_DECODERS: readonly Subject[] = [
       "a text that is not closed": (bytes) => encoder.encode(`{{"${"{{'".repeat(bytes / 3)}`),
       "backslashes": (bytes) => encoder.encode(`{{"${"\\".repeat(bytes)}`),
       "blanks": (bytes) => encoder.encode(`{{${" ".repeat(bytes)}`),
+      "values by target": (bytes) =>
+        encoder.encode(`{{vars.a ("default": 1, "target a=b": 2)}}`.repeat(bytes / 42)),
     },
   }),
   subject({

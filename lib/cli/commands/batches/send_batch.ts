@@ -40,6 +40,7 @@ import { interruptedEarly, showBatch, untilRolloutEnds } from "./show_batch.ts";
 import { ifInterrupted } from "../interrupted.ts";
 import { releaseNeededBy } from "../../../api/compatibility.ts";
 import { type PlannedChange, planNothing } from "../planned_change.ts";
+import { needsReview, reviewForMembers } from "../member_review.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { listContents } from "../../../model/content.ts";
 
@@ -97,13 +98,26 @@ export async function planChecks(
         batch,
         isOrdered ? await withPrecedence(context, signer) : signer,
       );
-      if (where === undefined || checksFirst) return await show(request);
-      if (context.isTyped) return await show(refusingMistyped(context, request, where));
-      // A script only gets a warning, for which the batch need not wait. If the daemon fails, `show` says so.
-      const warned = checkCondition(context, where).catch(() => {});
-      return await show(request).finally(() => warned);
+      const unchecked = checksFirst ? undefined : where;
+      const isRefusing = unchecked !== undefined && context.isTyped;
+      // The batch need not wait for warnings. If the daemon fails, `show` says so.
+      const warned = Promise.allSettled([
+        unchecked !== undefined && !isRefusing && checkCondition(context, unchecked),
+        needsReview(checks) && review(context, checks, chosen.target),
+      ]);
+      return await show(isRefusing ? refusingMistyped(context, request, unchecked) : request)
+        .finally(() => warned);
     },
   };
+}
+
+async function review(
+  context: CommandContext,
+  checks: readonly Check[],
+  target: Target,
+): Promise<void> {
+  const members = await apiOf(context).members();
+  for (const warning of await reviewForMembers(checks, target, members)) warn(context, warning);
 }
 
 /** Refuses a condition of `-target` that is probably mistyped, or warns of it. */

@@ -24,7 +24,7 @@ import { warn } from "../../slips.ts";
 import { invalidChecks } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
 import { checkScheduleGuard } from "../guard.ts";
-import { checkSameTags, checkTarget, draftOf } from "./schedule_add.ts";
+import { checkSameTags, checkTarget, draftOf, reviewChecks } from "./schedule_add.ts";
 import {
   type ClusterFacts,
   compareHidden,
@@ -128,6 +128,7 @@ async function planSchedules(
   for (const each of wanted) {
     const own = deriveContext(each.context, { client: comparing });
     plans.push(await planWanted({ ...each, context: own }, cluster));
+    await reviewChecks(own, each.draft, cluster.members, `schedule ${each.draft.name}: `);
   }
   return plans;
 }

@@ -22,6 +22,7 @@ import { timeZoneWarning } from "../../time_zones.ts";
 import { invalidChecks, readChecks } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
 import { checkScheduleGuard } from "../guard.ts";
+import { reviewForMembers } from "../member_review.ts";
 import { type Draft, planChange, readFacts, withSignature } from "./schedule_plan.ts";
 import { carryOut, stagedMembers } from "./schedule_rollout.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
@@ -35,6 +36,7 @@ export async function addSchedule(context: CommandContext, name: string): Promis
   const facts = await readFacts(context, name);
   checkTarget(context, facts.members);
   checkSameTags(context, draft, facts.members);
+  await reviewChecks(context, draft, facts.members);
   checkScheduleGuard(draft, facts.schedules, facts.members);
   const plan = withSignature(await planChange(context, draft, facts), signer);
   const members = stagedMembers(plan, facts);
@@ -121,6 +123,16 @@ export function checkTarget(
   if (!members.some((member) => isTargeted(member, target))) {
     warn(context, head + (mistyped || "the target selects none of the present members"));
   } else if (mistyped) refuseOrWarn(context, head + mistyped);
+}
+
+/** Prints the warnings of `reviewForMembers`. */
+export async function reviewChecks(
+  context: CommandContext,
+  { checks, target }: Draft,
+  members: readonly MemberInfo[],
+  head = "",
+): Promise<void> {
+  for (const each of await reviewForMembers(checks, target, members)) warn(context, head + each);
 }
 
 /** Warns of a `same` whose tag no targeted member has. Members may get the tag later. */
