@@ -62,9 +62,10 @@ import { secretDirectories, secretsReader } from "./lib/deno/storage/secret_dire
 import { untilAnswered } from "./lib/deno/host/until_answered.ts";
 import { join, resolve } from "@std/path";
 import { DenoFolderThread } from "./lib/deno/host/folder_thread.ts";
+import { readSmallFilesBy, runSmallFileReader } from "./lib/deno/storage/small_files.ts";
 import { openPieceFiles } from "./lib/deno/storage/piece_files.ts";
 import { PIECE_DIRECTORY } from "./lib/runtime/folders.ts";
-import { WRITE_FOLDER } from "./lib/base/called_program.ts";
+import { READ_FILES, WRITE_FOLDER } from "./lib/base/called_program.ts";
 import { folderWriterCommand } from "./lib/deno/startup/own_program.ts";
 
 /** How the program says why it ends. */
@@ -190,6 +191,7 @@ function runtimeOf(
     folderThread: new DenoFolderThread(),
     folderWriter: folderWriterCommand(),
     endActions: endActionsSync,
+    readSmallFiles: readSmallFilesBy([...folderWriterCommand().slice(0, -1), READ_FILES]),
     openAppendFile: (path) => new RotatingFile({ path, keep: AUDIT_FILES_KEPT }),
     openStore: (options) => root === undefined ? undefined : openNodeStore({ root, ...options }),
     ...(root === undefined
@@ -305,6 +307,7 @@ async function main(args: readonly string[], output: LogOutput): Promise<void> {
 
 /** Runs the daemon with the arguments of its command line, and exits with its status. */
 export async function runDaemon(args: readonly string[]): Promise<never> {
+  if (args[0] === READ_FILES) await runSmallFileReader();
   if (args[0] === WRITE_FOLDER) {
     const { runFolderWriter } = await import("./lib/deno/storage/folder_writer.ts");
     await runFolderWriter(

@@ -9,7 +9,8 @@
  */
 import { DeniedError, HostError } from "../base/errors.ts";
 import { isWithin } from "../base/paths.ts";
-import type { Host, HostCall, ProcessList } from "../runtime/host.ts";
+import type { FileStatus, FileStatusCall, Host, HostCall, ProcessList } from "../runtime/host.ts";
+import type { Clock } from "../runtime/runtime.ts";
 import { RESOLV_CONF } from "./probes/dns_lookup.ts";
 import { ProcessRoles } from "./probes/process_roles.ts";
 import { PIECE_DIRECTORY } from "../runtime/folders.ts";
@@ -25,10 +26,21 @@ const OPEN_IN_PROC = /^(?!\d|self|thread-self|k)/;
 /** Where `gcheck` has the tokens and keys of named clusters. */
 const CLIENT_FILES = /\/\.config\/gossipcheck$/;
 
+/** A walk uses what it has seen of the daemon's files and of directories for this time. */
+const WALK_MEMORY_MS = 1_000;
+
 /** The files of a daemon as they are now. */
 interface OwnFiles {
   readonly paths: ReadonlySet<string>;
   readonly identities: ReadonlySet<string | undefined>;
+  /** The directories that paths have led through since these were read. */
+  readonly passed: Map<string, FileStatus>;
+}
+
+/** A path without links, and its status if resolving it has shown that. */
+interface ResolvedPath {
+  readonly real: string;
+  readonly status?: FileStatus | undefined;
 }
 
 /** A path leads to a file of the daemon, or of a process. */
@@ -40,11 +52,24 @@ export class Confinement {
   readonly #roots: () => readonly string[];
   /** Shared by the checks that ask while it is read. */
   #reading: Promise<OwnFiles> | undefined;
+  readonly #walkClock: Clock | undefined;
+  #readMs = 0;
 
-  /** `roots` returns the absolute paths of the daemon's files and directories. */
-  constructor(host: Host, roots: () => readonly string[]) {
+  /**
+   * `roots` returns the absolute paths of the daemon's files and directories. With `walkClock` it serves
+   * one walk over many files, and does not look at those and at the directories again for each.
+   */
+  constructor(host: Host, roots: () => readonly string[], walkClock?: Clock) {
     this.#host = host;
     this.#roots = roots;
+    this.#walkClock = walkClock;
+  }
+
+  /** The real path and the status of any path that is not the daemon's. Rejects with `HostError`. */
+  async locate(path: string, call: FileStatusCall): Promise<ResolvedPath> {
+    const { follow = true } = call;
+    const { real, status } = await this.#resolve(path, { own: await this.#getOwn(), call, follow });
+    return { real, status: status ?? await this.#host.fileStatus(real, call) };
   }
 
   /** The host for a check that may name only paths in `allowed`. Other calls reject with `HostError`. */
@@ -92,8 +117,7 @@ export class Confinement {
     const isNamed = !names.includes("..") &&
       allowed.some((each) => isWithin(`/${names.join("/")}`, each));
     if (!isFree && !isNamed) throw outside();
-    const own = await (this.#reading ??= this.#readOwn().finally(() => this.#reading = undefined));
-    const real = await this.#resolve(path, { own, call, follow });
+    const { real } = await this.#resolve(path, { own: await this.#getOwn(), call, follow });
     if (isFree || allowed.some((each) => isWithin(real, each))) return real;
     for (const each of allowed) {
       if (isWithin(real, await this.#host.realPath(each, call) ?? each)) return real;
@@ -101,11 +125,21 @@ export class Confinement {
     throw outside();
   }
 
+  #getOwn(): Promise<OwnFiles> {
+    const nowMs = this.#walkClock?.nowMs();
+    if (nowMs === undefined) {
+      return this.#reading ??= this.#readOwn().finally(() => this.#reading = undefined);
+    }
+    if (this.#reading !== undefined && nowMs - this.#readMs < WALK_MEMORY_MS) return this.#reading;
+    this.#readMs = nowMs;
+    return this.#reading = this.#readOwn();
+  }
+
   /** Resolves the links of a path as the kernel does, up to the first name that does not exist. */
   async #resolve(
     path: string,
     { own, call, follow }: { own: OwnFiles; call: HostCall; follow: boolean },
-  ): Promise<string> {
+  ): Promise<ResolvedPath> {
     const refused = () =>
       new OwnFileError(
         `${path} is among the daemon's own files, or is that of a process: a check of it needs ` +
@@ -119,17 +153,20 @@ export class Confinement {
       if (
         own.paths.has(next.replace(/\.new$/, "")) || own.paths.has(next) || CLIENT_FILES.test(next)
       ) throw refused();
-      const file = await this.#host.fileStatus(next || "/", { ...call, follow: false });
-      if (file === undefined) return next;
+      const file = own.passed.get(next) ??
+        await this.#host.fileStatus(next || "/", { ...call, follow: false });
+      if (file === undefined) return { real: next };
       if (file.identity !== undefined && own.identities.has(file.identity)) throw refused();
       if (
         next === "/proc" || PROC_ROOT.test(file.identity ?? "") && await this.#isProc(next, call)
       ) {
         // Its links name open files and other roots, and cannot be resolved as text.
         if (rest.includes("..") || !OPEN_IN_PROC.test(rest[0] ?? "")) throw refused();
-        return [next, ...rest].join("/");
+        return { real: [next, ...rest].join("/") };
       }
       if (file.linkTarget === undefined || (!follow && rest.length === 0)) {
+        if (rest.length === 0) return { real: next || "/", status: file };
+        if (this.#walkClock && file.type === "directory") own.passed.set(next, file);
         real = next;
         continue;
       }
@@ -137,7 +174,7 @@ export class Confinement {
       if (file.linkTarget.startsWith("/")) real = "";
       rest.unshift(...namesOf(file.linkTarget));
     }
-    return real || "/";
+    return { real: real || "/" };
   }
 
   async #isProc(directory: string, call: HostCall): Promise<boolean> {
@@ -176,7 +213,7 @@ export class Confinement {
         paths.add(await host.realPath(root) ?? root);
       }).map((done) => done.catch(unlessDenied)),
     );
-    return { paths, identities };
+    return { paths, identities, passed: new Map() };
   }
 }
 

@@ -11,11 +11,19 @@ import type { Core } from "./core.ts";
 
 /** Starts to serve files. `close` ends all transfers of this node's files. */
 export function startFetching({ node, common, resources }: Core): FetchService & { close(): void } {
-  const { trust, runtime: { host, ownPaths = () => [] } } = resources;
+  const { trust, runtime: { host, ownPaths = () => [], readSmallFiles } } = resources;
   const { clock, random, members, records } = common;
   const { peers } = node;
   const served = records("fetch.served");
-  const access = new FetchAccess({ trust, host, ownPaths, self: members.asTarget, served, clock });
+  const access = new FetchAccess({
+    trust,
+    host,
+    ownPaths,
+    self: members.asTarget,
+    served,
+    clock,
+    readSmallFiles,
+  });
   const server = new FileServer({
     ...common,
     access,

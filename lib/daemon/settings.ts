@@ -14,7 +14,7 @@ import type { HttpEngine, HttpEngineOptions } from "../runtime/http_engine.ts";
 import type { PageFiles } from "../runtime/page.ts";
 import { needsProcesses as needsProcessesFor } from "../trust/node_policy.ts";
 import type { TrustRuntime } from "../trust/trust.ts";
-import type { FolderThread, PieceFiles } from "../runtime/folders.ts";
+import type { FolderThread, PieceFiles, ReadSmallFiles } from "../runtime/folders.ts";
 
 /** The settings of one daemon, without those that `main.ts` turns into its runtime. */
 export type DaemonOptions = Omit<
@@ -36,6 +36,7 @@ export interface DaemonRuntime extends NodeRuntime, TrustRuntime, StateRuntime {
   /** The store of pieces of the node `name`; undefined without a state directory. */
   readonly pieceFiles?: (options: { name: string }) => PieceFiles | undefined;
   readonly folderThread?: FolderThread;
+  readonly readSmallFiles?: ReadSmallFiles;
   /** The command that writes a folder. */
   readonly folderWriter?: readonly string[];
   /** The variables of the daemon's environment that check files may use. */

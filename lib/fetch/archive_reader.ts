@@ -1,6 +1,7 @@
 /**
- * Reads a folder, or what matches a pattern, as one sequence of bytes (`lib/model/fetch_archive.ts`). Each
- * file is read as a single one is. A file that cannot be read fails the fetch, but not the other files.
+ * Reads a folder, or what matches a pattern, as one sequence of bytes (`lib/model/fetch_archive.ts`). Small
+ * files are read many at once. Any other file, and one that has changed since the listing, is read as a
+ * single one is. A file that cannot be read fails the fetch, but not the other files.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -15,11 +16,29 @@ import { OwnFileError } from "../checks/confined_host.ts";
 import { FOLDER_ENTRIES_MAX, joinEntryPath, splitEntryPath } from "../model/content.ts";
 import type { FetchEnd, WantedFile } from "../model/fetch.ts";
 import { type ArchiveRecord, encodeArchiveRecord } from "../model/fetch_archive.ts";
-import type { FileStatus, HostCall } from "../runtime/host.ts";
-import { FileReader, type ReadableHost } from "./file_reader.ts";
+import type { ReadSmallFiles, SmallFile } from "../runtime/folders.ts";
+import type { FileStatus, FileStatusCall, HostCall } from "../runtime/host.ts";
+import { FileReader, GENERATED, type ReadableHost } from "./file_reader.ts";
 
 /** A reason names this many files. */
 const NAMED_MAX = 3;
+/** Files up to this size are small. */
+const SMALL_MAX_BYTES = 256 * 1024;
+/** The small files that are read at once end with this number, or this size. */
+const [GROUP_FILES, GROUP_BYTES] = [2_000, 4 * 1024 * 1024];
+/** Fewer files cost less one by one than the start of their reader. */
+const GROUP_MIN_FILES = 8;
+
+/** The files of a member as one transfer may read them. The calls reject with `OwnFileError` for a file of the daemon. */
+export interface FetchedFiles {
+  hostFor(path: string): ReadableHost;
+  /** As `Host.fileStatus`, and the path without links if `readSmallFiles` may read it. */
+  locate(
+    path: string,
+    call: FileStatusCall,
+  ): Promise<{ readonly status?: FileStatus | undefined; readonly real?: string }>;
+  readonly readSmallFiles?: ReadSmallFiles | undefined;
+}
 
 /** A path on the member, and its path in the archive. */
 interface Listed {
@@ -27,14 +46,19 @@ interface Listed {
   readonly path: string;
 }
 
+interface ListedEntry extends Listed {
+  readonly isDirectory: boolean;
+  readonly small?: SmallFile | undefined;
+}
+
 /** One reading of several files. It has the interface of `FileReader`. */
 export class ArchiveReader {
-  readonly #hostFor: (path: string) => ReadableHost;
+  readonly #files: FetchedFiles;
   readonly #wanted: WantedFile;
   readonly #call: HostCall;
   readonly #isExcluded: (path: string) => boolean;
   readonly #hash = createHash("sha256");
-  readonly #listed: (Listed & { readonly isDirectory: boolean })[] = [];
+  readonly #listed: ListedEntry[] = [];
   /** The folders whose names were read, each with the test for the wanted ones. */
   readonly #folders = new Map<string, (name: string) => boolean>();
   readonly #failures: string[] = [];
@@ -51,11 +75,11 @@ export class ArchiveReader {
 
   /** Lists the files; `undefined` if nothing matches. Rejects with `HostError`. */
   static async open(
-    hostFor: (path: string) => ReadableHost,
+    files: FetchedFiles,
     wanted: WantedFile,
     call: HostCall,
   ): Promise<ArchiveReader | undefined> {
-    const reader = new ArchiveReader(hostFor, wanted, call);
+    const reader = new ArchiveReader(files, wanted, call);
     await reader.#list();
     await reader.#noteUndecodable();
     const isEmpty = reader.#listed.length + reader.#failures.length + reader.#notes.length === 0;
@@ -63,8 +87,8 @@ export class ArchiveReader {
   }
 
   /** Made by `open`. */
-  constructor(hostFor: (path: string) => ReadableHost, wanted: WantedFile, call: HostCall) {
-    this.#hostFor = hostFor;
+  constructor(files: FetchedFiles, wanted: WantedFile, call: HostCall) {
+    this.#files = files;
     this.#wanted = wanted;
     this.#call = call;
     this.#isExcluded = compileExclusions(wanted.exclude ?? []);
@@ -106,7 +130,7 @@ export class ArchiveReader {
     for (const pattern of names) {
       const next: Listed[] = [];
       for (const { from, path } of found) {
-        const isDirectory = (await this.#status(from, true))?.type === "directory";
+        const isDirectory = (await this.#locate(from, true))?.status?.type === "directory";
         const isWanted = (name: string) =>
           (!name.startsWith(".") || pattern.startsWith(".")) && matchesName(pattern, name) &&
           !this.#isExcluded(joinEntryPath(path, name));
@@ -121,13 +145,20 @@ export class ArchiveReader {
 
   /** `inner` is the path that exclusions see. Only a link that was named or matched is followed. */
   async #visit({ from, path }: Listed, inner: string, follow = inner === ""): Promise<void> {
-    const status = await this.#status(from, follow);
+    const { status, real } = await this.#locate(from, follow) ?? {};
     if (status === undefined) return;
     const isDirectory = status.type === "directory";
     if (!isDirectory && status.type !== "file") {
       return void this.#notes.push(`${from} is a ${status.type}, and is left out`);
     }
-    this.#listed.push({ from, path, isDirectory });
+    const isSmall = !isDirectory && status.sizeBytes <= SMALL_MAX_BYTES && real !== undefined &&
+      !GENERATED.test(real);
+    this.#listed.push({
+      from,
+      path,
+      isDirectory,
+      small: isSmall ? { path: real, status } : undefined,
+    });
     if (!isDirectory) return this.#requireRoom(this.#listedBytes += status.sizeBytes);
     const isWanted = (name: string) => !this.#isExcluded(joinEntryPath(inner, name));
     for (const name of await this.#names(from, isWanted)) {
@@ -136,7 +167,7 @@ export class ArchiveReader {
     }
   }
 
-  async #status(path: string, follow: boolean): Promise<FileStatus | undefined> {
+  async #locate(path: string, follow: boolean) {
     if (++this.#looks > FOLDER_ENTRIES_MAX + 1) {
       throw new HostError(
         `${this.#wanted.path} has over ${FOLDER_ENTRIES_MAX} entries: name fewer`,
@@ -144,12 +175,12 @@ export class ArchiveReader {
     }
     return await this.#attempt(
       path,
-      this.#hostFor(path).fileStatus(path, { ...this.#call, follow }),
+      this.#files.locate(path, { ...this.#call, follow }),
     );
   }
 
   async #names(path: string, isWanted: (name: string) => boolean): Promise<string[]> {
-    const names = await this.#attempt(path, this.#hostFor(path).list(path, this.#call));
+    const names = await this.#attempt(path, this.#files.hostFor(path).list(path, this.#call));
     if (names !== undefined) this.#folders.set(path, isWanted);
     return names?.filter(isWanted).sort() ?? [];
   }
@@ -159,7 +190,7 @@ export class ArchiveReader {
     const { path: whole } = this.#wanted;
     const finding = findUndecodablePaths(
       this.#folders.keys(),
-      (script, args) => this.#hostFor(whole).inspect(script, { ...this.#call, args }),
+      (script, args) => this.#files.hostFor(whole).inspect(script, { ...this.#call, args }),
     );
     for (const path of await this.#attempt(whole, finding) ?? []) {
       const { folder, name } = splitEntryPath(path);
@@ -171,12 +202,24 @@ export class ArchiveReader {
   async *#readAll(): AsyncGenerator<ArchiveRecord, void, undefined> {
     const { maxBytes } = this.#wanted;
     let bytes = 0;
-    for (const { from, path, isDirectory } of this.#listed) {
+    let copies = new Map<SmallFile, Uint8Array | undefined>();
+    for (const [index, { from, path, isDirectory, small }] of this.#listed.entries()) {
       if (isDirectory) {
         yield { type: "directory", path };
         continue;
       }
-      const opening = FileReader.open(this.#hostFor(from), { path: from, maxBytes }, this.#call);
+      if (small && !copies.has(small)) copies = await this.#readSmallFiles(index);
+      const copy = small && copies.get(small);
+      if (copy !== undefined) {
+        this.#requireRoom(bytes += copy.length);
+        yield* makeRecords(path, copy, small!.status);
+        continue;
+      }
+      const opening = FileReader.open(
+        this.#files.hostFor(from),
+        { path: from, maxBytes },
+        this.#call,
+      );
       const file = this.#file = await this.#attempt(
         from,
         opening.then((file) => {
@@ -200,6 +243,21 @@ export class ArchiveReader {
     }
   }
 
+  /** Reads the next small files, from this place of the listing on. */
+  async #readSmallFiles(start: number): Promise<Map<SmallFile, Uint8Array | undefined>> {
+    const group: SmallFile[] = [];
+    let bytes = 0;
+    for (const { small } of this.#listed.slice(start, start + GROUP_FILES)) {
+      if (small === undefined) continue;
+      group.push(small);
+      if ((bytes += small.status.sizeBytes) >= GROUP_BYTES) break;
+    }
+    const copies = group.length < GROUP_MIN_FILES
+      ? []
+      : await this.#files.readSmallFiles?.(group, this.#call.signal);
+    return new Map(group.map((file, index) => [file, copies?.[index]]));
+  }
+
   #requireRoom(bytes: number): void {
     const { path, maxBytes } = this.#wanted;
     if (bytes <= maxBytes) return;
@@ -221,4 +279,18 @@ export class ArchiveReader {
       return undefined;
     }
   }
+}
+
+/** The records of a file that has been read whole. */
+function makeRecords(
+  path: string,
+  data: Uint8Array,
+  { modifiedMs = -1 }: FileStatus,
+): ArchiveRecord[] {
+  const sha256 = createHash("sha256").update(data).digest("hex");
+  return [
+    { type: "file", path },
+    { type: "data", data },
+    { type: "end", end: { status: "fetched", sha256, ...(modifiedMs >= 0 && { modifiedMs }) } },
+  ];
 }

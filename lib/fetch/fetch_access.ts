@@ -8,11 +8,12 @@ import { quoteWord } from "../base/quote.ts";
 import { Confinement } from "../checks/confined_host.ts";
 import type { Batch } from "../model/batch.ts";
 import { matchesTarget, type TargetedMember } from "../model/target.ts";
+import type { ReadSmallFiles } from "../runtime/folders.ts";
 import type { Host } from "../runtime/host.ts";
 import { readRecord, type Records } from "../runtime/records.ts";
 import type { Clock } from "../runtime/runtime.ts";
 import type { Trust } from "../trust/trust.ts";
-import type { ReadableHost } from "./file_reader.ts";
+import type { FetchedFiles } from "./archive_reader.ts";
 
 /** Options of `FetchAccess`. */
 export interface FetchAccessOptions {
@@ -25,18 +26,17 @@ export interface FetchAccessOptions {
   /** The signed orders that were served, until they expire. */
   readonly served: Records;
   readonly clock: Clock;
+  readonly readSmallFiles?: ReadSmallFiles | undefined;
 }
 
 /** Decides on the fetches of one node. */
 export class FetchAccess {
   readonly #options: FetchAccessOptions;
-  readonly #confined: Host;
   /** The keys that are being written to `served`. */
   readonly #storing = new Set<string>();
 
   constructor(options: FetchAccessOptions) {
     this.#options = options;
-    this.#confined = new Confinement(options.host, options.ownPaths).hostFor(["/"]);
   }
 
   /**
@@ -54,10 +54,20 @@ export class FetchAccess {
     return await this.#useOnce(order) ? undefined : "this node has served the signed order before";
   }
 
-  /** The host on which to read a path. Its calls reject with `OwnFileError` for a file of the daemon. */
-  hostFor(path: string): ReadableHost {
-    const { trust, host } = this.#options;
-    return path.replace(/\.\d+$/, "") === trust.auditPath ? host : this.#confined;
+  /** The files for one transfer. */
+  startReading(): FetchedFiles {
+    const { trust, host, ownPaths, clock, readSmallFiles } = this.#options;
+    const confinement = new Confinement(host, ownPaths, clock);
+    const confined = confinement.hostFor(["/"]);
+    const isAuditLog = (path: string) => path.replace(/\.\d+$/, "") === trust.auditPath;
+    return {
+      hostFor: (path) => isAuditLog(path) ? host : confined,
+      locate: async (path, call) =>
+        isAuditLog(path)
+          ? { status: await host.fileStatus(path, call) }
+          : await confinement.locate(path, call),
+      readSmallFiles,
+    };
   }
 
   /** Remembers an order, also over a restart. False if it was known. */

@@ -19,7 +19,7 @@ const BLOCK_BYTES = 256 * 1024;
 /** How often a file is opened if it is replaced at that moment. */
 const OPEN_ATTEMPTS = 3;
 /** The sizes of these files say nothing about their content. */
-const GENERATED = /^\/(proc|sys)\//;
+export const GENERATED: RegExp = /^\/(proc|sys)\//;
 
 /** One reading of a file, block by block. Its methods reject with `HostError`. */
 export class FileReader {

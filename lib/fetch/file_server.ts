@@ -47,7 +47,7 @@ export interface FileServerOptions {
   readonly calls: Pick<PeerCalls, "serve">;
   readonly bulk: Pick<BulkService, "serve">;
   readonly timers: Timers;
-  readonly access: Pick<FetchAccess, "refusal" | "hostFor">;
+  readonly access: Pick<FetchAccess, "refusal" | "startReading">;
   readonly auditOf: (order: Batch, path: string) => FetchAudit;
 }
 
@@ -164,11 +164,12 @@ class Transfer {
     if (signal.aborted) return;
     this.#audit.starting();
     this.#owesRecord = true;
-    const [host, { isPattern }] = [access.hostFor(path), this.#wanted];
+    const files = access.startReading();
+    const [host, { isPattern }] = [files.hostFor(path), this.#wanted];
     const isArchive = this.#takesArchive &&
       (isPattern || (await host.fileStatus(path, { signal }))?.type === "directory");
     this.#reader = isArchive
-      ? await ArchiveReader.open((each) => access.hostFor(each), this.#wanted, { signal })
+      ? await ArchiveReader.open(files, this.#wanted, { signal })
       : await FileReader.open(host, this.#wanted, { signal });
     const missing = isPattern ? `nothing matches ${path}` : `${path} does not exist`;
     if (this.#reader === undefined) this.#stop(failed("missing", missing));

@@ -72,6 +72,21 @@ export interface FolderThread {
   ): Promise<unknown>;
 }
 
+/** A regular file by its path without links, and as it was listed. */
+export interface SmallFile {
+  readonly path: string;
+  readonly status: FileStatus;
+}
+
+/**
+ * Reads files, each whole. A file that has changed since it was listed, or cannot be read
+ * in this way, has no bytes in the result. Never rejects.
+ */
+export type ReadSmallFiles = (
+  files: readonly SmallFile[],
+  signal: AbortSignal | undefined,
+) => Promise<readonly (Uint8Array | undefined)[]>;
+
 /** The files of a store of pieces, by name. The methods reject with `HostError`. */
 export interface PieceFiles {
   /** An absolute path. It is created with the first piece. */

@@ -68,6 +68,8 @@ export interface HelperOptions {
   readonly args?: readonly string[];
   /** Variables of its environment, which other users cannot see. */
   readonly variables?: Readonly<Record<string, string>>;
+  /** Its stdin. Default: none. */
+  readonly input?: Uint8Array;
   /** The programs that it needs: if one is missing, it does not run, and the error names that one. */
   readonly programs?: readonly string[];
   /** Default: 20 s. */
@@ -122,10 +124,17 @@ export async function runHelper(script: string, options: HelperOptions): Promise
  */
 export function spawnHelper(
   script: string,
-  { args = [], variables = {} }: Pick<HelperOptions, "args" | "variables">,
+  { args = [], variables = {}, input }: Pick<HelperOptions, "args" | "variables" | "input">,
 ): Deno.ChildProcess {
   const env = { ...ENVIRONMENT, ...variables, GOSSIPCHECK_HELPER: script };
-  return spawnSession(argumentsOf(args), { ...IN_ROOT, env, stdin: "null" });
+  const child = spawnSession(argumentsOf(args), {
+    ...IN_ROOT,
+    env,
+    stdin: input ? "piped" : "null",
+  });
+  // A script that does not read all of it says so by its output or status.
+  if (input) ReadableStream.from([input]).pipeTo(child.stdin).catch(() => {});
+  return child;
 }
 
 /**

@@ -1,6 +1,12 @@
 /** `gcheck fetch` of folders and patterns, on real daemons. */
 import { assertEquals, assertMatch } from "@std/assert";
+import { READ_FILES } from "../../../lib/base/called_program.ts";
+import { fileStatusOf } from "../../../lib/deno/host/file_status.ts";
+import { readSmallFilesBy } from "../../../lib/deno/storage/small_files.ts";
 import { withCluster } from "../../support/cluster.ts";
+import { mustRun } from "../../support/process.ts";
+import { commandOf } from "../../support/programs.ts";
+import { inTemporaryFolder } from "../../support/temporary_folder.ts";
 import { describeTree, put, putRawName, randomBytes } from "../../support/trees.ts";
 
 Deno.test("fetch brings a folder or a pattern, and nothing of the daemon", () =>
@@ -44,4 +50,47 @@ Deno.test("fetch brings a folder or a pattern, and nothing of the daemon", () =>
     assertEquals(paths("latin/n01/b"), "error.log old.gz");
     assertMatch(await fetch("log/b/*.log", "latin"), /^0 /);
     assertMatch(await fetch("log/b", "latin", "-exclude", "caf*"), /^0 /);
+  }));
+
+Deno.test("fetch brings many small files with their times, and none that is the daemon's", () =>
+  withCluster({ size: 1 }, async (cluster) => {
+    const at = (name: string) => cluster.path(name);
+    for (let index = 0; index < 60; index++) {
+      put(at(`etc/${index % 3}/${index}\n.conf`), randomBytes(index * 5_000), 0o600);
+    }
+    Deno.utimeSync(at("etc/1/1\n.conf"), 1_000, 1_000);
+    const wanted = describeTree(at("etc/1"));
+    const [name] = cluster.names;
+    Deno.linkSync(at(`state/${name}/token`), at("etc/1/token"));
+    Deno.symlinkSync("etc", at("current"));
+    const { code, stdout } = await cluster.origin.gcheck(["fetch", at("current"), at("got")]);
+    assertMatch(`${code} ${stdout}`, /^1 [^]*token is the daemon's own/);
+    assertEquals(describeTree(at(`got/${name}/current/1`)), wanted);
+    assertEquals(describeTree(at(`got/${name}/current/2`)), describeTree(at("etc/2")));
+    assertEquals(Deno.statSync(at(`got/${name}/current/1/1\n.conf`)).mtime, new Date(1_000_000));
+  }));
+
+Deno.test("the reader of small files leaves out what is not as it was listed", () =>
+  inTemporaryFolder(async (folder) => {
+    const at = (name: string) => `${Deno.realPathSync(folder)}/${name}`;
+    const names = ["kept", "linked/file", "grown", "rewritten", "replaced", "pipe", "gone", "last"];
+    for (const name of names) put(at(name), name);
+    const files = names.map((name) => ({
+      path: at(name),
+      status: fileStatusOf(Deno.statSync(at(name))),
+    }));
+    Deno.renameSync(at("linked"), at("elsewhere"));
+    Deno.symlinkSync("elsewhere", at("linked"));
+    Deno.writeTextFileSync(at("grown"), "!", { append: true });
+    Deno.utimeSync(at("rewritten"), 1_000, 1_000);
+    await mustRun({
+      program: "/bin/sh",
+      args: ["-c", "cp -p replaced new && mv new replaced && rm pipe gone && mkfifo pipe"],
+      directory: folder,
+    });
+    const { program, args, directory = "." } = commandOf("gossipcheckd", [READ_FILES]);
+    const read = readSmallFilesBy(["env", "-C", Deno.realPathSync(directory), program, ...args]);
+    const copies = (await read(files, undefined)).filter((copy) => copy !== undefined);
+    assertEquals(copies.map((copy) => new TextDecoder().decode(copy)), ["kept", "last"]);
+    assertEquals(await readSmallFilesBy(["false"])(files, undefined), []);
   }));

@@ -1,0 +1,99 @@
+/**
+ * Both ends of the helper process that reads many small files for `gcheck fetch`. It is the daemon's own
+ * program, since it needs the C library, which a daemon has given up.
+ *
+ * A user of the host may replace any name of a path by a link meanwhile. So a file is first pinned with
+ * `O_PATH`, which does not open it, and is read only if the kernel names it by the expected path.
+ *
+ * The helper gets the files as JSON. For each it prints the byte 1 and the content, or the byte 0.
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import { concat } from "@std/bytes";
+import { HostError } from "../../base/errors.ts";
+import { encodeUtf8 } from "../../base/utf8.ts";
+import type { ReadSmallFiles, SmallFile } from "../../runtime/folders.ts";
+import { fileStatusOf } from "../host/file_status.ts";
+import { runHelper } from "../host/helper.ts";
+import { openCLibrary } from "../startup/c_library.ts";
+
+const SYMBOLS = {
+  open: { parameters: ["buffer", "i32"], result: "i32" },
+  readlink: { parameters: ["buffer", "buffer", "u32"], result: "i32" },
+  read: { parameters: ["i32", "buffer", "u32"], result: "i32" },
+  close: { parameters: ["i32"], result: "i32" },
+} as const;
+
+const [O_NONBLOCK, O_CLOEXEC, O_PATH] = [0o4000, 0o2000000, 0o10000000];
+const [LEFT_OUT, COPIED] = [0, 1];
+
+type Calls = NonNullable<ReturnType<typeof openCLibrary<typeof SYMBOLS>>>;
+
+/** `ReadSmallFiles` by a command that calls `runSmallFileReader`. */
+export function readSmallFilesBy(command: readonly string[]): ReadSmallFiles {
+  return async (files, signal) => {
+    const outputLimitBytes = files.reduce((sum, { status }) => sum + 1 + status.sizeBytes, 0);
+    const input = encodeUtf8(JSON.stringify(files));
+    try {
+      const options = { args: command, input, outputLimitBytes, ...(signal && { signal }) };
+      const { code, stdout } = await runHelper('"$@"', options);
+      let at = 0;
+      return code !== 0
+        ? []
+        : files.map(({ status }) =>
+          stdout[at++] === COPIED ? stdout.slice(at, at += status.sizeBytes) : undefined
+        );
+    } catch (error) {
+      if (error instanceof HostError) return [];
+      throw error;
+    }
+  };
+}
+
+/** The helper: answers the request in stdin, and exits. */
+export async function runSmallFileReader(): Promise<never> {
+  const calls = openCLibrary(SYMBOLS);
+  for (const name of ["ffi", "net", "run", "write"] as const) Deno.permissions.revokeSync({ name });
+  const files: SmallFile[] = await new Response(Deno.stdin.readable).json();
+  const output = concat(files.flatMap((file) => {
+    const data = calls && copyFile(calls, file);
+    return data ? [Uint8Array.of(COPIED), data] : [Uint8Array.of(LEFT_OUT)];
+  }));
+  for (let at = 0; at < output.length;) at += await Deno.stdout.write(output.subarray(at));
+  Deno.exit(0);
+}
+
+/** Undefined unless the file is as it was listed. */
+function copyFile(calls: Calls, { path, status }: SmallFile): Uint8Array | undefined {
+  try {
+    const data = readAtRealPath(calls, path, status.sizeBytes);
+    const after = fileStatusOf(Deno.lstatSync(path));
+    const isUnchanged = after.identity === status.identity && after.sizeBytes === data?.length &&
+      after.modifiedMs === status.modifiedMs;
+    return isUnchanged ? data : undefined;
+  } catch {
+    // The daemon reads it by itself, and reports why it cannot.
+    return undefined;
+  }
+}
+
+/** Undefined unless the path has no link, and the file has this size. */
+function readAtRealPath(calls: Calls, path: string, sizeBytes: number): Uint8Array | undefined {
+  const name = Buffer.from(`${path}\0`);
+  const pinned = calls.open(name, O_PATH | O_CLOEXEC);
+  if (pinned < 0) return undefined;
+  let opened = -1;
+  try {
+    const [link, real] = [Buffer.from(`/proc/self/fd/${pinned}\0`), Buffer.alloc(name.length)];
+    const length = calls.readlink(link, real, real.length);
+    if (length !== name.length - 1 || !real.equals(name)) return undefined;
+    // Waits neither for the writer of a FIFO nor for the holder of a lease.
+    opened = calls.open(link, O_NONBLOCK | O_CLOEXEC);
+    const data = new Uint8Array(sizeBytes + 1);
+    const isWhole = opened >= 0 && calls.read(opened, data, data.length) === sizeBytes;
+    return isWhole ? data.subarray(0, sizeBytes) : undefined;
+  } finally {
+    if (opened >= 0) calls.close(opened);
+    calls.close(pinned);
+  }
+}
