@@ -5,13 +5,15 @@
 import { indexOfNeedle } from "@std/bytes";
 import type { Batch } from "../model/batch.ts";
 import { type BodySummary, readBody, summaryOf } from "../model/body.ts";
+import { allPassed } from "../model/check.ts";
 import { type BatchDescription, describeBatch } from "../model/description.ts";
 import { type BatchId, issueTimeOf } from "../model/id.ts";
 import { type MemberProgress, owedMembers } from "../model/progress.ts";
 import { decodeReport } from "../model/report.ts";
 import { matchesNames } from "../model/node_patterns.ts";
 import { matchesTarget } from "../model/target.ts";
-import { nodeResults } from "../status/node_results.ts";
+import { compareOutputs } from "../status/compared_outputs.ts";
+import { type NodeResults, nodeResults } from "../status/node_results.ts";
 import type { BatchInfo, BatchState } from "../status/read_model.ts";
 import { verdictCounts } from "../status/verdict.ts";
 import { WireError } from "../base/errors.ts";
@@ -132,6 +134,7 @@ export class BatchCatalog {
       expiresAtMs: batch?.expiresAtMs,
       signer: description && signerOf(description),
       command: description?.command,
+      isCompared: description?.isCompared,
       sender: description?.sender,
       rollout: collection?.rollout && rolloutStanding(collection.members, collection.rollout),
     };
@@ -160,7 +163,9 @@ export class BatchCatalog {
     nodes: readonly string[] | undefined,
   ): NonNullable<BatchInfo["counts"]> {
     const isCounted = (name: string) => nodes === undefined || matchesNames(nodes, name);
-    const parts = [...members].filter(([name]) => isCounted(name)).map(([, part]) => part);
+    const parts = [...this.state(batchId).isCompared ? withComparison(members) : members].filter((
+      [name],
+    ) => isCounted(name)).map(([, part]) => part);
     const inState = (state: MemberProgress["state"]) =>
       parts.filter((part) => part.state === state).length;
     return {
@@ -238,6 +243,37 @@ function hasActedInVain(progress: MemberProgress): boolean {
   const hasActed = HAS_ACTED.get(report) ?? search();
   HAS_ACTED.set(report, hasActed);
   return hasActed;
+}
+
+/** By report: its results without the text of their outputs. Each report is decoded once. */
+const DIGESTED = new WeakMap<Uint8Array, NodeResults>();
+
+/** The members of a `run -same`, of which those that differ have not passed. */
+function withComparison(
+  members: ReadonlyMap<string, MemberProgress>,
+): ReadonlyMap<string, MemberProgress> {
+  const answered = [...members].flatMap(([node, progress]) => {
+    if (progress.state !== "done") return [];
+    const digested = DIGESTED.get(progress.report) ?? dropTexts(nodeResults({ node, ...progress }));
+    DIGESTED.set(progress.report, digested);
+    return { ...digested, node };
+  });
+  const [compare, compared] = [compareOutputs(answered), new Map(members)];
+  for (const each of answered) {
+    const progress = members.get(each.node)!;
+    if (each.state !== "done" || progress.state !== "done" || allPassed(compare(each))) continue;
+    compared.set(each.node, { ...progress, passed: false });
+  }
+  return compared;
+}
+
+function dropTexts(node: NodeResults): NodeResults {
+  if (node.state !== "done") return node;
+  const results = node.results.map(({ output, ...result }) => {
+    const { digest, status } = output ?? {};
+    return { ...result, output: digest ? { text: "", droppedBytes: 1, digest, status } : output };
+  });
+  return { ...node, results };
 }
 
 function shown(

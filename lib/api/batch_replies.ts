@@ -9,8 +9,20 @@ import { nodeResults } from "../status/node_results.ts";
 import type { ArrivedResults } from "../status/report_format.ts";
 import type { Reply } from "./protocol.ts";
 
-/** Adds a reply to a `check` or `results` request to the report. Returns the results that are new. */
-export function addReply(builder: ReportBuilder, reply: Reply): ArrivedResults[] {
+/**
+ * Adds a reply to a `check` or `results` request to the report; with `nodes`, only the members that
+ * these names or patterns select. Returns the results that are new and final.
+ */
+export function addReply(
+  builder: ReportBuilder,
+  whole: Reply,
+  nodes?: readonly string[],
+): ArrivedResults[] {
+  const reply = nodes ? replyAbout(nodes, whole) : whole;
+  if (nodes && builder.isCompared && whole.type === "progress") {
+    const others = whole.members.filter(({ node }) => !matchesNames(nodes, node));
+    for (const each of others) builder.addVoter(nodeResults(each));
+  }
   if (reply.type === "accepted") {
     builder.batchId = reply.batchId;
     builder.expect(reply.nodes);
@@ -19,14 +31,14 @@ export function addReply(builder: ReportBuilder, reply: Reply): ArrivedResults[]
   if (reply.type !== "progress") return [];
   return reply.members.map(nodeResults).flatMap((progress) => {
     const results = builder.update(progress);
-    if (results === undefined || progress.state !== "done") return [];
+    if (results === undefined || progress.state !== "done" || builder.isCompared) return [];
     const { node, provisional } = progress;
     return [{ batchId: builder.batchId, node, results, provisional }];
   });
 }
 
 /** A reply to a `results` request, with only the members that the names or patterns select. */
-export function replyAbout(nodes: readonly string[], reply: Reply): Reply {
+function replyAbout(nodes: readonly string[], reply: Reply): Reply {
   const isSelected = (name: string) => matchesNames(nodes, name);
   if (reply.type === "accepted") return { ...reply, nodes: reply.nodes.filter(isSelected) };
   if (reply.type === "progress") {

@@ -169,6 +169,7 @@ export const STATE_FIELDS: Fields<BatchState> = {
   partial: optional(boolean),
   originUnreached: optional(boolean),
   command: optional(FREE_TEXT),
+  isCompared: optional(boolean),
   sender: optional(SENDER),
   held: optional(boolean),
   target: TARGET,

@@ -35,7 +35,8 @@ export interface Shape {
 }
 
 const BATCH: Required<Shape> = {
-  open: "origin partial originUnreached held expiresAtMs cancelled signer left unjoinedPeers",
+  open: "origin partial originUnreached held expiresAtMs cancelled signer left unjoinedPeers " +
+    "isCompared",
   parts: { sender: "Author", target: "Target", rollout: "Rollout", conflicts: "Conflict" },
   admin: { command: "passwords" },
 };
@@ -138,7 +139,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   RunState: {
     open: "schedule atMs durationMs omitted outcomes provisional isRestored awaitsTurn criticals",
     parts: { version: "Version", counts: "RunCounts", checks: "CheckState" },
-    admin: { compared: "all" },
+    admin: { compared: "all", jobSinceS: "all" },
   },
   RunCounts: { open: "pass repaired warning fail error skipped" },
   CheckState: {

@@ -71,6 +71,7 @@ export function startWatching(
     self: common.members.asTarget,
     unjoinedPeers: () => node.unjoinedPeers().map(formatPeer),
     drainOf: (member) => drains.status(member),
+    isInMaintenance: () => drains.status(name)?.isChanging || silences.own("drain").length > 0,
     heldBy: () => rechecks.heldBy(),
     isRollingOut: () => node.dissemination.isRollingOut(),
     accepted: () => silences.own("accept"),

@@ -90,10 +90,12 @@ export const RUN_STATE: Codec<RunState> = row<RunState>({
       sinceS: count(),
       runs: count(),
       settling: count(),
+      vote: optional(text({ max: SAME_VALUE_MAX_BYTES })),
     }),
     CHECKS_MAX,
   )),
   criticals: optional(bytes({ max: CHECKS_MAX })),
+  jobSinceS: optional(count()),
 });
 
 /** One repair. */

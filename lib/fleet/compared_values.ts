@@ -4,8 +4,8 @@
  */
 import type { Clock } from "../runtime/runtime.ts";
 import { comparedKey } from "../status/fleet/differences.ts";
-import type { ComparedValue } from "../status/fleet_model.ts";
-import type { ScheduleInfo, ScheduleRan } from "../status/schedule_model.ts";
+import type { ComparedValue, OwnState, RunState } from "../status/fleet_model.ts";
+import type { ScheduleInfo, ScheduleRan, ScheduleView } from "../status/schedule_model.ts";
 
 /** The time that a run and its summary may take, beyond the interval of its schedule. */
 const RUN_MARGIN_MS = 30_000;
@@ -14,27 +14,60 @@ const RUN_MARGIN_MS = 30_000;
  * The values after a run. A new value settles for `alertAfter` runs, and after a change for at least
  * two, since the other members run at other times. One that changes again and again does not settle
  * anew, or it would never alert.
+ *
+ * A member in maintenance keeps the vote that it had before, whatever it finds.
  */
 export function nextCompared(
   last: readonly ComparedValue[] = [],
   { results, repeated, atMs }: Pick<ScheduleRan, "results" | "repeated" | "atMs">,
-  alertAfter = 1,
+  { alertAfter = 1, isInMaintenance = false } = {},
 ): ComparedValue[] {
   const steadyRuns = Math.max(2, alertAfter);
   const sinceS = Math.floor(atMs / 1_000);
   return results.flatMap(({ check, compared: value }) => {
-    if (value === undefined) return [];
+    if (value === undefined && !isInMaintenance) return [];
     const key = comparedKey(check);
     const before = last.find((each) => each.key === key);
+    if (value === undefined) return before ?? [];
     if (before === undefined) return { key, value, sinceS, runs: 1, settling: alertAfter - 1 };
     if (repeated?.has(check)) return before;
     const settling = Math.max(0, before.settling - 1);
+    const { vote = before.value } = before;
+    const found = { key, value, ...(isInMaintenance && vote !== value && { vote }) };
     if (before.value === value) {
-      return { ...before, runs: Math.min(before.runs + 1, steadyRuns), settling };
+      const runs = Math.min(before.runs + 1, steadyRuns);
+      return { ...found, sinceS: before.sinceS, runs, settling };
     }
     const wasSteady = before.runs >= steadyRuns;
-    return { key, value, sinceS, runs: 1, settling: wasSteady ? steadyRuns - 1 : settling };
+    return { ...found, sinceS, runs: 1, settling: wasSteady ? steadyRuns - 1 : settling };
   });
+}
+
+/** Marks the compared values that a job on this node is about to change, or may have changed. */
+export class OwnJobs {
+  readonly #schedules: Pick<ScheduleView, "findJobStartMs">;
+  readonly #clock: Clock;
+  /** The last time at which a job had work here, and the start of its run; in Unix milliseconds. */
+  #last = { startMs: 0, endMs: -Infinity, isOver: true };
+
+  constructor(schedules: Pick<ScheduleView, "findJobStartMs">, clock: Clock) {
+    this.#schedules = schedules;
+    this.#clock = clock;
+  }
+
+  /** The runs of a state, with `jobSinceS`. */
+  mark({ runs, repairing }: Pick<OwnState, "runs" | "repairing">): readonly RunState[] {
+    if (!runs.some(({ compared }) => compared)) return runs;
+    const starts = [...runs.filter(({ awaitsTurn }) => awaitsTurn), ...repairing]
+      .flatMap(({ schedule }) => this.#schedules.findJobStartMs(schedule) ?? []);
+    const [isOver, endMs] = [starts.length === 0, this.#clock.wallMs()];
+    if (!isOver) this.#last = { startMs: Math.min(...starts), endMs, isOver };
+    else if (!this.#last.isOver) this.#last = { ...this.#last, endMs, isOver };
+    const jobSinceS = Math.floor(this.#last.startMs / 1_000);
+    return runs.map((run) =>
+      run.compared && run.atMs <= this.#last.endMs ? { ...run, jobSinceS } : run
+    );
+  }
 }
 
 /** Which schedules with `same` may show a roll-out of which this node is the origin. */

@@ -36,7 +36,7 @@ import { BARS, gatherAvailability, ownBars } from "./availability.ts";
 import { withAccepted } from "../status/fleet/accepted.ts";
 import { SUMMARY } from "./codec.ts";
 import { Collector } from "./collector.ts";
-import { OwnRollouts } from "./compared_values.ts";
+import { OwnJobs, OwnRollouts } from "./compared_values.ts";
 import { CrashLoops } from "./crash_loops.ts";
 import { checksPage, Details, fetchChecks } from "./details.ts";
 import { Detour } from "./detour.ts";
@@ -85,6 +85,8 @@ export interface FleetOptions extends Runtime {
   readonly heldBy?: () => readonly string[];
   /** Whether a roll-out of which this node is the origin is under way. Default: none is. */
   readonly isRollingOut?: () => boolean;
+  /** Whether this node is in maintenance, or drained for a change. Default: it is not. */
+  readonly isInMaintenance?: () => boolean;
   /** The drain of a member by a roll-out. Default: none. */
   readonly drainOf?: (member: string) => Drain | undefined;
   readonly schedules: ScheduleView;
@@ -107,6 +109,7 @@ export class Fleet implements FleetView {
   readonly #table: MemberTable;
   readonly #details: Details;
   readonly #rollouts: OwnRollouts;
+  readonly #jobs: OwnJobs;
   readonly #startMs: number;
   /** When this session has seen members fail or leave, by the monotonic clock. */
   readonly #down = new Map<string, number>();
@@ -140,6 +143,7 @@ export class Fleet implements FleetView {
       overdueAfterMs: (schedule, lastRunMs) => schedules.overdueAfterMs(schedule, lastRunMs),
       hasMissedRun: (schedule, atMs) => schedules.hasMissedRun(schedule, atMs),
       isJobOverdue: (schedule) => schedules.isJobOverdue(schedule),
+      isInMaintenance: options.isInMaintenance,
       record: (event) => this.#log.append(event),
     });
     this.#collector = new Collector(session, records("fleet.summaries"), clock);
@@ -158,6 +162,7 @@ export class Fleet implements FleetView {
       ownStamp: () => this.#publisher.stamp,
     });
     this.#rollouts = new OwnRollouts(options.isRollingOut ?? (() => false), clock);
+    this.#jobs = new OwnJobs(schedules, clock);
     this.#details = new Details(calls, timers);
     calls.serve(PUBLISH, (publication, from) => {
       this.#collector.receive(from, publication);
@@ -225,7 +230,7 @@ export class Fleet implements FleetView {
   /** This node, with all its checks. */
   own(): OwnState {
     const state = this.#own.state();
-    const counting = dropWithdrawn(state.runs, [...this.#schedules.values()]);
+    const counting = dropWithdrawn(this.#jobs.mark(state), [...this.#schedules.values()]);
     const runs = withAccepted(counting, this.#name, this.#options.accepted());
     // A member without findings has nothing to hold, so a silence of all members causes few summaries.
     const hasFindings = state.overdue.length > 0 ||

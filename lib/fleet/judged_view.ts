@@ -5,7 +5,13 @@
  */
 import type { FleetStatus, FleetView, MemberStatus, RunState } from "../status/fleet_model.ts";
 import { type FleetVerdict, isJudgedAcross, judgeFleet } from "../status/fleet/fleet_verdict.ts";
-import { excuseFailures, excuseResult } from "../status/outcomes.ts";
+import {
+  excuseFailures,
+  excuseResult,
+  isCritical,
+  lowerFailures,
+  lowerResult,
+} from "../status/outcomes.ts";
 import { isStagedVersion, scheduleOn, type ScheduleView } from "../status/schedule_model.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
 import { judgeStanding, withDrain } from "./standing.ts";
@@ -46,15 +52,18 @@ function showRun(node: string, own: RunState, verdict: FleetVerdict): RunState {
   const info = verdict.status.schedules.find(({ name }) => name === run.schedule);
   if (info?.failWhen === undefined) return run;
   const checks = verdict.checks(run.schedule);
-  return excuseFailures(run, { info, as: "tolerated" }, (check) => checks.get(check)?.tolerated);
+  const graded = lowerFailures(run, info, (check) => checks.get(check)?.lowered);
+  return excuseFailures(graded, { info, as: "tolerated" }, (check) => checks.get(check)?.tolerated);
 }
 
 function showMember(member: MemberStatus, verdict: FleetVerdict): MemberStatus {
   const runs = member.runs.map((run) => showRun(member.name, run, verdict));
   const repairing = member.repairing.map((repair) => {
-    const why = verdict.checks(repair.schedule).get(repair.result.check)?.tolerated;
-    if (why === undefined) return repair;
-    return { ...repair, result: excuseResult(repair.result, "tolerated", why) };
+    const { schedule, result } = repair;
+    const { tolerated, lowered } = verdict.checks(schedule).get(result.check) ?? {};
+    if (tolerated) return { ...repair, result: excuseResult(result, "tolerated", tolerated) };
+    if (!lowered || !isCritical(result.outcome)) return repair;
+    return { ...repair, result: lowerResult(result, lowered) };
   });
   const shown = { ...member, runs: runs.map(withoutCompared), repairing };
   if (member.stale || runs.every((run, index) => run === member.runs[index])) return shown;
@@ -66,6 +75,6 @@ function showMember(member: MemberStatus, verdict: FleetVerdict): MemberStatus {
 /** A digest would let a client guess the content of a file. */
 function withoutCompared(run: RunState): RunState {
   if (run.compared === undefined) return run;
-  const { compared: _, ...rest } = run;
+  const { compared: _compared, jobSinceS: _job, ...rest } = run;
   return rest;
 }

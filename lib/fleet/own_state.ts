@@ -61,6 +61,8 @@ export interface OwnChecksOptions {
   readonly hasMissedRun: (schedule: string, atMs: number) => boolean;
   /** Whether a run of a job was due, and has not happened. */
   readonly isJobOverdue: (schedule: string) => boolean;
+  /** Whether this node is in maintenance, or drained for a change. Default: it is not. */
+  readonly isInMaintenance?: (() => boolean) | undefined;
   /** Adds an event to this node's history. */
   readonly record: (event: HistoryEvent) => void;
 }
@@ -255,7 +257,10 @@ export class OwnChecks {
     this.#endFailures(schedule, [...earlier.values()], "the check was removed");
     this.#uncounted.set(schedule, [...pending ?? []].flatMap((check) => repairs.get(check) ?? []));
     const alertAfter = this.#applied.get(schedule)?.info.alertAfter;
-    const compared = nextCompared(last?.compared, event, alertAfter);
+    const compared = nextCompared(last?.compared, event, {
+      alertAfter,
+      isInMaintenance: last?.compared !== undefined && this.#options.isInMaintenance?.(),
+    });
     isChanged ||= compared.some(({ value }, index) => value !== last?.compared?.[index]?.value);
     const run = {
       schedule,

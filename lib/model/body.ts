@@ -6,6 +6,7 @@
 import { WireError } from "../base/errors.ts";
 import { BATCH_BODY_MAX_BYTES, CHECKS_MAX } from "../base/limits.ts";
 import {
+  boolean,
   checked,
   type Codec,
   decodeMessage,
@@ -28,7 +29,13 @@ import { TAG_CHANGES, type TagChange, tagsLabel } from "./tag_change.ts";
  * body. For the same reason, checks with a guard travel as the kind `guarded`.
  */
 export type BatchBody =
-  | { readonly type: "checks"; readonly checks: readonly Check[]; readonly guard?: Guard }
+  | {
+    readonly type: "checks";
+    readonly checks: readonly Check[];
+    readonly guard?: Guard;
+    /** Set by `run -same`. Only the readers of the results use it, and earlier releases skip it. */
+    readonly isCompared?: boolean;
+  }
   | { readonly type: "dry_run"; readonly checks: readonly Check[] }
   | { readonly type: "tags"; readonly changes: readonly TagChange[] }
   | { readonly type: "keys"; readonly operation: KeyOperation };
@@ -43,6 +50,7 @@ interface SentChecks {
   readonly checks: readonly Check[];
   readonly metas?: readonly (Meta | undefined)[];
   readonly furtherFields?: readonly (Meta | undefined)[];
+  readonly isCompared?: boolean;
 }
 type SentBody =
   | Extract<BatchBody, { readonly type: "keys" | "tags" }>
@@ -51,7 +59,12 @@ type SentBody =
   | { readonly type: "dry_run" } & SentChecks;
 
 const BESIDE = optional(list(optional(META), CHECKS_MAX));
-const WITH_CHECKS = { checks: CHECKS, metas: BESIDE, furtherFields: BESIDE };
+const WITH_CHECKS = {
+  checks: CHECKS,
+  metas: BESIDE,
+  furtherFields: BESIDE,
+  isCompared: optional(boolean),
+};
 
 const BODY: Codec<BatchBody> = mapped<BatchBody, SentBody>(
   taggedRow<SentBody, "type">("type", {
@@ -68,17 +81,28 @@ const BODY: Codec<BatchBody> = mapped<BatchBody, SentBody>(
       return {
         ...guard ? { type: "guarded", guard } : { type: body.type },
         ...separated(body.checks),
+        ...(body.type === "checks" && body.isCompared && { isCompared: true }),
       };
     },
     read: (body) => {
       if (!("checks" in body)) return body;
       const checks = joined(body);
+      const compared = body.isCompared && { isCompared: true };
       return "guard" in body
-        ? { type: "checks", checks, guard: body.guard }
-        : { type: body.type, checks };
+        ? { type: "checks", checks, guard: body.guard, ...compared }
+        : { type: body.type, checks, ...compared };
     },
   },
 );
+
+/** Leaves out an absent `isCompared`, so that the same checks have the same bytes in all releases. */
+const SHORTEST_BODY: Codec<BatchBody> = {
+  ...BODY,
+  encode(body) {
+    const items = BODY.encode(body);
+    return "checks" in body && Array.isArray(items) && !items.at(-1) ? items.slice(0, -1) : items;
+  },
+};
 
 function separated(checks: readonly Check[]): SentChecks {
   const parts = checks.map((check) => {
@@ -105,7 +129,7 @@ function joined({ checks, metas = [], furtherFields = [] }: SentChecks): readonl
 
 /** A body's bytes. */
 export function encodeBody(body: BatchBody): Uint8Array<ArrayBuffer> {
-  return encodeMessage(BODY, body);
+  return encodeMessage(SHORTEST_BODY, body);
 }
 
 /**

@@ -32,7 +32,7 @@ Deno.test("a newer version may append to a body and to each check of it", () => 
     ...Array<null>(30).fill(null),
     "more",
   ];
-  const body = decodeBody(encode(["checks", [check], null, null, { more: 1 }]));
+  const body = decodeBody(encode(["checks", [check], null, null, null, { more: 1 }]));
   assertEquals(body, {
     type: "checks",
     checks: [{

@@ -19,6 +19,8 @@ export interface BatchDescription {
   /** The command of `gcheck run` or `copy`, as a shell would read it; absent for a check file. */
   readonly command?: string;
   readonly dryRun?: boolean;
+  /** Set by `run -same`. */
+  readonly isCompared?: boolean;
   readonly sender?: Sender;
   /** As in the batch; it names the key. */
   readonly signature: Uint8Array;
@@ -28,6 +30,7 @@ export interface BatchDescription {
 export const DESCRIPTION: Codec<BatchDescription> = record<BatchDescription>({
   command: optional(text({ max: COMMAND_MAX_BYTES })),
   dryRun: optional(boolean),
+  isCompared: optional(boolean),
   sender: optional(SENDER),
   signature: bytes({ max: SIGNATURE_MAX_BYTES }),
 });
@@ -44,6 +47,7 @@ export function describeBatch(batch: Batch): BatchDescription {
   const description = {
     ...(command !== undefined && { command: shortened(command) }),
     ...(body.type === "dry_run" && { dryRun: true }),
+    ...(body.type === "checks" && body.isCompared && { isCompared: true }),
     ...(batch.sender && { sender: batch.sender }),
     // A copy, since the signature may be a view of a large message.
     signature: batch.signature.slice(),

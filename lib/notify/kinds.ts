@@ -80,6 +80,7 @@ const KINDS: Readonly<Record<AlertKind | "halt", KindRules>> = {
   halt: {
     endedBy: "state",
     affectsAll: true,
+    isUndivided: true,
     problem: "runs no repairs after a failure on",
     past: "ran no repairs after a failure on",
     recovery: "may run repairs again",

@@ -29,12 +29,14 @@ interface JobState {
   readonly sinceMs: number;
   /** Present while a run is open. */
   readonly deadlineMs?: number;
+  readonly openedMs?: number;
 }
 
 const JOB_STATE = row<JobState>({
   times: text({ max: 4096 }),
   sinceMs: count(),
   deadlineMs: optional(count()),
+  openedMs: optional(count()),
 });
 
 /** Options of `Jobs`. */
@@ -85,7 +87,8 @@ export class Jobs {
     const state = this.#states.get(name);
     const deadlineMs = this.#wallMs() + Math.ceil(workMs) + STALL_MS;
     if (state === undefined || deadlineMs < (state.deadlineMs ?? 0) + STEP_MS) return;
-    this.#store(name, { ...state, deadlineMs });
+    const { openedMs = this.#wallMs() } = this.mayContinue(name) ? state : {};
+    this.#store(name, { ...state, deadlineMs, openedMs });
   }
 
   /** A run has decided all checks, and none is due. */
@@ -97,6 +100,12 @@ export class Jobs {
   /** Whether a run is open and within its deadline, so that its repairs may still start. */
   mayContinue(name: string): boolean {
     return this.#wallMs() < (this.#states.get(name)?.deadlineMs ?? 0);
+  }
+
+  /** The start of the open run; undefined if there is none, or it has stalled. */
+  findStartMs(name: string): number | undefined {
+    const isUnderWay = this.mayContinue(name) && !this.#options.hasFailedMember?.(name);
+    return isUnderWay ? this.#states.get(name)!.openedMs : undefined;
   }
 
   /** Whether a run was due and has not happened. One that waits behind a failed member is not. */

@@ -299,6 +299,11 @@ export class Schedules implements ScheduleView {
     return isRunDueSince(schedule, members.self, { fromMs: atMs, toMs: clock.wallMs() });
   }
 
+  /** The Unix time at which the run of a job began on this node; undefined if none is under way. */
+  findJobStartMs(name: string): number | undefined {
+    return this.#host.jobs.findStartMs(name);
+  }
+
   /** Whether a run of a job was due on this node, and has not happened. */
   isJobOverdue(name: string): boolean {
     const schedule = this.#catalog.get(name);

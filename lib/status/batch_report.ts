@@ -5,6 +5,7 @@
 import { allPassed, type CheckResult, isSuccess } from "../model/check.ts";
 import { owedMembers } from "../model/progress.ts";
 import type { ClusterPart } from "./clusters/cluster_part.ts";
+import { compareOutputs } from "./compared_outputs.ts";
 import type { BatchState } from "./read_model.ts";
 import { compareNames } from "./name_list.ts";
 import type { AnsweredNode, NodeResults } from "./node_results.ts";
@@ -70,7 +71,10 @@ export class ReportBuilder {
   state: BatchState | undefined;
   readonly #checks: readonly string[];
   readonly #nodes = new Map<string, NodeResults>();
+  /** The members that only count for the majority of a comparison. */
+  readonly #voters = new Map<string, NodeResults>();
   readonly #strict: boolean;
+  readonly #isCompared: boolean;
   readonly #sums = {
     passed: 0,
     repaired: 0,
@@ -88,9 +92,12 @@ export class ReportBuilder {
   /**
    * `checks`: the names of the checks that were sent, so that an outcome missing from a report does
    * not count as a pass; absent if they are not known. `strict`: whether an outcome `repaired`
-   * counts as a failure.
+   * counts as a failure. `isCompared`: as in `BatchState`, for a daemon that does not say it.
    */
-  constructor(options: { checks?: readonly string[]; strict?: boolean } = {}) {
+  constructor(
+    options: { checks?: readonly string[]; strict?: boolean; isCompared?: boolean } = {},
+  ) {
+    this.#isCompared = options.isCompared ?? false;
     this.#checks = options.checks ?? [];
     this.#strict = options.strict ?? false;
   }
@@ -126,6 +133,16 @@ export class ReportBuilder {
     return results;
   }
 
+  /** Adds a member that the report leaves out, but whose output the others are compared with. */
+  addVoter(progress: NodeResults): void {
+    this.#voters.set(progress.node, progress);
+  }
+
+  /** Whether the outputs are compared, so that an outcome is known only when all have answered. */
+  get isCompared(): boolean {
+    return this.#isCompared || this.state?.isCompared === true;
+  }
+
   /** Whether a member has said that it runs the batch, and has not reported yet. */
   get isRunning(): boolean {
     return this.#states.running > 0;
@@ -148,6 +165,16 @@ export class ReportBuilder {
 
   /** The report on the batch as it is now. */
   report(options: Pick<BatchReport, "elapsedMs" | "dryRun"> = {}): BatchReport {
+    const report = this.#report(options);
+    if (!this.isCompared) return report;
+    const compared = withResults(
+      report,
+      compareOutputs([...report.nodes, ...this.#voters.values()]),
+    );
+    return { ...compared, owed: report.owed, isCompared: true };
+  }
+
+  #report(options: Pick<BatchReport, "elapsedMs" | "dryRun">): BatchReport {
     const { batchId, state } = this;
     const counts = this.counts();
     const nodes = [...this.#nodes.values()].sort((a, b) => compareNames(a.node, b.node));
@@ -212,11 +239,16 @@ export function withResults(
   resultsOf: (node: AnsweredNode) => readonly CheckResult[],
 ): BatchReport {
   const builder = new ReportBuilder();
-  builder.state = report.state;
+  builder.state = report.state && { ...report.state, isCompared: false };
   for (const node of report.nodes) {
     builder.update(node.state === "done" ? { ...node, results: resultsOf(node) } : node);
   }
-  return { ...report, ...builder.report(), owed: new Set() };
+  return {
+    ...report,
+    ...builder.report(),
+    ...(report.state && { state: report.state }),
+    owed: new Set(),
+  };
 }
 
 /** Whether the daemon may have more results later. Only the origin ever has. */

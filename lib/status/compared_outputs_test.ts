@@ -1,16 +1,15 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { ReportBuilder } from "./batch_report.ts";
-import { withComparedOutputs } from "./compared_outputs.ts";
 import { TEXT_FORMAT } from "./formats/text.ts";
 
 function compare(...texts) {
-  const builder = new ReportBuilder();
+  const builder = new ReportBuilder({ isCompared: true });
   texts.forEach((text, index) => {
     const output = { text, droppedBytes: 0, digest: text, status: 0 };
     const results = [{ check: "command", outcome: { status: "pass" }, durationMs: 1, output }];
     builder.update({ node: `n${index}`, state: "done", about: "checks", results });
   });
-  const report = withComparedOutputs(builder.report());
+  const report = builder.report();
   return { ...report, text: TEXT_FORMAT.write(report, { color: false }) };
 }
 

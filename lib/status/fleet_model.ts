@@ -48,7 +48,10 @@ export interface ComparedValue {
   readonly runs: number;
   /** The further runs after which a difference may alert. */
   readonly settling: number;
+  /** The value that it had before its present maintenance or drain, if that is another one. */
+  readonly vote?: string;
 }
+
 /** The counts of a check as in `CheckState`, but for its runs that were worse than a warning. */
 export type Series = Pick<CheckState, "runs" | "recent" | "flapping">;
 
@@ -80,6 +83,11 @@ export interface RunState {
   readonly compared?: readonly ComparedValue[];
   /** Beside `outcomes`, if warnings and failures of a check alternate; see `findingsOf`. */
   readonly criticals?: Uint8Array;
+  /**
+   * Beside `compared`, if a job has had work on the member since this run began: the start of that
+   * job's run, in Unix seconds.
+   */
+  readonly jobSinceS?: number;
 }
 
 /** A repair that runs or has ended. */

@@ -34,7 +34,7 @@ const OUTCOMES: readonly Outcome[] = [
   { status: "skipped", reason: `accepted (${reason})`, planned: true, accepted: true },
 ];
 const [PLANNED, ACCEPTED] = [6, 7];
-const ERROR = 4;
+const [WARNING, ERROR] = [2, 4];
 /** The holds that alert, by their codes. The others are details. */
 const BRAKES: readonly (HoldReason | undefined)[] = [undefined, "max_repairs", "no_lease"];
 const [LASTING, FLAPPING, BRAKE_SHIFT] = [0b1000, 0b1_0000, 5];
@@ -73,6 +73,16 @@ export function isFinding({ result, flapping }: CheckState): boolean {
 /** Whether an outcome is worse than a warning. */
 export function isCritical({ status }: Outcome): boolean {
   return status === "fail" || status === "error";
+}
+
+/**
+ * Whether a finding counts as worse than a warning: it fails, flaps into failures, or was skipped for a
+ * dependency that hides how bad it is.
+ */
+export function isGrave(
+  { outcome, isCriticalFlapping }: Pick<Finding, "outcome"> & Partial<Finding>,
+): boolean {
+  return isCriticalFlapping || !isSuccess(outcome) && outcome.status !== "warning";
 }
 
 /** The counts of the runs of a check that were worse than a warning. */
@@ -205,6 +215,43 @@ export function excuseFailures(
       .map((code, index) => reasons.has(all[index]?.name ?? "") ? excused : code),
   );
   return { ...run, counts, checks, ...(outcomes && { outcomes }) };
+}
+
+/**
+ * A run in which some failures are only warnings; the same object if none is. `whyLowered` gives the
+ * reason for a check, or undefined if its failure stands.
+ */
+export function lowerFailures(
+  run: RunState,
+  info: ScheduleInfo,
+  whyLowered: (check: string) => string | undefined,
+): RunState {
+  const lowered = findingsOf(run, info).findings
+    .filter(({ check, outcome }) => isCritical(outcome) && whyLowered(check) !== undefined);
+  if (lowered.length === 0) return run;
+  const counts = { ...run.counts, warning: run.counts.warning + lowered.length };
+  for (const { outcome } of lowered) counts[outcome.status]--;
+  const names = new Set(lowered.map(({ check }) => check));
+  const checks = run.checks.map((state) => {
+    const { critical: _, result, ...rest } = state;
+    if (!names.has(result.check)) return state;
+    return { ...rest, result: lowerResult(result, whyLowered(result.check)!) };
+  });
+  const all = scheduleOfVersion(info, run.version)?.checks;
+  const recode = (bytes: Uint8Array | undefined, lower: (code: number) => number) =>
+    all && bytes && encodeCodes(
+      decodeOutcomes(bytes, all.length)
+        .map((code, index) => names.has(all[index]?.name ?? "") ? lower(code) : code),
+    );
+  const outcomes = recode(run.outcomes, (code) => code & ~0b111 | WARNING);
+  const criticals = recode(run.criticals, () => 0);
+  return { ...run, counts, checks, ...(outcomes && { outcomes }), ...(criticals && { criticals }) };
+}
+
+/** A failure as a warning, with the reason for that before its own. */
+export function lowerResult(result: CheckResult, why: string): CheckResult {
+  const { text: reason } = truncateUtf8(`${why} (${result.outcome.reason})`, REASON_MAX_BYTES);
+  return { ...result, outcome: { status: "warning", reason } };
 }
 
 /** A failure that does not count: a planned skip, which readers of all releases count as a success. */

@@ -76,6 +76,8 @@ export interface BatchState {
   readonly originUnreached?: boolean;
   /** The command of `gcheck run`; absent for a check file. */
   readonly command?: string;
+  /** Whether it fails on the members whose output differs from that of the majority. Default false. */
+  readonly isCompared?: boolean;
   /** Who sent it; absent if its client or its origin lacks `batch_senders`. */
   readonly sender?: Sender;
   /** Whether members wait for the origin before they start: a sample, or stages. Default false. */

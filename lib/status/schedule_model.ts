@@ -244,4 +244,6 @@ export interface ScheduleView {
   hasMissedRun(name: string, atMs: number): boolean;
   /** Whether a run of a job was due on this node, and has not happened. */
   isJobOverdue(name: string): boolean;
+  /** The Unix time at which the run of a job began on this node; undefined if none is under way. */
+  findJobStartMs(name: string): number | undefined;
 }

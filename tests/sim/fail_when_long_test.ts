@@ -156,3 +156,21 @@ Deno.test("a roll-out does not count a member that skips the check", async () =>
   assertEquals((await n0.status()).schedules.map(({ name }) => name), ["base"]);
   await n0.addSchedule("a", "-every 10s -fail-when 100%", checks);
 });
+
+Deno.test("a failure that reaches the number only with a warning is a warning", async () => {
+  const sizes = { size: "<100", warn: { size: "<50" } };
+  using world = await backups("2", check("backup", sizes));
+  const { machine } = world.daemons[1];
+  const fileStatus = machine.fileStatus;
+  machine.fileStatus = () => Promise.resolve({ type: "file", mode: 0o644, sizeBytes: 70 });
+  await world.told();
+  const { summary, nodes } = await world.status();
+  assertEquals([summary.warnings, summary.failed], [2, 0]);
+  assertEquals(
+    nodes[0].results[0].reason,
+    "fails on 1 of 3, below -fail-when 2 (/checks/backup does not exist)",
+  );
+  machine.fileStatus = fileStatus;
+  await world.told();
+  assertEquals((await world.status()).summary.failed, 2);
+});

@@ -1,5 +1,11 @@
 /** `same`: a check fails on the members that differ from the majority. */
-import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
 import { DaemonWorld, notifying } from "./simulator/daemons.ts";
 
 const MINUTE = 60_000;
@@ -83,17 +89,121 @@ Deno.test("without a majority all fail, and a tag divides the members", async ()
   assertEquals([await world.told(), await world.failing()], [["resolved"], {}]);
 });
 
-Deno.test("a member that is down or in maintenance does not vote, and has not recovered", async () => {
-  using world = await fleet("aabbb");
+const ABSENCES = {
+  "is shut down": (member) => member.shutDown(),
+  "crashes": (member) => member.kill(),
+  "is changed in maintenance": async (member, world) => {
+    await world.n0.gcheck(`maintenance start -for 1h -nodes ${member.name} -comment disk`);
+    await world.pass(2_000);
+    member.machine.files.set(PATH, "b");
+  },
+  "lacks the file in maintenance": async (member, world) => {
+    await world.n0.gcheck(`maintenance start -for 1h -nodes ${member.name} -comment disk`);
+    await world.pass(2_000);
+    member.machine.files.delete(PATH);
+  },
+};
+
+for (const [what, leave] of Object.entries(ABSENCES)) {
+  Deno.test(`a member that ${what} pages no right one, and ends no alert`, async () => {
+    using world = await fleet("aab");
+    assertEquals(await world.told(), ["firing n2"]);
+    await leave(world.daemons[1], world);
+    assertEquals(await world.told(3 * MINUTE), []);
+    const { n0, n2 } = await world.failing();
+    assertEquals([n0, n2], [undefined, "content differs from that on 2 of 3 members, such as n0"]);
+  });
+}
+
+Deno.test("the alert of the odd member outlasts a restart of all the others", async () => {
+  using world = await fleet("baa");
+  assertEquals(await world.told(), ["firing n0"]);
+  for (const member of world.daemons.slice(1)) await member.shutDown();
+  assertEquals(await world.told(), []);
+  for (const member of world.daemons.slice(1)) await member.start();
+  assertEquals(await world.told(3 * MINUTE), []);
+});
+
+Deno.test("members that were down during a change page nobody until they are back", async () => {
+  using world = await fleet("aaaaa");
   await world.told();
-  assertEquals(Object.keys(await world.failing()), ["n0", "n1"]);
-  await world.n0.gcheck("maintenance start -for 1h -nodes n3 -comment disk");
-  world.daemons[4].kill();
-  await world.told();
-  assertMatch((await world.failing()).n2, /on 2 of 3 members/);
-  assertEquals((await world.failing()).n0, undefined);
+  for (const member of world.daemons.slice(3)) await member.shutDown();
   world.daemons[2].kill();
-  assertEquals((await world.told()).filter((text) => text === "resolved"), []);
+  await world.told();
+  for (const index of [0, 1]) world.write(index, "b");
+  assertEquals(await world.told(3 * MINUTE), []);
+  await world.daemons[2].start();
+  assertEquals(await world.told(), ["firing n0 n1"]);
+});
+
+const slow = (name) => (
+  { [name]: { type: "file_exists", path: `/checks/${name}`, action: `repair ${name}` } }
+);
+
+for (const flags of ["-drain 5s", "-max-repairing 1", ""]) {
+  for (const changed of [4, 3]) {
+    Deno.test(`a job ${flags} that changes ${changed} of 4 alerts only of what it leaves`, async () => {
+      using world = await fleet("aaaa");
+      for (const [index, daemon] of world.daemons.entries()) {
+        daemon.break("new");
+        daemon.machine.repairMs = () => flags ? MINUTE : (index + 1) * MINUTE;
+        daemon.machine.onRepaired = () => index < changed && world.write(index, "b");
+      }
+      await world.n0.addSchedule("patch", `-job -cron @weekly ${flags}`.trim(), slow("new"));
+      await world.told();
+      await world.n0.gcheck("schedule run patch");
+      assertEquals(await world.told(4 * MINUTE - 5_000), []);
+      assertEquals(await world.told(3 * MINUTE), changed === 4 ? [] : ["firing n3"]);
+    });
+  }
+}
+
+Deno.test("a job that always has work hides no difference", async () => {
+  using world = await fleet("aaa");
+  for (const daemon of world.daemons) {
+    daemon.machine.repairMs = () => 40_000;
+    daemon.machine.onRepaired = () =>
+      world.network.schedule.after(5_000, () => daemon.break("dump"));
+    daemon.break("dump");
+  }
+  await world.n0.addSchedule("backup", "-job -every 1m -max-repairs 1000", slow("dump"));
+  await world.told(3 * MINUTE);
+  world.write(2, "b");
+  assertEquals(await world.told(5 * MINUTE), ["firing n2"]);
+  assert(world.repairs.length > 15);
+});
+
+Deno.test("a comparison by run has failed for every later reader", async () => {
+  using world = await DaemonWorld.of(3);
+  for (const [index, { machine }] of world.daemons.entries()) {
+    const output = index === 2 ? "odd\n" : "usual\n";
+    machine.runShell = (command) =>
+      Promise.resolve({
+        end: { type: "exited", code: 0 },
+        output,
+        droppedBytes: 0,
+        errors: { output: `${/echo (\S+) >&2/.exec(command)?.[1]}\n${output}`, droppedBytes: 0 },
+      });
+  }
+  const [n0, n1] = world.daemons;
+  const sent = await n0.gcheck("run -same -output json -expires 1m version");
+  const { batch } = JSON.parse(sent.stdout);
+  const read = async (member, line) => JSON.parse((await member.gcheck(line)).stdout);
+  const expectFailed = async (member) => {
+    const statuses = [];
+    for (const flags of ["", "-nodes n2", "-nodes n1"]) {
+      statuses.push((await member.gcheck(`results ${batch} ${flags}`.trim())).status);
+    }
+    assertEquals([sent.status, ...statuses], [1, 1, 1, 0], sent.stdout);
+  };
+  for (const member of [n0, n1]) {
+    await expectFailed(member);
+    assertEquals((await read(member, "results -output json")).batches[0].verdict, "fail");
+    assertMatch((await member.gcheck("history")).stdout, /fail.*version/);
+  }
+  assertStringIncludes((await n0.gcheck(`run -failed-of ${batch} true`)).stderr, "target (1): n2");
+  await world.pass(10 * MINUTE);
+  await expectFailed(n0);
 });
 
 Deno.test("one odd run raises no alert, and a value that never rests does", async () => {

@@ -3,7 +3,7 @@
  * @module
  */
 import { concat } from "@std/bytes";
-import { addReply, replyAbout, requireParts } from "../../api/batch_replies.ts";
+import { addReply, requireParts } from "../../api/batch_replies.ts";
 import { jsonText } from "../../base/printable.ts";
 import { quote } from "../../base/quote.ts";
 import { statusOfCheck, statusOfSchedule } from "../../fleet/selection.ts";
@@ -162,7 +162,7 @@ export async function batch(
 ): Promise<Body> {
   const builder = new ReportBuilder({ strict });
   for (const reply of await client.replies({ type: "results", batchId: parseBatchId(id) })) {
-    addReply(builder, nodes ? replyAbout(nodes, reply) : reply);
+    addReply(builder, reply, nodes);
     if (reply.type === "progress") await client.pause();
   }
   const report = builder.report();

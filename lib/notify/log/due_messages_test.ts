@@ -40,6 +40,7 @@ function observe(states, checks = ["disk"]) {
       findName: (id) => NAMES.get(id),
     },
     isHeld: () => false,
+    status: { members: [...NAMES.values()], schedules: [] },
   };
 }
 

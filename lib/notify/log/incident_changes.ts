@@ -221,7 +221,10 @@ function closeIncidents(
 ): RecordEdits {
   // A sender that reaches the receiver may still be cut off from the members, and those do not restart.
   const isInDoubt = ({ isTentative, node, stamp }: IncidentRecord) => {
-    if (isTentative !== false) return isTentative;
+    // In a cluster of two, no other member can have seen what happened.
+    if (isTentative === undefined || isTentative && context.observation.status.members.length > 2) {
+      return isTentative;
+    }
     const session = context.observation.proofs.stamp(subject, node)?.session;
     return session === undefined || session === stamp?.session;
   };
@@ -234,7 +237,13 @@ function closeIncidents(
     const isWithdrawn = isInDoubt(record) || isHeld;
     const delivery = isWithdrawn ? advance(record.delivery, "withdraw") : record.delivery;
     if (isWithdrawn && delivery === "waiting") drop.push(record);
-    else put.push({ ...record, resolution, delivery, untilMs: context.endingSinceMs(key, group) });
+    else {
+      const [untilMs, isTentative] = [
+        context.endingSinceMs(key, group),
+        isWithdrawn && record.isTentative,
+      ];
+      put.push({ ...record, resolution, delivery, untilMs, isTentative: isTentative || undefined });
+    }
   }
   return { put, drop };
 }

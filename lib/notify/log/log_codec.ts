@@ -21,6 +21,7 @@ import { ALERT_KINDS } from "../kinds.ts";
 import { type DeliveryState, isOwed } from "./deliveries.ts";
 import { MEMBER_SETS, packSets, unpackSets } from "./member_sets.ts";
 import {
+  ENDS_MAX,
   type IncidentRecord,
   type MessageRecord,
   type NotificationLog,
@@ -89,14 +90,20 @@ const ALERT = row({
 });
 
 const WRITER = row<{ writer: number; counter: number }>({ writer: count(), counter: count() });
+const END = row<{ id: number; untilMs: number }>({ id: count(2 ** 48), untilMs: TIME });
 /** Far more writers than a log keeps. */
 const WRITERS_MAX = 20_000;
 
 /** A notification log. */
 export const NOTIFICATION_LOG: Codec<NotificationLog> = mapped(
-  row({ seen: list(WRITER, WRITERS_MAX), alerts: list(ALERT), sets: optional(MEMBER_SETS) }),
+  row({
+    seen: list(WRITER, WRITERS_MAX),
+    alerts: list(ALERT),
+    sets: optional(MEMBER_SETS),
+    ends: optional(list(END, ENDS_MAX)),
+  }),
   {
-    write({ seen, alerts }: NotificationLog) {
+    write({ seen, alerts, ends }: NotificationLog) {
       const all = [...alerts.values()];
       const { packed, indexes } = packSets(
         all.flatMap(({ incidents }) =>
@@ -110,9 +117,10 @@ export const NOTIFICATION_LOG: Codec<NotificationLog> = mapped(
         seen: Array.from(seen, ([writer, counter]) => ({ writer, counter })),
         alerts: all.map((each) => ({ ...each, incidents: mapValues(each.incidents, pack) })),
         sets: indexes.size > 0 ? packed : undefined,
+        ends: ends && Array.from(ends, ([id, untilMs]) => ({ id, untilMs })),
       };
     },
-    read({ seen, alerts, sets: packed }): NotificationLog {
+    read({ seen, alerts, sets: packed, ends }): NotificationLog {
       const sets = packed ? unpackSets(packed) : [];
       const unpack = ({ set, ...rest }: PackedRecord): IncidentRecord => {
         if (set === undefined) return rest;
@@ -125,6 +133,7 @@ export const NOTIFICATION_LOG: Codec<NotificationLog> = mapped(
           alertKey(each.subject),
           { ...each, incidents: mapValues(each.incidents, unpack) },
         ])),
+        ...(ends && { ends: new Map(ends.map(({ id, untilMs }) => [id, untilMs])) }),
       };
     },
   },

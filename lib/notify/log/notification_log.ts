@@ -6,7 +6,10 @@
  * highest counter of each writer. A version that one copy has and the other lacks is therefore either
  * new or deleted, and no tombstone is needed. Concurrent versions stay side by side until an edit
  * replaces them. This is the dot store of Almeida, Shoker and Baquero, "Delta state replicated data
- * types", 2018. No clock takes part.
+ * types", 2018. No clock takes part in that.
+ *
+ * A sender that was cut off may have its own version of an incident that the others have told and
+ * deleted meanwhile. So a log also remembers the last ends, and a merge drops such a version.
  * @module
  */
 import type { Severity } from "../../model/check.ts";
@@ -16,6 +19,8 @@ import { type DeliveryState, isOwed } from "./deliveries.ts";
 
 /** The writers without a record that a log remembers. An older copy can bring back what they deleted. */
 const FORMER_WRITERS_MAX = 200;
+/** The ended incidents that a log remembers. */
+export const ENDS_MAX = 500;
 /** A writer's id is a generation, which orders the writers, and this many random values. */
 const WRITER_RANDOM = 2 ** 24;
 
@@ -96,6 +101,8 @@ export interface NotificationLog {
   readonly seen: ReadonlyMap<number, number>;
   /** By the key of the alert. */
   readonly alerts: ReadonlyMap<string, AlertRecords>;
+  /** By `hashEnd`: when an incident that the receiver has got was last over, in Unix milliseconds. */
+  readonly ends?: ReadonlyMap<number, number> | undefined;
 }
 
 /** A change of the records of one alert. */
@@ -146,7 +153,40 @@ export function editLog(
       incidents: [...kept, ...written.flatMap(versions<IncidentRecord>)],
     });
   }
-  return { seen: new Map(log.seen).set(writer, counter), alerts };
+  const ends = edits.flatMap(({ subject, put = [] }) =>
+    put.filter(({ node, untilMs, delivery }) => node && untilMs && !isOwed(delivery))
+      .map((record) => [hashEnd(subject, record), record.untilMs!] as const)
+  );
+  return { seen: new Map(log.seen).set(writer, counter), alerts, ...addEnds(log, ends) };
+}
+
+/** Identifies what a receiver is told of one member, in 48 bits. It is part of the protocol between nodes. */
+function hashEnd(subject: AlertSubject, { node, atMs, severity, news }: IncidentRecord): number {
+  return hashIncident([alertKey(subject), node, severity, news].join("\0"), atMs);
+}
+
+/** The latest of the ends of a log and of some further ones. */
+function addEnds(
+  { ends }: NotificationLog,
+  further: readonly (readonly [number, number])[],
+): Pick<NotificationLog, "ends"> {
+  const later = further.filter(([id, untilMs]) => untilMs > (ends?.get(id) ?? 0));
+  if (later.length === 0) return ends ? { ends } : {};
+  const latest = [...new Map([...ends ?? [], ...later])].sort((a, b) => b[1] - a[1] || b[0] - a[0]);
+  return { ends: new Map(latest.slice(0, ENDS_MAX)) };
+}
+
+/** Whether `other` has told an incident to its end, which `own` still owes and does not know of that. */
+function isToldBy(
+  other: NotificationLog,
+  own: NotificationLog,
+  subject: AlertSubject,
+  record: IncidentRecord,
+): boolean {
+  if (other.ends === undefined || !isOwed(record.delivery)) return false;
+  const id = hashEnd(subject, record);
+  const untilMs = other.ends.get(id) ?? 0;
+  return untilMs > (own.ends?.get(id) ?? 0) && untilMs >= (record.sinceMs ?? Infinity);
 }
 
 /** The ids of the incidents of a record. */
@@ -204,12 +244,13 @@ function uniteRecords(records: readonly IncidentRecord[]): IncidentRecord {
   };
 }
 
-/** Merges two copies. The merge is commutative, associative and idempotent. */
+/** Merges two copies. The merge is commutative and idempotent, and copies that have met agree. */
 export function mergeLogs(one: NotificationLog, other: NotificationLog): NotificationLog {
   const alerts = new Map<string, AlertRecords>();
   const merge = <Version extends RecordVersion<unknown>>(
     ones: readonly Version[] = [],
     others: readonly Version[] = [],
+    isTold = (_by: NotificationLog, _own: NotificationLog, _version: Version) => false,
   ) => {
     const shared = new Map(others.map((each) => [versionId(each), each]));
     // An older sender passes a version on without its members.
@@ -217,8 +258,10 @@ export function mergeLogs(one: NotificationLog, other: NotificationLog): Notific
       (each.value as IncidentRecord).node === "" && !(each.value as IncidentRecord).members &&
         shared.get(versionId(each)) || each;
     return [
-      ...ones.filter((each) => shared.has(versionId(each)) || !hasSeen(other, each)).map(fuller),
-      ...others.filter((each) => !hasSeen(one, each)),
+      ...ones.filter((each) =>
+        shared.has(versionId(each)) || !hasSeen(other, each) && !isTold(other, one, each)
+      ).map(fuller),
+      ...others.filter((each) => !hasSeen(one, each) && !isTold(one, other, each)),
     ];
   };
   for (const [key, { subject }] of new Map([...other.alerts, ...one.alerts])) {
@@ -226,14 +269,18 @@ export function mergeLogs(one: NotificationLog, other: NotificationLog): Notific
     setRecords(alerts, key, {
       subject,
       messages: merge(ones?.messages, others?.messages),
-      incidents: merge(ones?.incidents, others?.incidents),
+      incidents: merge(
+        ones?.incidents,
+        others?.incidents,
+        (by, own, { value }) => isToldBy(by, own, subject, value),
+      ),
     });
   }
   const seen = new Map(one.seen);
   for (const [writer, counter] of other.seen) {
     seen.set(writer, Math.max(counter, seen.get(writer) ?? 0));
   }
-  return { seen: withoutOldWriters(seen, alerts), alerts };
+  return { seen: withoutOldWriters(seen, alerts), alerts, ...addEnds(one, [...other.ends ?? []]) };
 }
 
 /** Whether two copies have the same versions. */

@@ -101,11 +101,11 @@ function splitByMember(
   let free = SINGLE_ALERTS_MAX - singles.length;
   // A failure of few members gets its places before one of many.
   return alerts.toSorted((a, b) => a.incidents.length - b.incidents.length).flatMap((alert) => {
-    if (findRules(alert).isUndivided) return [alert];
+    const nodesMax = findRules(alert).isUndivided ? 0 : perMember;
     const nodes = new Set(bySubject.get(alertKey(alert))?.map(({ node }) => node!));
     const inShared = shared.get(alertKey(alert));
     for (const { id, node, isStale } of alert.incidents) {
-      if (nodes.size >= perMember || free <= 0) break;
+      if (nodes.size >= nodesMax || free <= 0) break;
       if (isStale || nodes.has(node) || inShared?.has(id)) continue;
       nodes.add(node);
       free--;

@@ -22,7 +22,7 @@ import type {
   MemberFinding,
 } from "../../status/fleet/fleet_verdict.ts";
 import { describeOverdue } from "../../status/fleet/awaited_runs.ts";
-import { isCritical } from "../../status/outcomes.ts";
+import { isGrave } from "../../status/outcomes.ts";
 import {
   allChecks,
   type HoldReason,
@@ -58,6 +58,7 @@ export interface Observation {
   readonly isHeld: (subject: AlertSubject, node: string) => boolean;
   /** As in `Isolation`. */
   readonly isIsolated: boolean;
+  readonly isReturning: boolean;
   /** Names of receivers that a node has failed to send to. */
   readonly downReceivers: readonly string[];
 }
@@ -265,17 +266,14 @@ function makeIncident(
   const run = runs.find(({ schedule }) => schedule === info.name)!;
   const isStale = stale || run.version.hash !== scheduleOn(info, node).version.hash ||
     run.isRestored && waiting.includes(info.name);
-  // A check that was skipped for its dependency may be as bad as it can be.
-  const last: Severity = isCritical(outcome) || outcome.status === "skipped" && !outcome.planned
-    ? check.severity
-    : "warning";
-  const isGrave = isCriticalLasting && check.severity === "critical";
-  const severity = isGrave
+  const last: Severity = isGrave({ outcome }) ? check.severity : "warning";
+  const pages = isCriticalLasting && check.severity === "critical";
+  const severity = pages
     ? "critical"
     : isLasting && outcome.status !== "skipped"
     ? "warning"
     : last;
-  const isFlapping = isGrave ? finding.isCriticalFlapping : finding.flapping;
+  const isFlapping = pages ? finding.isCriticalFlapping : finding.flapping;
   // A job has no alert about its repairs, so this one has their error.
   const cause = info.job && state?.result.action
     ? describeFailure(state.result)
@@ -283,7 +281,7 @@ function makeIncident(
   const reason = isFlapping ? "it is flapping" : redact(cause);
   const words = check.type === "log" ? findNews(cause) : "";
   const isRising = outcome.status !== "skipped" &&
-    (!isLasting || last === "critical" && !isGrave);
+    (!isLasting || last === "critical" && !pages);
   return {
     id,
     node,

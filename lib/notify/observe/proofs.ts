@@ -7,7 +7,8 @@ import { weightOf } from "../../base/rendezvous.ts";
 import { isSuccess, type Severity } from "../../model/check.ts";
 import type { FleetStatus, MemberStatus, RunState } from "../../status/fleet_model.ts";
 import type { FleetVerdict } from "../../status/fleet/fleet_verdict.ts";
-import { type Finding, findingsOf, isCritical } from "../../status/outcomes.ts";
+import { type Finding, findingsOf, isGrave } from "../../status/outcomes.ts";
+import { isUp } from "../../status/read_model.ts";
 import { checkOf, type ScheduleInfo, scheduleOn } from "../../status/schedule_model.ts";
 import { type AlertSubject, hashIncident } from "../alert.ts";
 import { findRules } from "../kinds.ts";
@@ -82,6 +83,8 @@ export class Proofs {
   readonly #status: FleetStatus;
   readonly #options: ProofsOptions;
   readonly #schedules: ReadonlyMap<string, ScheduleInfo>;
+  /** The schedules that a member is up to run, and has not run yet. */
+  #awaited: ReadonlySet<string> | undefined;
   #indexes: ReadonlyMap<string, number> | undefined;
   #names: ReadonlyMap<number, string> | undefined;
   /** By run, and then by check; undefined if some are not known. */
@@ -253,18 +256,32 @@ export class Proofs {
       if (outcome.due && stamp && wasRepaired(member, subject, stamp.runAtMs)) return "passed";
       return outcome.accepted ? "accepted" : outcome.planned ? "skipped" : undefined;
     }
-    if (finding === undefined) return "passed";
+    if (finding === undefined) return this.#lacksVotes(info, check) ? undefined : "passed";
     const isPaged = this.#options.severity === "critical";
     const flaps = endedBy === "result" && (isPaged ? finding.isCriticalFlapping : finding.flapping);
     if (isSuccess(finding.outcome) && !flaps) return "passed";
     if (endedBy === "repair" && hasHadRepair(finding)) return "passed";
     if (member.stale) return undefined;
-    const isGrave = checkOf([info], schedule, check)?.severity !== "warning" &&
-      (finding.isCriticalFlapping || isCritical(finding.outcome));
-    if (isPaged && !isGrave) return "still_warning";
+    const isMinor = checkOf([info], schedule, check)?.severity === "warning";
+    if (isPaged && (isMinor || !isGrave(finding))) return "still_warning";
     const threshold = this.#verdict.checks(info.name).get(check)
       ?.[isPaged ? "critical" : "warning"];
-    return threshold?.staysOpen ? undefined : "below_threshold";
+    return threshold?.isBelow === false ? undefined : "below_threshold";
+  }
+
+  /** Whether a check with `same` may pass only because a member has booted, and has no value yet. */
+  #lacksVotes(info: ScheduleInfo, check: string): boolean {
+    if (!checkOf([info], info.name, check)?.same) return false;
+    this.#awaited ??= new Set(
+      this.#status.members.filter(isUp).flatMap(({ schedules, runs, overdue, standing }) =>
+        standing === "too_old"
+          ? []
+          : schedules.filter((name) =>
+            !overdue.includes(name) && !runs.some(({ schedule }) => schedule === name)
+          )
+      ),
+    );
+    return this.#awaited.has(info.name);
   }
 
   #findingsByCheck(run: RunState): ReadonlyMap<string, Finding> | undefined {

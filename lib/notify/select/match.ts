@@ -10,7 +10,7 @@ import { matchesTarget, TARGET, type Target, type TargetedMember } from "../../m
 import { parseExpression, type TargetExpression } from "../../model/target_expression.ts";
 import type { MemberStatus } from "../../status/fleet_model.ts";
 import { allChecks, type ScheduleInfo } from "../../status/schedule_model.ts";
-import { type Alert, type AlertSubject, type Incident, narrowAlert } from "../alert.ts";
+import { type Alert, type AlertSubject, narrowAlert } from "../alert.ts";
 import { findRules } from "../kinds.ts";
 import type { Observation } from "../observe/observation.ts";
 
@@ -117,10 +117,11 @@ export function selectIncidents(
 
 /** A warning whose last run has failed is held: it is neither critical yet, nor a mere warning. */
 function withoutWarnings(alert: Alert): Alert[] {
-  const isGrave = ({ severity }: Incident) => severity === "critical";
-  const incidents = alert.incidents.filter(isGrave);
+  const incidents = alert.incidents.filter(({ severity }) => severity === "critical");
   const held = [
-    ...alert.held.filter((each) => isGrave(each) || each.rising === "critical"),
+    ...alert.held.filter(({ severity, rising }) =>
+      severity === "critical" || rising === "critical"
+    ),
     ...alert.incidents.filter(({ rising }) => rising === "critical"),
   ];
   return incidents.length + held.length > 0 ? [{ ...alert, incidents, held }] : [];

@@ -20,9 +20,10 @@ import { recordAcceptance, recordAttempt, recordUnsent } from "../log/delivery_e
 import { type DueMessage, findDueMessages } from "../log/due_messages.ts";
 import { findIncidentChanges, type IncidentChange } from "../log/incident_changes.ts";
 import { lastSerial, type LoggedAlert, readLog } from "../log/logged_alerts.ts";
-import type { NotificationLog } from "../log/notification_log.ts";
+import type { LogEdit, NotificationLog } from "../log/notification_log.ts";
 import { LedgerBridge } from "../log/old_ledger.ts";
 import { placeAlerts } from "../log/places.ts";
+import type { Isolation } from "../observe/isolation.ts";
 import type { Observation } from "../observe/observation.ts";
 import type { Receiver } from "../receiver_settings.ts";
 import { describeMessage } from "../text/news.ts";
@@ -374,16 +375,22 @@ export class Dispatcher {
    * members is not due yet. In the second case, those that have restarted by then are still reported.
    */
   async #confirmTentative(): Promise<void> {
-    const findEdits = () =>
-      (this.#round?.observation.isIsolated ? this.#view()!.compared : []).map((each) => ({
-        subject: each.subject,
-        put: each.groups.filter(({ state, record }) => state === "shown" && record.isTentative)
-          .map(({ record }) => ({ ...record, isTentative: false })),
-      })).filter(({ put }) => put.length > 0);
-    if (findEdits().length === 0) return;
-    if (await this.#host.isolation.confirm(this.#receiver) === "isolated") {
-      this.#log.edit(findEdits());
-    }
+    if (this.#findTentative().length > 0) await this.#confirmIsolation();
+  }
+
+  /** The edits that confirm the absences which this node has found while it is isolated. */
+  #findTentative(): LogEdit[] {
+    return (this.#round?.observation.isIsolated ? this.#view()!.compared : []).map((each) => ({
+      subject: each.subject,
+      put: each.groups.filter(({ state, record }) => state === "shown" && record.isTentative)
+        .map(({ record }) => ({ ...record, isTentative: false })),
+    })).filter(({ put }) => put.length > 0);
+  }
+
+  async #confirmIsolation(): ReturnType<Isolation["confirm"]> {
+    const result = await this.#host.isolation.confirm(this.#receiver);
+    if (result === "isolated") this.#log.edit(this.#findTentative());
+    return result;
   }
 
   /** Whether the next notification may go, if this node is isolated and reports absent members in it. */
@@ -393,7 +400,7 @@ export class Dispatcher {
         findRules(compared.subject).isAbsence && (reported.length > 0 || ended.length === 0)
       );
     if (!this.#round?.observation.isIsolated || !reportsAbsence) return true;
-    const result = await this.#host.isolation.confirm(this.#receiver);
+    const result = await this.#confirmIsolation();
     if (typeof result !== "string") this.health.failed(result, {});
     return result === "isolated";
   }

@@ -3,6 +3,8 @@
  *
  * Only the verdict has such a failure. The member itself has passed, so it starts no repair and stays
  * healthy. A difference is lasting, so that it alerts, only while the members are not being changed.
+ *
+ * A member that is down or in maintenance keeps its last vote, so that its absence changes no verdict.
  * @module
  */
 import { REASON_MAX_BYTES } from "../../base/limits.ts";
@@ -30,13 +32,17 @@ const NOUNS: Readonly<Record<string, string>> = {
 /** The groups that a reason names, and the names or ranges of names of each. */
 const GROUPS_MAX = 4;
 const NAMES_MAX = 3;
+/** How much later than the first member another one may begin a run of a job, by its own clock. */
+const JOB_SPREAD_S = 60;
 
 /** The value of one check on one member. */
 interface Ballot {
   readonly member: MemberStatus;
   readonly compared: ComparedValue;
-  /** False if the member is down, stale or in maintenance: it is only compared with the others. */
-  readonly votes: boolean;
+  /** The value that counts for the majority. */
+  readonly vote: string;
+  /** False if the member is down, stale or in maintenance. */
+  readonly isPresent: boolean;
 }
 
 /** The failures that the comparison adds, by member and then by schedule. */
@@ -57,17 +63,21 @@ export function findDifferences(
     const checks = allChecks(info).filter(({ same }) => same);
     if (checks.length === 0) continue;
     const ballots = new Map(checks.map(({ name }) => [comparedKey(name), [] as Ballot[]]));
+    let jobSinceS = Infinity;
     for (const member of members) {
       if (!member.schedules.includes(info.name)) continue;
-      // A suspicion is often refuted, and must not take the majority from the others.
-      const votes = (!member.stale || member.state === "suspect") &&
-        !member.overdue.includes(info.name) &&
-        !isInMaintenance(member);
-      for (const compared of runOf(member, info)?.compared ?? []) {
-        ballots.get(compared.key)?.push({ member, compared, votes });
+      // A suspicion is often refuted.
+      const isCurrent = (!member.stale || member.state === "suspect") &&
+        !member.overdue.includes(info.name);
+      const [run, isAvailable] = [runOf(member, info), isCurrent && !isInMaintenance(member)];
+      if (isCurrent) jobSinceS = Math.min(jobSinceS, run?.jobSinceS ?? Infinity);
+      for (const compared of run?.compared ?? []) {
+        const { key, value, vote = value } = compared;
+        const isPresent = isAvailable && vote === value;
+        ballots.get(key)?.push({ member, compared, vote, isPresent });
       }
     }
-    const isQuiet = !isBeingChanged(info, members);
+    const plannedFromS = isBeingChanged(info, members) ? 0 : jobSinceS - JOB_SPREAD_S;
     for (const check of checks) {
       const { tag } = check.same!;
       const peers = Map.groupBy(
@@ -81,7 +91,7 @@ export function findDifferences(
           : value === undefined
           ? ` without the tag ${tag}`
           : ` with ${tag}=${value}`;
-        for (const [node, state] of compare(group, { info, check, scope, isQuiet })) {
+        for (const [node, state] of compare(group, { info, check, scope, plannedFromS })) {
           const ofMember = found.get(node) ?? new Map<string, CheckState[]>();
           found.set(node, ofMember.set(info.name, [...ofMember.get(info.name) ?? [], state]));
         }
@@ -136,34 +146,40 @@ interface Comparison {
   readonly check: ScheduledCheck;
   /** Those members, in words that follow "members". */
   readonly scope: string;
-  readonly isQuiet: boolean;
+  /** A difference that began at this Unix time or later may be the work of a roll-out or a job. */
+  readonly plannedFromS: number;
 }
 
 /** The members that differ, with their failures. */
 function compare(ballots: readonly Ballot[], comparison: Comparison): [string, CheckState][] {
-  if (ballots.every(({ compared }) => compared.value === ballots[0]!.compared.value)) return [];
-  const { info, check: { name: check, severity, title, description }, isQuiet } = comparison;
-  const voting = ballots.filter(({ votes }) => votes);
-  const byValue = Map.groupBy(voting.length > 0 ? voting : ballots, (each) => each.compared.value);
-  const groups = [...byValue.values()].sort((a, b) => b.length - a.length);
+  const { value: first } = ballots[0]!.compared;
+  if (ballots.every(({ compared, vote }) => compared.value === first && vote === first)) return [];
+  const { info, check: { name: check, severity, title, description }, plannedFromS } = comparison;
+  const groups = [...Map.groupBy(ballots, ({ vote }) => vote).values()]
+    .sort((a, b) => b.length - a.length);
   const majority = findMajority(groups);
   // A value that spreads may become the majority. One that a single member has delays only its alert.
   const isSpreading = groups.some((group) =>
-    (majority === undefined || group.length > 1) && group.some((each) => each.compared.settling > 0)
+    (majority === undefined || group.length > 1) &&
+    group.some(({ compared, isPresent }) => isPresent && compared.settling > 0)
   );
+  // The absent members may only have missed a change, so their votes alone begin no alert.
+  const isDisputed = groups.filter((group) => group.some(({ isPresent }) => isPresent)).length > 1;
   // A majority began with its oldest value, and the lack of one with the last change.
   const othersSinceS = (majority ?? groups.flat()).map(({ compared }) => compared.sinceS)
     .reduce((one, other) => majority ? Math.min(one, other) : Math.max(one, other));
   const explain = explainer(groups, majority, comparison);
-  return ballots.filter(({ compared }) => compared.value !== majority?.[0]?.compared.value)
-    .map(({ member, compared, votes }) => {
-      const isLasting = votes && isQuiet && !isSpreading && compared.settling === 0;
+  return ballots.filter(({ compared }) => compared.value !== majority?.[0]?.vote)
+    .map(({ member, compared, isPresent }) => {
+      const sinceS = Math.max(compared.sinceS, othersSinceS);
+      const isLasting = isPresent && isDisputed && !isSpreading && compared.settling === 0 &&
+        sinceS < plannedFromS;
       const status = severity === "warning" ? "warning" : "fail";
       const outcome = { status, reason: explain(compared.value) } as const;
       const about = { ...(title && { title }), ...(description && { description }) };
       return [member.name, {
         result: { check, outcome, durationMs: 0, ...about },
-        sinceMs: 1_000 * Math.max(compared.sinceS, othersSinceS),
+        sinceMs: 1_000 * sinceS,
         runs: isLasting ? info.alertAfter : 0,
         recent: 0,
         flapping: false,
@@ -184,8 +200,8 @@ function explainer(
   const quoted = (value: string) => value.startsWith(DIGEST_MARK) ? "" : JSON.stringify(value);
   const short = (reason: string) => truncateUtf8(reason, REASON_MAX_BYTES).text;
   if (majority !== undefined) {
-    const { member, compared } = majority[0]!;
-    const usual = `${quoted(compared.value) || "that"} on ${majority.length} of ${total} members`;
+    const { member, vote } = majority.find(({ isPresent }) => isPresent) ?? majority[0]!;
+    const usual = `${quoted(vote) || "that"} on ${majority.length} of ${total} members`;
     return (value) =>
       short(
         `${
@@ -196,7 +212,7 @@ function explainer(
   const named = groups.slice(0, GROUPS_MAX).map((group) => {
     const names = foldNames(group.map(({ member }) => member.name));
     const more = names.length > NAMES_MAX ? `, … (${group.length} members)` : "";
-    const value = quoted(group[0]!.compared.value);
+    const value = quoted(group[0]!.vote);
     return `${value && `${value} on `}${names.slice(0, NAMES_MAX).join(", ")}${more}`;
   });
   if (groups.length > GROUPS_MAX) named.push(`and ${groups.length - GROUPS_MAX} more`);

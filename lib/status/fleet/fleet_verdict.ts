@@ -9,7 +9,7 @@ import { isSuccess, type Severity } from "../../model/check.ts";
 import { findDifferences, withDifferences } from "./differences.ts";
 import type { FleetStatus, MemberStatus, RunState } from "../fleet_model.ts";
 import { withRepairs } from "./fleet_report.ts";
-import { type Finding, findingsOf } from "../outcomes.ts";
+import { type Finding, findingsOf, isGrave } from "../outcomes.ts";
 import { isUp } from "../read_model.ts";
 import { allChecks, type ScheduleInfo } from "../schedule_model.ts";
 import { amountText } from "../../model/schedule_settings.ts";
@@ -27,6 +27,8 @@ export interface CheckVerdict {
   readonly found: readonly MemberFinding[];
   /** Present if its failures stay below `-fail-when`: the reason that the status gives. */
   readonly tolerated?: string;
+  /** Present if it reaches `-fail-when` only with its warnings: why its failures are warnings too. */
+  readonly lowered?: string;
   /** With all findings. Below that, the check has no incident. */
   readonly warning: Threshold;
   /** Without the warnings. Below that, its incidents are only warnings. */
@@ -40,6 +42,11 @@ export interface Threshold {
    * alert. Nor does one that has joined or booted during a pause, and so has no results.
    */
   readonly staysOpen: boolean;
+  /**
+   * Whether too few have them even with the last results of the members that were shut down. So the
+   * shutdown of one failing member does not end the incident of another.
+   */
+  readonly isBelow: boolean;
   /** Whether an alert may begin, if `due` of them are lasting and not held. */
   mayBegin(due: number): boolean;
 }
@@ -122,29 +129,46 @@ function judgeSchedule(
   const hasUnknown = Boolean(info.paused) &&
     members.some((each) => isUp(each) && !each.runs.some((run) => run.schedule === schedule));
   const tallies = failWhen && tallyFailures(info, targeted, isInMaintenance);
-  const found = Map.groupBy(findFailures(info, members), ({ finding }) => finding.check);
+  const found = findFailures(info, members);
+  const left = targeted.filter(({ state }) => state === "left");
+  const foundOnLeft = findFailures(info, left);
   const verdicts = new Map<string, CheckVerdict>();
   for (const { name: check } of allChecks(info)) {
     const [ofCheck = [], tally] = [found.get(check), tallies?.get(check)];
-    const failing = tally?.failing.warning ?? 0;
-    if (ofCheck.length + failing === 0) continue;
-    const fails = (count: number | undefined, leftOut = 0) =>
-      tally === undefined || reaches(count!, failWhen, tally.total - leftOut);
-    const judge = (severity: Severity, count: number): Threshold => ({
-      staysOpen: hasUnknown ||
-        reaches(count, alertWhen, members.length - awaited) &&
-          fails(tally?.failing[severity], awaited),
-      mayBegin: (due) => reaches(due, alertWhen, members.length) && fails(tally?.lasting[severity]),
-    });
+    if (ofCheck.length + (tally?.failing.warning ?? 0) === 0) continue;
+    const fails = (count: number, further = 0) =>
+      tally === undefined || reaches(count, failWhen, tally.total + further);
+    const judge = (severity: Severity): Threshold => {
+      const select = (some: readonly MemberFinding[]) =>
+        severity === "warning" ? some : some.filter(({ finding }) => isGrave(finding));
+      const count = select(ofCheck).length;
+      const holdsWith = (gone: readonly MemberFinding[]) => {
+        const untallied = gone.filter(({ member }) => !isInMaintenance(member)).length;
+        return hasUnknown ||
+          reaches(count + gone.length, alertWhen, members.length + gone.length - awaited) &&
+            fails((tally?.failing[severity] ?? 0) + untallied, untallied - awaited);
+      };
+      const [staysOpen, gone] = [holdsWith([]), select(foundOnLeft.get(check) ?? [])];
+      return {
+        staysOpen,
+        isBelow: !staysOpen && !holdsWith(gone),
+        mayBegin: (due) =>
+          reaches(due, alertWhen, members.length) && fails(tally?.lasting[severity] ?? 0),
+      };
+    };
+    const explain = (severity: Severity) => {
+      const count = tally?.failing[severity] ?? 0;
+      if (count === 0 || fails(count)) return undefined;
+      return `fails on ${count} of ${tally!.total}, below -fail-when ${amountText(failWhen!)}`;
+    };
+    const tolerated = explain("warning");
+    const lowered = tolerated ? undefined : explain("critical");
     verdicts.set(check, {
       found: ofCheck,
-      ...(failing > 0 && !fails(failing) && {
-        tolerated: `fails on ${failing} of ${tally!.total}, below -fail-when ${
-          amountText(failWhen!)
-        }`,
-      }),
-      warning: judge("warning", ofCheck.length),
-      critical: judge("critical", ofCheck.filter(({ finding }) => isGrave(finding)).length),
+      ...(tolerated && { tolerated }),
+      ...(lowered && { lowered }),
+      warning: judge("warning"),
+      critical: judge("critical"),
     });
   }
   return verdicts;
@@ -155,16 +179,19 @@ function reaches(count: number, amount: Amount | undefined, total: number): bool
   return count >= (amount === undefined ? 1 : Math.max(1, resolveAmount(amount, total)));
 }
 
-/** Whether a finding is worse than a warning. A check that was skipped for its dependency may be. */
-function isGrave({ outcome, isCriticalFlapping }: Finding): boolean {
-  return isCriticalFlapping || !isSuccess(outcome) && outcome.status !== "warning";
-}
-
-function findFailures(info: ScheduleInfo, members: readonly MemberStatus[]): MemberFinding[] {
-  return members.flatMap((member) =>
-    findingsOn(member, info).filter(({ flapping, outcome }) => flapping || !isSuccess(outcome))
-      .map((finding) => ({ member, finding }))
-  );
+/** By check: the members on which it flaps or does not succeed. */
+function findFailures(
+  info: ScheduleInfo,
+  members: readonly MemberStatus[],
+): Map<string, MemberFinding[]> {
+  const found = new Map(allChecks(info).map(({ name }) => [name, [] as MemberFinding[]]));
+  for (const member of members) {
+    for (const finding of findingsOn(member, info)) {
+      if (!finding.flapping && isSuccess(finding.outcome)) continue;
+      found.get(finding.check)?.push({ member, finding });
+    }
+  }
+  return found;
 }
 
 function findingsOn({ runs }: MemberStatus, info: ScheduleInfo): readonly Finding[] {

@@ -101,10 +101,10 @@ export class Truth {
     const [check, schedule] = [`${DRIFT}/${COMPARED}`, this.#schedules.get(DRIFT)];
     const voters = [...this.#members].filter(([, { checks }]) => checks.has(check))
       .map(([node, { state, checks }]) => {
-        const votes = state === "alive" && !this.#covering(node, undefined, ["maintenance start"]);
-        const weight = node === CROWD ? this.#story.crowd : 1;
+        const isPresent = state === "alive" && !this.#isInMaintenance(node);
+        const votes = node === CROWD ? this.#story.crowd : 1;
         const own = checks.get(check)!;
-        return { own, content: own.content, votes: votes ? weight : 0 };
+        return { own, content: own.content, votes, isPresent };
       });
     const haveAllRun = this.#members.values()
       .every(({ state, checks }) => state !== "alive" || checks.has(check));
@@ -191,7 +191,11 @@ export class Truth {
     // A member that has joined or booted during a pause has no results, and may be failing too.
     const hasUnknown = isPaused && this.#members.values()
       .some((it) => it.state === "alive" && !it.current.has(scheduleOf(check)));
-    if (!counts[receiver.level as 1 | 2].staysOpen) return hasUnknown ? UNDECIDED : ENDED;
+    if (!counts[receiver.level as 1 | 2].staysOpen) {
+      // The shutdown of a member that fails ends no incident of another one.
+      const { staysOpen } = this.#count(check, receiver.level as 1 | 2, true);
+      return hasUnknown || staysOpen ? UNDECIDED : ENDED;
+    }
     // Too few failures amid enough warnings are warnings.
     const level = Math.min(findLevel(state, alertAfter), counts[2].staysOpen ? 2 : 1) as Level;
     if (level < receiver.level) return { is: "undecided", isYoung: true };
@@ -260,7 +264,7 @@ export class Truth {
   }
 
   /** Applies `-alert-when` and `-fail-when` to the members on which a check is as bad as a level. */
-  #count(check: string, level: 1 | 2): { staysOpen: boolean; mayBegin: boolean } {
+  #count(check: string, level: 1 | 2, withLeft = false): { staysOpen: boolean; mayBegin: boolean } {
     const schedule = scheduleOf(check);
     const { alertAfter, alertWhen, failWhen } = this.#schedules.get(schedule)!;
     const sums = { targeted: 0, found: 0, due: 0, total: 0, failing: 0, lasting: 0 };
@@ -273,8 +277,8 @@ export class Truth {
       const fails = isBad && (isBad >= level || state!.series[level].flaps);
       const lasts = !isAccepted && state && findLevel(state, alertAfter) >= level;
       // A member in maintenance counts with its last result, also while it is down.
-      const isExpected = this.#covering(node, undefined, ["maintenance start"]);
-      if (member.state === "left" && !isExpected) continue;
+      const isExpected = this.#isInMaintenance(node);
+      if (member.state === "left" && !isExpected && !(withLeft && (fails || lasts))) continue;
       add("targeted", true);
       add("found", fails || lasts);
       add("due", lasts && !this.#isHeld(node, check));
@@ -314,7 +318,9 @@ export class Truth {
         isRepaired = false,
         content = new Content(),
       } = member.checks.get(check) ?? {};
-      if (last.content !== undefined) content.add(last.content, version.alertAfter);
+      if (last.content !== undefined) {
+        content.add(last.content, version.alertAfter, this.#isInMaintenance(node));
+      }
       for (const level of [1, 2] as const) series[level].add(last.level >= level);
       series[1].flaps ||= series[2].flaps;
       member.checks.set(check, {
@@ -379,6 +385,10 @@ export class Truth {
     // The alert of a member that stays drained stands for the checks of its job.
     return rechecking.has(check) ||
       drain !== undefined && (drain.isChanging || drain.hasFailed && scheduleOf(check) === JOB);
+  }
+
+  #isInMaintenance(node: string): boolean {
+    return this.#covering(node, undefined, ["maintenance start"]);
   }
 
   #isAccepted(node: string, check: string): boolean {

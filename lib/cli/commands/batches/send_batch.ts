@@ -78,7 +78,7 @@ export async function planChecks(
     : await (await import("../guard.ts")).guardFor(context, checks, chosen.target);
   const body: BatchBody = settings.dryRun
     ? { type: "dry_run", checks }
-    : { type: "checks", checks, ...(guard && { guard }) };
+    : { type: "checks", checks, ...(guard && { guard }), isCompared: settings.comparesOutputs };
   await warnOfExpiry(context, checks, chosen.target);
   const batch = unsignedBatch(context, body, chosen.target);
   const signer = await signerOf(context);

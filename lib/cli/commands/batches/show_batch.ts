@@ -2,7 +2,7 @@
  * Follows a batch at the daemon: streams its results, draws the progress line, prints its report.
  * @module
  */
-import { addReply, replyAbout, requireParts } from "../../../api/batch_replies.ts";
+import { addReply, requireParts } from "../../../api/batch_replies.ts";
 import type { RequestSource } from "../../../api/client.ts";
 import { firstReleaseWith } from "../../../base/features.ts";
 import type { Check } from "../../../model/check.ts";
@@ -26,7 +26,6 @@ import { Interrupted } from "../interrupted.ts";
 import type { LinesReply } from "../../../api/followed_lines.ts";
 import { linesOf } from "../../../status/text/action_output.ts";
 import { plural } from "../../../status/text/counts.ts";
-import { withComparedOutputs } from "../../../status/compared_outputs.ts";
 import { listContents } from "../../../model/content.ts";
 
 /**
@@ -38,9 +37,10 @@ export async function showBatch(
   request: RequestSource,
   sentChecks?: readonly Check[],
 ): Promise<number> {
-  const { clock, settings: { strict, dryRun } } = context;
+  const { clock, settings: { strict, dryRun, comparesOutputs: isCompared } } = context;
   const sends = sentChecks !== undefined;
-  const builder = new ReportBuilder({ checks: sentChecks?.map(({ name }) => name) ?? [], strict });
+  const checks = sentChecks?.map(({ name }) => name) ?? [];
+  const builder = new ReportBuilder({ checks, strict, isCompared });
   const startMs = clock.nowMs();
   const { batchShown, followed } = await streamResults(context, request, builder, sentChecks)
     .catch(async (error) => {
@@ -54,14 +54,12 @@ export async function showBatch(
   if (sends && command === "check") explainUnknownRepairs(context, report);
   else if (sends) explainOldMembers(context, report, sentChecks);
   const later = mayChange(report) ? { seeLater: see } : {};
-  if (context.settings.comparesOutputs) {
-    const compared = withComparedOutputs(report);
-    const { batchId, nodes } = compared;
+  if (report.isCompared) {
+    const { batchId, nodes } = report;
     printResults(
       context,
       nodes.flatMap((node) => node.state === "done" ? { ...node, batchId } : []),
     );
-    return printReport(context, compared, { ...later, batchShown });
   }
   return printReport(context, withoutShownOutput(report, followed), { ...later, batchShown });
 }
@@ -165,9 +163,7 @@ async function streamResults(
   });
   try {
     await follow(context, request, (reply) => {
-      const added = addReply(builder, nodes ? replyAbout(nodes, reply) : reply);
-      // With `-same`, an outcome is known only when all have answered.
-      const arrived = context.settings.comparesOutputs ? [] : added;
+      const arrived = addReply(builder, reply, nodes);
       if (isText || arrived.length === 0) printResults(context, arrived);
       else line.above(() => printResults(context, arrived));
       if (reply.type === "accepted") reply.warnings?.forEach((each) => warn(context, each));

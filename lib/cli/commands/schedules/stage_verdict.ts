@@ -63,7 +63,10 @@ export async function judgeStage(
       deadlineMs = clock.nowMs() + patienceMs;
     }
     const checks = judgeVersion(stage, { ...status, schedules: [info] }, open);
-    const counting = failures.filter(({ check = "" }) => !checks.get(check)?.tolerated);
+    const counting = failures.filter(({ check = "" }) => {
+      const { tolerated, lowered } = checks.get(check) ?? {};
+      return !tolerated && !lowered;
+    });
     if (counting.length > 0 || open.size === 0) return counting;
     if (clock.nowMs() >= deadlineMs) {
       const reason = `no result of the new version within ${formatDuration(patienceMs)}`;
