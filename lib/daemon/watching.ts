@@ -8,6 +8,7 @@ import { Fleet } from "../fleet/fleet.ts";
 import type { ServiceLock } from "../drains/service_guard.ts";
 import { Rechecks } from "../silences/rechecks.ts";
 import { Schedules } from "../schedules/schedules.ts";
+import { findMaintenance } from "../status/fleet/fleet_verdict.ts";
 import type { Core } from "./core.ts";
 import { logRepairs } from "./events.ts";
 import type { Running } from "./running.ts";
@@ -71,7 +72,8 @@ export function startWatching(
     self: common.members.asTarget,
     unjoinedPeers: () => node.unjoinedPeers().map(formatPeer),
     drainOf: (member) => drains.status(member),
-    isInMaintenance: () => drains.status(name)?.isChanging || silences.own("drain").length > 0,
+    isInMaintenance: () =>
+      findMaintenance(silences.own("drain"))({ name, drain: drains.status(name) }),
     heldBy: () => rechecks.heldBy(),
     isRollingOut: () => node.dissemination.isRollingOut(),
     accepted: () => silences.own("accept"),

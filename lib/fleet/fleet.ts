@@ -143,6 +143,7 @@ export class Fleet implements FleetView {
       overdueAfterMs: (schedule, lastRunMs) => schedules.overdueAfterMs(schedule, lastRunMs),
       hasMissedRun: (schedule, atMs) => schedules.hasMissedRun(schedule, atMs),
       isJobOverdue: (schedule) => schedules.isJobOverdue(schedule),
+      hasDefaultAlertAfter: (schedule) => schedules.hasDefaultAlertAfter(schedule),
       isInMaintenance: options.isInMaintenance,
       record: (event) => this.#log.append(event),
     });

@@ -14,12 +14,14 @@ import type {
   RunState,
   Series,
 } from "../status/fleet_model.ts";
-import type {
-  EditLost,
-  HoldReason,
-  RepairEvent,
-  ScheduleInfo,
-  ScheduleRan,
+import {
+  checkOf,
+  countsLines,
+  type EditLost,
+  type HoldReason,
+  type RepairEvent,
+  type ScheduleInfo,
+  type ScheduleRan,
 } from "../status/schedule_model.ts";
 import { dueResult } from "../status/fleet/due.ts";
 import { criticalSeries, isCritical } from "../status/outcomes.ts";
@@ -35,6 +37,8 @@ const RECENT_RUNS = 20;
 /** A check flaps from this many changes in the recent runs, until there are at most `STEADY_CHANGES`. */
 const FLAPPING_CHANGES = 6;
 const STEADY_CHANGES = 1;
+/** The least time for which a failure by the lines of a log is shown: two rounds of a sender. */
+const LINES_SHOWN_MS = 5_000;
 /** The repairs that a node lists as its latest. */
 const REPAIRS_KEPT = 10;
 /** After a schedule's name, the key of the ended repairs of its unfinished run. */
@@ -61,6 +65,8 @@ export interface OwnChecksOptions {
   readonly hasMissedRun: (schedule: string, atMs: number) => boolean;
   /** Whether a run of a job was due, and has not happened. */
   readonly isJobOverdue: (schedule: string) => boolean;
+  /** As in `ScheduleView`. */
+  readonly hasDefaultAlertAfter: (schedule: string) => boolean;
   /** Whether this node is in maintenance, or drained for a change. Default: it is not. */
   readonly isInMaintenance?: (() => boolean) | undefined;
   /** Adds an event to this node's history. */
@@ -239,8 +245,12 @@ export class OwnChecks {
         return shown;
       }
       if (before !== undefined && repeated?.has(check)) return before;
+      if (before && this.#showsNewLines(schedule, before, found, atMs)) return before;
       const run = { atMs, held: holds.get(check), repairs: repairs.get(check) ?? [] };
-      const counted = countRun(countsAnew || isFirst ? undefined : before, result);
+      const past = countsAnew || isFirst ? undefined : before;
+      const counted = this.#isAboutLines(schedule, result)
+        ? countLines(past, result, this.#runsOfLines(schedule))
+        : countRun(past, result);
       const state = { ...nextState(before, result, run), ...counted };
       const type = eventType(before, state);
       if (type !== undefined) {
@@ -307,6 +317,25 @@ export class OwnChecks {
       const result = { check, outcome, durationMs: 0 };
       record({ type: "change", atMs: this.#wallMs(), node, schedule, result });
     }
+  }
+
+  /** Whether a check has read its log, and does not pass. */
+  #isAboutLines(schedule: string, { check, outcome, performance }: CheckResult): boolean {
+    if (outcome.status !== "fail" && outcome.status !== "warning" || !performance) return false;
+    return countsLines(checkOf([this.#applied.get(schedule)?.info ?? []].flat(), schedule, check));
+  }
+
+  /** The runs in a row that the first run with lines counts as. */
+  #runsOfLines(schedule: string): number {
+    const { alertAfter } = this.#applied.get(schedule)!.info;
+    return this.#options.hasDefaultAlertAfter(schedule) ? alertAfter : 1;
+  }
+
+  /** Whether lines have expired so soon that no sender may have seen them. */
+  #showsNewLines(schedule: string, before: CheckState, next: CheckResult, atMs: number): boolean {
+    return next.outcome.status === "pass" && Math.abs(atMs - before.sinceMs) < LINES_SHOWN_MS &&
+      this.#isAboutLines(schedule, before.result) &&
+      before.runs >= this.#applied.get(schedule)!.info.alertAfter;
   }
 
   /** Whether a check of a job has failed since it last passed. It is then not due while it is retried. */
@@ -424,6 +453,24 @@ function countRun(
   const isUsual = usual.runs === critical.runs && usual.recent === critical.recent &&
     usual.flapping === critical.flapping;
   return isUsual ? all : { ...all, critical };
+}
+
+/**
+ * As `countRun`, for a check that has found lines in its log. Lines are events, so their coming and going
+ * is no flapping, and they count as at least `leastRuns`.
+ */
+function countLines(
+  before: CheckState | undefined,
+  result: CheckResult,
+  leastRuns: number,
+): ReturnType<typeof countRun> {
+  const { runs, critical } = countRun(before, result);
+  const steady = (runs: number) => ({
+    runs: runs && Math.max(runs, leastRuns),
+    recent: 0,
+    flapping: false,
+  });
+  return { ...steady(runs), ...(critical && { critical: steady(critical.runs) }) };
 }
 
 function changesIn(recent: number): number {

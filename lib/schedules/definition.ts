@@ -52,6 +52,11 @@ export interface Definition extends ScheduleSettings {
   readonly checks: readonly Check[];
   /** How the arbiters were chosen; absent without arbiters, and if release 0.2.0 wrote it. */
   readonly choice?: ArbiterChoice;
+  /**
+   * Set if an operator has given the `-alert-after` that is the default, and the schedule has a `log`
+   * check. The default does not delay the alert about a line, and a given number does.
+   */
+  readonly isAlertAfterGiven?: boolean;
 }
 
 /** The state of a schedule that `schedule pause`, `resume` and `run` change. */
@@ -76,7 +81,7 @@ export interface Halt {
 }
 
 /** A node refuses a schedule with a setting that its release lacks. */
-const SETTINGS_AND_CHECKS = exactRow<Omit<Definition, "choice">>(storedFields(
+const SETTINGS_AND_CHECKS = exactRow<Omit<Definition, "choice" | "isAlertAfterGiven">>(storedFields(
   mapped<readonly Check[], Uint8Array>(bytes({ max: SCHEDULE_MAX_BYTES }), {
     write: (checks) => encodeBody({ type: "checks", checks }),
     read: (encoded, at) => {
@@ -90,26 +95,37 @@ const SETTINGS_AND_CHECKS = exactRow<Omit<Definition, "choice">>(storedFields(
 const CHOICE = optional(row<ArbiterChoice>({ named: boolean, since: count() }));
 /** The index of the choice in the row of the timing. */
 const CHOICE_AT = 3;
+const GIVEN = optional(boolean);
+/** The index of `isAlertAfterGiven` in that row. */
+const GIVEN_AT = 5;
 
 /** Release 0.2.0 refuses further items of a definition, and ignores those of its timing. */
 export const DEFINITION: Codec<Definition> = {
   encode: (definition) => {
-    const { choice } = definition;
+    const { choice, isAlertAfterGiven } = definition;
     const items = SETTINGS_AND_CHECKS.encode(definition) as ValueType[];
     const encoded = items.slice(0, items.findLastIndex((item) => item !== null) + 1);
-    return choice ? withTimingItem(encoded, CHOICE_AT, CHOICE.encode(choice)) : encoded;
+    const chosen = choice ? withTimingItem(encoded, CHOICE_AT, CHOICE.encode(choice)) : encoded;
+    return isAlertAfterGiven ? withTimingItem(chosen, GIVEN_AT, true) : chosen;
   },
   decode: (value, at) => {
     const definition = SETTINGS_AND_CHECKS.decode(value, at);
-    const choice = CHOICE.decode((value as [unknown[]])[0][CHOICE_AT], `${at}.choice`);
-    return { ...definition, ...(choice && { choice }) };
+    const [timing] = value as [unknown[]];
+    const choice = CHOICE.decode(timing[CHOICE_AT], `${at}.choice`);
+    const isAlertAfterGiven = GIVEN.decode(timing[GIVEN_AT], `${at}.isAlertAfterGiven`);
+    return {
+      ...definition,
+      ...(choice && { choice }),
+      ...(isAlertAfterGiven && { isAlertAfterGiven }),
+    };
   },
 };
 
 /** Sets an item in the timing row of an encoded definition, where older releases ignore it. */
 export function withTimingItem(definition: ValueType, index: number, item: ValueType): ValueType {
   const [timing, ...rest] = definition as [ValueType[], ValueType];
-  return [[...Array.from({ length: index }, (_, at) => timing[at] ?? null), item], ...rest];
+  const length = Math.max(index + 1, timing.length);
+  return [Array.from({ length }, (_, at) => at === index ? item : timing[at] ?? null), ...rest];
 }
 
 const CONTROL = exactRow<Control>({

@@ -88,6 +88,7 @@ function choiceValues(definition: Definition): NamedValues {
   return formatValues({
     "arbiters named": hasNamedArbiters(definition) || undefined,
     "arbiters since version": definition.choice?.since || undefined,
+    "alert-after for logs": definition.isAlertAfterGiven && definition.alertAfter,
   });
 }
 

@@ -42,7 +42,7 @@ import { Rosters } from "./rosters.ts";
 import type { RunHost, RunSubject } from "./scheduled_run.ts";
 import { Seats } from "./seats.ts";
 import { type ArbiterMembers, Succession } from "./succession.ts";
-import { runMs } from "./timing.ts";
+import { defaultAlertAfter, runMs } from "./timing.ts";
 import { definitionForMember, sharedDefinition } from "./versions.ts";
 import { isRunDueSince, Planner, type PlannerHost } from "./planner.ts";
 import { within } from "../runtime/on_abort.ts";
@@ -297,6 +297,14 @@ export class Schedules implements ScheduleView {
     if (schedule === undefined || schedule.control.paused) return false;
     const { clock, members } = this.#options;
     return isRunDueSince(schedule, members.self, { fromMs: atMs, toMs: clock.wallMs() });
+  }
+
+  /** Whether no operator has chosen the `alertAfter` of a schedule. */
+  hasDefaultAlertAfter(name: string): boolean {
+    const versions = this.#catalog.get(name)?.versions;
+    if (versions === undefined) return false;
+    const { alertAfter, isAlertAfterGiven, timing, job } = sharedDefinition(versions);
+    return !isAlertAfterGiven && alertAfter === defaultAlertAfter(timing, job);
   }
 
   /** The Unix time at which the run of a job began on this node; undefined if none is under way. */

@@ -113,6 +113,11 @@ export function allChecks({ checks, stage }: ScheduleInfo): readonly ScheduledCh
   return [...checks, ...stage.checks.filter(({ name }) => !names.has(name))];
 }
 
+/** Whether a check fails for the lines of a log. These are events: none flaps, and each is told. */
+export function countsLines(check: { readonly type: string } | undefined): boolean {
+  return check?.type === "log";
+}
+
 /** Whether so many arbiters of a schedule are missing that no member gets a lease. */
 export function lacksMajority({ brakes, missingArbiters = [] }: ScheduleInfo): boolean {
   return missingArbiters.length > 0 && 2 * missingArbiters.length >= brakes.arbiters.length;
@@ -244,6 +249,8 @@ export interface ScheduleView {
   hasMissedRun(name: string, atMs: number): boolean;
   /** Whether a run of a job was due on this node, and has not happened. */
   isJobOverdue(name: string): boolean;
+  /** Whether no operator has chosen the `alertAfter` of a schedule. */
+  hasDefaultAlertAfter(name: string): boolean;
   /** The Unix time at which the run of a job began on this node; undefined if none is under way. */
   findJobStartMs(name: string): number | undefined;
 }

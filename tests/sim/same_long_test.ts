@@ -115,6 +115,14 @@ for (const [what, leave] of Object.entries(ABSENCES)) {
   });
 }
 
+Deno.test("the maintenance of one member hides no change of another", async () => {
+  using world = await fleet("aaaa");
+  await world.n0.gcheck("maintenance start -for 1h -nodes n3 -comment disk");
+  await world.told();
+  world.write(1, "b");
+  assertEquals(await world.told(), ["firing n1"]);
+});
+
 Deno.test("the alert of the odd member outlasts a restart of all the others", async () => {
   using world = await fleet("baa");
   assertEquals(await world.told(), ["firing n0"]);
@@ -177,13 +185,11 @@ Deno.test("a comparison by run has failed for every later reader", async () => {
   using world = await DaemonWorld.of(3);
   for (const [index, { machine }] of world.daemons.entries()) {
     const output = index === 2 ? "odd\n" : "usual\n";
-    machine.runShell = (command) =>
-      Promise.resolve({
-        end: { type: "exited", code: 0 },
-        output,
-        droppedBytes: 0,
-        errors: { output: `${/echo (\S+) >&2/.exec(command)?.[1]}\n${output}`, droppedBytes: 0 },
-      });
+    machine.runShell = (command, { onOutput }) => {
+      onOutput(new TextEncoder().encode(output), "stdout");
+      const errors = { output: `${/echo (\S+) >&2/.exec(command)[1]}\n`, droppedBytes: 0 };
+      return Promise.resolve({ end: { type: "exited", code: 0 }, output, droppedBytes: 0, errors });
+    };
   }
   const [n0, n1] = world.daemons;
   const sent = await n0.gcheck("run -same -output json -expires 1m version");
@@ -194,7 +200,7 @@ Deno.test("a comparison by run has failed for every later reader", async () => {
     for (const flags of ["", "-nodes n2", "-nodes n1"]) {
       statuses.push((await member.gcheck(`results ${batch} ${flags}`.trim())).status);
     }
-    assertEquals([sent.status, ...statuses], [1, 1, 1, 0], sent.stdout);
+    assertEquals([sent.status, ...statuses], [1, 1, 1, 0]);
   };
   for (const member of [n0, n1]) {
     await expectFailed(member);

@@ -101,7 +101,7 @@ export const SCHEDULE_FLAGS = {
   "alert-after": {
     field: "alertAfter",
     value: COUNT,
-    unset: "2, or 1 if runs can be over 10 minutes apart",
+    unset: "2, or 1 for the lines of a log and if runs can be over 10 minutes apart",
     meaning: "A check alerts when it has failed in this many runs in a row.",
   },
   "alert-when": {

@@ -12,7 +12,7 @@ import {
   FLAP_WINDOW_MS,
 } from "../alert.ts";
 import { isEvent } from "../kinds.ts";
-import type { Observation } from "../observe/observation.ts";
+import { isAboutLines, type Observation } from "../observe/observation.ts";
 import { isFinal, type Resolution } from "../observe/proofs.ts";
 import {
   type ComparedAlert,
@@ -76,12 +76,25 @@ export function findDueMessages(
     // A node that was cut off has yet to learn what the others have told.
     const isBehind = !context.isCurrent || context.observation.isReturning && unsent.length > 0;
     if (isBehind && !each.groups.some(isPresent)) return [];
-    if (context.tellsEach) return findChanges(each, unsent, context) ?? [];
-    const due = isFiring(each.message)
-      ? findUpdate(each, unsent, context)
-      : findBeginning(each, unsent, context);
-    return due ?? (unsent.length === 0 && findEnd(each, context) || []);
+    const due = findMessage(each, unsent, context);
+    if (due === undefined) return [];
+    // These were recorded at once, and have not waited yet.
+    const hasNewLines = isAboutLines(each.subject, context.observation) && unsent.length > 0 &&
+      unsent.every(({ state, record }) => state === "shown" && record.delivery === "waiting");
+    return hasNewLines ? { ...due, delayMs: context.waitMs } : due;
   });
+}
+
+function findMessage(
+  compared: ComparedAlert,
+  unsent: readonly IncidentGroup[],
+  context: MessageContext,
+): DueMessage | undefined {
+  if (context.tellsEach) return findChanges(compared, unsent, context);
+  const due = isFiring(compared.message)
+    ? findUpdate(compared, unsent, context)
+    : findBeginning(compared, unsent, context);
+  return due ?? (unsent.length === 0 ? findEnd(compared, context) : undefined);
 }
 
 /** The incidents that a message names as open. */
@@ -148,7 +161,7 @@ function makeMessage(
 function findBeginning(
   compared: ComparedAlert,
   unsent: readonly IncidentGroup[],
-  { ages }: MessageContext,
+  { ages, observation }: MessageContext,
 ): DueMessage | undefined {
   const { subject, message, messageVersions, groups } = compared;
   // The other side of a partition may have sent an end although these lasted.
@@ -160,7 +173,8 @@ function findBeginning(
   if (message !== undefined && message.state !== "resolved") {
     return makeMessage(compared, message.state, reported, message);
   }
-  const hasEndedLately = !isEvent(subject) && !isDeliberate(message?.resolution) &&
+  const hasEndedLately = !isEvent(subject) && !isAboutLines(subject, observation) &&
+    !isDeliberate(message?.resolution) &&
     messageVersions.some((each) => !ages.isInherited(each) && ages.ageMs(each) < FLAP_WINDOW_MS);
   const starts = hasEndedLately ? message!.starts + 1 : 1;
   const state = isFlapping(listOpen({ compared, reported })) || starts >= FLAP_STARTS

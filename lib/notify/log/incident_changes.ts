@@ -15,10 +15,10 @@ import {
   type Incident,
 } from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
-import type { Observation } from "../observe/observation.ts";
+import { isAboutLines, type Observation } from "../observe/observation.ts";
 import type { ComparedAlert, IncidentGroup, VersionAges } from "./comparison.ts";
 import { advance, type DeliveryState, isOwed } from "./deliveries.ts";
-import { RECORD_REASON_BYTES } from "./log_codec.ts";
+import { RECORD_LINES_BYTES, RECORD_REASON_BYTES } from "./log_codec.ts";
 import { isFiring, isQuiet } from "./logged_alerts.ts";
 import type { IncidentRecord, LogEdit } from "./notification_log.ts";
 import { Shares } from "./shares.ts";
@@ -71,7 +71,8 @@ export function findIncidentChanges(
       ...change("immediate", tidyIncidents(each, context)),
       ...change("closes", context.isCurrent ? closeIncidents(each, context) : {}),
       ...change(
-        isJoining ? "immediate" : "opens",
+        // A line has been written however soon it expires, so its message waits in place of its record.
+        isJoining || isAboutLines(subject, context.observation) ? "immediate" : "opens",
         openIncidents(each, { shares, isJoining }, context),
       ),
     ];
@@ -151,10 +152,14 @@ function findNews(
   return {
     ...record,
     severity: findWorst([record, incident]),
-    reason: truncateUtf8(incident.reason, RECORD_REASON_BYTES).text,
+    reason: cutReason(incident),
     news,
     delivery: isTold ? advance(record.delivery, "grow") : record.delivery,
   };
+}
+
+function cutReason({ reason, news }: Incident): string {
+  return truncateUtf8(reason, news === undefined ? RECORD_REASON_BYTES : RECORD_LINES_BYTES).text;
 }
 
 /** A record for each incident, or else a set for each severity; each with one of its incidents. */
@@ -169,9 +174,12 @@ function makeRecords(
     : incidents.map((each) => [each]);
   return lists.map((some) => {
     const first = some[0]!;
-    const { node, atMs, severity, reason: whole, news } = first;
-    const reason = truncateUtf8(whole, RECORD_REASON_BYTES).text;
-    const common = { severity, reason, sinceMs: findStartMs(some) ?? alert.seenAtMs };
+    const { node, atMs, severity, news } = first;
+    const common = {
+      severity,
+      reason: cutReason(first),
+      sinceMs: findStartMs(some) ?? alert.seenAtMs,
+    };
     if (!isSet) return [{ ...common, node, atMs, news, stamp: proofs.stamp(alert, node) }, first];
     const members = some.map(({ id }) => id);
     const stamp = proofs.stampAll(alert, some);

@@ -16,6 +16,7 @@ import {
   row,
   text,
 } from "../../base/msgpack_codec.ts";
+import { truncateUtf8 } from "../../base/utf8.ts";
 import { alertKey, type AlertSubject } from "../alert.ts";
 import { ALERT_KINDS } from "../kinds.ts";
 import { type DeliveryState, isOwed } from "./deliveries.ts";
@@ -31,6 +32,8 @@ import { type IncidentStamp, RESOLUTIONS } from "../observe/proofs.ts";
 
 /** Maximum length of the reason in an incident's record. */
 export const RECORD_REASON_BYTES = 120;
+/** The same for a reason that quotes a line of a log, until the receiver has got it. */
+export const RECORD_LINES_BYTES = 480;
 /** Maximum hashes in the record of an `overflow` alert: each check has up to three alerts. */
 export const PARTS_MAX: number = 3 * CHECKS_MAX;
 
@@ -39,7 +42,11 @@ const TIME = count(8.64e15);
 const SEVERITY = oneOf(["warning", "critical"]);
 
 /** An incident's record, with the index of its members among the sets of the log. */
-type PackedRecord = Omit<IncidentRecord, "members"> & { readonly set?: number | undefined };
+type PackedRecord = Omit<IncidentRecord, "members"> & {
+  readonly set?: number | undefined;
+  /** What its reason has beyond `RECORD_REASON_BYTES`, which is all that earlier releases read. */
+  readonly more?: string | undefined;
+};
 
 const INCIDENT = row<PackedRecord>({
   node: text({ max: NAME_MAX_BYTES }),
@@ -60,6 +67,7 @@ const INCIDENT = row<PackedRecord>({
   untilMs: optional(TIME),
   isLate: optional(boolean),
   news: optional(HASH),
+  more: optional(text({ max: RECORD_LINES_BYTES })),
 });
 
 const MESSAGE = row<MessageRecord>({
@@ -110,9 +118,11 @@ export const NOTIFICATION_LOG: Codec<NotificationLog> = mapped(
           incidents.flatMap(({ value }) => value.members ? [value.members] : [])
         ),
       );
-      const pack = ({ members, ...rest }: IncidentRecord) => (
-        { ...rest, set: members && indexes.get(members) }
-      );
+      const pack = ({ members, ...rest }: IncidentRecord): PackedRecord => {
+        const { text: reason } = truncateUtf8(rest.reason, RECORD_REASON_BYTES);
+        const more = isOwed(rest.delivery) && rest.reason.slice(reason.length) || undefined;
+        return { ...rest, reason, more, set: members && indexes.get(members) };
+      };
       return {
         seen: Array.from(seen, ([writer, counter]) => ({ writer, counter })),
         alerts: all.map((each) => ({ ...each, incidents: mapValues(each.incidents, pack) })),
@@ -122,7 +132,8 @@ export const NOTIFICATION_LOG: Codec<NotificationLog> = mapped(
     },
     read({ seen, alerts, sets: packed, ends }): NotificationLog {
       const sets = packed ? unpackSets(packed) : [];
-      const unpack = ({ set, ...rest }: PackedRecord): IncidentRecord => {
+      const unpack = ({ set, more = "", ...head }: PackedRecord): IncidentRecord => {
+        const rest = { ...head, reason: head.reason + more };
         if (set === undefined) return rest;
         if (sets[set]?.length) return { ...rest, members: sets[set] };
         throw new WireError("malformed", `the log of a receiver has no set ${set}`);

@@ -25,6 +25,8 @@ import { describeOverdue } from "../../status/fleet/awaited_runs.ts";
 import { isGrave } from "../../status/outcomes.ts";
 import {
   allChecks,
+  checkOf,
+  countsLines,
   type HoldReason,
   lacksMajority,
   type ScheduledCheck,
@@ -83,6 +85,14 @@ export function findAlerts(verdict: FleetVerdict, context: AlertContext): Alert[
     ...finder.findOfMembers(),
     ...verdict.status.schedules.flatMap((info) => finder.findOfSchedule(info)),
   ].filter(({ incidents, held }) => incidents.length + held.length > 0);
+}
+
+/** Whether an alert is about the lines of a log. */
+export function isAboutLines(
+  { kind, schedule, check }: AlertSubject,
+  { status }: Observation,
+): boolean {
+  return kind === "check" && countsLines(checkOf(status.schedules, schedule, check));
 }
 
 class AlertFinder {
@@ -279,7 +289,7 @@ function makeIncident(
     ? describeFailure(state.result)
     : outcome.reason ?? outcome.status;
   const reason = isFlapping ? "it is flapping" : redact(cause);
-  const words = check.type === "log" ? findNews(cause) : "";
+  const words = countsLines(check) ? findNews(cause) : "";
   const isRising = outcome.status !== "skipped" &&
     (!isLasting || last === "critical" && !pages);
   return {

@@ -70,8 +70,11 @@ export function listMembers(
   { state, incidents, record }: IncidentGroup,
   observation: Observation,
 ): readonly (Named & Partial<Incident>)[] {
-  if (state === "shown") return incidents;
   const { reason, severity, atMs, sinceMs } = record;
+  // A line of a log may have expired while its message has waited.
+  const owesLine = record.node !== "" && record.news !== undefined && isOwed(record.delivery) &&
+    incidents[0]?.news === undefined;
+  if (state === "shown") return owesLine ? [{ ...incidents[0]!, reason }] : incidents;
   return listNames(record, observation).map((node) => ({ node, reason, severity, atMs, sinceMs }));
 }
 

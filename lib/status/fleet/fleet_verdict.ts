@@ -72,16 +72,21 @@ interface Tally {
 }
 
 /** Whether a member is in maintenance, or drained for a change. */
-type IsInMaintenance = (member: MemberStatus) => boolean;
+export type IsInMaintenance = (member: Pick<MemberStatus, "name" | "drain">) => boolean;
+
+/** Says which members are in maintenance under some silences, or drained for a change. */
+export function findMaintenance(silences: readonly SilenceInfo[]): IsInMaintenance {
+  const maintenance = withEffect(silences, "drain");
+  return ({ name, drain }) =>
+    drain?.isChanging === true || maintenance.some((each) => coversMember(each, name));
+}
 
 /** Judges the status of all members. A pure function; each schedule is counted when it is asked for. */
 export function judgeFleet(
   collected: FleetStatus,
   silences: readonly (SilenceInfo & { readonly hasEnded?: true })[],
 ): FleetVerdict {
-  const maintenance = withEffect(silences.filter(({ hasEnded }) => !hasEnded), "drain");
-  const isInMaintenance: IsInMaintenance = ({ name, drain }) =>
-    drain?.isChanging === true || maintenance.some((each) => coversMember(each, name));
+  const isInMaintenance = findMaintenance(silences.filter(({ hasEnded }) => !hasEnded));
   const differences = findDifferences(collected, isInMaintenance);
   const differing = (node: string, run: RunState) =>
     withDifferences(run, node, differences, silences);

@@ -69,9 +69,11 @@ export function tell({ story, trace, disagreements }: Trial): string {
   const last = new Map<string, string>();
   const describeFact = ({ atMs: _at, ...fact }: TimedFact) => {
     if (fact.type !== "run") return Object.values(fact).map((it) => JSON.stringify(it)).join(" ");
-    const bad = Object.entries(fact.outcomes).filter(([, { level }]) => level > 0)
-      .map(([check, { level, held }]) =>
-        `${check} ${level === 1 ? "warns" : "fails"} ${held ?? ""}`
+    const bad = Object.entries(fact.outcomes).filter(([, it]) => it.level > 0 || it.content)
+      .map(([check, { level, held, content }]) =>
+        content
+          ? `${check} has ${content.slice(0, 4)}`
+          : `${check} ${level === 1 ? "warns" : "fails"} ${held ?? ""}`
       );
     const key = `${fact.node} runs ${fact.schedule}`;
     const isNews = bad.length > 0 || last.get(key);

@@ -13,7 +13,7 @@ import { zoneOffsets } from "../../../schedules/cron.ts";
 import { defaultAlertAfter, makeTimetable } from "../../../schedules/timing.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import type { ScheduleSettings } from "../../../model/schedule_settings.ts";
-import type { Timing } from "../../../status/schedule_model.ts";
+import { countsLines, type Timing } from "../../../status/schedule_model.ts";
 import { SCHEDULE_DEFAULTS } from "../../definitions/schedules.ts";
 import { printChange } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
@@ -49,7 +49,10 @@ export async function draftOf(context: CommandContext, name: string): Promise<Dr
   const settings = settingsOf(context, name);
   const checks = await readChecks(context);
   checks?.forEach(requireSchedulable);
-  return checks && { ...settings, name, checks };
+  const { alertAfter } = context.settings;
+  const isAlertAfterGiven = checks?.some(countsLines) && alertAfter !== 1 &&
+    alertAfter === defaultAlertAfter(settings.timing, settings.job);
+  return checks && { ...settings, name, checks, ...(isAlertAfterGiven && { isAlertAfterGiven }) };
 }
 
 /** The settings of the flags, without arbiters. Raises `UsageError`. */

@@ -101,7 +101,8 @@ function keysOf(definition: Definition): object {
     "time-zone": SCHEDULE_DEFAULTS.timeZone,
     "max-repairs": SCHEDULE_DEFAULTS.maxRepairs,
     "repair-window": formatDuration(SCHEDULE_DEFAULTS.repairWindowMs),
-    "alert-after": defaultAlertAfter(definition.timing, definition.job),
+    "alert-after": !definition.isAlertAfterGiven &&
+      defaultAlertAfter(definition.timing, definition.job),
   };
   // Numbers, switches, and texts that need quotes, are in JSON.
   const flags = Array.from(

@@ -35,6 +35,8 @@ import { arbitersOf } from "./schedule_arbiters.ts";
 export interface Draft extends ScheduleSettings {
   readonly name: string;
   readonly checks: readonly Check[];
+  /** As in `Definition`. */
+  readonly isAlertAfterGiven?: boolean;
 }
 
 /** What a command reads once for all its schedules. */
