@@ -38,6 +38,7 @@ import { isUp } from "../../status/read_model.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";
 import { type Alert, type AlertSubject, hashIncident, type Incident } from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
+import { KeptIncidents } from "./kept_incidents.ts";
 import type { Proofs } from "./proofs.ts";
 
 /** The time over which members spread the runs of a cron schedule. */
@@ -79,8 +80,13 @@ export interface AlertContext {
 }
 
 /** The alerts of a status, each with its held incidents apart. */
-export function findAlerts(verdict: FleetVerdict, context: AlertContext): Alert[] {
-  const finder = new AlertFinder(verdict, context);
+export function findAlerts(
+  verdict: FleetVerdict,
+  context: AlertContext,
+  kept: KeptIncidents = new KeptIncidents(),
+): Alert[] {
+  kept.advance();
+  const finder = new AlertFinder(verdict, context, kept);
   return [
     ...finder.findOfMembers(),
     ...verdict.status.schedules.flatMap((info) => finder.findOfSchedule(info)),
@@ -98,12 +104,14 @@ export function isAboutLines(
 class AlertFinder {
   readonly #verdict: FleetVerdict;
   readonly #context: AlertContext;
+  readonly #kept: KeptIncidents;
   readonly #byName: ReadonlyMap<string, MemberStatus>;
   readonly #hasDrain: boolean;
   /** By member: the id of its incidents. */
   readonly #ids = new Map<string, number>();
 
-  constructor(verdict: FleetVerdict, context: AlertContext) {
+  constructor(verdict: FleetVerdict, context: AlertContext, kept: KeptIncidents) {
+    this.#kept = kept;
     this.#verdict = verdict;
     this.#context = context;
     this.#hasDrain = verdict.status.members.some(({ drain }) => drain !== undefined);
@@ -180,14 +188,14 @@ class AlertFinder {
     let [whole, redacted] = ["", ""];
     const redact = (reason: string) =>
       reason === whole ? redacted : redacted = withoutContent(whole = reason);
-    for (const found of judged.found) {
-      const { outcome, isLasting, held } = found.finding;
-      const incident = makeIncident(
-        { id: this.#idOf(found.member.name), redact },
-        info,
-        graded,
-        found,
-      );
+    const incidents = this.#kept.map(
+      `${schedule}/${check.name} ${graded.severity}`,
+      judged.found,
+      (found) => makeIncident({ id: this.#idOf(found.member.name), redact }, info, graded, found),
+    );
+    for (let index = 0; index < incidents.length; index++) {
+      const incident = incidents[index]!;
+      const { outcome, isLasting, held } = judged.found[index]!.finding;
       const isDue = isLasting && (outcome.status !== "skipped" || outcome.planned);
       (isDue ? lasting : early).push(incident);
       const reason = held && BRAKES[held];
@@ -204,8 +212,8 @@ class AlertFinder {
     };
     const alerts = [this.#group({ kind: "brake", ...subject }, braked, queued), failure];
     if (!judged.warning.mayBegin(failure.incidents.length)) return alerts.map(holdAll);
-    const grave = failure.incidents.filter(({ severity }) => severity === "critical");
-    return judged.critical.mayBegin(grave.length) ? alerts : alerts.map(holdCritical);
+    const critical = failure.incidents.filter(({ severity }) => severity === "critical");
+    return judged.critical.mayBegin(critical.length) ? alerts : alerts.map(holdCritical);
   }
 
   /** The alert waits while the arbiters that are expected back would restore the majority. */
@@ -228,6 +236,7 @@ class AlertFinder {
     // No change explains that a member is up and stays unheard, so its drain does not hold that.
     const late = new Set(kind === "member_overdue" ? this.#listLate(schedule!) : []);
     const mayHold = silences.length > 0 || this.#hasDrain;
+    if (!mayHold && !isDoubtful) return { ...subject, incidents: found, held };
     const about = { schedule, check, isEvent: isEvent(subject) };
     const incidents: Incident[] = [];
     for (const incident of found) {

@@ -14,6 +14,7 @@ import type { SilenceInfo } from "../../status/silence_model.ts";
 import { type Alert, ALERT_RECORDS_MAX, alertKey, type Incident } from "../alert.ts";
 import { isEvent } from "../kinds.ts";
 import type { Isolation } from "./isolation.ts";
+import { KeptIncidents } from "./kept_incidents.ts";
 import { type AlertContext, findAlerts, type Observation } from "./observation.ts";
 import { Proofs } from "./proofs.ts";
 import { RunDeadlines } from "./run_deadlines.ts";
@@ -71,6 +72,7 @@ export class Observer {
   readonly #options: ObserverOptions;
   readonly #isolation: Isolation;
   readonly #startMs: number;
+  readonly #kept = new KeptIncidents();
   readonly #deadlines = new RunDeadlines();
   /** The names of the members that any observation has had. */
   readonly #listed = new BoundedMap<string, true>({ max: LISTED_MAX });
@@ -110,7 +112,7 @@ export class Observer {
       .filter(({ error }) => error);
     const byName = new Map(members.map((member) => [member.name, member]));
     const observation: Observation = {
-      alerts: this.#explain(findAlerts(verdict, context), status, settings),
+      alerts: this.#explain(findAlerts(verdict, context, this.#kept), status, settings),
       proofs: new Proofs(verdict, {
         alertsOfLeft: context.notBack !== undefined,
         isForgotten: (node) => this.#isForgotten(node),

@@ -17,6 +17,7 @@ import { coversMember, type SilenceInfo, withEffect } from "../silence_model.ts"
 
 /** One check that flaps or does not succeed on one member. */
 export interface MemberFinding {
+  readonly check: string;
   readonly member: MemberStatus;
   readonly finding: Finding;
 }
@@ -144,16 +145,16 @@ function judgeSchedule(
     const fails = (count: number, further = 0) =>
       tally === undefined || reaches(count, failWhen, tally.total + further);
     const judge = (severity: Severity): Threshold => {
-      const select = (some: readonly MemberFinding[]) =>
-        severity === "warning" ? some : some.filter(({ finding }) => isGrave(finding));
-      const count = select(ofCheck).length;
+      const counts = ({ finding }: MemberFinding) => severity === "warning" || isGrave(finding);
+      // Without `-alert-when`, one finding is as good as all.
+      const count = alertWhen ? ofCheck.filter(counts).length : Number(ofCheck.some(counts));
       const holdsWith = (gone: readonly MemberFinding[]) => {
         const untallied = gone.filter(({ member }) => !isInMaintenance(member)).length;
         return hasUnknown ||
           reaches(count + gone.length, alertWhen, members.length + gone.length - awaited) &&
             fails((tally?.failing[severity] ?? 0) + untallied, untallied - awaited);
       };
-      const [staysOpen, gone] = [holdsWith([]), select(foundOnLeft.get(check) ?? [])];
+      const [staysOpen, gone] = [holdsWith([]), foundOnLeft.get(check)!.filter(counts)];
       return {
         staysOpen,
         isBelow: !staysOpen && !holdsWith(gone),
@@ -190,13 +191,29 @@ function findFailures(
   members: readonly MemberStatus[],
 ): Map<string, MemberFinding[]> {
   const found = new Map(allChecks(info).map(({ name }) => [name, [] as MemberFinding[]]));
+  const key = `${info.name} ${info.version.hash}`;
   for (const member of members) {
-    for (const finding of findingsOn(member, info)) {
-      if (!finding.flapping && isSuccess(finding.outcome)) continue;
-      found.get(finding.check)?.push({ member, finding });
-    }
+    for (const each of listFailures(member, info, key)) found.get(each.check)?.push(each);
   }
   return found;
+}
+
+/** A member keeps its object while its summary is the same. By it, and then by the version of a schedule. */
+const FAILURES = new WeakMap<MemberStatus, Map<string, readonly MemberFinding[]>>();
+
+function listFailures(
+  member: MemberStatus,
+  info: ScheduleInfo,
+  key: string,
+): readonly MemberFinding[] {
+  const run = member.runs.find(({ schedule }) => schedule === info.name);
+  if (run === undefined || run.checks.length === 0 && !run.omitted) return [];
+  const known = FAILURES.get(member) ?? new Map<string, readonly MemberFinding[]>();
+  const failures = known.get(key) ?? findingsOf(run, info).findings
+    .filter(({ flapping, outcome }) => flapping || !isSuccess(outcome))
+    .map((finding) => ({ check: finding.check, member, finding }));
+  FAILURES.set(member, known.set(key, failures));
+  return failures;
 }
 
 function findingsOn({ runs }: MemberStatus, info: ScheduleInfo): readonly Finding[] {
