@@ -65,8 +65,8 @@ import { DenoFolderThread } from "./lib/deno/host/folder_thread.ts";
 import { readSmallFilesBy, runSmallFileReader } from "./lib/deno/storage/small_files.ts";
 import { openPieceFiles } from "./lib/deno/storage/piece_files.ts";
 import { PIECE_DIRECTORY } from "./lib/runtime/folders.ts";
-import { READ_FILES, WRITE_FOLDER } from "./lib/base/called_program.ts";
-import { folderWriterCommand } from "./lib/deno/startup/own_program.ts";
+import { READ_FILES, WRITE_FILES, WRITE_FOLDER } from "./lib/base/called_program.ts";
+import { ownCommand } from "./lib/deno/startup/own_program.ts";
 
 /** How the program says why it ends. */
 interface FailOptions {
@@ -189,9 +189,9 @@ function runtimeOf(
         ? undefined
         : openPieceFiles(join(nodeDirectory({ root, name }), PIECE_DIRECTORY)),
     folderThread: new DenoFolderThread(),
-    folderWriter: folderWriterCommand(),
+    writerCommand: ownCommand(WRITE_FILES),
     endActions: endActionsSync,
-    readSmallFiles: readSmallFilesBy([...folderWriterCommand().slice(0, -1), READ_FILES]),
+    readSmallFiles: readSmallFilesBy(ownCommand(READ_FILES)),
     openAppendFile: (path) => new RotatingFile({ path, keep: AUDIT_FILES_KEPT }),
     openStore: (options) => root === undefined ? undefined : openNodeStore({ root, ...options }),
     ...(root === undefined
@@ -305,15 +305,22 @@ async function main(args: readonly string[], output: LogOutput): Promise<void> {
   await output.close(LOG_GRACE_MS);
 }
 
+/** Runs the writer on the order in stdin, and exits with its status. */
+async function runWriter(argument: string): Promise<never> {
+  const { runWriterProcess } = await import("./lib/deno/storage/writer_process.ts");
+  const { carryOut } = await import("./lib/writer/writer.ts");
+  return await runWriterProcess(async (input, system) => {
+    if (argument === WRITE_FILES) return await carryOut(JSON.parse(input), system);
+    const { translateFolderOrder } = await import("./lib/content/folders/write_order.ts");
+    const { makeFolderReader } = await import("./lib/deno/storage/folder_reader.ts");
+    return await carryOut(translateFolderOrder(input, makeFolderReader()), system);
+  });
+}
+
 /** Runs the daemon with the arguments of its command line, and exits with its status. */
 export async function runDaemon(args: readonly string[]): Promise<never> {
   if (args[0] === READ_FILES) await runSmallFileReader();
-  if (args[0] === WRITE_FOLDER) {
-    const { runFolderWriter } = await import("./lib/deno/storage/folder_writer.ts");
-    await runFolderWriter(
-      (await import("./lib/content/folders/write_order.ts")).carryOutWriteOrder,
-    );
-  }
+  if (args[0] === WRITE_FILES || args[0] === WRITE_FOLDER) await runWriter(args[0]);
   // For an end that nobody asked for, if nothing is left to wait for.
   Deno.exitCode = EXIT_STATUS.failed;
   const output = new LogOutput({

@@ -27,7 +27,7 @@ function needsMark(check: Check): boolean {
 }
 
 function readsFiles({ type, fields }: Probed): boolean {
-  const known = checkType(type)?.fields ?? {};
-  return type === "process_running" || type === "log" ||
+  const { fields: known = {}, readsFiles = false } = checkType(type) ?? {};
+  return readsFiles ||
     Object.keys(fields).some((name) => known[name]?.kind?.name.startsWith("path") ?? true);
 }

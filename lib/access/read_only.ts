@@ -5,7 +5,8 @@
  */
 import { checkType } from "../checks/registry.ts";
 import { guardOf, type ReadBody } from "../model/body.ts";
-import { type Check, installsUpdates, type Probed } from "../model/check.ts";
+import type { Check, Probed } from "../model/check.ts";
+import { installsUpdates } from "../checks/repairs/traits.ts";
 
 /** The safe methods of HTTP (RFC 9110 section 9.2.1). */
 const SAFE_METHODS: readonly unknown[] = ["GET", "HEAD", "OPTIONS"];

@@ -3,7 +3,9 @@
  * @module
  */
 
-/** The one argument with which a daemon starts its own program, to write a folder. */
+/** The one argument with which a daemon starts its own program as the writer. */
+export const WRITE_FILES = "--write-files";
+/** That of a daemon of 0.5.0, whose program may have been upgraded. */
 export const WRITE_FOLDER = "--write-folder";
 
 /** The programs of gossipcheck. */
@@ -22,7 +24,7 @@ export function calledProgram(
 ): { readonly program: Program; readonly args: readonly string[] } {
   if (args[0] === READ_FILES) return { program: "gossipcheckd", args };
   const name = calledAs.slice(calledAs.lastIndexOf("/") + 1);
-  if (args[0] === WRITE_FOLDER) return { program: "gossipcheckd", args };
+  if (args[0] === WRITE_FILES || args[0] === WRITE_FOLDER) return { program: "gossipcheckd", args };
   if (name === "gossipcheckd" || name === "gcheck") return { program: name, args };
   return args[0] === "daemon"
     ? { program: "gossipcheckd", args: args.slice(1) }

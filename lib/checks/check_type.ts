@@ -4,13 +4,13 @@
  * @module
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { CheckResult, CommandOutput, FieldValue, Outcome } from "../model/check.ts";
-import type { ClockOffset } from "../runtime/clock_offset.ts";
-import type { Host, OutputStream } from "../runtime/host.ts";
+import type { FieldValue } from "../model/check.ts";
 import type { Kind } from "./kinds.ts";
-import type { Matcher } from "./matcher.ts";
 import { withWarnField, withWarnThresholds } from "./warn.ts";
-import type { ContentAccess } from "./content_access.ts";
+import type { FieldValues, ProbeContext, ProbeOutcome } from "./probe_context.ts";
+import type { RepairType } from "./repairs/repair.ts";
+
+export type * from "./probe_context.ts";
 
 /** The definition of one field. */
 export interface FieldDefinition<T = unknown> {
@@ -20,96 +20,6 @@ export interface FieldDefinition<T = unknown> {
   readonly summary: string;
   /** The value of an absent field. */
   readonly default?: FieldValue;
-}
-
-/** The values of a check's fields, as in its file. */
-export type FieldValues = Readonly<Record<string, FieldValue>>;
-
-/** The node that sent a batch, as the checks of the batch see it. */
-export interface OriginView {
-  /** Its name. */
-  readonly name: string;
-  /** Compares this node's clock with its clock. Rejects with `HostError` if it does not answer. */
-  clockOffset(): Promise<ClockOffset>;
-  /** Fetches an input that it holds, unverified. Rejects with `HostError`. */
-  fetchInput?(input: StoredInput, signal: AbortSignal): Promise<Uint8Array>;
-  /** Starts to send it the output of a command. */
-  follow?(): OutputFollower;
-}
-
-/** The input of a command that the origin of its batch holds. */
-export interface StoredInput {
-  readonly sha256: string;
-  /** In bytes. */
-  readonly size: number;
-}
-
-/** Gets the output of a command as it arrives. */
-export interface OutputFollower {
-  /** The chunk is valid only during the call. */
-  write(chunk: Uint8Array, stream: OutputStream): void;
-  /** To be called after the last output. Never rejects. */
-  end(): Promise<void>;
-}
-
-/** Replaces the secrets in the output of a command. */
-export interface OutputRedactor {
-  output(text: string): string;
-  /** For output as it arrives. `end` passes on what was held back. */
-  stream(write: (chunk: Uint8Array) => void): { write(chunk: Uint8Array): void; end(): void };
-}
-
-/** A value that outlasts a run of a check, and the daemon. It must survive JSON. */
-export interface Remembered<T> {
-  /** Raises `StoreError`. */
-  read(): T | undefined;
-  /** Never rejects: on a full disk the value lasts as long as the daemon. */
-  write(value: T): Promise<void>;
-}
-
-/** What a check can remember. */
-export interface CheckMemory {
-  /** A value of this check of this schedule, by a fixed name; `undefined` outside a schedule. */
-  own<T>(role: string): Remembered<T> | undefined;
-  /** A value about the host, which all checks of the node share. */
-  shared<T>(subject: string): Remembered<T>;
-}
-
-/** Arguments of a probe beside the fields of the check. */
-export interface ProbeContext {
-  readonly host: Host;
-  /** Aborts if the check has timed out, or its batch was cancelled. */
-  readonly signal: AbortSignal;
-  /** As in `HostCall`: others may run meanwhile. */
-  stalled?(): void;
-  /** Says that what the check looks at is starting: no action may interrupt that. */
-  isStarting?(): void;
-  /** Adds variables to the environment of the action that may follow. */
-  passToAction?(variables: Readonly<Record<string, string>>): void;
-  /** Says how to read the output so far, for the result of a probe that times out or is stopped. */
-  keepOutput?(read: () => CommandOutput): void;
-  /** For what a command writes. The prober redacts the reason. */
-  readonly redactor?: OutputRedactor | undefined;
-  /** The timeout of the check. */
-  readonly timeoutMs?: number;
-  /** What the commands of the check have in their environment beside what actions have. */
-  readonly environment?: Readonly<Record<string, string>>;
-  /** Absent without a daemon. */
-  readonly origin?: OriginView | undefined;
-  /** Absent without a daemon. */
-  readonly memory?: CheckMemory | undefined;
-  /** Absent on a node without a state directory. */
-  readonly contents?: ContentAccess | undefined;
-  /** Whether the check is of the role `check`: `host` then refuses some paths. */
-  readonly isConfined?: boolean;
-  /** The host without that confinement, for the directories above a path that the check may see. */
-  readonly wholeHost?: Host;
-  /** Whether this is the first look after the check's action. */
-  readonly followsAction?: boolean | undefined;
-  /** Whether a later check of the run restarts the services with replaced code, and names the rest. */
-  readonly precedesRestart?: boolean | undefined;
-  /** By field: matchers that take the place of the check's own, to see what is there. */
-  readonly observers?: Readonly<Record<string, Matcher>>;
 }
 
 /** How `gcheck add` makes a check of a thing as it is now. */
@@ -124,11 +34,6 @@ export interface Addition {
   readonly missing?: FieldValues;
 }
 
-/** What a probe found, with what its command wrote and measured. */
-export type ProbeOutcome =
-  & Outcome
-  & Pick<CheckResult, "performance" | "compared" | "output" | "validateOutput">;
-
 /** What the differential tests in tests/oracles/ cover of a check type, for the reference. */
 export interface Comparison {
   /** The real tools with their versions, such as `findmnt 2.38`. */
@@ -137,7 +42,15 @@ export interface Comparison {
   readonly notTried?: readonly string[];
 }
 
-/** One check type. */
+/** What the action of a check that reboots waits for. */
+export interface RebootOptions {
+  /** Whether it waits for nothing. */
+  readonly force: boolean;
+  /** Whether it also waits for the blocking inhibitors of systemd. */
+  readonly inhibitors: boolean;
+}
+
+/** One check type. Other code asks for its traits, and never for its name. */
 export interface CheckType {
   /** Value of `type` in a check file. */
   readonly name: string;
@@ -164,6 +77,18 @@ export interface CheckType {
   setupOf?(fields: FieldValues): string | undefined;
   /** The script of such a command, which the audit log records after it. */
   scriptOf?(fields: FieldValues): string | undefined;
+  /** Whether that command is meant to change the host, as that of `gcheck run` is. */
+  changesHost?(fields: FieldValues): boolean;
+  /** Present for a check whose action counts as a reboot. */
+  reboots?(fields: FieldValues): RebootOptions | undefined;
+  /** Set if it reads files or processes that no field of the kind `path` names. */
+  readonly readsFiles?: true;
+  /** The fields that only the role `admin` sees. */
+  privateFields?(fields: FieldValues): readonly string[];
+  /** Present if `gcheck` reads a local `source`, and sends it as `content`. A file may be a `template`. */
+  readonly source?: "file" | "folder";
+  /** What `repair: true` does. */
+  readonly repair?: RepairType;
   /** Present if `gcheck add` makes checks of this type. */
   readonly addition?: Addition;
   /** Present if its outcomes are compared with those of real tools. */

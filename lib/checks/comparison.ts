@@ -25,6 +25,9 @@ const VALUE_STEPS = 4;
 /** The first compilation in a thread costs as much as a search of so many characters. */
 const COLD_START_LENGTH = 1_500;
 
+/** The keys of matchers and fields whose texts are regular expressions. */
+const EXPRESSION_KEYS = ["match-regexp", "regex", "replaces", "before", "absent"];
+
 /** Whether a value matches the matcher of a notation. */
 export const MATCH: Computation<{ notation: FieldValue; actual: FieldValue }, boolean> = {
   name: "match",
@@ -79,7 +82,7 @@ export async function validateExpressions(
 
 /** The texts in fields or in a matcher that may be regular expressions. `key` leads to the value. */
 function expressionsIn(value: FieldValue, key = "", found: string[] = []): string[] {
-  const isExpression = key === "match-regexp" || key === "regex";
+  const isExpression = EXPRESSION_KEYS.includes(key);
   if (typeof value === "string") {
     const expression = isExpression ? value : key === "[]" ? expressionIn(value) : undefined;
     if (expression !== undefined) found.push(expression);

@@ -5,6 +5,7 @@
 import type { Computation } from "../runtime/host.ts";
 import { MATCH, VALIDATE_EXPRESSION } from "./comparison.ts";
 import { JUDGE_DATA } from "./content/data_values.ts";
+import { MATCH_LINES } from "./content/line_matches.ts";
 import { FIND_LINES } from "./content/text_search.ts";
 import { RENDER_FILE } from "./file_templates/computation.ts";
 import { COUNT_LINES } from "./logs/matching_lines.ts";
@@ -16,6 +17,7 @@ export const COMPUTATIONS: readonly Computation<never, unknown>[] = [
   MATCH_VERSIONS,
   VALIDATE_EXPRESSION,
   FIND_LINES,
+  MATCH_LINES,
   COUNT_LINES,
   JUDGE_DATA,
   RENDER_FILE,

@@ -5,6 +5,7 @@
 import { HostError } from "../base/errors.ts";
 import type { ContentName, FileEntry } from "../model/content.ts";
 import type { Ownership } from "../runtime/folders.ts";
+import type { FolderChanges } from "../writer/operations.ts";
 
 /** A folder that is to have a content. */
 export interface FolderRequest {
@@ -13,7 +14,11 @@ export interface FolderRequest {
   readonly path: string;
   readonly exclude: readonly string[];
   readonly deletes: boolean;
+  /** Paths from its top that are not removed, since other checks keep them. */
+  readonly spared: readonly string[];
   readonly owner: Ownership;
+  /** Whether the findings are to have the `changes`. */
+  readonly isRepaired: boolean;
   /** Whether the check must see no file of the daemon. */
   readonly isConfined: boolean;
 }
@@ -32,32 +37,27 @@ export interface FolderFindings {
   }[];
   /** Why it cannot be made equal. */
   readonly obstacle?: string | undefined;
-  /** The pieces of the files to write. */
+  /** Present if it differs and is to be repaired. */
+  readonly changes?: FolderChanges & Omit<ContentPull, "content">;
+}
+
+/** The pieces of a content that a node needs. */
+export interface ContentPull {
+  readonly content: ContentName;
   readonly pieces: readonly string[];
-  /** Those of these files that may have some of their pieces already. */
-  readonly partlyThere: readonly FileEntry[];
+  /** Local files that may have some of these pieces already. */
+  readonly similar: readonly { readonly path: string; readonly digests: readonly string[] }[];
 }
 
 /** The contents that a node can get. The methods reject with `HostError`, also if the signal aborts. */
 export interface ContentAccess {
   /** The one entry of a content that is a file. */
   describeFile(content: ContentName, signal: AbortSignal): Promise<FileEntry>;
-  /** The paths that the pieces of a file have once they are pulled: in order, each followed by NUL. */
-  listPieces(content: ContentName, signal: AbortSignal): Promise<Uint8Array>;
-  /** Brings all pieces of a file to this node, if it can from the files at `similar`. Resolves as `listPieces`. */
-  pullFile(
-    content: ContentName,
-    similar: readonly string[],
-    signal: AbortSignal,
-  ): Promise<Uint8Array>;
   compareFolder(request: FolderRequest, signal: AbortSignal): Promise<FolderFindings>;
-  /** Brings to this node the pieces that a folder was found to lack. */
-  pullFolder(request: FolderRequest, found: FolderFindings, signal: AbortSignal): Promise<void>;
-  /** The command that makes a folder equal after `pullFolder`, and the first line of its input. */
-  orderWriting(
-    request: FolderRequest,
-    signal: AbortSignal,
-  ): Promise<{ readonly command: readonly string[]; readonly order: Uint8Array }>;
+  /** The pieces of the list of a content; none where checks only look. */
+  listParts(content: ContentName, signal: AbortSignal): Promise<readonly string[]>;
+  /** Brings pieces into the store of this node. */
+  pull(pull: ContentPull, signal: AbortSignal): Promise<void>;
 }
 
 /** The contents of a probe. Raises `HostError` if its node keeps none. */

@@ -1,13 +1,10 @@
 /**
- * The script that members run for `gcheck copy`, and to repair `file_equals`. A node's
- * `-allow-commands` names a script by its SHA-256, so any change of this text belongs in the release
- * notes.
+ * The scripts that name the `copy` of a file and the repair of `file_equals`. Members of 0.5.0 and earlier
+ * run them. Later ones recognize them, and let the writer do what they say (`copy.ts`). A node's
+ * `-allow-commands` names a script by its SHA-256, so these texts must not change.
  * @module
  */
-import type { Probed } from "../model/check.ts";
-
-/** The mode of a new file if the script is given none. */
-export const NEW_FILE_MODE = 0o644;
+import { NEW_FILE_MODE, NOT_VALID } from "../writer/operations.ts";
 
 /** What the script prints if the file is as wanted. */
 export const UNCHANGED = "unchanged";
@@ -18,9 +15,6 @@ export const UNCHANGED = "unchanged";
  * directory beside the destination, where no other user can replace it by a link, and renames it.
  */
 export const COPY_SCRIPT: string = copyScript({ options: "", beforeRename: "" });
-
-/** How the line begins with which the script reports that `-validate` has refused the file. */
-export const NOT_VALID = "not written: validate exited with ";
 
 const VALIDATING = {
   options: `
@@ -69,24 +63,12 @@ ${
   })
 }`;
 
-/** Whether a value is one of these scripts. */
-export function isCopyScript(script: unknown): boolean {
-  return [COPY_SCRIPT, VALIDATING_COPY_SCRIPT, LARGE_COPY_SCRIPT].some((each) => each === script);
-}
-
-/** The arguments of a check that `gcheck copy` has sent for one file; undefined for any other check. */
-export function readCopy(
-  { type, fields: { command, script } }: Probed,
-): { readonly name: string; readonly destination: string } | undefined {
-  const isCopy = type === "command" && Array.isArray(command) && command.length >= 3 &&
-    isCopyScript(script);
-  return isCopy ? { name: String(command.at(-2)), destination: String(command.at(-1)) } : undefined;
-}
-
-/** The fields of such a check with `-dry-run`. */
-export function withDryRun(fields: Probed["fields"]): Probed["fields"] {
-  return { ...fields, command: (fields.command as readonly string[]).toSpliced(1, 0, "-dry-run") };
-}
+/** All of these scripts. */
+export const COPY_SCRIPTS: readonly string[] = [
+  COPY_SCRIPT,
+  VALIDATING_COPY_SCRIPT,
+  LARGE_COPY_SCRIPT,
+];
 
 function copyScript(
   parts:

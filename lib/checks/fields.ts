@@ -16,6 +16,7 @@ import {
 } from "../base/limits.ts";
 import { type CheckType, type FieldValues, optional, required, withDefault } from "./check_type.ts";
 import { describe } from "./json_values.ts";
+import type { FieldProblem } from "./probe_context.ts";
 import {
   BOOLEAN,
   choice,
@@ -119,13 +120,7 @@ export const COMMON_FIELDS = {
   ),
 } as const;
 
-/** An error in the fields of a check. */
-export interface FieldProblem {
-  /** Name of the field; absent if the error is not in one field. */
-  readonly field?: string;
-  /** What is wrong and what was expected. */
-  readonly message: string;
-}
+export type { FieldProblem };
 
 /** Describes why `value` is not a valid value of a kind; `undefined` if it is valid. */
 export function valueProblem(kind: Kind<unknown>, value: FieldValue): string | undefined {

@@ -24,5 +24,19 @@ export const ACCOUNT: Kind<string> = matching(
   'a name, or an id in quotes such as "33"',
 );
 
+/** The permissions of a file. */
+export const FILE_MODE: Kind<string> = matching(
+  "mode",
+  /^[0-7]{3,4}$/,
+  'octal digits in quotes, such as "0644"',
+);
+
+/** The permissions of the files of a source folder. With `X`, executable files stay so. */
+export const SOURCE_FILE_MODE: Kind<string> = matching(
+  "mode",
+  /^0?[0-7]{3}X?$/,
+  'octal digits in quotes, such as "0644" or "0644X"',
+);
+
 /** A path on the machine of `gcheck`. */
 export const LOCAL_PATH: Kind<string> = matching("local path", /^[^\0]+$/, "the path of a file");

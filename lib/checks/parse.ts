@@ -36,7 +36,6 @@ import {
 } from "./files/source.ts";
 import { NAME, TEXT } from "./kinds.ts";
 import { CHECK_TYPES, checkType } from "./registry.ts";
-import { findRepair } from "./repairs/registry.ts";
 import { NO_COMMAND } from "./repairs/repair.ts";
 import { Expansion, type Items } from "./variables/expansion.ts";
 import { fillFields } from "./variables/fields.ts";
@@ -347,15 +346,13 @@ class CheckFileReader {
     const { fields } = found;
     const [type, repair] = [fields.get("type")?.value, fields.get("repair")];
     const refuse = (field: string, message: string) => this.#addField(found, { field, message });
-    if (repair?.value !== true) {
-      if (type === "file_equals" && fields.has("validate") && repair === undefined) {
-        refuse("validate", "has no effect without a repair; add repair: true or remove it");
+    const { repair: definition, fields: own = {} } = checkType(String(type)) ?? {};
+    if (repair === undefined) {
+      for (const field of definition?.ownFields?.filter((field) => fields.has(field)) ?? []) {
+        refuse(field, "has no effect without a repair; add repair: true or remove it");
       }
-      return found;
     }
-    const definition = findRepair({ type: String(type), fields: { repair: true } });
-    if (definition === undefined) return found;
-    const own = checkType(definition.type)!.fields;
+    if (repair?.value !== true || definition === undefined) return found;
     const given = [...fields].filter(([field]) => Object.hasOwn(own, field));
     const known = given.filter(([field, { value, isOpen }]) =>
       !isOpen && valueProblem(own[field]!.kind, value) === undefined

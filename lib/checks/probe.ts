@@ -15,7 +15,13 @@ import { CHECK_TIMEOUT_MS } from "../base/limits.ts";
 import type { Host } from "../runtime/host.ts";
 import { abortReason, onAbort, pause } from "../runtime/on_abort.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
-import type { CheckMemory, CheckType, OriginView, ProbeOutcome } from "./check_type.ts";
+import type {
+  CheckMemory,
+  CheckType,
+  OriginView,
+  ProbeContext,
+  ProbeOutcome,
+} from "./check_type.ts";
 import { Confinement } from "./confined_host.ts";
 import { environmentOf } from "./environment.ts";
 import { errorOutcome, withShortReason } from "./outcomes.ts";
@@ -41,6 +47,8 @@ export interface Probe {
     /** As in `ProbeContext`. */
     readonly followsAction?: boolean;
     readonly precedesRestart?: boolean | undefined;
+    readonly keepSeen?: ProbeContext["keepSeen"];
+    readonly keptPaths?: ProbeContext["keptPaths"];
     /** The secrets of the check, whose own fields have their placeholders. */
     readonly revealed?: Revealed;
     /** Called before the check runs a command. If it raises `HostError`, the outcome is `error`. */
@@ -145,6 +153,8 @@ export class Prober {
       contents: this.#options.contents,
       followsAction: options.followsAction,
       precedesRestart: options.precedesRestart,
+      keepSeen: options.keepSeen,
+      keptPaths: options.keptPaths,
     };
     const look = async () => {
       ended.signal.throwIfAborted();

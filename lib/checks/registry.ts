@@ -2,7 +2,9 @@
  * The registry of check types. To add one: a file in `types/` and a line here.
  * @module
  */
+import type { Probed } from "../model/check.ts";
 import type { CheckType } from "./check_type.ts";
+import { COPY_TRAITS, isCopy } from "./copy.ts";
 import { CERT_FILE } from "./types/network/cert_file.ts";
 import { CLOCK } from "./types/network/clock.ts";
 import { COMMAND_TYPE } from "./types/command.ts";
@@ -13,6 +15,7 @@ import { FAILED_UNITS } from "./types/failed_units.ts";
 import { FILE_CONTAINS } from "./types/file_contains.ts";
 import { FILE_EQUALS } from "./types/file_equals.ts";
 import { FILE_EXISTS } from "./types/file_exists.ts";
+import { FILE_LINES } from "./types/file_lines.ts";
 import { GROUP } from "./types/group.ts";
 import { HTTP } from "./types/network/http.ts";
 import { INTERFACE } from "./types/network/interface.ts";
@@ -43,6 +46,7 @@ export const CHECK_TYPES: readonly CheckType[] = [
   FILE_EXISTS,
   FILE_CONTAINS,
   FILE_EQUALS,
+  FILE_LINES,
   DIRECTORY_EQUALS,
   ...DATA_FILES,
   LOG,
@@ -76,7 +80,14 @@ export const CHECK_TYPES: readonly CheckType[] = [
   INVALID,
 ];
 
+const COPY: CheckType = { ...COMMAND_TYPE, ...COPY_TRAITS };
+
 /** The check type with a name; `undefined` if this version has none. */
 export function checkType(name: string): CheckType | undefined {
   return CHECK_TYPES.find((type) => type.name === name);
+}
+
+/** The type that runs a check. The `copy` of a file travels as a `command`, which every release knows. */
+export function findType(check: Probed): CheckType | undefined {
+  return check.type === COPY.name && isCopy(check) ? COPY : checkType(check.type);
 }

@@ -7,7 +7,8 @@ import { printable } from "../base/printable.ts";
 import { quote } from "../base/quote.ts";
 import { decodeUtf8 } from "../base/utf8.ts";
 import { isPackedTemplate, unpackTemplate } from "../checks/file_templates/packed.ts";
-import { keptTwice } from "../checks/files/kept_twice.ts";
+import { keptInPrunedFolder, keptTwice } from "../checks/files/kept_twice.ts";
+import { checkType } from "../checks/registry.ts";
 import { INPUT } from "../checks/probes/command_input.ts";
 import type { Check } from "../model/check.ts";
 import type { Target } from "../model/target.ts";
@@ -41,12 +42,24 @@ export function sharedPathWarnings(
     JSON.stringify(one) === JSON.stringify(other) ||
     members.some((member) => isTargeted(member, one) && isTargeted(member, other));
   const nameOf = ({ schedule, check }: typeof all[number]) => `${schedule.name}/${check.name}`;
-  // The reader of check files warns of two checks of one schedule.
-  return keptTwice(all, (a, b) => a.schedule !== b.schedule && overlap(a.schedule, b.schedule))
-    .map(({ path, first, second }) =>
+  // The reader of check files warns of two checks of one schedule, whose folders spare each other.
+  const meet = (a: typeof all[number], b: typeof all[number]) =>
+    a.schedule !== b.schedule && overlap(a.schedule, b.schedule);
+  return [
+    ...keptTwice(all, meet).map(({ path, first, second }) =>
       `the checks ${nameOf(first)} and ${nameOf(second)} both keep ${quote(path)} on the same ` +
       "members, and may overwrite it in turn: remove one"
-    );
+    ),
+    ...keptInPrunedFolder(all, meet).map(({ path, first, second }) =>
+      `the check ${nameOf(second)} keeps ${quote(path)} in the folder of ${nameOf(first)}, which ` +
+      "deletes what its source lacks: exclude that path there, or put both into one schedule"
+    ),
+  ];
+}
+
+/** Whether a check has the content of one file. */
+export function hasFileContent({ type }: Check): boolean {
+  return checkType(type)?.source === "file";
 }
 
 /** The changed lines of each file of `file_equals`, from one version of a schedule to the next. */
@@ -56,7 +69,7 @@ export async function fileDifferences(
   color = false,
 ): Promise<string> {
   const { structuredPatch } = await import("../std/diff.ts");
-  return after.filter(({ type }) => type === "file_equals").map((check) => {
+  return after.filter(hasFileContent).map((check) => {
     const old = before.find(({ name, type }) => name === check.name && type === check.type);
     if (JSON.stringify(old?.fields.content) === JSON.stringify(check.fields.content)) return "";
     const head = printable(`file ${check.fields.path} of check ${check.name}:`);

@@ -50,10 +50,17 @@ import type { FileAccess } from "../checks/files/paths.ts";
 
 /** Returns the function that gives the sources of a command. Their modules are loaded on first use. */
 function openSourceFiles(): CommandContext["sourceFiles"] {
+  // The permission to read variables ends before a source is read.
+  const { variable } = CONFIG_MACHINE;
+  const caches = [variable("XDG_CACHE_HOME"), variable("HOME")?.concat("/.cache")]
+    .find((path) => path?.startsWith("/"));
   let sources: Promise<SourceFiles> | undefined;
   const open = async () => {
     const { makeFolderReader } = await import("../deno/storage/folder_reader.ts");
-    return new (await import("./source_files.ts")).SourceFiles(makeFolderReader(), inspect);
+    const { openFolderCache } = await import("../deno/storage/folder_cache.ts");
+    const { SourceFiles } = await import("./source_files.ts");
+    const cache = caches ? openFolderCache(`${caches}/gossipcheck/fingerprints`) : undefined;
+    return new SourceFiles(makeFolderReader(), inspect, { cache, nowMs: Date.now() });
   };
   const inspect: Inspect = async (script, args) => {
     const { runHelper } = await import("../deno/host/helper.ts");

@@ -4,6 +4,7 @@
  */
 import { isAbsolute, join } from "@std/path";
 import { findExclusionProblem } from "../base/path_patterns.ts";
+import type { FingerprintOptions } from "../content/fingerprints.ts";
 import { SourceListing, type SourceOptions } from "../content/source_listing.ts";
 import type { FolderReader } from "../runtime/folders.ts";
 import { HostError, UsageError } from "../base/errors.ts";
@@ -15,11 +16,13 @@ import { CONTENT_DEFAULT_MAX_BYTES, type ContentName } from "../model/content.ts
 export class SourceFiles {
   readonly #reader: FolderReader;
   readonly #inspect: Inspect;
+  readonly #known: FingerprintOptions;
   readonly #listings = new Map<string, SourceListing>();
   /** By the same keys: whether all names of the source are UTF-8. */
   readonly #verified = new Map<string, Promise<void>>();
 
-  constructor(reader: FolderReader, inspect: Inspect) {
+  constructor(reader: FolderReader, inspect: Inspect, known: FingerprintOptions = {}) {
+    this.#known = known;
     this.#inspect = inspect;
     this.#reader = reader;
   }
@@ -44,8 +47,10 @@ export class SourceFiles {
     const problem = options.exclude?.length &&
       findExclusionProblem(options.exclude, this.#absolutePaths(path));
     if (problem) throw new UsageError(`cannot send ${JSON.stringify(path)}: exclude ${problem}`);
-    const key = JSON.stringify([path, options.exclude, options.maxBytes]);
-    const listing = this.#listings.get(key) ?? new SourceListing(this.#reader, path, options);
+    const { exclude, maxBytes, fileMode, directoryMode } = options;
+    const key = JSON.stringify([path, exclude, maxBytes, fileMode, directoryMode]);
+    const listing = this.#listings.get(key) ??
+      new SourceListing(this.#reader, path, { ...options, ...this.#known });
     this.#listings.set(key, listing);
     const verified = this.#verified.get(key) ?? requireDecodableNames(listing.tree, this.#inspect);
     this.#verified.set(key, verified);

@@ -12,7 +12,7 @@ import { PATH_MAX_BYTES } from "../base/limits.ts";
 import { compileExclusions } from "../base/path_patterns.ts";
 import { weightOf } from "../base/rendezvous.ts";
 import type { ListedTree } from "../base/undecodable_names.ts";
-import { utf8Length } from "../base/utf8.ts";
+import { encodeUtf8, utf8Length } from "../base/utf8.ts";
 import {
   CONTENT_MAX_BYTES,
   type ContentName,
@@ -20,7 +20,6 @@ import {
   encodeIndex,
   encodeListEntry,
   encodeRoot,
-  type FileEntry,
   FOLDER_ENTRIES_MAX,
   INDEX_RECORD_BYTES,
   joinEntryPath,
@@ -32,6 +31,7 @@ import {
 } from "../model/content.ts";
 import type { EntryStatus, FolderReader } from "../runtime/folders.ts";
 import { useOnce } from "../base/disposal.ts";
+import { type FingerprintOptions, Fingerprints } from "./fingerprints.ts";
 
 /** The mean number of files in a pack, and of entries in a part of the list. */
 const [PACK_FILES, PART_ENTRIES] = [16, 128];
@@ -42,6 +42,9 @@ export interface SourceOptions {
   readonly maxBytes: number;
   /** What to do about a larger source, such as `raise -max-size`. */
   readonly remedy: string;
+  /** For a folder: the mode of all files in octal digits. After an `X`, executable files stay so. */
+  readonly fileMode?: string | undefined;
+  readonly directoryMode?: string | undefined;
 }
 
 /** Bytes of a local file. */
@@ -49,6 +52,15 @@ interface FileRange {
   readonly path: string;
   readonly offset: number;
   readonly length: number;
+}
+
+/** A small file in its pack. */
+interface PackedFile {
+  readonly place: { piece: string; readonly offset: number };
+  readonly range: FileRange;
+  readonly digest: string;
+  /** Whether its bytes are in the buffer of the pack. */
+  readonly isRead: boolean;
 }
 
 type Found = { readonly path: string; readonly status: EntryStatus };
@@ -71,8 +83,8 @@ export class SourceListing {
   /** What was listed. Names that are not UTF-8 are missing from the content. */
   readonly tree: ListedTree;
 
-  /** Reads all files. Raises `UsageError`. */
-  constructor(reader: FolderReader, path: string, options: SourceOptions) {
+  /** Reads all files whose digests it does not know. Raises `UsageError`. */
+  constructor(reader: FolderReader, path: string, options: SourceOptions & FingerprintOptions) {
     this.#reader = reader;
     try {
       this.#top = reader.realPath(path) ?? path;
@@ -89,7 +101,9 @@ export class SourceListing {
       this.type = found[0]!.status.type === "file" ? "file" : "folder";
       this.mode = found[0]!.status.mode;
       this.files = found.filter(({ status }) => status.type !== "directory").length;
-      const entries = this.#readEntries(found);
+      const known = new Fingerprints(this.#top, options);
+      const entries = this.#readEntries(found, options, known);
+      known.save();
       const data = this.pieces;
       const groups = splitAfter(entries, ({ path }) => weightOf("part", path) < 1 / PART_ENTRIES);
       const parts = groups.flatMap((group) => cutIntoPieces(concat(group.map(encodeListEntry))));
@@ -160,44 +174,66 @@ export class SourceListing {
     return found;
   }
 
-  #readEntries(found: readonly Found[]): ListEntry[] {
+  #readEntries(found: readonly Found[], options: SourceOptions, known: Fingerprints): ListEntry[] {
     const [buffer, pack] = [new Uint8Array(PIECE_BYTES), new Uint8Array(PIECE_BYTES)];
-    let packed: { readonly place: { piece: string }; readonly range: FileRange }[] = [];
+    let packed: PackedFile[] = [];
     let filled = 0;
     const endPack = () => {
-      if (packed.length === 0) return;
-      const ranges = packed.map(({ range }) => range);
-      const { digest } = this.#keep(pack.subarray(0, filled), ranges);
-      for (const { place } of packed) place.piece = digest;
+      if (packed.length > 0) this.#endPack(packed, pack.subarray(0, filled), known);
       [packed, filled] = [[], 0];
     };
     const entries = found.map(({ path, status }): ListEntry => {
-      const { type, mode, sizeBytes: size, linkTarget } = status;
-      if (type === "directory") return { type, path, mode };
+      const { type, sizeBytes: size, linkTarget } = status;
+      if (type === "directory") {
+        return { type, path, mode: chooseMode(status, options.directoryMode) };
+      }
       if (type === "symlink") return { type, path, target: linkTarget! };
       // A set-user-ID file would get the rights of the daemon's user.
-      const file: FileEntry = { type: "file", path, mode: mode & 0o777, size, digests: [] };
-      if (size === 0) return file;
-      if (size > PACKED_MAX_BYTES || path === "") {
-        const digests = Array.from({ length: Math.ceil(size / PIECE_BYTES) }, (_, index) => {
-          const offset = index * PIECE_BYTES;
-          const range = { path, offset, length: Math.min(PIECE_BYTES, size - offset) };
-          return this.#keep(this.#readRange(range, buffer), [range]).digest;
-        });
+      const mode = chooseMode(status, options.fileMode) & 0o777;
+      if (size === 0) return { type: "file", path, mode, size, digests: [] };
+      const isPacked = size <= PACKED_MAX_BYTES && path !== "";
+      if (isPacked && filled + size > PIECE_BYTES) endPack();
+      const ranges = Array.from({ length: Math.ceil(size / PIECE_BYTES) }, (_, index) => {
+        const offset = index * PIECE_BYTES;
+        return { path, offset, length: Math.min(PIECE_BYTES, size - offset) };
+      });
+      const key = known.keyOf(status);
+      const earlier = known.find(key)?.match(/.{64}/g);
+      const into = isPacked ? pack.subarray(filled) : buffer;
+      const digests = earlier ?? ranges.map((range) => digestOfPiece(this.#readRange(range, into)));
+      if (!earlier) {
         this.#requireUnchanged({ path, status });
-        return { ...file, digests };
+        known.note(key, digests.join(""));
       }
-      if (filled + size > PIECE_BYTES) endPack();
-      const [range, place] = [{ path, offset: 0, length: size }, { piece: "", offset: filled }];
-      const digest = digestOfPiece(this.#readRange(range, pack.subarray(filled)));
-      this.#requireUnchanged({ path, status });
-      packed.push({ place, range });
+      if (!isPacked) {
+        ranges.forEach((range, index) => this.#note(digests[index]!, [range], range.length));
+        return { type: "file", path, mode, size, digests };
+      }
+      const place = { piece: "", offset: filled };
+      packed.push({ place, range: ranges[0]!, digest: digests[0]!, isRead: !earlier });
       filled += size;
       if (weightOf("pack", path) < 1 / PACK_FILES) endPack();
-      return { ...file, digests: [digest], pack: place };
+      return { type: "file", path, mode, size, digests, pack: place };
     });
     endPack();
     return entries;
+  }
+
+  /** Names a pack, whose `bytes` lack the files that were not read. Its files decide its digest. */
+  #endPack(packed: readonly PackedFile[], bytes: Uint8Array, known: Fingerprints): void {
+    const key = digestOfPiece(encodeUtf8(packed.map(({ digest }) => digest).join("")));
+    let digest = known.find(key);
+    if (digest === undefined) {
+      for (const { place, range, digest } of packed.filter(({ isRead }) => !isRead)) {
+        if (digestOfPiece(this.#readRange(range, bytes.subarray(place.offset))) === digest) {
+          continue;
+        }
+        throw new HostError(`${range.path} has changed while it was read; try again`);
+      }
+      known.note(key, digest = digestOfPiece(bytes));
+    }
+    this.#note(digest, packed.map(({ range }) => range), bytes.length);
+    for (const { place } of packed) place.piece = digest;
   }
 
   #requireUnchanged({ path, status }: Found): void {
@@ -213,13 +249,23 @@ export class SourceListing {
     );
   }
 
-  /** Notes a piece. Without `ranges`, it stays in memory. */
-  #keep(piece: Uint8Array, ranges?: readonly FileRange[]): PieceRecord {
-    const digest = digestOfPiece(piece);
-    this.#sources.set(digest, ranges ?? piece);
-    this.#sizes.set(digest, piece.length);
-    return { digest, size: piece.length };
+  /** Notes a piece that stays in memory. */
+  #keep(piece: Uint8Array): PieceRecord {
+    return this.#note(digestOfPiece(piece), piece, piece.length);
   }
+
+  #note(digest: string, source: Uint8Array | readonly FileRange[], size: number): PieceRecord {
+    this.#sources.set(digest, source);
+    this.#sizes.set(digest, size);
+    return { digest, size };
+  }
+}
+
+/** With `X`, a file that its owner may execute is executable for all who may read it. */
+function chooseMode({ mode }: EntryStatus, chosen: string | undefined): number {
+  if (chosen === undefined) return mode;
+  const bits = parseInt(chosen, 8);
+  return chosen.endsWith("X") && mode & 0o100 ? bits | (bits & 0o444) >> 2 : bits;
 }
 
 function sizeOfFile({ type, sizeBytes }: EntryStatus): number {

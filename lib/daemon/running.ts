@@ -7,6 +7,7 @@ import type { NodeValues } from "../checks/variables/node.ts";
 import { CheckMemories } from "../run/check_memories.ts";
 import { Runner } from "../run/runner.ts";
 import { shareFiles } from "../runtime/file_shares.ts";
+import { WRITES_DIRECTORY } from "../runtime/folders.ts";
 import type { DetachedActions } from "../runtime/host.ts";
 import type { Core } from "./core.ts";
 import type { Stores } from "./stores.ts";
@@ -47,6 +48,11 @@ export function createRunner(core: Core, stores: Stores): Running {
     owedActions: common.records("run.owed_actions"),
     memories,
     contents: spreading?.access,
+    writer: {
+      command: runtime.writerCommand ?? [],
+      store: runtime.pieceFiles?.({ name })?.directory,
+      records: runtime.stateFile({ name, file: WRITES_DIRECTORY }),
+    },
     boot: { id: runtime.machine?.bootId, finished },
     readSecrets: runtime.readSecrets,
     ownPaths: runtime.ownPaths,
@@ -61,6 +67,7 @@ export function createRunner(core: Core, stores: Stores): Running {
       return hasCaughtUp || common.members.isAlone() ? common.members.listed() : undefined;
     },
   });
+  void runner.sweep();
   const values = (): NodeValues => {
     const { address: { host }, tags } = node.peers.self;
     const env = runtime.checkVariables ?? new Map();

@@ -37,8 +37,8 @@ export interface DaemonRuntime extends NodeRuntime, TrustRuntime, StateRuntime {
   readonly pieceFiles?: (options: { name: string }) => PieceFiles | undefined;
   readonly folderThread?: FolderThread;
   readonly readSmallFiles?: ReadSmallFiles;
-  /** The command that writes a folder. */
-  readonly folderWriter?: readonly string[];
+  /** The command that starts the writer. */
+  readonly writerCommand?: readonly string[];
   /** The variables of the daemon's environment that check files may use. */
   readonly checkVariables?: ReadonlyMap<string, string>;
   /** The absolute paths of `-secrets-dir` and of systemd's credentials, in the order of the search. */

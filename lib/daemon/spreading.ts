@@ -13,6 +13,7 @@ import { readBody } from "../model/body.ts";
 import type { Check } from "../model/check.ts";
 import { listContents } from "../model/content.ts";
 import { matchesTarget, type Target } from "../model/target.ts";
+import { FINGERPRINT_DIRECTORY } from "../runtime/folders.ts";
 import type { Schedule } from "../schedules/catalog.ts";
 import { decodeDefinition } from "../schedules/definition.ts";
 import type { Core } from "./core.ts";
@@ -30,7 +31,7 @@ export function startSpreading(
   { node, events, common, resources: { name, settings, runtime } }: Core,
   { catalog }: Stores,
 ): Spreading | undefined {
-  const { host, ownPaths = () => [], folderThread: thread, folderWriter: writer = [] } = runtime;
+  const { host, ownPaths = () => [], folderThread: thread } = runtime;
   const files = runtime.pieceFiles?.({ name });
   if (files === undefined || thread === undefined) return undefined;
   const { members, clock } = common;
@@ -91,7 +92,8 @@ export function startSpreading(
     clock,
     thread,
     readList: (content, signal) => contents.list(content, signal),
-    pieces: { contents, directory: files.directory, writer },
+    contents,
+    fingerprints: runtime.stateFile({ name, file: FINGERPRINT_DIRECTORY }),
   });
   return { contents, access };
 }

@@ -4,14 +4,8 @@
  */
 import { readBody } from "../model/body.ts";
 import type { Batch } from "../model/batch.ts";
-import {
-  type Check,
-  type CheckResult,
-  followsUpgrade,
-  isDetached,
-  type Outcome,
-  resultOf,
-} from "../model/check.ts";
+import { type Check, type CheckResult, type Outcome, resultOf } from "../model/check.ts";
+import { followsUpgrade, isDetached } from "../checks/repairs/traits.ts";
 import type { Report } from "../model/report.ts";
 import { tagsReport } from "../model/tag_change.ts";
 

@@ -149,46 +149,6 @@ export function namesOf(
 }
 
 /**
- * Whether the action of a check outlives the daemon; without an action, its command. That after a kept
- * file does so unasked: it may restart the daemon, and only its own end proves that it has done its
- * work. But not if it names a secret, since its output would then be lost.
- */
-export function isDetached(check: Check): boolean {
-  const { detach, type, fields, action = ":" } = check.source?.check ?? check;
-  const keepsFiles = type === "file_equals" || type === "directory_equals";
-  if (detach || !keepsFiles || fields.repair !== true) return detach === true;
-  return action !== ":" && !hasSecretCommand(check);
-}
-
-/** Whether the action of a check, or its `validate`, names a secret. */
-export function hasSecretCommand(check: Check): boolean {
-  const sent = check.source?.check ?? check;
-  const fields = { validate: sent.fields.validate ?? null };
-  return namesOf({ ...sent, fields, onlyIf: undefined }, "secrets").length > 0;
-}
-
-/** Whether a check installs the pending updates if it fails. */
-export function installsUpdates({ type, fields }: Probed): boolean {
-  return type === "updates" && fields.repair === true;
-}
-
-/** Whether a check installs updates or restarts the services after them: both may restart the daemon. */
-export function isUpgradeStep(check: Probed): boolean {
-  return installsUpdates(check) ||
-    check.type === "restart_required" && check.fields.repair === true;
-}
-
-/**
- * Whether a check is no command, and it or one that it depends on is a step of an upgrade. That may
- * restart the daemon, so the next session runs such a check if its action has not started.
- */
-export function followsUpgrade(check: Check, checks: readonly Check[]): boolean {
-  const { type, dependsOn } = check;
-  return type !== "command" && dependsOn !== undefined &&
-    checks.some((other) => dependsOn.includes(other.name) && [check, other].some(isUpgradeStep));
-}
-
-/**
  * What a check found. `fail`: it is not as the check says. `warning`: the same, but less bad. Only
  * then an action runs. `repaired`: it failed, for the reason, and passed after its action. `error`:
  * it could not be decided. `skipped`: it did not run, or was not decided. The reason is one line;
@@ -367,25 +327,6 @@ export function isFailure(outcome: Outcome): outcome is Failure {
 export function allPassed(results: readonly CheckResult[]): boolean {
   return results.every(({ outcome }) => isSuccess(outcome));
 }
-
-/**
- * Whether a check runs again after its action, since that may have helped: it has exited with 0, or
- * the machine has rebooted since its start, or it was detached and ended as a shutdown would end it.
- */
-export function isRechecked(
-  check: Check,
-  action: ActionResult | undefined,
-  hasRebooted = false,
-): boolean {
-  const [{ recheckMs = 0 }, detach, end] = [check, isDetached(check), action?.end];
-  if (recheckMs === 0 || end === undefined || end.type === "refused") return false;
-  if (hasRebooted) return true;
-  if (end.type === "exited") return end.code === 0 || detach && end.code === SIGTERM_STATUS;
-  return detach && end.type === "interrupted";
-}
-
-/** The exit status of a shell whose command was ended by SIGTERM. */
-const SIGTERM_STATUS = 143;
 
 /** How an action ended, in a few words: `exit 0`, `signal SIGKILL`, `timed out`, `refused: …`. */
 export function endText(end: ActionEnd): string {

@@ -20,10 +20,10 @@ import {
   type Check,
   CHECK_RESULT,
   endText,
-  isRechecked,
   type Outcome,
   resultOf,
 } from "./check.ts";
+import { isRechecked } from "../checks/repairs/traits.ts";
 
 function read<T>(codec: Codec<T>, value: ValueType): T {
   return decodeMessage(encode(value), { codec, what: "it" });

@@ -64,30 +64,16 @@ const SECRET_FIELDS = ["command", "script", "stdout", "stderr", "content", "valu
 const IN_NAME = "has a password in its name, which is never hidden: every role, notifications " +
   "and metrics show it; rename the check, and with for name it by a part of the item, as in {{item.name}}";
 
-/** The check as it is shown to people. It cannot run. */
-export function hiddenCheck(check: Check): Check {
-  return mapCheck(check, () => () => HIDDEN);
-}
-
-/** The check for every role but `admin`: as `hiddenCheck`, and without scripts, which are files. */
-export function withheldCheck(check: Check): Check {
-  const withheld = <P extends Probed>(probed: P): P =>
-    "script" in probed.fields
-      ? { ...probed, fields: { ...probed.fields, script: HIDDEN } }
-      : probed;
-  const hidden = withheld(hiddenCheck(check));
-  const { onlyIf } = hidden;
-  if (onlyIf?.type !== "check") return hidden;
-  return { ...hidden, onlyIf: { ...onlyIf, check: withheld(onlyIf.check) } };
-}
+/** The fields of a check that are private as a whole. */
+export type FindPrivateFields = (check: Probed) => readonly string[];
 
 /** The private values of a check. */
-export function privateValues(check: Check): PrivateValue[] {
+export function listPrivateValues(check: Check, findPrivate: FindPrivateFields): PrivateValue[] {
   const found: PrivateValue[] = [];
   mapCheck(check, (field) => (text, isPassword) => {
     found.push({ field, text, isPassword });
     return text;
-  });
+  }, findPrivate);
   return found;
 }
 
@@ -98,7 +84,7 @@ export function passwordWarnings(
   const message = "has a password, which every member would get and store; put it into a file " +
     "in the secrets-dir of the nodes, and write {{secrets.NAME}}";
   return checks.flatMap((check) => {
-    const passwords = privateValues(check).filter(({ isPassword }) => isPassword);
+    const passwords = listPrivateValues(check, () => []).filter(({ isPassword }) => isPassword);
     const name = hiddenName(check.name, passwords);
     return [
       ...name === check.name ? [] : [{ check: name, message: IN_NAME }],
@@ -125,13 +111,18 @@ export function hiddenUrls(text: string): string {
   return inUrls(text, unlessReference(() => HIDDEN));
 }
 
-function mapCheck(check: Check, replaceIn: (field: string) => Replace): Check {
+/** The check with each private value replaced. */
+export function mapCheck(
+  check: Check,
+  replaceIn: (field: string) => Replace,
+  findPrivate: FindPrivateFields,
+): Check {
   const { action, onlyIf } = check;
   const mapFields = ({ type, fields }: Probed, prefix = "") =>
     mapValues(fields, (value, field) => {
       const replace = unlessReference(replaceIn(prefix + field));
       const isWhole = field === "stdin" ||
-        (/^(?:file|directory)_equals$/.test(type) && field === "content") ||
+        findPrivate({ type, fields }).includes(field) ||
         (fields.secret === true && SECRET_FIELDS.includes(field));
       const mapped = mapForms(value, replace, (form, replace) => mapField(field, form, replace));
       if (!isWhole) return mapped;

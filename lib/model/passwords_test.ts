@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { Check } from "./check.ts";
-import { hiddenCheck, hiddenCommand, hiddenUrls, passwordWarnings } from "./passwords.ts";
+import { hiddenCheck } from "../checks/private_fields.ts";
+import { hiddenCommand, hiddenUrls, passwordWarnings } from "./passwords.ts";
 
 const check = (fields: Check["fields"]): Check => ({
   name: "a",

@@ -6,7 +6,7 @@ import type { Check } from "../model/check.ts";
 import { REASON_MAX_BYTES } from "../base/limits.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import { fieldProblems } from "../checks/fields.ts";
-import { findRepair, followingAction, repairLines } from "../checks/repairs/registry.ts";
+import { findRepair, followingAction, repairLines } from "../checks/repairs/traits.ts";
 import type { Revealed } from "../checks/secrets/secrets.ts";
 import { conditionCheck } from "./preconditions.ts";
 import { REBOOT_TYPE, typeOf } from "./reboots.ts";

@@ -3,7 +3,8 @@
  * for its end.
  * @module
  */
-import { type Check, type CheckResult, isDetached } from "../model/check.ts";
+import type { Check, CheckResult } from "../model/check.ts";
+import { isDetached } from "../checks/repairs/traits.ts";
 import { refusedAction } from "../checks/outcomes.ts";
 import type { DetachedActions } from "../runtime/host.ts";
 import { ACTION_OUTPUT_MAX_BYTES } from "../base/limits.ts";

@@ -9,7 +9,7 @@
 import { formatDuration } from "../base/duration.ts";
 import { HostError } from "../base/errors.ts";
 import { packageLockHolder } from "../checks/probes/package_lock.ts";
-import { findRepair } from "../checks/repairs/registry.ts";
+import { findRepair } from "../checks/repairs/traits.ts";
 import type { Check } from "../model/check.ts";
 import type { Host } from "../runtime/host.ts";
 import { abortReason, onAbort } from "../runtime/on_abort.ts";

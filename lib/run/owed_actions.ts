@@ -7,7 +7,7 @@
 import { HostError } from "../base/errors.ts";
 import type { CheckType } from "../checks/check_type.ts";
 import { sha256Of } from "../checks/probes/command_input.ts";
-import { findRepair, followingAction } from "../checks/repairs/registry.ts";
+import { findRepair, followingAction } from "../checks/repairs/traits.ts";
 import type { Check } from "../model/check.ts";
 import type { Records } from "../runtime/records.ts";
 
@@ -73,8 +73,9 @@ export class OwedActions {
 function findDebt(check: Check): Debt | undefined {
   const repair = findRepair(check);
   if (repair?.owes === undefined) return undefined;
-  const [subject, { wanted, done }] = [repair.subject(check.fields), repair.owes(check.fields)];
-  const prefix = `${sha256Of(subject)} `;
+  const subject = repair.subject(check.fields);
+  const { wanted, done, isPartial } = repair.owes(check.fields);
+  const prefix = `${sha256Of(isPartial ? `${subject} ${check.name}` : subject)} `;
   const reason = `${subject} ${done}, but the action after that has not succeeded`;
   return { prefix, key: prefix + sha256Of(wanted), reason };
 }

@@ -7,7 +7,7 @@ import { ACTION_OUTPUT_MAX_BYTES } from "../base/limits.ts";
 import { environmentOf } from "../checks/environment.ts";
 import { errorOutcome, withShortReason } from "../checks/outcomes.ts";
 import type { Probe } from "../checks/probe.ts";
-import { REFRESH } from "../checks/update_repair.ts";
+import { REFRESH } from "../checks/repairs/updates.ts";
 import { actionId, endText, type Outcome } from "../model/check.ts";
 import type { Host } from "../runtime/host.ts";
 import { abortReason } from "../runtime/on_abort.ts";

@@ -1,96 +1,159 @@
 /**
- * Keeps the writing of a folder apart from all other copies and repairs into it, or into a folder around
- * it. Paths are compared without their links, so their spelling does not matter.
+ * Orders the changes of one path, and those of a folder and of what is in it. Paths are compared without
+ * their links, so their spelling does not matter.
+ *
+ * A check of a batch first waits for the earlier batches, so the change that was sent later wins. Any check
+ * then waits for those that are writing. Neither wait can form a cycle: the first is for earlier runs only,
+ * and a check that writes needs no other claim.
  * @module
  */
 import { CHECK_TIMEOUT_MS } from "../base/limits.ts";
 import { isWithin } from "../base/paths.ts";
-import { readCopy } from "../checks/copy_script.ts";
-import { findRepair } from "../checks/repairs/registry.ts";
-import type { WrittenPath } from "../checks/repairs/repair.ts";
-import type { Check } from "../model/check.ts";
+import type { KeptPath } from "../checks/repairs/repair.ts";
 import type { Host } from "../runtime/host.ts";
 import { onAbort, within } from "../runtime/on_abort.ts";
 import type { Timers } from "../runtime/runtime.ts";
+import type { RunContext } from "./types.ts";
 
-/** The interest of one check in its path, from before it first runs until it is decided. */
+/** The number of finished changes that a member of a slow roll-out still finds. */
+const FINISHED_MAX = 1_000;
+
+/** The interest of one check in its path, from the start of its run until it is decided. */
 export interface PathClaim extends Disposable {
-  /** Whether a change that may concern the path has ended since the claim was made. */
-  readonly isStale: boolean;
+  /** Sets the path again, once it has the values of secrets. */
+  moveTo(kept: KeptPath): void;
+  /** Waits for the earlier batches that keep the path; false if `signal` aborts first. */
+  awaitEarlier(signal: AbortSignal): Promise<boolean>;
   /** Waits for the claims that were acquired earlier and overlap; false if `signal` aborts first. */
   acquire(signal: AbortSignal): Promise<boolean>;
+  /** After `acquire`: whether a change of the path has ended since the last `awaitEarlier`. */
+  readonly isStale: boolean;
+  /** The id of a batch that was sent later, and has set the content of this very path already. */
+  findLater(): Promise<string | undefined>;
+  /** Says that the path is as the check wants it. */
+  succeeded(): void;
 }
 
 /** Options of `PathLocks`. */
 export interface PathLocksOptions {
-  readonly host: Pick<Host, "realPath">;
+  readonly host: Pick<Host, "realPath" | "fileStatus">;
   readonly timers: Timers;
 }
 
-interface Claim extends WrittenPath {
+interface Claim {
+  kept: KeptPath;
+  /** Of its run; a schedule has no rank. */
+  readonly id: string | undefined;
+  readonly rank: number | undefined;
   readonly ended: PromiseWithResolvers<void>;
-  isStale: boolean;
-  realPath?: Promise<string>;
+  /** The changes that have ended since it looked, and may concern it. */
+  missed: Claim[];
+  realPath?: Promise<string> | undefined;
 }
 
 /** The claims of one node. */
 export class PathLocks {
   readonly #options: PathLocksOptions;
+  /** In the order of their runs. */
   readonly #claims = new Set<Claim>();
   /** Those that write or wait for it, in order. */
   readonly #queue = new Set<Claim>();
+  /** The latest checks of batches that have found or made their content. */
+  readonly #finished: Claim[] = [];
 
   constructor(options: PathLocksOptions) {
     this.#options = options;
   }
 
-  /** Claims what a valid check writes; undefined if it writes no file or folder. */
-  claim(check: Check): PathClaim | undefined {
-    const written = findWrittenPath(check);
-    if (written === undefined) return undefined;
-    const claim: Claim = { ...written, ended: Promise.withResolvers(), isStale: false };
+  /** To be called at the start of a run. */
+  claim(kept: KeptPath, { id, rank }: RunContext): PathClaim {
+    const claim: Claim = { kept, id, rank, ended: Promise.withResolvers(), missed: [] };
+    const earlier = rank === undefined
+      ? []
+      : [...this.#claims].filter((other) => other.rank !== undefined && other.id !== id);
+    let isStale = false;
     this.#claims.add(claim);
     return {
+      moveTo(kept) {
+        if (kept.path !== claim.kept.path) Object.assign(claim, { kept, realPath: undefined });
+      },
+      awaitEarlier: async (signal) => {
+        const isFree = await this.#awaitEnd(claim, earlier.splice(0), signal);
+        claim.missed = [];
+        return isFree;
+      },
+      acquire: async (signal) => {
+        const writing = [...this.#queue];
+        this.#queue.add(claim);
+        if (!await this.#awaitEnd(claim, writing, signal)) return false;
+        for (const other of claim.missed) isStale ||= await this.#overlap(claim, other);
+        return true;
+      },
       get isStale() {
-        return claim.isStale;
+        return isStale;
       },
-      acquire: (signal) => this.#acquire(claim, signal),
-      [Symbol.dispose]: () => {
-        this.#claims.delete(claim);
-        if (!this.#queue.delete(claim)) return;
-        for (const other of this.#claims) other.isStale ||= mayConflict(claim, other);
-        claim.ended.resolve();
+      findLater: () => this.#findLater(claim),
+      succeeded: () => {
+        if (rank === undefined || !isContent(claim.kept)) return;
+        if (this.#finished.push(claim) > FINISHED_MAX) this.#finished.shift();
       },
+      [Symbol.dispose]: () => this.#end(claim),
     };
   }
 
-  async #acquire(claim: Claim, signal: AbortSignal): Promise<boolean> {
-    const earlier = [...this.#queue].filter((other) => mayConflict(claim, other));
-    this.#queue.add(claim);
-    if (earlier.length === 0 || signal.aborted) return !signal.aborted;
+  #end(claim: Claim): void {
+    this.#claims.delete(claim);
+    claim.missed = [];
+    for (const other of this.#queue.delete(claim) ? this.#claims : []) {
+      if (mayOverlap(claim.kept, other.kept)) other.missed.push(claim);
+    }
+    claim.ended.resolve();
+  }
+
+  async #findLater(claim: Claim): Promise<string | undefined> {
+    const { kept, rank = Infinity } = claim;
+    for (const other of isContent(kept) ? this.#finished.toReversed() : []) {
+      if (other.rank! <= rank || !mayOverlap(kept, other.kept)) continue;
+      if (await this.#resolve(claim) === await this.#resolve(other)) return other.id;
+    }
+    return undefined;
+  }
+
+  async #awaitEnd(claim: Claim, all: readonly Claim[], signal: AbortSignal): Promise<boolean> {
+    const others = all.filter((other) => mayOverlap(claim.kept, other.kept));
+    if (others.length === 0 || signal.aborted) return !signal.aborted;
     const aborted = Promise.withResolvers<void>();
     const forget = onAbort(signal, aborted.resolve);
-    const free = Promise.all(earlier.map(async (other) => {
-      const [a, b] = await Promise.all([this.#resolve(claim), this.#resolve(other)]);
-      if (isWithin(a, b) || isWithin(b, a)) await other.ended.promise;
+    const free = Promise.all(others.map(async (other) => {
+      if (await this.#overlap(claim, other)) await other.ended.promise;
     }));
     await Promise.race([free, aborted.promise]);
     forget();
     return !signal.aborted;
   }
 
+  async #overlap(one: Claim, other: Claim): Promise<boolean> {
+    const [a, b] = await Promise.all([this.#resolve(one), this.#resolve(other)]);
+    return a === b || one.kept.extent === "folder" && isWithin(b, a) ||
+      other.kept.extent === "folder" && isWithin(a, b);
+  }
+
   /** If the file system does not answer, the path counts as it is written. */
   #resolve(claim: Claim): Promise<string> {
     const { host, timers } = this.#options;
-    const names = claim.path.split("/").filter((name) => name !== "" && name !== ".");
+    const { path, nameInside } = claim.kept;
+    const names = splitPath(path);
     const join = (top: string, rest: readonly string[]) =>
       [top.replace(/\/$/, ""), ...rest].join("/") || "/";
     const find = async () => {
-      for (let count = names.length; count > 0; count--) {
-        const real = await host.realPath(join("", names.slice(0, count))).catch(() => undefined);
-        if (real !== undefined) return join(real, names.slice(count));
+      const file = nameInside && await host.fileStatus(path).catch(() => undefined);
+      const whole = file && file.type === "directory" ? [...names, nameInside] : names;
+      // No change follows a link at the end of its path to another content.
+      for (let count = whole.length - 1; count > 0; count--) {
+        const real = await host.realPath(join("", whole.slice(0, count))).catch(() => undefined);
+        if (real !== undefined) return join(real, whole.slice(count));
       }
-      return join("", names);
+      return join("", whole);
     };
     const findInTime = async () => {
       const found = find();
@@ -100,14 +163,17 @@ export class PathLocks {
   }
 }
 
-/** Two files need no lock, since each is put in place by one rename. */
-function mayConflict(a: WrittenPath, b: WrittenPath): boolean {
-  return a.isFolder || b.isFolder;
+/** Two files of different names are different, which saves the look at a disk that may hang. */
+function mayOverlap(a: KeptPath, b: KeptPath): boolean {
+  if (a.extent === "folder" || b.extent === "folder") return true;
+  const namesOf = ({ path, nameInside }: KeptPath) => [splitPath(path).at(-1), nameInside];
+  return namesOf(a).some((name) => name !== undefined && namesOf(b).includes(name));
 }
 
-function findWrittenPath(check: Check): WrittenPath | undefined {
-  const copy = readCopy(check);
-  if (copy === undefined) return findRepair(check)?.writes?.(check.fields);
-  // If the destination is a file, this path is still within all folders that hold it.
-  return { path: `${copy.destination}/${copy.name}`, isFolder: false };
+function isContent({ extent }: KeptPath): boolean {
+  return extent === "file" || extent === "folder";
+}
+
+function splitPath(path: string): string[] {
+  return path.split("/").filter((name) => name !== "" && name !== ".");
 }

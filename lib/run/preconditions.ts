@@ -5,7 +5,7 @@
 import { type Check, type Condition, isSettled, isSuccess, type Outcome } from "../model/check.ts";
 import { matchesTarget, type TargetedMember } from "../model/target.ts";
 import type { Probe, Prober } from "../checks/probe.ts";
-import { findRepair } from "../checks/repairs/registry.ts";
+import { joinOutlooks, type Outlook } from "../checks/repairs/outlook.ts";
 import { checkType } from "../checks/registry.ts";
 
 /** How a dependency ended, in the reason of the check that depends on it. */
@@ -18,11 +18,20 @@ const ENDED: Readonly<Record<Outcome["status"], string>> = {
   skipped: "was skipped",
 };
 
+/** What the checks before one would have done in a real run. */
+export interface Forecast {
+  readonly outlook: Outlook;
+  /** The checks among them whose shell actions would have to help. */
+  readonly assumed: readonly string[];
+}
+
 /** The outcomes of the checks of one run, for `depends_on`. */
 export class Dependencies {
   readonly #decided: ReadonlyMap<string, PromiseWithResolvers<Outcome | undefined>>;
-  /** The checks that have failed in a dry run, and that their own repair would mend. */
-  readonly #repairable = new Set<string>();
+  /** In a dry run: by check, what it and those before it would do. Absent if none would change a thing. */
+  readonly #forecasts = new Map<string, Forecast>();
+  /** The checks that do not pass now, and might after these changes. */
+  readonly #hopeful = new Set<string>();
 
   constructor(checks: readonly Check[]) {
     this.#decided = new Map(
@@ -31,26 +40,49 @@ export class Dependencies {
   }
 
   /** To be called with the final outcome of a check; without one if this session never has it. */
-  decided(name: string, outcome: Outcome | undefined, { wouldRepair = false } = {}): void {
-    if (wouldRepair) this.#repairable.add(name);
+  decided(name: string, outcome: Outcome | undefined): void {
     this.#decided.get(name)?.resolve(outcome);
   }
 
-  /** Waits for all that a check depends on. Resolves with its outcome if it must not run. */
+  /** To be called in a dry run for a check that would run its repair or its action, before it is decided. */
+  wouldChange(name: string, forecast: Forecast): void {
+    this.#forecasts.set(name, forecast);
+    this.#hopeful.add(name);
+  }
+
+  /** What those that a check depends on would have done, once they are decided. */
+  foresee({ dependsOn = [] }: Check): Forecast {
+    const before = dependsOn.flatMap((name) => this.#forecasts.get(name) ?? []);
+    return {
+      outlook: joinOutlooks(before.map(({ outlook }) => outlook)),
+      assumed: [...new Set(before.flatMap(({ assumed }) => assumed))],
+    };
+  }
+
+  /**
+   * Waits for all that a check depends on. Resolves with its outcome if it must not run. A dry run shows
+   * the whole role: a check with an action runs also after those that would be mended first.
+   */
   async unmet(check: Check): Promise<Outcome | undefined> {
     const { skip = false, dependsOn = [] } = check;
     if (skip) return { status: "skipped", reason: "the check file says skip", planned: true };
+    let waiting: Outcome | undefined;
     for (const name of dependsOn) {
       const outcome = await this.#decided.get(name)?.promise;
       if (outcome !== undefined && outcome.status !== "skipped" && isSettled(outcome)) continue;
-      // A dry run shows the whole role, and not only its first step.
-      if (this.#repairable.has(name) && findRepair(check) !== undefined) continue;
       const how = outcome === undefined ? "is not decided" : ENDED[outcome.status];
       const reason = `it depends on ${JSON.stringify(name)}, which ${how}`;
       const planned = outcome !== undefined && isSuccess(outcome);
-      return { status: "skipped", reason, ...(planned && { planned }) };
+      const skipped = { status: "skipped", reason, ...(planned && { planned }) } as const;
+      if (!this.#hopeful.has(name)) return skipped;
+      waiting ??= skipped;
     }
-    return undefined;
+    if (dependsOn.some((name) => this.#forecasts.has(name))) {
+      this.#forecasts.set(check.name, this.foresee(check));
+    }
+    if (waiting === undefined || check.action !== undefined) return undefined;
+    this.#hopeful.add(check.name);
+    return waiting;
   }
 }
 

@@ -4,9 +4,9 @@
  * @module
  */
 import type { Check } from "../model/check.ts";
-import { type CheckType, optional } from "../checks/check_type.ts";
+import { type CheckType, optional, type RebootOptions } from "../checks/check_type.ts";
 import { BOOLEAN } from "../checks/kinds.ts";
-import { checkType } from "../checks/registry.ts";
+import { findType } from "../checks/registry.ts";
 import { HostError } from "../base/errors.ts";
 import type { Host } from "../runtime/host.ts";
 
@@ -21,40 +21,36 @@ export interface BootView {
 /** The type of the check that `gcheck reboot` sends. Check files cannot name it: it never passes at first. */
 export const REBOOT_TYPE = "reboot";
 
-/** What the action of a check that reboots waits for. */
-export interface RebootOptions {
-  /** Whether it waits for nothing. */
-  readonly force: boolean;
-  /** Whether it also waits for the blocking inhibitors of systemd. */
-  readonly inhibitors: boolean;
-}
-
 const REBOOT_FIELDS = { force: optional(BOOLEAN, ""), inhibitors: optional(BOOLEAN, "") };
 
 /** The options of a check whose action counts as a reboot; `undefined` for any other. */
-export function rebootOptions({ type, fields }: Check): RebootOptions | undefined {
-  const reboots = type === REBOOT_TYPE || type === "reboot_required" && fields.required !== true;
-  if (!reboots) return undefined;
-  return { force: fields.force === true, inhibitors: fields.inhibitors === true };
+export function rebootOptions(check: Check): RebootOptions | undefined {
+  return typeOf(check)?.reboots?.(check.fields);
 }
 
 /** The type of a check. One of `REBOOT_TYPE` passes if its action was started in another boot. */
 export function typeOf(
-  { type }: Check,
-  { boot, hasRebooted }: { readonly boot?: BootView | undefined; readonly hasRebooted?: boolean } =
-    {},
+  check: Check,
+  { boot, hasRebooted }: {
+    readonly boot?: BootView | undefined;
+    readonly hasRebooted?: boolean | undefined;
+  } = {},
 ): CheckType | undefined {
-  if (type !== REBOOT_TYPE) return checkType(type);
+  if (check.type !== REBOOT_TYPE) return findType(check);
   const outcome = boot?.id === undefined
     ? { status: "error", reason: "not rebooted: this node cannot read its boot id" } as const
     : hasRebooted
     ? { status: "pass" } as const
     : { status: "fail", reason: "a reboot is due" } as const;
   return {
-    name: type,
+    name: REBOOT_TYPE,
     summary: "",
     fields: REBOOT_FIELDS,
     example: {},
+    reboots: ({ force, inhibitors }) => ({
+      force: force === true,
+      inhibitors: inhibitors === true,
+    }),
     probe: () => Promise.resolve(outcome),
   };
 }

@@ -4,7 +4,7 @@
  * without a command, the thing that it changes takes the place of the command.
  * @module
  */
-import { findRepair, followingAction } from "../checks/repairs/registry.ts";
+import { findRepair, followingAction } from "../checks/repairs/traits.ts";
 import type { Check } from "../model/check.ts";
 import { onAbort } from "../runtime/on_abort.ts";
 

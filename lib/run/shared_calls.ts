@@ -3,8 +3,8 @@
  * transaction for the packages whose dependencies are met at the same time.
  * @module
  */
-import { stepShell } from "../checks/repairs/plan_text.ts";
-import type { RepairStep } from "../checks/repairs/repair.ts";
+import { programShell } from "../checks/repairs/plan_text.ts";
+import type { ProgramOperation } from "../checks/repairs/repair.ts";
 import type { ShellResult } from "../runtime/host.ts";
 import type { Timers } from "../runtime/runtime.ts";
 
@@ -19,11 +19,11 @@ export interface CallShare extends Disposable {
   /** Calls `renew`, unless another check has done so since this one began. */
   renewOnce<T>(renew: () => Promise<T>): Promise<T>;
   /** Runs a step with `operands`, together with those of other checks. */
-  run(step: RepairStep, runShell: RunShell): Promise<ShellResult>;
+  run(step: ProgramOperation, runShell: RunShell): Promise<ShellResult>;
 }
 
 interface WaitingStep {
-  readonly step: RepairStep;
+  readonly step: ProgramOperation;
   readonly runShell: RunShell;
   readonly ended: PromiseWithResolvers<ShellResult>;
 }
@@ -67,7 +67,10 @@ export class SharedCalls {
   #flush(): void {
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
-    const groups = Map.groupBy(this.#waiting, ({ step }) => stepShell({ ...step, operands: [] }));
+    const groups = Map.groupBy(
+      this.#waiting,
+      ({ step }) => programShell({ ...step, operands: [] }),
+    );
     this.#waiting = [];
     void (async () => {
       for (const group of groups.values()) await runTogether(group);
@@ -80,7 +83,7 @@ async function runTogether(group: readonly WaitingStep[]): Promise<void> {
   const { step, runShell } = group[0]!;
   const operands = [...new Set(group.flatMap((each) => each.step.operands ?? []))];
   try {
-    const result = await runShell(stepShell({ ...step, operands }));
+    const result = await runShell(programShell({ ...step, operands }));
     const { end } = result;
     const isFinal = group.length === 1 || end.type !== "exited" || end.code === 0;
     for (const each of group) {

@@ -58,6 +58,12 @@ export interface RunContext {
   readonly schedule?: string;
   /** The node that sent the checks, if one did. */
   readonly origin?: OriginView;
+  /** When they were sent, in Unix milliseconds: the time of the files that they write. */
+  readonly sentAtMs?: number | undefined;
+  /** Of a batch. Of two batches that write one path, that with the higher rank wins. */
+  readonly rank?: number;
+  /** All checks of the same file, if the run has only some of them. */
+  allChecks?(): readonly Check[];
   /** Why no action and no command of a check may start in this run, whatever the policy allows. */
   readonly refusal?: string | undefined;
   readonly audit?: RunAudit;

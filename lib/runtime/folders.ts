@@ -28,36 +28,78 @@ export interface FolderReader {
   realPath(path: string): string | undefined;
 }
 
+/** Keeps a text for each folder between runs. Any text may be lost, so the methods never raise. */
+export interface FolderCache {
+  read(folder: string): string | undefined;
+  write(folder: string, text: string): void;
+}
+
 /** An owner and a group by their ids; one that is absent stays as it is. */
 export interface Ownership {
   readonly userId?: number | undefined;
   readonly groupId?: number | undefined;
 }
 
-/** A new file. */
-export interface WritableFile extends Disposable {
-  write(bytes: Uint8Array): void;
-  setAttributes(owner: Ownership, mode: number): void;
-  sync(): void;
+/** What `fstat(2)` says of an open entry. */
+export interface OpenStatus extends FileStatus {
+  /** The number of its hard links. */
+  readonly links: number;
 }
 
 /**
- * An open directory. Its methods take one name, and follow no link: whatever another process renames or
- * links meanwhile, they change only this directory. All raise `HostError`.
+ * An open file, link or directory. The methods of a directory take one name, and follow no link: whatever
+ * another process renames or links meanwhile, they change only this directory. All raise `HostError`.
  */
-export interface OpenDirectory extends Disposable {
-  enter(name: string): OpenDirectory;
-  /** Creates a directory that only its owner can enter. */
-  createDirectory(name: string): void;
+export interface OpenEntry extends Disposable {
+  /** As it is now. */
+  readonly status: OpenStatus;
+  /** Undefined if nothing has that name. */
+  open(name: string): OpenEntry | undefined;
+  names(): string[];
+  /** Does nothing if the name exists. No umask applies. */
+  createDirectory(name: string, mode: number): void;
   /** Creates a file that only its owner can read. */
-  createFile(name: string): WritableFile;
-  createLink(name: string, target: string, owner: Ownership): void;
-  rename(from: string, to: string): void;
+  createFile(name: string): OpenEntry;
+  createLink(name: string, target: string): void;
+  rename(name: string, to: OpenEntry, toName: string): void;
+  /** Gives a file a further name. Returns false if the file systems do not allow that. */
+  addName(name: string, to: OpenEntry, toName: string): boolean;
   /** Removes a file, a link, or with `isDirectory` an empty directory, unless it is gone. */
   remove(name: string, isDirectory: boolean): void;
-  setAttributes(owner: Ownership, mode: number | undefined): void;
-  /** Makes its names durable, or with `isWhole` all that was written to its file system. */
-  sync(isWhole: boolean): void;
+  /** As in `ReadableFile`, for a regular file. */
+  readAt(offset: number, buffer: Uint8Array): Uint8Array;
+  /** For a file that `createFile` has returned, as is `setTime`. */
+  write(bytes: Uint8Array): void;
+  /** Sets the time of the last change of the content, in Unix milliseconds. */
+  setTime(ms: number): void;
+  setOwner(owner: Ownership): void;
+  setMode(mode: number): void;
+  /** Its extended attributes, such as its ACL; none if the file system has none. */
+  readExtended(): Map<string, Uint8Array>;
+  /** Sets an extended attribute, or without a value removes it. */
+  setExtended(name: string, value: Uint8Array | undefined): void;
+  /** Locks a file until it is closed. Returns false if another process has the lock. */
+  lock(): boolean;
+  /** Makes it durable, or with `isWhole` all that was written to its file system. */
+  sync(isWhole?: boolean): void;
+}
+
+/** What the process of the writer can do. */
+export interface WriterSystem {
+  /** The directory `/`. */
+  readonly root: OpenEntry;
+  /** The user that it runs as. */
+  readonly userId: number;
+  /** Random letters and digits, at least 12, for names that nobody can guess. */
+  readonly token: string;
+  print(line: string): void;
+  /** Runs a script of `/bin/sh`, and resolves with its exit status and its stdout. */
+  ask(
+    script: string,
+    options?: { readonly args?: readonly string[]; readonly input?: string },
+  ): Promise<{ readonly status: number; readonly output: string }>;
+  /** Runs a shell command with the writer's output. `isStopped` if the writer was asked to end meanwhile. */
+  run(command: string): Promise<{ readonly status: number; readonly isStopped: boolean }>;
 }
 
 /** Runs the work on folders where it cannot hold up the event loop. */
@@ -68,7 +110,12 @@ export interface FolderThread {
    */
   run(
     job: unknown,
-    options: { readonly key: string; readonly signal: AbortSignal },
+    options: {
+      readonly key: string;
+      /** The directory of its `FolderCache`. */
+      readonly cache?: string | undefined;
+      readonly signal: AbortSignal;
+    },
   ): Promise<unknown>;
 }
 
@@ -102,3 +149,7 @@ export interface PieceFiles {
 
 /** The name of `PieceFiles.directory`. */
 export const PIECE_DIRECTORY = "content-pieces";
+/** The folder of a node's state with the fingerprints of the files that it has compared. */
+export const FINGERPRINT_DIRECTORY = "fingerprints";
+/** The folder of a node's state in which the writer records what a crash would leave behind. */
+export const WRITES_DIRECTORY = "writes";

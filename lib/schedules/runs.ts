@@ -14,7 +14,8 @@
  * undo what the withdrawn version has done.
  * @module
  */
-import { type CheckResult, isSuccess, isUpgradeStep } from "../model/check.ts";
+import { type CheckResult, isSuccess } from "../model/check.ts";
+import { isUpgradeStep } from "../checks/repairs/traits.ts";
 import type { HeldRepair, ScheduleRan } from "../status/schedule_model.ts";
 import type { Boot } from "./boot.ts";
 import type { Schedule } from "./catalog.ts";

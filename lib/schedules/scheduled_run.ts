@@ -4,14 +4,8 @@
  * @module
  */
 import { templateField } from "../checks/file_templates/packed.ts";
-import {
-  actionId,
-  type Check,
-  type CheckResult,
-  isDetached,
-  isSettled,
-  resultOf,
-} from "../model/check.ts";
+import { actionId, type Check, type CheckResult, isSettled, resultOf } from "../model/check.ts";
+import { isDetached } from "../checks/repairs/traits.ts";
 import { heldReason } from "../model/held_reason.ts";
 import { newBatchId } from "../model/id.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
@@ -130,6 +124,8 @@ export class ScheduledRun {
       ...createContext(this.#subject),
       id: this.#subject.runId,
       checks: fill(checks.map(withOutput)),
+      allChecks: () => fill(this.#schedule.definition.checks),
+      sentAtMs: this.#schedule.entry.author?.atMs,
       mode: "repair",
       signal,
       schedule: this.#schedule.name,
@@ -271,6 +267,7 @@ async function resultAfterRestart(
       ...context,
       id: runId,
       schedule: repair.schedule,
+      allChecks: () => fill(catalog.get(repair.schedule)?.definition.checks ?? []),
       journal,
       signal,
     });

@@ -3,7 +3,8 @@
  * some.
  * @module
  */
-import { type Check, isDetached } from "../model/check.ts";
+import type { Check } from "../model/check.ts";
+import { isDetached } from "../checks/repairs/traits.ts";
 import { healthSchedules } from "../model/guard.ts";
 import { matchesTarget, type TargetedMember } from "../model/target.ts";
 import type { Entry } from "../cluster/replication/entry.ts";

@@ -133,7 +133,7 @@ export function findMissingParent<E>({ parent }: Place<E>): string | undefined {
 }
 
 /** The other users that can put an entry into the place of one; undefined if none can. */
-export async function findController<E extends WalkedEntry>(
+async function findController<E extends WalkedEntry>(
   entry: FileStatus,
   directory: FileStatus,
   walker: PathWalker<E>,

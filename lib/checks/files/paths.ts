@@ -25,6 +25,8 @@ export interface WantedSource {
   readonly inlineBytes: number;
   readonly exclude: readonly string[];
   readonly deletes: boolean;
+  readonly fileMode?: string | undefined;
+  readonly directoryMode?: string | undefined;
 }
 
 /** The check files of a directory, by name; a path that is no directory stands for itself. */

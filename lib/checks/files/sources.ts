@@ -1,5 +1,5 @@
 /**
- * Reads the local files that checks of the types `file_equals` and `directory_equals` name as their `source`.
+ * Reads the local files that checks name as their `source`.
  * @module
  */
 import { dirname, isAbsolute, join } from "@std/path";
@@ -7,8 +7,7 @@ import { UsageError } from "../../base/errors.ts";
 import type { Check, FieldValue, Probed } from "../../model/check.ts";
 import type { FileAccess } from "./paths.ts";
 import { listContents, timeToCompare } from "../../model/content.ts";
-
-const SOURCE_TYPES = ["file_equals", "directory_equals"];
+import { checkType } from "../registry.ts";
 
 /**
  * The check with the content of its `source` in place of that field, also in its `only_if`. `from` is
@@ -20,18 +19,24 @@ export async function withSources(
   access: Pick<FileAccess, "read" | "readContent"> & { readonly inlineBytes: number },
 ): Promise<Check> {
   const read = async <T extends Probed>(probed: T, prefix = ""): Promise<T> => {
-    const { source, ...fields } = probed.fields;
-    if (!SOURCE_TYPES.includes(probed.type) || source === undefined) return probed;
+    // The content has the chosen modes, so a member of any release writes them.
+    const { source, file_mode, directory_mode, ...fields } = probed.fields;
+    const kind = checkType(probed.type)?.source;
+    if (kind === undefined || source === undefined) return probed;
     if ("content" in fields) throw new UsageError('cannot be given with "content"; remove one');
     if (check.templates?.includes(`${prefix}source`)) {
       throw new UsageError("has a name that only each node knows; expected vars or item");
     }
     const path = isAbsolute(String(source)) ? String(source) : join(dirname(from), String(source));
-    if (check.templates?.includes(`${prefix}exclude`)) {
-      throw new UsageError("cannot be read with an exclude that only each node knows");
+    const late = ["exclude", "file_mode", "directory_mode"]
+      .find((field) => check.templates?.includes(prefix + field));
+    if (late) {
+      throw new UsageError(`cannot be read with a value of ${late} that only each node knows`);
     }
     const content = await access.readContent?.(path, {
-      isFolder: probed.type === "directory_equals",
+      isFolder: kind === "folder",
+      fileMode: file_mode?.toString(),
+      directoryMode: directory_mode?.toString(),
       inlineBytes: access.inlineBytes,
       exclude: [fields.exclude ?? []].flat().map(String),
       deletes: fields.delete === true,
@@ -58,7 +63,7 @@ export async function withSources(
 /** Whether a check, or its `only_if`, names a local file. */
 export function hasSource(check: Check): boolean {
   return [check, ...check.onlyIf?.type === "check" ? [check.onlyIf.check] : []]
-    .some(({ type, fields }) => SOURCE_TYPES.includes(type) && "source" in fields);
+    .some(({ type, fields }) => "source" in fields && checkType(type)?.source !== undefined);
 }
 
 /** A text if the bytes are one, so that differences between versions can be read. */

@@ -10,6 +10,7 @@ import type { Check, FieldValue, Probed } from "../../model/check.ts";
 import type { ContentName } from "../../model/content.ts";
 import { packSpreadTemplate, packTemplate } from "../file_templates/packed.ts";
 import { INPUT } from "../probes/command_input.ts";
+import { checkType } from "../registry.ts";
 import type { Scope } from "../variables/names.ts";
 import { SOURCES } from "../variables/template.ts";
 
@@ -36,7 +37,7 @@ export function namesTemplate(check: Check): boolean {
 }
 
 function hasField({ type, fields }: Probed): boolean {
-  return type === "file_equals" && "template" in fields;
+  return "template" in fields && checkType(type)?.source === "file";
 }
 
 /**

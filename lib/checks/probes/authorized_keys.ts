@@ -26,6 +26,8 @@ export interface AuthorizedKey {
 /** A line of a file that should not be there. Its text has one character for each byte. */
 export interface UnwantedLine {
   readonly line: string;
+  /** The name of its file in `.ssh`. */
+  readonly file: string;
   /** Its key's fingerprint, or its place if it has no valid key. */
   readonly name: string;
   readonly comment: string;
@@ -146,7 +148,12 @@ export async function compareKeys(
       if (name === names[0]) equal.forEach((each) => found.add(each));
       if (equal.length > 0 || same.length === 0 && !only) continue;
       const place = `line ${index + 1} of ${name}`;
-      unwanted.push({ line, name: key?.fingerprint ?? place, comment: key?.comment ?? "" });
+      unwanted.push({
+        line,
+        file: name,
+        name: key?.fingerprint ?? place,
+        comment: key?.comment ?? "",
+      });
     }
   }
   return { missing: keys.filter((key) => !found.has(key)), unwanted, unusable };

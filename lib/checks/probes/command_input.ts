@@ -10,7 +10,6 @@ import type { FieldValues, ProbeContext, StoredInput } from "../check_type.ts";
 import { isPackedTemplate } from "../file_templates/packed.ts";
 import { type Kind, TEXT } from "../kinds.ts";
 import { type ContentName, readContentName } from "../../model/content.ts";
-import { requireContents } from "../content_access.ts";
 
 /** Standard input: its bytes, a reference to those that the origin of the batch holds, or a content. */
 export type Input = Uint8Array | StoredInput | ContentName;
@@ -85,15 +84,12 @@ export function sha256Of(input: Input | string): string {
   return createHash("sha256").update(input).digest("hex");
 }
 
-/**
- * The bytes of an input, fetched from the origin if it holds them. Of a content, they are the paths of
- * its pieces. Rejects with `HostError`.
- */
+/** The bytes of an input, fetched from the origin if it holds them. Rejects with `HostError`. */
 export async function readInputBytes(
   input: Input,
-  { origin, signal, contents }: ProbeContext,
+  { origin, signal }: ProbeContext,
 ): Promise<Uint8Array> {
-  if ("list" in input) return await requireContents({ contents }).pullFile(input, [], signal);
+  if ("list" in input) throw new HostError("only a copy takes an input of over 4 MiB");
   if (!("sha256" in input)) return input;
   if (origin?.fetchInput === undefined) throw new HostError("no node holds the command's input");
   const bytes = await origin.fetchInput(input, signal);

@@ -5,18 +5,25 @@
  */
 import { quote } from "../../base/quote.ts";
 import type { FieldValue } from "../../model/check.ts";
-import { parseGroups, parseUsers, type User } from "../../runtime/accounts.ts";
+import { type Group, parseGroups, parseUsers, type User } from "../../runtime/accounts.ts";
+import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import type { FieldValues, ProbeContext } from "../check_type.ts";
 import { isObject } from "../json_values.ts";
-import { compareKeys, SSH_KEYS } from "../probes/authorized_keys.ts";
+import { compareKeys, type KeyDifference, SSH_KEYS } from "../probes/authorized_keys.ts";
 import { runScript } from "../probes/programs.ts";
 import { smallFile } from "../probes/small_file.ts";
 import { groupsOf } from "../probes/users.ts";
-import { TOOL_ENVIRONMENT } from "./plan_text.ts";
-import { type RepairPlan, RepairRefusal, type RepairStep, type RepairType } from "./repair.ts";
-import { requireSafePath } from "./safe_paths.ts";
+import { findPlace } from "./places.ts";
+import {
+  joinPlans,
+  type Lack,
+  type Operation,
+  type Provision,
+  RepairRefusal,
+  type RepairType,
+} from "./repair.ts";
 import { planKeys } from "./ssh_keys.ts";
-import { ownIds, requirePrograms, wording } from "./steps.ts";
+import { ownIds, wording } from "./steps.ts";
 import {
   ACCOUNT_ID,
   ACCOUNT_NAME,
@@ -34,9 +41,32 @@ const ABSOLUTE_PATH = textRule('one absolute path without ":"', /^\/[^\p{Cc}:]*$
 /** The attributes that `useradd` and `usermod` set with the same option. */
 const OPTIONS = { uid: "-u", gid: "-g", home: "-d", shell: "-s" } as const;
 
+/** A user as its repair sees it. */
+export interface SeenUser {
+  readonly user: User | undefined;
+  /** The user ids of the daemon. */
+  readonly ownIds: readonly number[];
+  /** The home directory that it will have. */
+  readonly home: string;
+  /** The groups that it would be in without `groups`. */
+  readonly groups: readonly string[];
+  /** Of its own name and the wanted ones, the groups that the host has. */
+  readonly knownGroups: readonly string[];
+  /** Absent without `ssh_keys`. */
+  readonly keys?: KeyDifference | undefined;
+}
+
+/** A group as its repair sees it. */
+export interface SeenGroup {
+  readonly group: Group | undefined;
+  /** The group ids of the daemon. */
+  readonly ownIds: readonly number[];
+  /** The wanted members that the host does not have. */
+  readonly unknownUsers: readonly string[];
+}
+
 /** The repair of `user`. */
-export const USER_REPAIR: RepairType = {
-  type: "user",
+export const USER_REPAIR: RepairType<SeenUser> = {
   queue: "accounts",
   problems: (fields, given) => [
     ...valueProblems(fields, {
@@ -54,21 +84,17 @@ export const USER_REPAIR: RepairType = {
   ],
   subject: ({ name }) => `user ${quote(String(name))}`,
   owes: OWES_AFTER_CHANGE,
-  async plan(fields, context) {
-    const name = String(fields.name);
-    const user = await context.host.accounts.user(name, context);
-    if (user !== undefined) await requireLocal("user", name, context);
-    const plan = fields.absent === true
-      ? { steps: user ? [await removal("user", user, context)] : [] }
-      : await planUser(fields, user, context);
-    await requirePrograms(plan.steps, context);
-    return plan;
+  look: lookAtUser,
+  plan(fields, seen) {
+    const { user, home, keys } = seen;
+    if (fields.absent === true) return { operations: user ? [removal("user", user, seen)] : [] };
+    const account = { operations: planUser(fields, seen) };
+    return keys ? joinPlans(account, planKeys({ name: String(fields.name), home }, keys)) : account;
   },
 };
 
 /** The repair of `group`. */
-export const GROUP_REPAIR: RepairType = {
-  type: "group",
+export const GROUP_REPAIR: RepairType<SeenGroup> = {
   queue: "accounts",
   problems: (fields, given) => [
     ...valueProblems(fields, {
@@ -83,37 +109,58 @@ export const GROUP_REPAIR: RepairType = {
   ],
   subject: ({ name }) => `group ${quote(String(name))}`,
   owes: OWES_AFTER_CHANGE,
-  async plan(fields, context) {
-    const [name, gid] = [String(fields.name), wantedText(fields.gid)];
-    const group = await context.host.accounts.group(name, context);
-    if (group !== undefined) await requireLocal("group", name, context);
-    const steps: RepairStep[] = [];
-    if (fields.absent === true) {
-      if (group !== undefined) steps.push(await removal("group", group, context));
-    } else {
-      if (group === undefined) {
-        const command = ["groupadd", ...gid ? ["-g", gid] : [], "--", name];
-        steps.push({ ...wording("create", `group ${name}${gid ? ` (gid ${gid})` : ""}`), command });
-      } else if (gid !== undefined && gid !== String(group.id)) {
-        await requireOther("group", { id: group.id, verb: "renumbers" }, context);
-        const command = ["groupmod", "-g", gid, "--", name];
-        steps.push({ ...wording("change", `group ${name} (gid ${gid})`), command });
-      }
-      const exact = exactMembers(fields.members);
-      const [wanted, members] = [wantedNames(exact ?? fields.members), group?.members ?? []];
-      for (const user of wanted.filter((each) => !members.includes(each))) {
-        const command = ["gpasswd", "-a", user, "--", name];
-        steps.push({ ...wording("add", `${user} to group ${name}`), command });
-      }
-      for (const user of exact ? members.filter((each) => !wanted.includes(each)) : []) {
-        const command = ["gpasswd", "-d", user, "--", name];
-        steps.push({ ...wording("remove", `${user} from group ${name}`), command });
-      }
+  async look({ name, members }, context) {
+    const { accounts } = context.host;
+    const group = await accounts.group(String(name), context);
+    if (group !== undefined) await requireLocal("group", String(name), context);
+    const unknownUsers: string[] = [];
+    for (const user of wantedNames(exactMembers(members) ?? members)) {
+      if (await accounts.user(user, context) === undefined) unknownUsers.push(user);
     }
-    await requirePrograms(steps, context);
-    return { steps };
+    return { group, ownIds: await ownIds("Gid", context), unknownUsers };
+  },
+  plan(fields, seen) {
+    const { group } = seen;
+    if (fields.absent !== true) return { operations: planGroup(fields, seen) };
+    return { operations: group ? [removal("group", group, seen)] : [] };
   },
 };
+
+function planGroup(fields: FieldValues, seen: SeenGroup): Operation[] {
+  const [name, gid, { group }] = [String(fields.name), wantedText(fields.gid), seen];
+  const operations: Operation[] = [];
+  if (group === undefined) {
+    operations.push({
+      kind: "run",
+      ...wording("create", `group ${name}${gid ? ` (gid ${gid})` : ""}`),
+      command: ["groupadd", ...gid ? ["-g", gid] : [], "--", name],
+      provides: [{ kind: "group", name }],
+    });
+  } else if (gid !== undefined && gid !== String(group.id)) {
+    requireOther("group", { id: group.id, verb: "renumbers" }, seen);
+    const command = ["groupmod", "-g", gid, "--", name];
+    operations.push({ kind: "run", ...wording("change", `group ${name} (gid ${gid})`), command });
+  }
+  const exact = exactMembers(fields.members);
+  const [wanted, members] = [wantedNames(exact ?? fields.members), group?.members ?? []];
+  for (const user of wanted.filter((each) => !members.includes(each))) {
+    operations.push({
+      kind: "run",
+      ...wording("add", `${user} to group ${name}`),
+      command: ["gpasswd", "-a", user, "--", name],
+      lacks: lackAll("user", seen.unknownUsers.filter((each) => each === user)),
+    });
+  }
+  for (const user of exact ? members.filter((each) => !wanted.includes(each)) : []) {
+    const command = ["gpasswd", "-d", user, "--", name];
+    operations.push({ kind: "run", ...wording("remove", `${user} from group ${name}`), command });
+  }
+  return operations;
+}
+
+function lackAll(kind: "user" | "group", names: readonly string[]): Lack[] {
+  return names.map((name) => ({ kind, name, refusal: `no such ${kind}: ${name}` }));
+}
 
 function exactMembers(members: FieldValue | undefined): FieldValue | undefined {
   return members !== undefined && isObject(members) ? members["consist-of"] : undefined;
@@ -128,17 +175,44 @@ function removalProblems(fields: FieldValues, given: ReadonlySet<string>, attrib
   return attributes.filter((name) => given.has(name)).map((field) => ({ field, message }));
 }
 
-async function planUser(
-  fields: FieldValues,
-  user: User | undefined,
-  context: ProbeContext,
-): Promise<RepairPlan> {
-  const name = String(fields.name);
+async function lookAtUser(fields: FieldValues, context: ProbeContext): Promise<SeenUser> {
+  const [name, { accounts }] = [String(fields.name), context.host];
+  const user = await accounts.user(name, context);
+  if (user !== undefined) await requireLocal("user", name, context);
+  const own = await ownIds("Uid", context);
+  if (fields.absent === true) return { user, ownIds: own, home: "", groups: [], knownGroups: [] };
   const home = wantedText(fields.home) ?? user?.home ?? await defaultHome(name, context);
+  const groupId = "gid" in fields ? Number(fields.gid) : user?.groupId;
+  const groups = user !== undefined
+    ? await groupsOf({ ...user, groupId: groupId! }, context)
+    : [groupId === undefined ? name : (await accounts.group(groupId, context))?.name ?? ""];
+  const knownGroups: string[] = [];
+  const missing = wantedNames(fields.groups).filter((group) => !groups.includes(group));
+  for (const group of new Set([name, ...missing])) {
+    if (await accounts.group(group, context) === undefined) continue;
+    if (missing.includes(group)) await requireLocal("group", group, context);
+    knownGroups.push(group);
+  }
+  // useradd fills the home directory, and usermod gives its files the new ids.
+  if (!user || listChanged(fields, user).some((field) => field === "uid" || field === "gid")) {
+    await findPlace(home, context, { follow: true });
+  }
+  const wanted = fields.ssh_keys &&
+    { keys: SSH_KEYS.read(fields.ssh_keys), only: fields.only_these_keys === true };
+  const keys = wanted ? await compareKeys({ ...user, home }, wanted, context) : undefined;
+  return { user, ownIds: own, home, groups, knownGroups, keys };
+}
+
+function listChanged(fields: FieldValues, user: User | undefined): (keyof typeof OPTIONS)[] {
   const found = user && { uid: user.id, gid: user.groupId, home: user.home, shell: user.shell };
-  const changed = (["uid", "gid", "home", "shell"] as const)
+  return (["uid", "gid", "home", "shell"] as const)
     .filter((field) => field in fields && String(fields[field]) !== wantedText(found?.[field]));
-  const groups = await missingGroups(fields, user, context);
+}
+
+function planUser(fields: FieldValues, seen: SeenUser): Operation[] {
+  const [name, { user, home, knownGroups }] = [String(fields.name), seen];
+  const changed = listChanged(fields, user);
+  const groups = wantedNames(fields.groups).filter((group) => !seen.groups.includes(group));
   const options = [
     ...changed.flatMap((field) => [OPTIONS[field], String(fields[field])]),
     ...groups.length === 0 ? [] : [...user ? ["-a"] : [], "-G", groups.join()],
@@ -148,45 +222,19 @@ async function planUser(
     ...groups.map((group) => `in group ${group}`),
   ];
   const object = `user ${name}${attributes.length > 0 ? ` (${attributes.join(", ")})` : ""}`;
-  if (user && changed.includes("uid")) {
-    await requireOther("user", { id: user.id, verb: "renumbers" }, context);
-  }
-  // useradd fills the home directory, and usermod gives its files the new ids.
-  if (!user || changed.includes("uid") || changed.includes("gid") || "ssh_keys" in fields) {
-    await requireSafePath(home, { follow: true, context });
-  }
-
-  const steps: RepairStep[] = [];
+  const lacks = lackAll("group", groups.filter((group) => !knownGroups.includes(group)));
   if (user === undefined) {
-    const hasGroup = await context.host.accounts.group(name, context) !== undefined;
-    const primary = "gid" in fields ? [] : hasGroup ? ["-g", name] : ["-U"];
+    const primary = "gid" in fields ? [] : knownGroups.includes(name) ? ["-g", name] : ["-U"];
     const command = ["useradd", "-m", ...primary, ...options, "--", name];
-    steps.push({ ...wording("create", object), command });
-  } else if (options.length > 0) {
-    steps.push({ ...wording("change", object), command: ["usermod", ...options, "--", name] });
+    const provides: Provision[] = [{ kind: "user", name }, { kind: "path", name: home }];
+    if (primary.includes("-U")) provides.push({ kind: "group", name });
+    return [{ kind: "run", ...wording("create", object), command, lacks, provides }];
   }
-  if (fields.ssh_keys === undefined) return { steps };
-  const wanted = { keys: SSH_KEYS.read(fields.ssh_keys), only: fields.only_these_keys === true };
-  const keys = planKeys({ name, home }, await compareKeys({ ...user, home }, wanted, context));
-  return { ...keys, steps: [...steps, ...keys.steps] };
-}
-
-/** The wanted groups that the user would not be in after the other changes. */
-async function missingGroups(
-  fields: FieldValues,
-  user: User | undefined,
-  context: ProbeContext,
-): Promise<string[]> {
-  const { accounts } = context.host;
-  const groupId = "gid" in fields ? Number(fields.gid) : user?.groupId;
-  const present = user !== undefined
-    ? await groupsOf({ ...user, groupId: groupId! }, context)
-    : [groupId === undefined ? fields.name : (await accounts.group(groupId, context))?.name];
-  const missing = wantedNames(fields.groups).filter((group) => !present.includes(group));
-  for (const group of missing) {
-    if (await accounts.group(group, context)) await requireLocal("group", group, context);
-  }
-  return missing;
+  if (changed.includes("uid")) requireOther("user", { id: user.id, verb: "renumbers" }, seen);
+  const command = ["usermod", ...options, "--", name];
+  return options.length === 0
+    ? []
+    : [{ kind: "run", ...wording("change", object), command, lacks }];
 }
 
 async function defaultHome(name: string, context: ProbeContext): Promise<string> {
@@ -194,23 +242,27 @@ async function defaultHome(name: string, context: ProbeContext): Promise<string>
   return `${/^HOME=(.*)/m.exec(stdout)?.[1] ?? "/home"}/${name}`;
 }
 
-async function removal(
+function removal(
   kind: "user" | "group",
   { name, id }: Pick<User, "name" | "id">,
-  context: ProbeContext,
-): Promise<RepairStep> {
-  await requireOther(kind, { id, verb: "removes" }, context);
-  return { ...wording("remove", `${kind} ${name}`), command: [`${kind}del`, "--", name] };
+  seen: Pick<SeenUser, "ownIds">,
+): Operation {
+  requireOther(kind, { id, verb: "removes" }, seen);
+  return {
+    kind: "run",
+    ...wording("remove", `${kind} ${name}`),
+    command: [`${kind}del`, "--", name],
+  };
 }
 
-/** Rejects with `RepairRefusal` for an id of root or of the daemon. */
-async function requireOther(
+/** Raises `RepairRefusal` for an id of root or of the daemon. */
+function requireOther(
   kind: "user" | "group",
   { id, verb }: { readonly id: number; readonly verb: string },
-  context: ProbeContext,
-): Promise<void> {
+  { ownIds }: Pick<SeenUser, "ownIds">,
+): void {
   if (id === 0) throw new RepairRefusal(`a repair never ${verb} a ${kind} with the id of root`);
-  if ((await ownIds(kind === "user" ? "Uid" : "Gid", context)).includes(id)) {
+  if (ownIds.includes(id)) {
     throw new RepairRefusal(`a repair never ${verb} the daemon's own ${kind}`);
   }
 }

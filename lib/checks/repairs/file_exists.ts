@@ -7,11 +7,11 @@ import type { FieldValues, ProbeContext } from "../check_type.ts";
 import type { FieldProblem } from "../fields.ts";
 import { PATH } from "../kinds.ts";
 import { belowHome } from "../probes/users.ts";
-import { RepairRefusal, type RepairStep, type RepairType } from "./repair.ts";
-import { requireSafePath, SAFE_PATHS } from "./safe_paths.ts";
+import { type Lack, type Operation, RepairRefusal, type RepairType } from "./repair.ts";
 import { wording } from "./steps.ts";
 import {
   ACCOUNT_ID,
+  keptAt,
   OWES_AFTER_CHANGE,
   textRule,
   unrepairable,
@@ -37,59 +37,23 @@ const RULES = {
   linked_to: textRule("one path", /^\P{Cc}+$/u),
 };
 
-/** Arguments: the path, and the mode that it has until its own is set. */
-const MAKE_DIRECTORY = {
-  name: "make-directory",
-  text: `${SAFE_PATHS}
-missing() { make_parent "$1"; }
-reach "$1"
-mkdir \${2:+-m "$2"} "./$name" || { [ -d "./$name" ] && [ ! -L "./$name" ]; }`,
-};
-
-/** Arguments: the path and the target. An earlier link is replaced in one step. */
-const MAKE_LINK = {
-  name: "make-link",
-  text: `${SAFE_PATHS}
-missing() { make_parent "$1"; }
-reach "$1"
-[ -L "./$name" ] || [ ! -e "./$name" ] || refuse "$1 is not a link"
-enter_private
-ln -s -- "$2" link && mv -fT link "/proc/self/fd/5/$name"`,
-};
-
-/** Arguments: the path, `follow`, the owner, the group and the mode; all but the first may be empty. */
-const SET_ATTRIBUTES = {
-  name: "set-attributes",
-  text: `${SAFE_PATHS}
-uid=$3 gid=$4 option=
-case $3 in *[!0-9]*) uid=$(id -u -- "$3" 2>/dev/null) || refuse "no such user: $3" ;; esac
-case $4 in *[!0-9]*)
-  gid=$(getent group -- "$4") || refuse "no such group: $4"
-  gid=\${gid#*:*:} gid=\${gid%%:*} ;;
-esac
-reach "$1" "$2"
-if [ -L "./$name" ]; then
-  [ -z "$5" ] || refuse "$1 is a link, which has no mode"
-  file=./$name option=-h
-elif [ "$name" = . ] || is_protected "$name"; then file=./$name
-elif [ -d "./$name" ]; then enter_one "$name"; file=.
-else open_file "$name"; file=/proc/self/fd/9
-fi
-[ -z "$uid$gid" ] || chown $option "$uid\${gid:+:$gid}" "$file" || exit
-# Only with five digits does chmod clear the set-group-ID bit of a directory.
-[ -z "$5" ] || chmod "0$5" "$file"`,
-};
-
-const REMOVE = {
-  name: "remove",
-  text: `${SAFE_PATHS}
-reach "$1"
-if [ -d "./$name" ] && [ ! -L "./$name" ]; then rmdir "./$name"; else rm -f "./$name"; fi`,
-};
+/** A path as its repair sees it. */
+export interface SeenPath {
+  /** With the home directory, and without a slash at its end. */
+  readonly path: string;
+  /** What is at the path itself, and what that leads to if it is a link to follow. */
+  readonly own: FileStatus | undefined;
+  readonly file: FileStatus | undefined;
+  /** The names of the owner and the group of `file`. */
+  readonly owner?: string | undefined;
+  readonly group?: string | undefined;
+  /** For `absent`: the names in the directory, and whether the file is this program. */
+  readonly names?: readonly string[] | undefined;
+  readonly isOwnProgram?: boolean;
+}
 
 /** The repair of `file_exists`. */
-export const FILE_EXISTS_REPAIR: RepairType = {
-  type: "file_exists",
+export const FILE_EXISTS_REPAIR: RepairType<SeenPath> = {
   detach: "allowed",
   problems: (fields, given) => [
     ...valueProblems(fields, RULES),
@@ -98,42 +62,66 @@ export const FILE_EXISTS_REPAIR: RepairType = {
   ],
   subject: ({ home = "", path }) => `${home}${path}`,
   owes: OWES_AFTER_CHANGE,
-  async plan(fields, context) {
+  keeps: (fields) =>
+    "home" in fields
+      ? undefined
+      : keptAt(fields, { extent: fields.absent ? "absence" : "attributes" }),
+  async look(fields, context) {
+    const { host } = context;
     const named = PATH.read(fields.path!);
     const home = wantedText(fields.home)?.slice(1);
     const whole = home === undefined ? named : await belowHome(named, home, context);
     const path = whole.replace(/(?<=.)\/+$/, "");
-    const own = await context.host.fileStatus(path, { ...context, follow: false });
-    const isAbsent = fields.absent === true;
-    const follow = !isAbsent && !isLink(fields) && fields.follow !== false;
-    await requireSafePath(path, { follow, context });
-    if (isAbsent) return { steps: own ? [await removal(path, own, context)] : [] };
-
+    const own = await host.fileStatus(path, { ...context, follow: false });
+    if (fields.absent === true) {
+      return own?.type === "directory"
+        ? { path, own, file: own, names: await host.list(path, context) }
+        : { path, own, file: own, isOwnProgram: await isOwnProgram(path, context) };
+    }
+    const isFollowed = follows(fields) && own?.type === "symlink";
+    const file = isFollowed ? await host.fileStatus(path, context) : own;
+    const owner = file && (await host.accounts.user(file.userId, context))?.name;
+    const group = file && (await host.accounts.group(file.groupId, context))?.name;
+    return { path, own, file, owner, group };
+  },
+  plan(fields, seen) {
+    const { path, own, file } = seen;
+    if (fields.absent === true) return { operations: own ? [removal(seen, own)] : [] };
     const made = creation(path, fields, own);
-    const isFollowed = follow && own?.type === "symlink";
-    const file = isFollowed ? await context.host.fileStatus(path, context) : own;
-    if (isFollowed && file === undefined) {
+    if (own !== undefined && file === undefined && made === undefined) {
       throw new RepairRefusal(`${path} is a link that leads nowhere`);
     }
-    const changes = await attributeChanges(fields, made ? undefined : file, context);
-    const steps = made ? [made] : [];
-    if (changes.length === 0) return { steps };
-    if (file?.type === "file" && file.mode & SET_ID_BITS && !("mode" in fields)) {
+    const changes = attributeChanges(fields, made ? { ...seen, file: undefined } : seen);
+    const refusal =
+      'a repair creates only with "filetype: directory" or "linked_to"; file_equals writes a file';
+    const lacks: Lack[] = own || made ? [] : [{ kind: "path", name: path, refusal }];
+    if (changes.length === 0) {
+      if (lacks.length > 0) throw new RepairRefusal(refusal);
+      return { operations: made ? [made] : [] };
+    }
+    if (!made && file?.type === "file" && file.mode & SET_ID_BITS && !("mode" in fields)) {
       throw new RepairRefusal(
         `${path} has the mode ${file.mode.toString(8)}, and a new owner or group would clear ` +
           'its set-ID bits; add the "mode" that it must have',
       );
     }
-    const { owner = fields.uid ?? "", group = fields.gid ?? "" } = fields;
-    const values = [owner, group, wantedMode(fields) ?? ""].map(String);
-    const set = {
+    const { owner = fields.uid, group = fields.gid } = fields;
+    const mode = "mode" in fields ? parseInt(String(fields.mode), 8) : undefined;
+    const set: Operation = {
+      kind: "attributes",
       ...wording("set", `${changes.join(" and ")} of ${path}`),
-      script: SET_ATTRIBUTES,
-      command: [path, follow ? "follow" : "", ...values],
+      path,
+      follow: follows(fields),
+      set: { owner: wantedText(owner), group: wantedText(group), mode },
+      ...lacks.length > 0 && { lacks },
     };
-    return { steps: [...steps, set] };
+    return { operations: [...made ? [made] : [], set] };
   },
 };
+
+function follows(fields: FieldValues): boolean {
+  return !isLink(fields) && fields.follow !== false;
+}
 
 function isLink({ filetype, linked_to }: FieldValues): boolean {
   return filetype === "symlink" || linked_to !== undefined;
@@ -170,43 +158,42 @@ function contradictions(fields: FieldValues, given: ReadonlySet<string>): FieldP
   return problems;
 }
 
-/** The step that makes the directory or the link; `undefined` if it is there. */
+/** The operation that makes the directory or the link; `undefined` if it is there, or is neither. */
 function creation(
   path: string,
   fields: FieldValues,
   own: FileStatus | undefined,
-): RepairStep | undefined {
+): Operation | undefined {
   const target = wantedText(fields.linked_to);
   const type = isLink(fields) ? "symlink" : fields.filetype;
-  if (own !== undefined && own.type !== (type ?? own.type)) {
-    throw new RepairRefusal(`${path} is a ${own.type}, which a repair does not replace; remove it`);
-  }
+  const isInTheWay = own !== undefined && own.type !== (type ?? own.type);
+  const refusal = `${path} is a ${own?.type}, which a repair does not replace; remove it`;
+  const lacks: Lack[] = [{ kind: "removal", name: path, refusal }];
+  const common = { path, createsParents: true, ...isInTheWay && { lacks } };
   if (target !== undefined && target !== own?.linkTarget) {
-    const words = wording("link", `${path} to ${target}`);
-    return { ...words, script: MAKE_LINK, command: [path, target] };
+    return { kind: "link", ...wording("link", `${path} to ${target}`), ...common, target };
   }
-  if (own !== undefined) return undefined;
-  if (type !== "directory") {
-    throw new RepairRefusal(
-      'a repair creates only with "filetype: directory" or "linked_to"; file_equals writes a file',
-    );
+  if (type === "directory" && own?.type !== type) {
+    // It is closed to others until it has its own mode.
+    const ifNew = "mode" in fields && { ifNew: { mode: 0o700 } };
+    return {
+      kind: "directory",
+      ...wording("create", `the directory ${path}`),
+      ...common,
+      ...ifNew,
+    };
   }
-  const command = "mode" in fields ? [path, "0700"] : [path];
-  return { ...wording("create", `the directory ${path}`), script: MAKE_DIRECTORY, command };
+  if (isInTheWay) throw new RepairRefusal(refusal);
+  return undefined;
 }
 
 /** The attributes that differ, such as `mode 0750`; all wanted ones for a new file. */
-async function attributeChanges(
-  fields: FieldValues,
-  file: FileStatus | undefined,
-  context: ProbeContext,
-): Promise<string[]> {
-  const { accounts } = context.host;
+function attributeChanges(fields: FieldValues, { file, owner, group }: SeenPath): string[] {
   const found: Readonly<Record<string, string | undefined>> = file === undefined ? {} : {
     mode: file.mode.toString(8).padStart(4, "0"),
-    owner: (await accounts.user(file.userId, context))?.name,
+    owner,
     uid: String(file.userId),
-    group: (await accounts.group(file.groupId, context))?.name,
+    group,
     gid: String(file.groupId),
   };
   return ["mode", "owner", "uid", "group", "gid"].flatMap((name) => {
@@ -215,16 +202,12 @@ async function attributeChanges(
   });
 }
 
-async function removal(path: string, own: FileStatus, context: ProbeContext): Promise<RepairStep> {
-  const { host } = context;
-  if (own.type === "directory") {
-    if ((await host.list(path, context))?.length) {
-      throw new RepairRefusal(`${path} is not empty, and a repair removes no folder with files`);
-    }
-  } else if (await isOwnProgram(path, context)) {
-    throw new RepairRefusal("a repair never removes gossipcheck");
-  }
-  return { ...wording("remove", `the ${own.type} ${path}`), script: REMOVE, command: [path] };
+function removal({ path, names = [], isOwnProgram }: SeenPath, { type }: FileStatus): Operation {
+  if (isOwnProgram) throw new RepairRefusal("a repair never removes gossipcheck");
+  const refusal = `${path} is not empty, and a repair removes no folder with files`;
+  const lacks = names.map((name): Lack => ({ kind: "removal", name: `${path}/${name}`, refusal }));
+  const words = wording("remove", `the ${type} ${path}`);
+  return { kind: "remove", ...words, path, ...lacks.length > 0 && { lacks } };
 }
 
 /** Whether a path is a name of this program's executable. */

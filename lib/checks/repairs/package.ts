@@ -23,9 +23,26 @@ const RULES = {
   version: textRule('a version such as "1.2" or ">=1.2"', /./),
 };
 
+/** A package as its repair sees it. Only the package manager can compare versions. */
+export interface SeenPackage {
+  /** The name of the package manager. */
+  readonly tool: string;
+  readonly installed: readonly (PackageOffer & { readonly unfinished?: unknown })[];
+  /** Those of them with a wanted version. */
+  readonly right: readonly PackageOffer[];
+  /** Present if a version has to be installed. */
+  readonly choice?: {
+    readonly offers: readonly PackageOffer[];
+    /** The offer to install, and the newest installed version. */
+    readonly chosen: PackageOffer | undefined;
+    readonly present: PackageOffer | undefined;
+    readonly isDowngrade: boolean;
+    readonly hasNewLists: boolean;
+  };
+}
+
 /** The repair of `package`. It never installs an older version. */
-export const PACKAGE_REPAIR: RepairType = {
-  type: "package",
+export const PACKAGE_REPAIR: RepairType<SeenPackage> = {
   defaults: { action_timeout: "1h" },
   detach: "allowed",
   usesPackageManager: true,
@@ -35,7 +52,7 @@ export const PACKAGE_REPAIR: RepairType = {
   ) => [...valueProblems(fields, RULES), ...unrepairable(given, ["versions"])],
   subject: ({ name }) => `package ${name}`,
   owes: OWES_AFTER_CHANGE,
-  async plan(fields, context) {
+  async look(fields, context) {
     const name = PACKAGE_NAME.read(fields.name!);
     const version = fields.version === undefined ? undefined : VERSION.read(fields.version);
     const [tool, { manager, packages }] = await Promise.all([
@@ -48,16 +65,30 @@ export const PACKAGE_REPAIR: RepairType = {
     }
     const suitable = async (all: readonly PackageOffer[]): Promise<readonly PackageOffer[]> =>
       version ? await withVersion(all, version, manager, context) : all;
+    const installed = packages.filter((each) => name.matches(each, manager));
+    const seen = { tool: tool.name, installed, right: await suitable(installed) };
+    if (fields.absent === true || seen.right.length > 0) return seen;
+    const offers = (await catalog.offers(name.text, context))
+      .filter((each) => name.matches(each, manager));
+    const fitting = await suitable(offers);
+    const chosen = fitting.find((each) => each.isCandidate) ??
+      await newest(fitting, manager, context);
+    const present = await newest(installed, manager, context);
+    const isDowngrade = !!chosen && !!present &&
+      await newest([chosen, present], manager, context) === present;
+    const { hasNewLists } = context;
+    return { ...seen, choice: { offers, chosen, present, isDowngrade, hasNewLists } };
+  },
+  plan(fields, { tool, installed, right, choice }) {
+    const name = PACKAGE_NAME.read(fields.name!);
+    const version = fields.version === undefined ? undefined : VERSION.read(fields.version);
     const operand = (each: PackageOffer, only: { version?: string } = {}) =>
-      catalog.operand(each.name, {
+      CATALOGS[tool]!.operand(each.name, {
         ...only,
         ...(name.text !== each.name && { architecture: each.architecture }),
       });
-    const installed = packages.filter((each) => name.matches(each, manager));
-    const right = await suitable(installed);
-
     if (fields.absent === true) {
-      if (right.length === 0) return { steps: [] };
+      if (right.length === 0) return { operations: [] };
       if (right.some((each) => each.name === "gossipcheck")) {
         throw new RepairRefusal("a repair never removes gossipcheck");
       }
@@ -71,22 +102,17 @@ export const PACKAGE_REPAIR: RepairType = {
       return planOf(words, "remove", right.map((each) => operand(each)));
     }
     const unfinished = installed.find((each) => each.unfinished !== undefined);
-    if (right.length > 0) {
-      if (unfinished === undefined) return { steps: [] };
+    if (choice === undefined) {
+      if (unfinished === undefined) return { operations: [] };
       const words = wording("finish", `the installation of ${name.text} ${unfinished.version}`);
       return planOf(words, "install", [
         operand(unfinished, version && { version: unfinished.version }),
       ]);
     }
 
-    const offers = (await catalog.offers(name.text, context))
-      .filter((each) => name.matches(each, manager));
-    const fitting = await suitable(offers);
-    const chosen = fitting.find((each) => each.isCandidate) ??
-      await newest(fitting, manager, context);
-    const present = await newest(installed, manager, context);
+    const { offers, chosen, present } = choice;
     // By old lists, a repository may no longer have the file.
-    const needsNewLists = !context.hasNewLists;
+    const needsNewLists = !choice.hasNewLists;
     if (chosen === undefined) {
       const wanted = version ? `${name.text} ${version.expected}` : name.text;
       const others = [...new Set(offers.map((each) => each.version))].slice(0, 5).join(", ");
@@ -96,7 +122,7 @@ export const PACKAGE_REPAIR: RepairType = {
       }
       throw new RepairRefusal(`no repository offers ${wanted}${others && `, only ${others}`}`);
     }
-    if (present && await newest([chosen, present], manager, context) === present) {
+    if (choice.isDowngrade) {
       throw new RepairRefusal(`${chosen.version} would be a downgrade, which a repair never makes`);
     }
     const words = present
@@ -114,7 +140,7 @@ export const PACKAGE_REPAIR: RepairType = {
 
 function planOf(words: Wording, operation: string, operands: readonly string[]): RepairPlan {
   const script = { name: "packages", text: PACKAGE_SCRIPT };
-  return { steps: [{ ...words, script, command: [operation], operands }] };
+  return { operations: [{ kind: "packages", ...words, script, command: [operation], operands }] };
 }
 
 /** The first of those with the newest version. */

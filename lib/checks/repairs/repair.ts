@@ -1,79 +1,118 @@
 /**
  * Defines repairs: what `repair: true` runs before a check's action.
  *
- * A repair looks at the host and returns the steps from there to what the check wants. A dry run prints
- * their words. `lib/run/repair_steps.ts` runs their programs, as the pipeline runs any action.
+ * A repair looks at the host, and a pure function turns what it saw into a plan: a list of operations. A
+ * dry run prints their words, and `lib/run/acting.ts` carries them out as it runs any action.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
 import type { CheckResult } from "../../model/check.ts";
-import type { ShellOptions } from "../../runtime/host.ts";
-import type { FieldValues, ProbeContext } from "../check_type.ts";
-import type { FieldProblem } from "../fields.ts";
+import type { FileOperation } from "../../writer/operations.ts";
+import type { FieldProblem, FieldValues, ProbeContext, ProbeOutcome } from "../probe_context.ts";
+import type { ContentPull } from "../content_access.ts";
 
 /** The action of a check with `repair: true` and no command: a check without an action changes nothing. */
 export const NO_COMMAND = ":";
 
-/** One change of the host. */
-export interface RepairStep {
-  /** What it does, to follow the word "would": `install nginx 1.22`. */
-  readonly words: string;
-  /** What results say after it: `installed nginx 1.22`. Absent if the program says that itself. */
-  readonly done?: string;
+/** Something that an operation can bring about. `removal` is the absence of a path. */
+export interface Provision {
+  readonly kind: "path" | "removal" | "user" | "group" | "unit";
+  readonly name: string;
+}
+
+/** Something that an operation needs, and that the host does not have yet. */
+export interface Lack extends Provision {
+  /** Why the repair is refused if nothing before it provides that. */
+  readonly refusal: string;
+}
+
+/** Runs a program. `packages` is a call of the package manager, after which anything may exist. */
+export interface ProgramOperation {
+  readonly kind: "run" | "packages";
   /** The program and its arguments; with `script`, only the arguments. They are quoted, never joined. */
   readonly command: readonly string[];
   /** A fixed text for `/bin/sh`, without any value of the check, and its name in the audit log. */
   readonly script?: { readonly name: string; readonly text: string };
   /**
-   * Further arguments. If this is the only step of its plan, it shares one call with the steps of its
+   * Further arguments. If this is the only operation of its plan, it shares one call with those of its
    * run that differ only in these.
    */
   readonly operands?: readonly string[];
 }
 
+/** One change of the host. */
+export type Operation = (FileOperation | ProgramOperation) & {
+  /** What it does, to follow the word "would": `install nginx 1.22`. Absent if it only prepares the next. */
+  readonly words?: string;
+  /** What results say after it: `installed nginx 1.22`. Absent if it says that itself. */
+  readonly done?: string;
+  /** Beside the directory and the accounts that an operation on a file names. */
+  readonly lacks?: readonly Lack[];
+  /** Beside the path of an operation on a file. */
+  readonly provides?: readonly Provision[];
+  /** The pieces that must be in the store, which are fetched before the member drains. */
+  readonly pulls?: ContentPull;
+};
+
 /** What a repair would do now. */
 export interface RepairPlan {
   /** In order; the first that fails ends the repair. Without any, the action runs only if it is owed. */
-  readonly steps: readonly RepairStep[];
-  /** What the steps can read, by descriptor. */
-  readonly inputs?: NonNullable<ShellOptions["inputs"]>;
-  /** Shell text to undo the steps: `save` runs before them, and `restore` if the action has failed. */
-  readonly undo?: { readonly save: string; readonly restore: string };
+  readonly operations: readonly Operation[];
   /** Set if the plan is to be made again after the lists of packages were renewed. */
   readonly needsNewLists?: boolean;
-  /** Gets what the steps need, before the member drains or counts as changing. Rejects with `HostError`. */
-  readonly prepare?: (signal: AbortSignal) => Promise<unknown>;
-  /** Lines that a dry run shows beside the words of the steps. */
+  /** Lines that a dry run shows beside the words of the operations. */
   readonly details?: string;
 }
 
-/** What a repair gets to make its plan. */
+/** What a repair gets to look at the host. */
 export interface PlanContext extends ProbeContext {
   /** Whether the lists of packages were renewed for this plan. */
   readonly hasNewLists: boolean;
 }
 
-/** A file or a folder that is written. */
-export interface WrittenPath {
+/** A file or a folder that a check keeps. */
+export interface KeptPath {
   /** Absolute. */
   readonly path: string;
-  readonly isFolder: boolean;
+  /** What it keeps: the whole content of a file or a folder, or less. */
+  readonly extent: "file" | "folder" | "lines" | "attributes" | "absence";
+  /** If `path` is a directory, the file has this name in it. */
+  readonly nameInside?: string | undefined;
+  /** Whether it removes from its folder what it does not know. */
+  readonly deletes?: boolean;
 }
 
-/** The repair of one check type. To add one: a field `repair` in the type, and a line in `registry.ts`. */
-export interface RepairType {
-  /** The name of the check type. */
-  readonly type: string;
+/** What the pipeline and the reader of check files need to know of a repair. */
+export interface RepairTraits {
   /** Common fields that a check gets unless it has them, such as `action_timeout`. */
   readonly defaults?: FieldValues;
-  /** Default: `detach: true` is refused. */
-  readonly detach?: "always" | "allowed";
+  /** The fields of the type that have no effect without `repair`. */
+  readonly ownFields?: readonly string[];
+  /**
+   * Default: `detach: true` is refused. With `unasked`, an action that follows the repair is detached
+   * anyway: it may restart the daemon, and only its own end proves that it has done its work.
+   */
+  readonly detach?: "always" | "allowed" | "unasked";
+  /** Whether the written files are put back if the action after them fails. */
+  readonly undoes?: boolean;
+  /** Whether the success of its operations proves that the check passes, unless an action follows. */
+  readonly provesItself?: boolean;
   /** Repairs with the same queue run one after another on a node, each with a new look. */
   readonly queue?: string;
   /** Whether it waits for the lock of the package manager. */
   readonly usesPackageManager?: boolean;
+  /** Set for the steps of `gcheck patch`, which may restart the daemon. `install` first renews the lists. */
+  readonly upgradeStep?: "install" | "restart";
   /** Whether `-allow-commands` decides about it; default: `-allow-actions`. */
   readonly countsAsCommand?: boolean;
+  /**
+   * Present if the check is a command, which needs no field `repair` and whose result has no action.
+   * Returns its outcome from how the operations have ended.
+   */
+  endCommand?(
+    fields: FieldValues,
+    end: { readonly status: number; readonly text: string },
+  ): ProbeOutcome;
   /**
    * The fields that cannot stand with `repair`. A value that is not filled in yet, or not valid, is
    * left out of `fields`; `given` has all names.
@@ -86,23 +125,47 @@ export interface RepairType {
   lines?(fields: FieldValues): readonly string[] | undefined;
   /** What it changes, to begin a sentence: `user "app"`. Checks of the same thing have the same. */
   subject(fields: FieldValues): string;
-  /** What it writes, for `lib/run/path_locks.ts`. The fields are valid. */
-  writes?(fields: FieldValues): WrittenPath;
+  /** The path that it may write. It is claimed before the check looks, so the fields may be invalid. */
+  keeps?(fields: FieldValues): KeptPath | undefined;
   /**
-   * Present if the action is owed from before the steps until it has succeeded. `wanted` is the state
-   * to which the debt belongs, and `done` follows the subject in the reason: `was written`.
+   * Present if the action is owed from before the operations until it has succeeded. `wanted` is the
+   * state to which the debt belongs, and `done` follows the subject in the reason: `was written`. With
+   * `isPartial`, other checks keep other parts of the subject, and their debts stay when this one is paid.
    */
-  owes?(fields: FieldValues): { readonly wanted: string; readonly done: string };
-  /**
-   * Looks at the host, changes nothing, and returns the steps. The fields are valid, and the check has
-   * just failed. Raises `RepairRefusal`, or `HostError` if the host cannot be read or is not supported.
-   */
-  plan(fields: FieldValues, context: PlanContext): RepairPlan | Promise<RepairPlan>;
+  owes?(
+    fields: FieldValues,
+  ): { readonly wanted: string; readonly done: string; readonly isPartial?: boolean };
   /** Adds to a result what the output of its action says. Of `written`, only secrets are redacted. */
   explain?(result: CheckResult, written: string): CheckResult;
   /** Whether the output of a recheck that leaves nothing to repair is appended to that of the result. */
   readonly addsNotes?: boolean;
 }
 
+/** The repair of one check type. */
+export interface RepairType<Seen = unknown> extends RepairTraits {
+  /**
+   * Reads what the plan needs, and changes nothing. The fields are valid, and the check has just failed.
+   * Rejects with `RepairRefusal`, or with `HostError` if the host cannot be read or is not supported.
+   */
+  look(fields: FieldValues, context: PlanContext): Promise<Seen>;
+  /** The operations that lead from what was seen to what is wanted. It is pure, and raises as `look` does. */
+  plan(fields: FieldValues, seen: Seen): RepairPlan;
+}
+
 /** A repair would do harm, or cannot help: the check fails, and its action is refused. */
 export class RepairRefusal extends HostError {}
+
+/** Whether an operation runs a program, and so is not one of the writer. */
+export function isProgram(operation: Operation): operation is Operation & ProgramOperation {
+  return operation.kind === "run" || operation.kind === "packages";
+}
+
+/** One plan with the operations of several, in their order. */
+export function joinPlans(...plans: readonly RepairPlan[]): RepairPlan {
+  const details = plans.map(({ details = "" }) => details).join("");
+  return {
+    operations: plans.flatMap(({ operations }) => operations),
+    ...plans.some(({ needsNewLists }) => needsNewLists) && { needsNewLists: true },
+    ...details !== "" && { details },
+  };
+}

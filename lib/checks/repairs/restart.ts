@@ -4,9 +4,9 @@
  */
 import { formatDuration } from "../../base/duration.ts";
 import { RESTART_TIMEOUT_MS } from "../../base/limits.ts";
+import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import { findStaleServices, nameUnit, SYSTEMD_UNIT } from "../probes/stale_code.ts";
-import { TOOL_ENVIRONMENT } from "./plan_text.ts";
-import type { RepairStep, RepairType } from "./repair.ts";
+import type { Operation, RepairType } from "./repair.ts";
 
 /** systemctl succeeds once a simple service is forked, and a dead one has no old code to fail the check. */
 const RESTART_AND_WATCH = {
@@ -28,17 +28,17 @@ done
 };
 
 /** Restarts the services that run replaced code. */
-export const RESTART_REPAIR: RepairType = {
-  type: "restart_required",
+export const RESTART_REPAIR: RepairType<Awaited<ReturnType<typeof findStaleServices>>> = {
+  upgradeStep: "restart",
   defaults: { action_timeout: formatDuration(RESTART_TIMEOUT_MS) },
   detach: "always",
   // An upgrade that is running may replace more.
   usesPackageManager: true,
   lines: () => ["builtin:restart"],
   subject: () => "services",
-  async plan(fields, context) {
-    const except = [fields.except ?? []].flat().map(String);
-    const stale = (await findStaleServices(except, context)).filter((each) => !each.needsReboot);
+  look: ({ except = [] }, context) => findStaleServices([except].flat().map(String), context),
+  plan(_fields, seen) {
+    const stale = seen.filter((each) => !each.needsReboot);
     const systemd = stale.filter(({ unit }) => unit === SYSTEMD_UNIT);
     const services = stale.filter((each) => !systemd.includes(each));
     const groups = [
@@ -49,12 +49,20 @@ export const RESTART_REPAIR: RepairType = {
         return [units, ["try-restart", "--", ...units.map(({ unit }) => unit)]] as const;
       }),
     ] as const;
-    const steps = groups.filter(([units]) => units.length > 0).map(([units, args]): RepairStep => {
-      const names = units.map(nameUnit).join(", ");
-      const command = ["systemctl", ...args];
-      const script = units !== systemd && !units[0]!.isOwn && { script: RESTART_AND_WATCH };
-      return { words: `restart ${names}`, done: `restarted ${names}`, command, ...script };
-    });
-    return { steps };
+    const operations = groups.filter(([units]) => units.length > 0).map(
+      ([units, args]): Operation => {
+        const names = units.map(nameUnit).join(", ");
+        const command = ["systemctl", ...args];
+        const script = units !== systemd && !units[0]!.isOwn && { script: RESTART_AND_WATCH };
+        return {
+          kind: "run",
+          words: `restart ${names}`,
+          done: `restarted ${names}`,
+          command,
+          ...script,
+        };
+      },
+    );
+    return { operations };
   },
 };

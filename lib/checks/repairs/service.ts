@@ -3,6 +3,7 @@
  * @module
  */
 import { HostError } from "../../base/errors.ts";
+import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import type { ProbeContext } from "../check_type.ts";
 import {
   known,
@@ -11,8 +12,7 @@ import {
   serviceStatus,
   unitName,
 } from "../probes/service_managers.ts";
-import { TOOL_ENVIRONMENT } from "./plan_text.ts";
-import { RepairRefusal, type RepairStep, type RepairType } from "./repair.ts";
+import { type Operation, RepairRefusal, type RepairType } from "./repair.ts";
 import { wording } from "./steps.ts";
 import { OWES_AFTER_CHANGE, unrepairable } from "./wanted.ts";
 
@@ -31,9 +31,18 @@ printf '%s\\n' "$problem" | head -n 1
 exit 1`,
 };
 
+/** A unit as its repair sees it. */
+export interface SeenUnit {
+  readonly unit: string;
+  /** Absent if there is no such unit. */
+  readonly status: Awaited<ReturnType<typeof serviceStatus>>;
+  readonly isBooted: boolean;
+  /** Whether the daemon runs in it. */
+  readonly isOwn: boolean;
+}
+
 /** The repair of `service`. */
-export const SERVICE_REPAIR: RepairType = {
-  type: "service",
+export const SERVICE_REPAIR: RepairType<SeenUnit> = {
   detach: "allowed",
   problems: (fields, given) => [
     ...unrepairable(given, ["uptime", "succeeded", "failed", "runlevels"]),
@@ -43,16 +52,18 @@ export const SERVICE_REPAIR: RepairType = {
   ],
   subject: ({ name }) => `service ${String(name).replace(/\.service$/, "")}`,
   owes: OWES_AFTER_CHANGE,
-  async plan(fields, context) {
+  async look(fields, context) {
     const name = String(fields.name);
     const { manager, isBooted } = await serviceManager(context);
     if (manager !== "systemd") {
       throw new HostError(`a repair needs systemd, and this host has ${manager}`);
     }
     const enabledAs = fields.enabled_as === "systemctl" ? "systemctl" : "boot";
-    // In a dry run, the package of a missing service may be about to be installed.
     const status = await serviceStatus(name, context, enabledAs);
     const unit = status?.unit?.Id ?? unitName(name);
+    return { unit, status, isBooted, isOwn: await isOwnUnit(unit, context) };
+  },
+  plan(fields, { unit, status, isBooted, isOwn }) {
     const { enabled, running = enabled === undefined ? true : undefined } = fields;
     const verbs: ("enable" | "disable" | "start" | "stop")[] = [];
     if (enabled !== undefined && enabled !== known(status?.isEnabled ?? false)) {
@@ -73,18 +84,22 @@ export const SERVICE_REPAIR: RepairType = {
     if (state === "static" && (verbs.includes("enable") || verbs.includes("disable"))) {
       throw new RepairRefusal(`${unit} is static: its file has no [Install] section`);
     }
-    if ((verbs.includes("stop") || verbs.includes("disable")) && await isOwnUnit(unit, context)) {
+    if ((verbs.includes("stop") || verbs.includes("disable")) && isOwn) {
       throw new RepairRefusal("a repair never stops or disables gossipcheck");
     }
-    const steps = verbs.map((verb): RepairStep => ({
-      ...wording(verb, name),
+    const refusal = `there is no unit ${unit}`;
+    const operations = verbs.map((verb): Operation => ({
+      kind: "run",
+      ...wording(verb, String(fields.name)),
       ...verb === "start"
         ? { script: START, command: [unit] }
         : { command: ["systemctl", "--no-ask-password", "--quiet", verb, "--", unit] },
+      ...status === undefined && { lacks: [{ kind: "unit", name: unit, refusal }] },
     }));
-    if (steps.length === 0 || status?.unit?.NeedDaemonReload !== "yes") return { steps };
+    if (operations.length === 0 || status?.unit?.NeedDaemonReload !== "yes") return { operations };
     const command = ["systemctl", "--no-ask-password", "daemon-reload"];
-    return { steps: [{ ...wording("reload", "the units of systemd"), command }, ...steps] };
+    const reload = { kind: "run", ...wording("reload", "the units of systemd"), command } as const;
+    return { operations: [reload, ...operations] };
   },
 };
 

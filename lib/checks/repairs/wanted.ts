@@ -2,11 +2,17 @@
  * What the fields of a check must be for a repair: single values, where a check alone takes matchers.
  * @module
  */
+import { literalPath } from "../../base/paths.ts";
+import { quoteWord } from "../../base/quote.ts";
 import type { FieldValue } from "../../model/check.ts";
 import type { FieldValues } from "../check_type.ts";
 import type { FieldProblem } from "../fields.ts";
 import { shown } from "../matcher.ts";
-import type { RepairType } from "./repair.ts";
+import { sha256Of } from "../probes/command_input.ts";
+import type { KeptPath, RepairTraits } from "./repair.ts";
+
+/** A longer value stands in a line as its digest. */
+const LINE_VALUE_MAX_LENGTH = 200;
 
 /** The values of a field that a repair can set. */
 export interface ValueRule {
@@ -69,7 +75,24 @@ export function wantedNames(value: FieldValue | undefined): string[] {
 }
 
 /** The `owes` of a repair whose action belongs to all its fields. */
-export const OWES_AFTER_CHANGE: NonNullable<RepairType["owes"]> = (fields) => ({
+export const OWES_AFTER_CHANGE: NonNullable<RepairTraits["owes"]> = (fields) => ({
   wanted: JSON.stringify(Object.keys(fields).sort().map((name) => [name, fields[name]])),
   done: "was repaired",
 });
+
+/** The `keeps` of a repair of the field `path`, which may be invalid. */
+export function keptAt({ path }: FieldValues, how: Omit<KeptPath, "path">): KeptPath | undefined {
+  const isAbsolute = typeof path === "string" && path.startsWith("/");
+  return isAbsolute ? { path: literalPath(path), ...how } : undefined;
+}
+
+/** The line of a repair for a policy. It names all that is wanted, and so is the same on every host. */
+export function defaultLine(type: string, fields: FieldValues): string {
+  const words = Object.keys(fields).filter((name) => name !== "repair").sort().map((name) => {
+    const value = fields[name];
+    const text = typeof value === "string" ? value : JSON.stringify(value);
+    const isShort = text.length <= LINE_VALUE_MAX_LENGTH && !/\p{Cc}/u.test(text);
+    return isShort ? `${name}=${quoteWord(text)}` : `${name}:${sha256Of(text)}`;
+  });
+  return [`builtin:${type}`, ...words].join(" ");
+}

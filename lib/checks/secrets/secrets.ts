@@ -16,7 +16,9 @@ import {
   type Outcome,
   type Probed,
 } from "../../model/check.ts";
-import { HIDDEN, hiddenUrls, privateValues, withheldCheck } from "../../model/passwords.ts";
+import { HIDDEN, hiddenUrls } from "../../model/passwords.ts";
+import { privateValues, withheldCheck } from "../private_fields.ts";
+import { checkType } from "../registry.ts";
 import type { ReadSecrets, SecretFiles } from "../../runtime/host.ts";
 import { expressionIn } from "../content/line_patterns.ts";
 import { fillChecks } from "../variables/node.ts";
@@ -95,8 +97,9 @@ export class SecretValues {
   reveal(check: Check, { acts }: { readonly acts: boolean }): Revealed {
     const { files, problem, directories } = this.#files;
     // The role `check` could guess secrets by what is redacted, so it must be one of an admin.
-    const readsAll = check.type === "command" ||
-      (("path" in check.fields || check.type === "log") && !("confinedTo" in check));
+    const type = checkType(check.type);
+    const readsAll = type?.commandOf !== undefined ||
+      (("path" in check.fields || type?.readsFiles) && !("confinedTo" in check));
     const others = acts || readsAll ? [...this.#redacted.values()] : [];
     const redacted = others.map((each) => each.redacted);
     const names = secretNames(check);

@@ -23,13 +23,11 @@ import {
   statusText,
   VARIABLES,
 } from "../command_line.ts";
-import { isCopyScript } from "../copy_script.ts";
 import { BOOLEAN, LINES_MATCHER, MATCHER, NAME, PATH, quantity } from "../kinds.ts";
 import { type Attribute, judge, measured } from "../observed.ts";
 import { INPUT, SCRIPT, sha256Of } from "../probes/command_input.ts";
 import type { Quantity } from "../quantity.ts";
 import { OutputCapture, withoutLineEnds } from "../probes/output_capture.ts";
-import { readRefusal } from "../validation.ts";
 import { hiddenValue, sameField, shownValue, withCompared } from "../same.ts";
 
 /** The definition of `command`. */
@@ -95,6 +93,7 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
   },
   needsProcesses: true,
   commandOf,
+  changesHost: ({ output }) => output === true,
   setupOf,
   scriptOf: ({ script }) => script === undefined ? undefined : SCRIPT.read(script),
   addition: { fieldsOf: (command) => ({ command }), observed: ["status"] },
@@ -137,11 +136,6 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
       const show = (text: string) => secret ? "" : redactor?.output(text) ?? text;
       return { ...end, stdout: show(end.stdout), stderr: show(end.stderr) };
     };
-    const refusal = isCopyScript(fields.script) && readRefusal(shown().stderr);
-    if (refusal) {
-      const output = { text: refusal.reason, droppedBytes: 0, status: end.status };
-      return { status: "fail", ...refusal, output };
-    }
     const verdict = plugin ? verdictOf(shown(), secret) : undefined;
     if (verdict !== undefined && verdict.status !== "pass") return { ...verdict, ...output };
     const { status = plugin ? undefined : SUCCESS } = fields;

@@ -2,36 +2,234 @@
  * Check type `directory_equals`: compares a folder with a content that the members spread.
  * @module
  */
+import { HostError, UsageError } from "../../base/errors.ts";
 import { findExclusionProblem } from "../../base/path_patterns.ts";
-import { type CheckType, defineCheckType } from "../check_type.ts";
+import { isWithin } from "../../base/paths.ts";
+import { quote, quoteWord } from "../../base/quote.ts";
+import { type ContentName, readContentName } from "../../model/content.ts";
+import {
+  type CheckType,
+  type FieldValues,
+  optional,
+  type ProbeContext,
+  type ReadFields,
+  readFields,
+  required,
+  withDefault,
+} from "../check_type.ts";
 import { type FolderFindings, requireContents } from "../content_access.ts";
-import { DIRECTORY_FIELDS, readFolderRequest } from "../folder_fields.ts";
+import { ACCOUNT, FILE_MODE, LOCAL_PATH, SOURCE_FILE_MODE } from "../file_kinds.ts";
+import { countSteps, DONE, listPaths } from "../folder_text.ts";
+import { BOOLEAN, type Kind, listOf, PATH, TEXT } from "../kinds.ts";
+import { defineRepairedType } from "../repairs/define.ts";
+import { type RepairPlan, RepairRefusal } from "../repairs/repair.ts";
+import { keptAt } from "../repairs/wanted.ts";
+import { isSystemFolder, refuseDeletion } from "../system_folders.ts";
 
 /** A reason names this many paths. */
 const NAMED_MAX = 5;
+/** Stands for an account that does not exist yet. No file has this id. */
+const NO_ID = -1;
+
+const CONTENT: Kind<ContentName> = {
+  name: "object",
+  schema: {
+    type: "object",
+    properties: { list: { type: "string" }, size: { type: "integer" } },
+    required: ["list", "size"],
+    additionalProperties: false,
+  },
+  read(value) {
+    const content = readContentName(value);
+    if (content !== undefined) return content;
+    throw new UsageError('is written by gcheck; give "source" in its place');
+  },
+};
+
+const FIELDS = {
+  path: required(PATH, "Absolute path on the node; a symbolic link there fails."),
+  source: optional(
+    LOCAL_PATH,
+    "A local folder of up to 1 GiB, by its path from the check file.",
+  ),
+  content: optional(CONTENT, "The checksum and the size that `gcheck` sends in place of `source`."),
+  exclude: optional(
+    listOf(TEXT),
+    "Patterns of paths inside the folder that are neither sent, compared nor removed, such as " +
+      "`*.log` or `/uploads`.",
+  ),
+  delete: withDefault(BOOLEAN, {
+    default: false,
+    summary: "If true, what the source lacks is a difference, and a repair removes it. " +
+      "Mount points stay, and so do the paths that other checks of the same file keep.",
+  }),
+  file_mode: optional(
+    SOURCE_FILE_MODE,
+    'With `source`: the mode of all files, such as "0644". With "0644X", those that are ' +
+      "executable in the source are so for all who may read them. Default: as in the source.",
+  ),
+  directory_mode: optional(
+    FILE_MODE,
+    'With `source`: the mode of all directories, such as "0755". Default: as in the source.',
+  ),
+  owner: optional(
+    ACCOUNT,
+    "Name or id of the user that owns the folder and the entries of the source.",
+  ),
+  group: optional(ACCOUNT, "Name or id of the group that owns them."),
+  repair: withDefault(BOOLEAN, {
+    default: false,
+    summary: "If true, a failure makes the folder equal as `gcheck copy` does, and then runs the " +
+      "`action` once, if there is one. Until that has succeeded, the check does not pass.",
+  }),
+};
+
+type Fields = ReadFields<typeof FIELDS>;
+
+/** A folder beside its content. */
+export type SeenFolder =
+  /** Why it cannot be compared. */
+  | { readonly obstacle: string }
+  | {
+    readonly realPath: string;
+    readonly found: FolderFindings;
+    /** The pieces of the list. */
+    readonly parts: readonly string[];
+    /** What the host lacks for it: its parent, its owner or its group. */
+    readonly lack?: string | undefined;
+  };
 
 /** The definition of `directory_equals`. */
-export const DIRECTORY_EQUALS: CheckType = defineCheckType({
+export const DIRECTORY_EQUALS: CheckType = defineRepairedType({
   name: "directory_equals",
   summary:
     "Passes if the path is a directory with the files, links, folders and modes of a local " +
     "one. Results name the first paths that differ, and show no content.",
-  fields: DIRECTORY_FIELDS,
+  fields: FIELDS,
   atLeastOneOf: ["source", "content"],
-  conflictIn({ path, exclude = [] }) {
+  conflictIn({ path, exclude = [], ...fields }) {
+    const mode = ["file_mode", "directory_mode"].find((field) => field in fields);
+    if (mode !== undefined && !("source" in fields)) {
+      return { field: mode, message: 'needs "source"' };
+    }
     const patterns = [exclude].flat().filter((each) => typeof each === "string");
     const message = findExclusionProblem(patterns, typeof path === "string" ? [path] : []);
     return message === undefined ? undefined : { field: "exclude", message };
   },
   example: { path: "/srv/site", source: "site", exclude: "/uploads", delete: true },
-  async probe(fields, context) {
-    const request = await readFolderRequest(fields, context);
-    if (typeof request === "string") return { status: "fail", reason: request };
-    const found = await requireContents(context).compareFolder(request, context.signal);
-    if (found.lines.length === 0) return { status: "pass" };
-    return { status: "fail", reason: describeDifferences(fields.path, found) };
+  source: "folder",
+  privateFields: () => ["content"],
+  look: lookAtFolder,
+  judge({ path }, seen) {
+    if ("obstacle" in seen) return { status: "fail", reason: seen.obstacle };
+    if (seen.found.lines.length === 0) return { status: "pass" };
+    return { status: "fail", reason: seen.lack ?? describeDifferences(path, seen.found) };
+  },
+  plan: planFolder,
+  repair: {
+    countsAsCommand: true,
+    detach: "unasked",
+    // The writer verifies each file, and a second comparison would double the time of a small change.
+    provesItself: true,
+    problems({ path, delete: deletes }) {
+      const message = deletes && typeof path === "string" &&
+        refuseDeletion(path.replace(/(?<=.)\/+$/, ""));
+      return message ? [{ field: "delete", message: `is refused: ${message}` }] : [];
+    },
+    lines: nameAsCopy,
+    subject: ({ path }) => String(path),
+    keeps: (fields) => keptAt(fields, { extent: "folder", deletes: fields.delete === true }),
+    owes: ({ content = "" }) => ({ wanted: JSON.stringify(content), done: "was written" }),
   },
 });
+
+async function lookAtFolder(fields: Fields, context: ProbeContext): Promise<SeenFolder> {
+  const { host, isConfined = false, signal } = context;
+  const { content, exclude = [], delete: deletes, repair: isRepaired } = fields;
+  if (content === undefined) throw new HostError("gcheck has not read the source of this check");
+  // Reasons quote `fields.path` whole: a part of a secret in it would not be redacted.
+  const path = withoutLastSlash(fields.path);
+  const status = await host.fileStatus(path, { ...context, follow: false });
+  if (status?.type === "symlink") {
+    const { linkTarget } = status;
+    return { obstacle: `${fields.path} is a symbolic link to ${linkTarget}: name that directory` };
+  }
+  if (status && status.type !== "directory") {
+    return { obstacle: `${fields.path} is a ${status.type}, expected a directory` };
+  }
+  const slash = path.lastIndexOf("/");
+  const real = await host.realPath(status ? path : path.slice(0, slash) || "/", context);
+  if (real === "/" && status) {
+    throw new HostError(`${fields.path} is the root directory: name a folder in it`);
+  }
+  const realPath = status ? real! : real ? real.replace(/^\/$/, "") + path.slice(slash) : path;
+  let lack = real ? undefined : `the directory that holds ${fields.path} does not exist`;
+  const findId = async (kind: "user" | "group", name: string | undefined) => {
+    if (name === undefined || /^\d+$/.test(name)) return name === undefined ? name : Number(name);
+    const id = (await host.accounts[kind](name, context))?.id;
+    if (id === undefined) lack ??= `no such ${kind}: ${quote(name)}`;
+    return id ?? NO_ID;
+  };
+  const owner = {
+    userId: await findId("user", fields.owner),
+    groupId: await findId("group", fields.group),
+  };
+  // Only the node knows where the links in the path lead.
+  const problem = findExclusionProblem(exclude, [realPath]);
+  if (problem !== undefined) throw new HostError(`exclude ${problem}`);
+  const spared = (deletes && context.keptPaths?.() || []).flatMap((kept) =>
+    [path, realPath].flatMap((top) => isWithin(kept, top) && kept.slice(top.length + 1) || [])
+  );
+  const contents = requireContents(context);
+  const request = { content, path: realPath, exclude, deletes, spared, owner };
+  const found = await contents.compareFolder({ ...request, isRepaired, isConfined }, signal);
+  return {
+    realPath,
+    found,
+    lack,
+    parts: found.changes ? await contents.listParts(content, signal) : [],
+  };
+}
+
+function planFolder({ path, content, owner, group }: Fields, seen: SeenFolder): RepairPlan {
+  if ("obstacle" in seen) throw new RepairRefusal(seen.obstacle);
+  const { realPath, found, parts } = seen;
+  if (found.obstacle !== undefined) throw new RepairRefusal(found.obstacle);
+  if (found.changes === undefined) return { operations: [] };
+  const { pieces, similar, ...changes } = found.changes;
+  return {
+    operations: [{
+      kind: "folder",
+      words: `${countSteps(found)} in ${realPath}`,
+      report: listPaths(found, DONE) + countSteps(found, DONE),
+      path: withoutLastSlash(path),
+      realPath,
+      parts,
+      ...changes,
+      set: { owner, group },
+      keepsTop: isSystemFolder(realPath),
+      pulls: { content: content!, pieces, similar },
+    }],
+    details: listPaths(found),
+  };
+}
+
+/** A policy names the repair as a `gcheck copy` of a folder. */
+function nameAsCopy(fields: FieldValues): string[] | undefined {
+  const { content, path, exclude = [], delete: deletes, owner, group } = readFields(FIELDS, fields);
+  const words = [
+    ...deletes ? ["-delete"] : [],
+    ...exclude.map((pattern) => `-exclude=${pattern}`),
+    ...owner === undefined ? [] : [`-owner=${owner}`],
+    ...group === undefined ? [] : [`-group=${group}`],
+    path,
+  ];
+  return content && [`folder:${content.list} copy ${words.map(quoteWord).join(" ")}`];
+}
+
+function withoutLastSlash(path: string): string {
+  return path.replace(/(?<=.)(?:\/\.?)+$/, "");
+}
 
 function describeDifferences(path: string, { lines, counts }: FolderFindings): string {
   if (lines[0]!.step === "add" && lines[0]!.path === "./") return `${path} does not exist`;

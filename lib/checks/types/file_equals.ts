@@ -3,29 +3,27 @@
  * @module
  */
 import { HostError } from "../../base/errors.ts";
-import { quote } from "../../base/quote.ts";
+import { quoteWord } from "../../base/quote.ts";
+import { readContentName } from "../../model/content.ts";
 import {
   type CheckType,
-  defineCheckType,
+  type FieldValues,
   optional,
-  type ProbeContext,
   required,
   withDefault,
 } from "../check_type.ts";
-import { contentOf } from "../content/file_content.ts";
+import { COPY_SCRIPT, LARGE_COPY_SCRIPT, VALIDATING_COPY_SCRIPT } from "../copy_script.ts";
+import { ACCOUNT, FILE_MODE, LOCAL_PATH } from "../file_kinds.ts";
 import { BOOLEAN, PATH } from "../kinds.ts";
 import { outcomeOf } from "../observed.ts";
-import { INPUT, readInputBytes } from "../probes/command_input.ts";
-import { VALIDATE_COMMAND } from "../validation.ts";
-import { type ContentName, digestOfPiece } from "../../model/content.ts";
-import { readBlocks } from "../content/file_blocks.ts";
-import { requireContents } from "../content_access.ts";
-import { ACCOUNT, LOCAL_PATH, matching } from "../file_kinds.ts";
-
-const LINE_FEED = 0x0a;
+import { INPUT, sha256Of } from "../probes/command_input.ts";
+import { defineRepairedType } from "../repairs/define.ts";
+import { keptAt } from "../repairs/wanted.ts";
+import { describeAttributes, lookAtFile, planFile } from "../repairs/whole_file.ts";
+import { VALIDATE_COMMAND, withRefusal } from "../validation.ts";
 
 /** The definition of `file_equals`. */
-export const FILE_EQUALS: CheckType = defineCheckType({
+export const FILE_EQUALS: CheckType = defineRepairedType({
   name: "file_equals",
   summary: "Passes if the path is a regular file with exactly the given content, mode and owner. " +
     "Results name the first line that differs, and show no content.",
@@ -42,7 +40,7 @@ export const FILE_EQUALS: CheckType = defineCheckType({
     ),
     content: optional(INPUT, "The content itself, in place of `source`; it may have variables."),
     mode: optional(
-      matching("mode", /^[0-7]{3,4}$/, 'octal digits in quotes, such as "0644"'),
+      FILE_MODE,
       'Permissions in octal digits, such as "0644"; `repair` needs them.',
     ),
     owner: optional(ACCOUNT, "Name or id of the user that owns it."),
@@ -65,65 +63,49 @@ export const FILE_EQUALS: CheckType = defineCheckType({
   },
   atLeastOneOf: ["source", "content", "template"],
   example: { path: "/etc/motd", content: "Managed host\n", mode: "0644", owner: "root" },
-  async probe({ path, content, mode, owner, group }, context) {
+  source: "file",
+  privateFields: () => ["content"],
+  async look({ content, ...wanted }, context) {
     if (content === undefined) throw new HostError("gcheck has not read the source of this check");
-    const file = await context.host.fileStatus(path, { ...context, follow: false });
+    return await lookAtFile(wanted, content, context);
+  },
+  judge(wanted, { file, difference, other }) {
+    const { path } = wanted;
     if (file?.type !== "file") {
       const what = file === undefined ? "does not exist" : `is a ${file.type}, expected a file`;
       return { status: "fail", reason: `${path} ${what}` };
     }
-    const account = async (kind: "user" | "group", id: number, expected = String(id)) => {
-      if (expected === String(id)) return undefined;
-      const { accounts } = context.host;
-      if ((await accounts[kind](expected, context))?.id === id) return undefined;
-      const name = (await accounts[kind](id, context))?.name ?? String(id);
-      return `${kind === "user" ? "owner" : kind} is ${quote(name)}, expected ${quote(expected)}`;
-    };
-    const line = "list" in content
-      ? undefined
-      : await firstDifference(path, await readInputBytes(content, context), context);
-    const differs = "list" in content &&
-      (file.sizeBytes !== content.size || !await hasContent(path, content, context));
     return outcomeOf(path, [
-      differs ? "content differs" : undefined,
-      line === undefined ? undefined : `content differs from line ${line} on`,
-      mode === undefined || parseInt(mode, 8) === file.mode
-        ? undefined
-        : `mode is "${file.mode.toString(8).padStart(4, "0")}", expected "${mode}"`,
-      await account("user", file.userId, owner),
-      await account("group", file.groupId, group),
+      difference && `content differs${difference.line ? ` from line ${difference.line} on` : ""}`,
+      ...describeAttributes(wanted, file, other),
     ]);
+  },
+  plan: (wanted, seen) => ({ operations: planFile(wanted, seen) }),
+  repair: {
+    countsAsCommand: true,
+    detach: "unasked",
+    // A file that the service refuses would keep it from starting after the next reboot.
+    undoes: true,
+    ownFields: ["validate"],
+    problems: (_, given) =>
+      given.has("mode") ? [] : [{ field: "repair", message: 'needs a mode, such as mode: "0644"' }],
+    lines: nameAsCopy,
+    subject: ({ path }) => String(path),
+    keeps: (fields) => keptAt(fields, { extent: "file" }),
+    owes: ({ content = "" }) => ({ wanted: JSON.stringify(content), done: "was written" }),
+    explain: withRefusal,
   },
 });
 
-/** The number of the first line in which a file differs; `undefined` if it has exactly these bytes. */
-async function firstDifference(
-  path: string,
-  expected: Uint8Array,
-  context: ProbeContext,
-): Promise<number | undefined> {
-  const file = await context.host.openFile(path, context);
-  if (file === undefined) throw new HostError(`${path} was deleted while it was examined`);
-  let [offset, line] = [0, 1];
-  for await (const piece of contentOf(file, context)) {
-    for (let index = 0; index < piece.length; index++) {
-      if (piece[index] !== expected[offset++]) return line;
-      if (piece[index] === LINE_FEED) line++;
-    }
-  }
-  return offset === expected.length ? undefined : line;
-}
-
-/** Whether a file has the bytes of a large content. */
-async function hasContent(
-  path: string,
-  content: ContentName,
-  context: ProbeContext,
-): Promise<boolean> {
-  const { digests } = await requireContents(context).describeFile(content, context.signal);
-  let count = 0;
-  for await (const block of readBlocks(context.host, path, context)) {
-    if (digestOfPiece(block) !== digests[count++]) return false;
-  }
-  return count === digests.length;
+/** A policy names the repair as a `gcheck copy` from stdin. */
+function nameAsCopy(fields: FieldValues): string[] | undefined {
+  const content = fields.content === undefined ? undefined : INPUT.read(fields.content);
+  if (content === undefined || "sha256" in content) return undefined;
+  const small = "validate" in fields ? VALIDATING_COPY_SCRIPT : COPY_SCRIPT;
+  const script = readContentName(fields.content) ? LARGE_COPY_SCRIPT : small;
+  const flags = ["mode", "owner", "group", "validate"].filter((name) => name in fields)
+    .map((name) => `-${name}=${fields[name]}`);
+  const secret = "validate" in fields && fields.secret ? ["-secret"] : [];
+  const words = [...flags, ...secret, "-", PATH.read(fields.path!)].map(quoteWord).join(" ");
+  return [`script:${sha256Of(script)} stdin:${sha256Of(content)} copy ${words}`];
 }

@@ -22,6 +22,7 @@ import { type Attribute, judge, measured, sized } from "../observed.ts";
 import { belowHome } from "../probes/users.ts";
 import { formatTimeSpan, type Quantity } from "../quantity.ts";
 import { hiddenValue, sameField, withCompared } from "../same.ts";
+import { FILE_EXISTS_REPAIR } from "../repairs/file_exists.ts";
 
 /** Matchers whose values are compared with the mode itself. */
 const COMPARED_AS_MODE = ["equal", "not", "and", "or"];
@@ -143,6 +144,7 @@ export const FILE_EXISTS: CheckType = defineCheckType({
     observed: ["filetype", "mode", "owner", "group", "linked_to"],
     missing: { absent: true },
   },
+  repair: FILE_EXISTS_REPAIR,
   example: { path: "/etc/shadow", mode: "0640", owner: "root", group: "shadow" },
   async probe(fields, context) {
     const { home, newest, absent, follow } = fields;

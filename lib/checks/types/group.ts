@@ -6,6 +6,7 @@ import { quote } from "../../base/quote.ts";
 import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
 import { BOOLEAN, LIST_MATCHER, MATCHER, NAME } from "../kinds.ts";
 import { judge } from "../observed.ts";
+import { GROUP_REPAIR } from "../repairs/accounts.ts";
 
 /** The definition of `group`. */
 export const GROUP: CheckType = defineCheckType({
@@ -41,6 +42,7 @@ export const GROUP: CheckType = defineCheckType({
     tools: ["getent of glibc 2.36 with libnss-extrausers"],
     notTried: ["SSSD, LDAP and NIS", "musl"],
   },
+  repair: GROUP_REPAIR,
   example: { name: "sudo", members: { "consist-of": ["anna"] } },
   async probe({ name, gid, members, absent }, context) {
     const group = await context.host.accounts.group(name, context);

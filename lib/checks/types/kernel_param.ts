@@ -11,6 +11,7 @@ import { BOOLEAN, type Kind, MATCHER, NAME } from "../kinds.ts";
 import type { Matcher } from "../matcher.ts";
 import { judge } from "../observed.ts";
 import { sameField, shownValue, withCompared } from "../same.ts";
+import { KERNEL_PARAM_REPAIR } from "../repairs/kernel_param.ts";
 
 /** Parts with dots or slashes in between. */
 const NAME_PATTERN = "^[\\w-]+([./][\\w:@-]+)+$";
@@ -54,6 +55,7 @@ export const KERNEL_PARAM: CheckType = defineCheckType({
   needsProcesses: true,
   addition: { fieldsOf: (name) => ({ name }), observed: ["value"] },
   comparedWith: { tools: ["sysctl of procps 4.0"] },
+  repair: KERNEL_PARAM_REPAIR,
   example: { name: "net.ipv4.ip_forward", value: 1 },
   async probe({ name, value, same, repair }, context) {
     const text = await context.host.kernelText(`/proc/sys/${name}`, context);

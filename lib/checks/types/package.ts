@@ -13,6 +13,7 @@ import { type InstalledPackage, installedPackages } from "../probes/package_mana
 import { hasWildcards, PACKAGE_NAME } from "../probes/package_names.ts";
 import { VERSION, withVersion } from "../probes/wanted_version.ts";
 import { sameField, shownValue, withCompared } from "../same.ts";
+import { PACKAGE_REPAIR } from "../repairs/package.ts";
 
 /** The definition of `package`. */
 export const PACKAGE: CheckType = defineCheckType({
@@ -60,6 +61,7 @@ export const PACKAGE: CheckType = defineCheckType({
     tools: ["dpkg-query 1.21", "rpm 4.18", "pacman 6.0"],
     notTried: ["apk, other than by recorded answers", "rpm and pacman on their own distributions"],
   },
+  repair: PACKAGE_REPAIR,
   example: { name: "openssl", version: ">=3.0.11" },
   // With `absent`, a version says which one must not be installed.
   whyIgnored: () => undefined,

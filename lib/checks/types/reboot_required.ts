@@ -77,6 +77,7 @@ export const REBOOT_REQUIRED: CheckType = defineCheckType({
     tools: ["needs-restarting of dnf 4.14 and 5.4, and of zypper 1.14", "needrestart 3.6"],
     notTried: ["real reboots (the kernels are mock images)", "NixOS itself"],
   },
+  reboots: ({ required }) => required === true ? undefined : { force: false, inhibitors: false },
   example: {},
   async probe({ required, services }, context) {
     const causes = await causesOfReboot(context) ??

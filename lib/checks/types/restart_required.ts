@@ -6,6 +6,7 @@ import { type CheckType, defineCheckType, optional, withDefault } from "../check
 import { BOOLEAN, listOf } from "../kinds.ts";
 import { SERVICE_NAME } from "../probes/service_managers.ts";
 import { describeStale, findStaleServices } from "../probes/stale_code.ts";
+import { RESTART_REPAIR } from "../repairs/restart.ts";
 
 /** The definition of `restart_required`. */
 export const RESTART_REQUIRED: CheckType = defineCheckType({
@@ -26,6 +27,7 @@ export const RESTART_REQUIRED: CheckType = defineCheckType({
     tools: ["systemd 252 and 257"],
     notTried: ["real container runtimes and display managers, other than by their names"],
   },
+  repair: RESTART_REPAIR,
   example: { except: "postgresql" },
   async probe({ except }, context) {
     const stale = await findStaleServices(except, context);

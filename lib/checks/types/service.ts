@@ -23,6 +23,7 @@ import {
 } from "../probes/service_managers.ts";
 import { isInCrashLoop, lastRun, type UnitProperties, uptimeMs } from "../probes/unit_history.ts";
 import { formatTimeSpan, type Quantity } from "../quantity.ts";
+import { SERVICE_REPAIR } from "../repairs/service.ts";
 
 const NO_SERVICE: ServiceStatus = { state: "does not exist", isEnabled: false, runlevels: [] };
 const RUNNING = BOOLEAN_MATCHER.read(true);
@@ -104,6 +105,7 @@ export const SERVICE: CheckType = defineCheckType({
     tools: ["systemd 252 (booted, not booted, in a chroot)", "OpenRC 0.45", "Debian's `service`"],
     notTried: ["OpenRC as the first process", "runit, s6 and Upstart, which are not supported"],
   },
+  repair: SERVICE_REPAIR,
   example: { name: "nginx", running: true, enabled: true },
   async probe(fields, context) {
     const { name, running, failed, enabled, runlevels, optional: mayLack, absent } = fields;

@@ -20,6 +20,7 @@ import { findUnavailable, PACKAGE_PATTERN } from "../packages/scope.ts";
 import { Updates } from "../packages/updates.ts";
 import { packageLockHolder } from "../probes/package_lock.ts";
 import { formatTimeSpan, type Quantity } from "../quantity.ts";
+import { UPDATE_REPAIR } from "../repairs/updates.ts";
 
 /** Older lists do not show that nothing is pending. */
 const LIST_MAX_AGE_MS = 7 * 86_400_000;
@@ -90,6 +91,7 @@ export const UPDATES: CheckType = defineCheckType({
     tools: ["apt 2.6 to 3.3", "dnf 4.14 and 5.4", "zypper 1.14", "pacman 6.0"],
     notTried: ["yum 3", "apk, other than by recorded answers", "Amazon Linux itself"],
   },
+  repair: UPDATE_REPAIR,
   example: { security: 0, pending: "<=20" },
   async probe(fields, context) {
     const { pending, repair, exclude = [], skip_unavailable } = fields;

@@ -9,6 +9,7 @@ import { BOOLEAN, LIST_MATCHER, MATCHER, NAME } from "../kinds.ts";
 import { judge } from "../observed.ts";
 import { compareKeys, describeKeys, SSH_KEYS } from "../probes/authorized_keys.ts";
 import { groupsOf } from "../probes/users.ts";
+import { USER_REPAIR } from "../repairs/accounts.ts";
 
 /** The definition of `user`. */
 export const USER: CheckType = defineCheckType({
@@ -57,6 +58,7 @@ export const USER: CheckType = defineCheckType({
     tools: ["getent of glibc 2.36 with libnss-extrausers", "id"],
     notTried: ["SSSD, LDAP and NIS", "musl"],
   },
+  repair: USER_REPAIR,
   example: { name: "deploy", groups: ["docker"], shell: "/bin/bash" },
   async probe({ name, uid, gid, groups, home, shell, absent, ...fields }, context) {
     const { ssh_keys: keys, only_these_keys: only } = fields;

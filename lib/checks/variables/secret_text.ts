@@ -8,13 +8,14 @@ import { expressionIn, soughtBy, withInlineFlags } from "../content/line_pattern
 import type { Syntax } from "../kinds.ts";
 import { type Piece, UnfitValue } from "./pieces.ts";
 
-/** The syntax of the texts under the matchers that do not compare them as a whole. */
+/** The syntax of the texts under the matchers, and the keys of `file_lines`, that do not compare them as a whole. */
 export const MATCHER_SYNTAX: ReadonlyMap<string, Syntax> = new Map([
   ["have-prefix", "part"],
   ["have-suffix", "part"],
   ["contain-substring", "part"],
   ["match-regexp", "expression"],
   ["have-patterns", "line patterns"],
+  ...["replaces", "before", "absent"].map((key) => [key, "line expression"] as const),
 ]);
 
 /** Stands for a secret while the pattern around it is read; no field may have this character. */

@@ -166,6 +166,19 @@ export const BATCH_COMMANDS = {
           "permission for group and others",
         meaning: "Permissions of the copy, in octal.",
       },
+      "file-mode": {
+        field: "fileMode",
+        value: matching("MODE", /^0?[0-7]{3}X?$/, "an octal mode such as 644, or 644X"),
+        unset: "those of the source",
+        meaning: "For a folder: permissions of all files, in octal. With an X after the digits, " +
+          "those that are executable in the source are so for all who may read them.",
+      },
+      "directory-mode": {
+        field: "directoryMode",
+        value: matching("MODE", /^0?[0-7]{3,4}$/, "an octal mode such as 755"),
+        unset: "those of the source",
+        meaning: "For a folder: permissions of all directories, in octal.",
+      },
       owner: {
         field: "owner",
         value: matching("USER", ACCOUNT, "the name or id of a user; -group sets the group"),

@@ -95,6 +95,8 @@ const USUAL: Readonly<Record<string, string>> = {
   "token-file": "file with an access token",
   "until": "only before then",
   "v": "cut nothing short",
+  "file-mode": "permissions of the files of a folder",
+  "directory-mode": "permissions of the directories of a folder",
   "validate": "test the new file before it is in place",
   "var": "set a variable",
   "vars": "read variables from a file",

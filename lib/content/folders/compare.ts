@@ -2,7 +2,6 @@
  * Compares a folder with a list. It follows no link, and looks into no excluded folder.
  * @module
  */
-import { createHash } from "node:crypto";
 import { compileExclusions } from "../../base/path_patterns.ts";
 import {
   decodeList,
@@ -14,12 +13,8 @@ import {
   splitEntryPath,
 } from "../../model/content.ts";
 import type { EntryStatus, FolderReader, Ownership } from "../../runtime/folders.ts";
-
-/** How the names begin under which files wait for their rename. A crash may leave some. */
-export const STAGED_PREFIX = ".gcheck-staged.";
-
-/** A file that was changed less long ago may change again without a new time. */
-const SETTLED_MS = 2_000;
+import { type ExtraPath, STAGED_PREFIX } from "../../writer/operations.ts";
+import { type FingerprintOptions, Fingerprints } from "../fingerprints.ts";
 
 /** The folder that is wanted. */
 export interface WantedFolder {
@@ -33,23 +28,19 @@ export interface WantedFolder {
   readonly owner: Ownership;
   /** Whether the top keeps its owner. It always keeps its mode. */
   readonly keepsTop: boolean;
-  /** The mount points in the folder, from its top. */
-  readonly mountPoints: readonly string[];
+  /** Paths from its top that are never removed: mount points, and what other checks keep. */
+  readonly spared: readonly string[];
 }
 
 /** An entry of the list that is not as wanted. */
 export interface DifferingEntry {
   readonly entry: ListEntry;
+  /** In the list, from 0. */
+  readonly position: number;
   /** What is there in its place; absent if nothing is. */
   readonly old?: EntryStatus | undefined;
   /** Such as `content, mode 644 to 755`; empty if nothing is there. */
   readonly what: string;
-}
-
-/** A path to remove. */
-export interface ExtraPath {
-  readonly path: string;
-  readonly isDirectory: boolean;
 }
 
 /** How a folder differs. */
@@ -64,35 +55,18 @@ export interface FolderDifferences {
   readonly obstacles: string[];
   /** The absolute paths of the folders whose names were read. */
   readonly listed: string[];
-  /** The files that the next comparison with this list need not read. */
-  readonly equalFiles: EqualFiles;
-}
-
-/** Files of a list that were found equal, and stay so for as long as they have their fingerprint. */
-export interface EqualFiles {
-  /** Of the path, the inode and the time of the last change (ctime) of each. */
-  readonly fingerprint: string;
-  /** The files of the list that are not among them. */
-  readonly except: readonly string[];
 }
 
 /** Options of `compareFolder`. */
-export interface CompareOptions {
+export interface CompareOptions extends FingerprintOptions {
   readonly reader: FolderReader;
   /** Called between steps; raises `HostError` to end the work. */
   readonly proceed: () => void;
-  /** What an earlier comparison with the same list has found. */
-  readonly equalFiles?: EqualFiles | undefined;
-  /** The time before the comparison, in Unix milliseconds. Without it, no file is known to stay equal. */
-  readonly nowMs?: number;
 }
 
 /** Finds all differences. Raises `HostError`, and `WireError` for a bad list. */
 export function compareFolder(wanted: WantedFolder, options: CompareOptions): FolderDifferences {
-  const first = new FolderComparison(wanted, options);
-  const found = first.run();
-  if (first.hasAssumedRightly()) return found;
-  return new FolderComparison(wanted, { ...options, equalFiles: undefined }).run();
+  return new FolderComparison(wanted, options).run();
 }
 
 class FolderComparison {
@@ -101,22 +75,13 @@ class FolderComparison {
   readonly #isExcluded: (path: string) => boolean;
   readonly #buffer = new Uint8Array(PIECE_BYTES);
   readonly #listed: string[] = [];
-  /** The files to read; undefined for all. */
-  readonly #unknown: ReadonlySet<string> | undefined;
-  /** The fingerprint of the files that count as equal without being read. */
-  readonly #assumed = createHash("sha256");
+  readonly #fingerprints: Fingerprints;
 
   constructor(wanted: WantedFolder, options: CompareOptions) {
     this.#wanted = wanted;
     this.#options = options;
     this.#isExcluded = compileExclusions(wanted.exclude);
-    this.#unknown = options.equalFiles && new Set(options.equalFiles.except);
-  }
-
-  /** After `run`: whether the files that it has not read are those that were equal before. */
-  hasAssumedRightly(): boolean {
-    const { equalFiles } = this.#options;
-    return equalFiles === undefined || this.#assumed.digest("hex") === equalFiles.fingerprint;
+    this.#fingerprints = new Fingerprints(wanted.path, options);
   }
 
   run(): FolderDifferences {
@@ -127,10 +92,10 @@ class FolderComparison {
     /** The folders of the list that exist, each with the names that no entry has claimed yet. */
     const present = new Map<string, { readonly device: number; readonly names: Set<string> }>();
     const excluded = new Set<string>();
-    const [equal, except] = [createHash("sha256"), [] as string[]];
-    const settledMs = (this.#options.nowMs ?? 0) - SETTLED_MS;
+    let position = -1;
     for (const entry of decodeList(list)) {
       const { path } = entry;
+      position++;
       const { folder, name } = splitEntryPath(path);
       if (path !== "" && (excluded.has(folder) || this.#isExcluded(path))) {
         excluded.add(path);
@@ -153,25 +118,25 @@ class FolderComparison {
         inTheWay.push({ path, isDirectory: false });
       }
       const what = old === undefined ? "" : this.#describe(entry, old);
-      if (old === undefined || what !== "") entries.push({ entry, old, what });
-      if (entry.type !== "file") continue;
-      if (old && what === "" && old.changedMs < settledMs) equal.update(stampFile(path, old));
-      else except.push(path);
+      if (old === undefined || what !== "") entries.push({ entry, position, old, what });
     }
     for (const [folder, { device, names }] of present) {
       for (const name of [...names].sort()) {
         const path = joinEntryPath(folder, name);
-        if (name.startsWith(STAGED_PREFIX)) inTheWay.push({ path, isDirectory: false });
+        // A stage is removed by its writer, or by a sweep. Release 0.5.0 has staged files instead.
+        const isStaged = name.startsWith(STAGED_PREFIX);
+        if (isStaged && this.#status(path)?.type === "directory") continue;
+        if (isStaged) inTheWay.push({ path, isDirectory: false });
         else if (deletes) this.#collect(path, device, extra);
       }
     }
-    const equalFiles = { fingerprint: equal.digest("hex"), except };
-    return { entries, inTheWay, extra, obstacles, listed: this.#listed, equalFiles };
+    this.#fingerprints.save();
+    return { entries, inTheWay, extra, obstacles, listed: this.#listed };
   }
 
   /** Adds what may be removed at a path and below it. Returns whether that is all. */
   #collect(path: string, device: number, paths: ExtraPath[]): boolean {
-    if (this.#isExcluded(path) || this.#wanted.mountPoints.includes(path)) return false;
+    if (this.#isExcluded(path) || this.#wanted.spared.includes(path)) return false;
     const status = this.#status(path);
     if (status === undefined) return true;
     const isDirectory = status.type === "directory";
@@ -201,14 +166,18 @@ class FolderComparison {
   #hasContent({ path, size, digests }: FileEntry, old: EntryStatus): boolean {
     const { reader, proceed } = this.#options;
     if (old.sizeBytes !== size) return false;
-    const isAssumed = this.#unknown?.has(path) === false;
-    if (isAssumed) this.#assumed.update(stampFile(path, old));
-    if (isAssumed || size === 0) return true;
+    if (size === 0) return true;
+    const [key, wanted] = [this.#fingerprints.keyOf(old), digests.join("")];
+    const known = this.#fingerprints.find(key);
+    if (known !== undefined) return known === wanted;
     using file = reader.open(joinEntryPath(this.#wanted.path, path));
-    return digests.every((digest, index) => {
+    const isEqual = digests.every((digest, index) => {
       proceed();
-      return digestOfPiece(file.readAt(index * PIECE_BYTES, this.#buffer)) === digest;
+      const block = this.#buffer.subarray(0, size - index * PIECE_BYTES);
+      return digestOfPiece(file.readAt(index * PIECE_BYTES, block)) === digest;
     });
+    if (isEqual) this.#fingerprints.note(key, wanted);
+    return isEqual;
   }
 
   #names(path: string): string[] {
@@ -221,9 +190,4 @@ class FolderComparison {
     this.#options.proceed();
     return this.#options.reader.status(joinEntryPath(this.#wanted.path, path));
   }
-}
-
-/** The part of one file in a fingerprint. */
-function stampFile(path: string, { identity, changedMs }: EntryStatus): string {
-  return `${path}\0${identity} ${changedMs}\0`;
 }

@@ -19,7 +19,7 @@ export interface DestinationHost {
 
 /** The folder of a request, for a job. Rejects with `HostError` if the request is not allowed. */
 export async function admitDestination(
-  { path, exclude, deletes, owner, isConfined }: FolderRequest,
+  { path, exclude, deletes, spared: kept, owner, isConfined }: FolderRequest,
   { host, ownPaths }: DestinationHost,
   signal: AbortSignal,
 ): Promise<Omit<WantedFolder, "list">> {
@@ -32,8 +32,8 @@ export async function admitDestination(
     throw new HostError(`${path} holds files of the daemon: ${what}`);
   }
   const table = deletes ? await host.kernelText("/proc/self/mountinfo", { signal }) : undefined;
-  const mountPoints = deletes ? listMountPoints(table ?? "", path) : [];
-  return { path, exclude, deletes, owner, keepsTop: isSystemFolder(path), mountPoints };
+  const spared = deletes ? [...kept, ...listMountPoints(table ?? "", path)] : [];
+  return { path, exclude, deletes, owner, keepsTop: isSystemFolder(path), spared };
 }
 
 /** The mount points in a folder, from its top. Raises `HostError` for an empty table. */

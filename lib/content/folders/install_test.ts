@@ -1,14 +1,21 @@
-import { assert, assertEquals, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { concat } from "@std/bytes";
 import { MemoryFolders } from "../../../tests/support/fakes/memory_folders.ts";
 import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import { HostError, WireError } from "../../base/errors.ts";
 import { compileExclusions } from "../../base/path_patterns.ts";
-import { decodeList, encodeListEntry, type ListEntry, PIECE_BYTES } from "../../model/content.ts";
+import {
+  decodeList,
+  digestOfPiece,
+  encodeListEntry,
+  type ListEntry,
+  PIECE_BYTES,
+} from "../../model/content.ts";
 import { SourceListing } from "../source_listing.ts";
+import { carryOut } from "../../writer/writer.ts";
 import { compareFolder } from "./compare.ts";
-import { installFolder } from "./install.ts";
-import { summarize } from "./jobs.ts";
+import { runFolderJob } from "./jobs.ts";
+import { translateFolderOrder } from "./write_order.ts";
 
 function fill(disk: MemoryFolders, top: string, random: SeededRandom, depth = 0): void {
   disk.put(top, { type: "directory", mode: random.pick([0o755, 0o555]) });
@@ -25,8 +32,17 @@ function fill(disk: MemoryFolders, top: string, random: SeededRandom, depth = 0)
   }
 }
 
-function prepare(disk: MemoryFolders, more = {}) {
-  const listing = new SourceListing(disk, "/source", { maxBytes: Infinity, remedy: "" });
+function memoryCache() {
+  const texts = new Map<string, string>();
+  return { read: (folder) => texts.get(folder), write: (folder, text) => texts.set(folder, text) };
+}
+
+function prepare(disk: MemoryFolders, more = {}, options = {}) {
+  const listing = new SourceListing(disk, "/source", {
+    maxBytes: Infinity,
+    remedy: "",
+    ...options,
+  });
   const { list } = listing;
   const wanted = {
     path: "/site",
@@ -34,103 +50,193 @@ function prepare(disk: MemoryFolders, more = {}) {
     exclude: [],
     deletes: true,
     owner: {},
-    mountPoints: [],
+    spared: [],
     ...more,
   };
   const compare = (known = {}) => compareFolder(wanted, { reader: disk, proceed() {}, ...known });
-  const readPiece = (digest, buffer) => listing.read(digest, buffer);
-  const install = () => installFolder(wanted, compare(), { root: disk.directory(), readPiece });
+  const find = () => runFolderJob({ wanted, isRepaired: true }, { reader: disk, proceed() {} });
+  const store = () => {
+    for (const { digest } of listing.pieces) {
+      disk.put(`/state/store/${digest}`, listing.read(digest, new Uint8Array(PIECE_BYTES)).slice());
+    }
+    disk.put(`/state/store/${digestOfPiece(list)}`, list);
+    return { store: "/state/store", parts: [digestOfPiece(list)] };
+  };
+  const install = async (system = {}) => {
+    const [{ changes }, { store: folder, parts }] = [find(), store()];
+    const operation = {
+      kind: "folder",
+      path: "/site",
+      realPath: "/site",
+      parts,
+      set: {},
+      ...changes,
+    };
+    const order = { store: folder, records: "/state/writes", sentAtMs: 7, steps: [operation] };
+    if (changes) await carryOut(order, disk.system(system));
+  };
   const differs = () => {
     const { entries, inTheWay, extra, obstacles } = compare();
     return [entries, inTheWay, extra, obstacles].some((each) => each.length > 0);
   };
-  return { listing, compare, install, differs };
+  return { listing, compare, find, store, install, differs };
 }
 
-Deno.test("any folder becomes equal, also after a crash, and differs until then", () => {
+Deno.test("any folder becomes equal, also after a crash, and differs until then", async () => {
   for (let seed = 0; seed < 150; seed++) {
     const [disk, random] = [new MemoryFolders(), new SeededRandom(seed)];
     fill(disk, "/source", random);
     fill(disk, "/site", random);
     const { install, differs } = prepare(disk);
-    let steps = random.below(40);
+    let steps = random.below(80);
     disk.beforeChange = () => {
       if (steps-- <= 0) throw new HostError("crashed");
     };
     try {
-      install();
+      await install();
     } catch (error) {
       assert(error instanceof HostError && error.message.endsWith("crashed"), `${seed}: ${error}`);
     }
+    steps = Infinity;
+    await carryOut({ records: "/state/writes", steps: [{ kind: "sweep" }] }, disk.system());
+    assertEquals(disk.names("/state/writes"), [], `${seed}`);
     assertEquals(
       differs(),
       `${disk.describe("/site")}` !== `${disk.describe("/source")}`,
       `${seed}`,
     );
-    steps = Infinity;
-    install();
+    await install();
     assertEquals(disk.describe("/site"), disk.describe("/source"), `${seed}`);
   }
 });
 
-Deno.test("a file is read again only if it differed, was new, or any equal one has changed", () => {
-  const disk = new MemoryFolders();
+/** Calls back, and returns the last letters of the files that it has opened. */
+function watchReads(disk: MemoryFolders, work: () => void): string {
+  let read = "";
+  disk.open = (path) => (read += path.at(-1), MemoryFolders.prototype.open.call(disk, path));
+  work();
+  return read;
+}
+
+Deno.test("a member reads a file again only if it differed, is recent or has changed", () => {
+  const [disk, cache] = [new MemoryFolders(), memoryCache()];
   for (const name of ["a", "b", "c", "d"]) disk.put(`/source/${name}`, "new");
   for (const [name, text] of [["a", "new"], ["b", "old"], ["c", "new"]]) {
     disk.put(`/site/${name}`, text);
   }
   disk.entries.get("/site/c")!.changedMs = 9_000;
-  const { compare } = prepare(disk);
-  const open = disk.open.bind(disk);
-  let equalFiles;
   /** The files that were read, and those that differ. */
   const look = () => {
-    let read = "";
-    disk.open = (path) => (read += path.at(-1), open(path));
-    const found = compare({ equalFiles, nowMs: 10_000 });
-    equalFiles = found.equalFiles;
+    const { compare } = prepare(disk);
+    let found;
+    const read = watchReads(disk, () => found = compare({ cache, nowMs: 10_000 }));
     return [read, found.entries.map(({ entry }) => entry.path).join("")];
   };
   assertEquals([look(), look()], [["abc", "bd"], ["bc", "bd"]]);
   disk.put("/site/b", "new");
   disk.put("/site/d", "new");
   assertEquals([look(), look()], [["bcd", ""], ["c", ""]]);
+  disk.put("/source/d", "two");
+  assertEquals(look(), ["c", "d"]);
+  // The same size, and the same time of modification.
   disk.put("/site/a", "bad");
-  assertEquals(look(), ["cabcd", "a"]);
+  assertEquals(look(), ["ac", "ad"]);
   Object.assign(disk.entries.get("/site/b")!, { identity: "0:7", bytes: new Uint8Array(3) });
-  assertEquals(look()[1], "ab");
+  assertEquals(look()[1], "abd");
 });
 
-Deno.test("earlier findings never hide a difference, and no path is listed twice", () => {
-  for (let seed = 0; seed < 150; seed++) {
+Deno.test("the client reads only what has changed, and names the same content", () => {
+  const [disk, known] = [new MemoryFolders(), { cache: memoryCache(), nowMs: 10_000 }];
+  for (let page = 0; page < 200; page++) disk.put(`/source/${page}`, `${page}`);
+  disk.put("/source/film", new Uint8Array(PIECE_BYTES + 1));
+  const countReads = () => watchReads(disk, () => prepare(disk, {}, known)).length;
+  assertEquals([countReads(), countReads()], [202, 0]);
+  disk.put("/source/77", "xx");
+  const count = countReads();
+  assert(count > 0 && count < 100, `${count}`);
+  assertEquals(prepare(disk, {}, known).listing.pieces, prepare(disk).listing.pieces);
+});
+
+Deno.test("fingerprints never hide a difference, and no path is listed twice", async () => {
+  for (let seed = 0; seed < 100; seed++) {
     const [disk, random] = [new MemoryFolders(), new SeededRandom(seed)];
     fill(disk, "/source", random);
     fill(disk, "/site", random);
-    const { compare, install } = prepare(disk);
-    const paths = summarize(compare()).lines.map(({ path }) => path.replace(/\/$/, ""));
+    const [{ compare, find, install }, known] = [prepare(disk), {
+      cache: memoryCache(),
+      nowMs: 1e6,
+    }];
+    const paths = find().lines.map(({ path }) => path.replace(/\/$/, ""));
     assertEquals(paths, [...new Set(paths)], `${seed}`);
-    if (random.chance(0.7)) install();
-    const { equalFiles } = compare({ nowMs: 10_000 });
+    if (random.chance(0.7)) await install();
+    compare(known);
     for (const [path, { type }] of [...disk.entries]) {
       if (path.startsWith("/site/") && type === "file" && random.chance(0.2)) disk.put(path, "six");
     }
-    assertEquals(compare({ equalFiles }), compare(), `${seed}`);
+    assertEquals(compare(known), compare(), `${seed}`);
   }
 });
 
-Deno.test("a full disk leaves the old files, and nothing beside them", () => {
+Deno.test("a full disk leaves the old files, and nothing beside them", async () => {
   const disk = new MemoryFolders();
   for (const name of ["a", "b", "c"]) {
     disk.put(`/source/${name}`, "new");
     disk.put(`/site/${name}`, "old");
   }
   const [before, { install }] = [disk.describe("/site"), prepare(disk)];
-  let steps = 0;
-  disk.beforeChange = () => {
-    if (++steps === 8) throw new HostError("no space left on device");
+  disk.beforeChange = (change) => {
+    if (/^write .*c$/.test(change)) throw new HostError("no space left on device");
   };
-  assertThrows(install, HostError, "cannot change /site/c: no space");
+  await assertRejects(install, HostError, "cannot change /site/c: no space");
   assertEquals(disk.describe("/site"), before);
+});
+
+Deno.test("new files come first and removals last, all with the time of the sending", async () => {
+  const [disk, changes] = [new MemoryFolders(), []];
+  for (const path of ["source/index", "source/static/new", "site/a-old"]) disk.put(`/${path}`, "2");
+  disk.put("/site/index", "1");
+  disk.beforeChange = (change) => /^(place|remove) .site.\w/.test(change) && changes.push(change);
+  await prepare(disk).install();
+  assertEquals(changes.slice(0, 3), [
+    "place /site/static/new",
+    "place /site/index",
+    "remove /site/a-old",
+  ]);
+  assertEquals(disk.status("/site/index").modifiedMs, 7);
+});
+
+Deno.test("a writer that is not root updates a read-only directory", async () => {
+  const disk = new MemoryFolders();
+  for (const [top, text] of [["/source", "new"], ["/site", "old"]]) {
+    disk.put(`${top}/fixed`, { type: "directory", mode: 0o555, userId: 7 });
+    disk.put(`${top}/fixed/${text}`, text);
+  }
+  const put = disk.put.bind(disk);
+  disk.put = (path, entry) => put(path, entry.type ? { userId: 7, ...entry } : entry);
+  disk.beforeChange = (change) => {
+    if (/ .site.fixed./.test(change)) assertEquals(disk.status("/site/fixed").mode, 0o755, change);
+  };
+  await prepare(disk).install({ userId: 7 });
+  assertEquals(disk.describe("/site"), disk.describe("/source"));
+});
+
+Deno.test("the modes of a source can be chosen, and X keeps programs executable", () => {
+  const disk = new MemoryFolders();
+  disk.put("/source/page", { type: "file", mode: 0o600 });
+  disk.put("/source/start", { type: "file", mode: 0o700 });
+  const modes = (options) =>
+    [...decodeList(prepare(disk, {}, options).listing.list)].map(({ mode }) => mode.toString(8));
+  assertEquals(modes({ fileMode: "0644", directoryMode: "2750" }), ["2750", "644", "644"]);
+  assertEquals(modes({ fileMode: "640X" }), ["755", "640", "750"]);
+});
+
+Deno.test("the writer carries out the order of a daemon of 0.5.0", async () => {
+  const disk = new MemoryFolders();
+  for (const path of ["/source/a", "/site/gone", "/site/bound/f"]) disk.put(path, "x");
+  const order = { ...prepare(disk).store(), path: "/site", exclude: [], deletes: true, owner: {} };
+  const input = `${JSON.stringify(order)}\n1 0 8:1 / /site/bound rw - ext4 /dev/sda1 rw\n`;
+  await carryOut(translateFolderOrder(input, disk), disk.system());
+  assertEquals(disk.names("/site").sort(), ["a", "bound"]);
 });
 
 Deno.test("excluded paths and mount points stay, with the folders around them", () => {
@@ -141,7 +247,7 @@ Deno.test("excluded paths and mount points stay, with the folders around them", 
     disk.put(path, "");
   }
   disk.entries.get("/site/d/nfs")!.device = 1;
-  const { compare } = prepare(disk, { exclude: ["*.log"], mountPoints: ["bound"] });
+  const { compare } = prepare(disk, { exclude: ["*.log"], spared: ["bound"] });
   assertEquals(compare().extra.map(({ path }) => path), ["a/gone"]);
   disk.put("/site/x/kept.log", "");
   assertEquals(compare().obstacles.length, 1);

@@ -4,32 +4,24 @@
  */
 import { HostError, WireError } from "../../base/errors.ts";
 import type { FolderFindings } from "../../checks/content_access.ts";
-import { listFilePieces, PIECE_BYTES } from "../../model/content.ts";
-import type { FolderReader } from "../../runtime/folders.ts";
-import {
-  compareFolder,
-  type EqualFiles,
-  type FolderDifferences,
-  type WantedFolder,
-} from "./compare.ts";
+import { joinEntryPath, listFilePieces, PIECE_BYTES } from "../../model/content.ts";
+import type { FolderCache, FolderReader } from "../../runtime/folders.ts";
+import { compareFolder, type FolderDifferences, type WantedFolder } from "./compare.ts";
 
 /** Findings name this many paths. */
 const LINES_MAX = 500;
-/** The equal files are remembered only if at most this many are not among them. */
-const EXCEPTIONS_MAX = 200;
 
 /** What a thread is to do. */
 export interface FolderJob {
   readonly wanted: WantedFolder;
-  /** As the last job with this folder and list has returned them. */
-  readonly equalFiles?: EqualFiles | undefined;
+  /** Whether the result is to have the `changes`. */
+  readonly isRepaired: boolean;
   /** In Unix milliseconds. */
   readonly nowMs: number;
 }
 
 /** How the folder differs. */
 export interface FolderJobResult extends FolderFindings {
-  readonly equalFiles?: EqualFiles;
   /** With `deletes`: the folders that were listed. */
   readonly listed?: readonly string[];
 }
@@ -37,6 +29,7 @@ export interface FolderJobResult extends FolderFindings {
 /** What a job needs of its thread. */
 export interface FolderJobHost {
   readonly reader: FolderReader;
+  readonly cache?: FolderCache | undefined;
   /** As in `CompareOptions`. */
   readonly proceed: () => void;
 }
@@ -44,24 +37,25 @@ export interface FolderJobHost {
 /** Runs a job. Raises `HostError`. */
 export function runFolderJob(job: FolderJob, host: FolderJobHost): FolderJobResult {
   const found = findDifferences(job, host);
-  return { ...summarize(found), ...(job.wanted.deletes && { listed: found.listed }) };
+  const summary = summarize(found);
+  return {
+    ...summary,
+    ...job.isRepaired && summary.lines.length > 0 &&
+      { changes: listChanges(job.wanted.path, found) },
+    ...job.wanted.deletes && { listed: found.listed },
+  };
 }
 
-/** Compares the folder of a job. Raises `HostError`. */
-export function findDifferences(
-  { wanted, ...known }: FolderJob,
-  host: FolderJobHost,
-): FolderDifferences {
+function findDifferences({ wanted, nowMs }: FolderJob, host: FolderJobHost): FolderDifferences {
   try {
-    return compareFolder(wanted, { ...host, ...known });
+    return compareFolder(wanted, { ...host, nowMs });
   } catch (cause) {
     throw cause instanceof WireError ? new HostError(cause.message, { cause }) : cause;
   }
 }
 
-/** The differences in short. */
-export function summarize(found: FolderDifferences): FolderJobResult {
-  const { entries, inTheWay, extra, obstacles: [obstacle], equalFiles } = found;
+function summarize(found: FolderDifferences): FolderFindings {
+  const { entries, inTheWay, extra, obstacles: [obstacle] } = found;
   const written = new Set(entries.map(({ entry }) => entry.path));
   const removed = [...inTheWay.filter(({ path }) => !written.has(path)), ...extra];
   const show = (path: string, isDirectory: boolean) => (path || ".") + (isDirectory ? "/" : "");
@@ -75,15 +69,25 @@ export function summarize(found: FolderDifferences): FolderJobResult {
       { step: "remove" as const, path: show(path, isDirectory), what: "" }
     )),
   ];
-  const files = entries.flatMap(({ entry, old }) => entry.type === "file" ? { entry, old } : []);
   const changed = entries.filter(({ old }) => old !== undefined).length;
   return {
     counts: { add: entries.length - changed, change: changed, remove: removed.length },
     lines,
     obstacle,
+  };
+}
+
+function listChanges(
+  top: string,
+  { entries, inTheWay, extra }: FolderDifferences,
+): FolderFindings["changes"] {
+  const files = entries.flatMap(({ entry, old }) => entry.type === "file" ? { entry, old } : []);
+  return {
+    positions: entries.map(({ position }) => position),
+    inTheWay,
+    extra,
     pieces: [...new Set(files.flatMap(({ entry }) => listFilePieces(entry)))],
-    partlyThere: files.filter(({ entry, old }) => entry.size > PIECE_BYTES && old?.type === "file")
-      .map(({ entry }) => entry),
-    ...(equalFiles.except.length <= EXCEPTIONS_MAX && { equalFiles }),
+    similar: files.filter(({ entry, old }) => entry.size > PIECE_BYTES && old?.type === "file")
+      .map(({ entry: { path, digests } }) => ({ path: joinEntryPath(top, path), digests })),
   };
 }

@@ -1,53 +1,46 @@
 /**
- * The order that a daemon gives the helper process which writes a folder.
+ * The order to write a folder that a daemon of 0.5.0 gives its program, which an upgrade may have replaced.
  * @module
  */
 import { concat } from "@std/bytes";
+import { useOnce } from "../../base/disposal.ts";
 import { HostError } from "../../base/errors.ts";
 import { countSteps, DONE, listPaths } from "../../checks/folder_text.ts";
-import { digestOfPiece, PIECE_BYTES } from "../../model/content.ts";
-import type { FolderReader, OpenDirectory } from "../../runtime/folders.ts";
-import { useOnce } from "../../base/disposal.ts";
-import type { EqualFiles, WantedFolder } from "./compare.ts";
+import { PIECE_BYTES } from "../../model/content.ts";
+import type { FolderReader } from "../../runtime/folders.ts";
+import type { WriterOrder } from "../../writer/operations.ts";
+import type { WantedFolder } from "./compare.ts";
 import { listMountPoints } from "./destination.ts";
-import { installFolder } from "./install.ts";
-import { findDifferences, summarize } from "./jobs.ts";
+import { runFolderJob } from "./jobs.ts";
 
-/** One line of JSON. After an upgrade, the program that reads it is newer than the daemon. */
-export interface WriteOrder extends Omit<WantedFolder, "list" | "mountPoints"> {
+/** One line of JSON, which the mount table follows. */
+interface FolderOrder extends Omit<WantedFolder, "list" | "spared"> {
   /** The directory of the pieces. */
   readonly store: string;
   /** The pieces of the list. */
   readonly parts: readonly string[];
-  /** What the daemon has found, so that these files are not read again. */
-  readonly equalFiles?: EqualFiles | undefined;
 }
 
-/** Carries out an order, which the mount table follows. Returns what was done. Raises `HostError`. */
-export function carryOutWriteOrder(
-  input: string,
-  reader: FolderReader,
-  root: OpenDirectory,
-): string {
+/** Compares the folder of such an order, and returns what the writer is to do. Raises `HostError`. */
+export function translateFolderOrder(input: string, reader: FolderReader): WriterOrder {
   const end = input.indexOf("\n");
-  const { store, parts, equalFiles, ...order }: WriteOrder = JSON.parse(input.slice(0, end));
-  const readPiece = (digest: string, buffer: Uint8Array) => {
-    if (reader.status(`${store}/${digest}`) === undefined) {
-      throw new HostError("the folder has changed since its pieces were pulled: try again");
-    }
-    return useOnce(reader.open(`${store}/${digest}`), (file) => file.readAt(0, buffer));
-  };
-  const buffer = new Uint8Array(PIECE_BYTES);
-  const list = concat(parts.map((digest) => {
-    const part = readPiece(digest, buffer).slice();
-    if (digestOfPiece(part) === digest) return part;
-    throw new HostError("a piece in the store of this node is damaged; try again");
-  }));
-  const mountPoints = order.deletes ? listMountPoints(input.slice(end + 1), order.path) : [];
-  const wanted = { ...order, list, mountPoints };
-  const found = findDifferences({ wanted, equalFiles, nowMs: 0 }, { reader, proceed() {} });
-  const result = summarize(found);
-  if (result.obstacle !== undefined) throw new HostError(result.obstacle);
-  if (result.lines.length > 0) installFolder(wanted, found, { root, readPiece });
-  return `${listPaths(result, DONE)}${countSteps(result, DONE) || "unchanged"}\n`;
+  const { store, parts, ...order }: FolderOrder = JSON.parse(input.slice(0, end));
+  const { path, owner: { userId, groupId }, keepsTop, deletes } = order;
+  const list = concat(
+    parts.map((digest) =>
+      useOnce(
+        reader.open(`${store}/${digest}`),
+        (file) => file.readAt(0, new Uint8Array(PIECE_BYTES)),
+      )
+    ),
+  );
+  const spared = deletes ? listMountPoints(input.slice(end + 1), path) : [];
+  const job = { wanted: { ...order, list, spared }, isRepaired: true, nowMs: 0 };
+  const found = runFolderJob(job, { reader, proceed() {} });
+  if (found.obstacle !== undefined) throw new HostError(found.obstacle);
+  if (found.changes === undefined) return { steps: [{ kind: "print", line: "unchanged" }] };
+  const set = { owner: userId?.toString(), group: groupId?.toString() };
+  const report = listPaths(found, DONE) + countSteps(found, DONE);
+  const folder = { path, realPath: path, parts, set, keepsTop, report };
+  return { store, steps: [{ kind: "folder", ...found.changes, ...folder }] };
 }

@@ -8,7 +8,8 @@
 import { RETURN_GRACE_MS, WAIT_REASON_MAX_BYTES } from "../../base/limits.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import type { LocalReport } from "../../batches/types.ts";
-import { type Check, installsUpdates, isDetached } from "../../model/check.ts";
+import type { Check } from "../../model/check.ts";
+import { installsUpdates, isDetached } from "../../checks/repairs/traits.ts";
 import { REBOOT_TYPE } from "../../run/reboots.ts";
 import type { Timers } from "../../runtime/runtime.ts";
 

@@ -4,16 +4,11 @@
  */
 import type { Batch } from "../../model/batch.ts";
 import { guardOf, type ReadBody, readBody } from "../../model/body.ts";
-import {
-  type Check,
-  type CheckResult,
-  isDetached,
-  type Outcome,
-  resultOf,
-} from "../../model/check.ts";
+import { type Check, type CheckResult, type Outcome, resultOf } from "../../model/check.ts";
+import { isDetached } from "../../checks/repairs/traits.ts";
 import type { BatchId } from "../../model/id.ts";
 import type { KeyOperation } from "../../model/key_operation.ts";
-import { changesHost, compareRanks } from "../../model/precedence.ts";
+import { changesHost, compareRanks, rankOf } from "../../model/precedence.ts";
 import type { DoneProgress, Phase } from "../../model/progress.ts";
 import { encodeReport, type Report, reportPassed } from "../../model/report.ts";
 import { type TagChange, tagsReport } from "../../model/tag_change.ts";
@@ -411,6 +406,12 @@ export class BatchRuns {
       ...trust.contextOf(batch, isOwn(batch.id)),
       id: batch.id,
       origin: origins.of(batch),
+      sentAtMs: batch.issuedAtMs,
+      rank: rankOf(batch),
+      allChecks: () => {
+        const body = readBody(batch.body);
+        return "checks" in body ? this.#filled(body.checks) : [];
+      },
       journal: { actionStarting, keep, ...(this.#options.detached && { actionEnded }) },
       onWait: (check, what) => this.#awayReports(batch.id).waits(check, what),
       signal,

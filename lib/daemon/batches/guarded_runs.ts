@@ -6,7 +6,7 @@
  * @module
  */
 import { formatDuration } from "../../base/duration.ts";
-import { readCopy } from "../../checks/copy_script.ts";
+import { findRepair } from "../../checks/repairs/traits.ts";
 import { hasChangedHost, isRunCommand } from "../../drains/changes.ts";
 import type { Drains } from "../../drains/drains.ts";
 import { GuardedChange } from "../../drains/guarded_change.ts";
@@ -48,7 +48,7 @@ export interface GuardedRunsOptions extends Runtime {
   readonly self: string;
   readonly drains: Pick<Drains, "onChange">;
   readonly service: ServiceGuard;
-  readonly runner: Pick<Runner, "allows" | "pullInput">;
+  readonly runner: Pick<Runner, "allows">;
   readonly schedules: Pick<Schedules, "whyNotRun" | "health">;
 }
 
@@ -86,10 +86,6 @@ export class GuardedRuns {
     const objection = schedules.whyNotRun(run.guard.schedule);
     if (objection !== undefined) return notChanged(run.checks, objection);
     using stopping = new LinkedAbort([this.#closing.signal, run.signal]);
-    for (const check of run.refusal === undefined ? run.checks : []) {
-      const failure = await runner.pullInput(check, stopping.signal);
-      if (failure !== undefined) return notChanged(run.checks, failure);
-    }
     if (service.holder !== undefined) run.enter("waiting");
     if (!await service.waitForLock(holderOf(run), stopping.signal)) {
       return notChanged(run.checks, `${service.holder} is changing this member`);
@@ -102,7 +98,7 @@ export class GuardedRuns {
       });
     return await this.#finish(run, async () => {
       // The runner asks `hold` for a copy, once it knows that the file differs.
-      const alwaysChanges = (check: Check) => isRunCommand(check) && !readCopy(check);
+      const alwaysChanges = (check: Check) => isRunCommand(check) && !findRepair(check);
       const commands = run.refusal === undefined ? run.checks.filter(alwaysChanges) : [];
       const allowed = await Promise.all(commands.map((check) => runner.allows(check)));
       const failure = allowed.includes(true) ? await hold() : undefined;

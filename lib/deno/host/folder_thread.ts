@@ -4,9 +4,10 @@
  * @module
  */
 import { errorText, HostError } from "../../base/errors.ts";
-import type { FolderReader, FolderThread } from "../../runtime/folders.ts";
+import type { FolderCache, FolderReader, FolderThread } from "../../runtime/folders.ts";
 import { onAbort } from "../../runtime/on_abort.ts";
 import { startTimer } from "../runtime.ts";
+import { openFolderCache } from "../storage/folder_cache.ts";
 import { makeFolderReader } from "../storage/folder_reader.ts";
 import { type FileIdentity, listLockedFiles } from "./locked_files.ts";
 import { startWorker } from "./worker_queue.ts";
@@ -21,6 +22,7 @@ interface JobMessage {
   /** Its one number is 1 when the job is to end. */
   readonly stop: Int32Array;
   readonly locked: readonly FileIdentity[];
+  readonly cache: string | undefined;
 }
 
 type JobReply = { readonly result: unknown } | { readonly failure: string };
@@ -31,7 +33,10 @@ export class DenoFolderThread implements FolderThread {
   readonly #running = new Map<string, Promise<unknown>>();
   #idle: { readonly worker: Worker; readonly cancelEnd: () => void } | undefined;
 
-  async run(job: unknown, { key, signal }: Parameters<FolderThread["run"]>[1]): Promise<unknown> {
+  async run(
+    job: unknown,
+    { key, cache, signal }: Parameters<FolderThread["run"]>[1],
+  ): Promise<unknown> {
     const stop = new Int32Array(new SharedArrayBuffer(4));
     const aborted = Promise.withResolvers<JobReply>();
     const abort = () => {
@@ -43,8 +48,10 @@ export class DenoFolderThread implements FolderThread {
     while (!signal.aborted && (this.#running.has(key) || this.#running.size >= THREADS_MAX)) {
       await Promise.race([aborted.promise, ...this.#running.values()]);
     }
-    const ended = signal.aborted ? undefined : this.#start({ job, stop, locked: listLockedFiles() })
-      .catch((error) => ({ failure: errorText(error) })).finally(() => this.#running.delete(key));
+    const ended = signal.aborted
+      ? undefined
+      : this.#start({ job, stop, cache, locked: listLockedFiles() })
+        .catch((error) => ({ failure: errorText(error) })).finally(() => this.#running.delete(key));
     if (ended) this.#running.set(key, ended);
     const reply = await Promise.race([aborted.promise, ended ?? aborted.promise]);
     forget();
@@ -83,19 +90,23 @@ export class DenoFolderThread implements FolderThread {
 export function serveFolderJobs(
   run: (
     job: never,
-    host: { reader: FolderReader; proceed: () => void },
+    host: { reader: FolderReader; cache: FolderCache | undefined; proceed: () => void },
   ) => unknown,
 ): void {
   const scope = globalThis as unknown as {
     onmessage: (event: MessageEvent<JobMessage>) => void;
     postMessage(reply: JobReply): void;
   };
-  scope.onmessage = ({ data: { job, stop, locked } }) => {
+  scope.onmessage = ({ data: { job, stop, locked, cache } }) => {
     const proceed = () => {
       if (Atomics.load(stop, 0) === 1) throw new HostError("it was ended early");
     };
     try {
-      const host = { reader: makeFolderReader(locked), proceed };
+      const host = {
+        reader: makeFolderReader(locked),
+        cache: cache === undefined ? undefined : openFolderCache(cache),
+        proceed,
+      };
       scope.postMessage({ result: run(job as never, host) });
     } catch (error) {
       const prefix = error instanceof HostError ? "" : "internal error: ";

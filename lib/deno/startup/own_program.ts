@@ -3,16 +3,21 @@
  * @module
  */
 import { fromFileUrl } from "@std/path";
-import { WRITE_FOLDER } from "../../base/called_program.ts";
 
-/** The command that writes a folder. To be called at the start, before an upgrade replaces the program. */
-export function folderWriterCommand(): string[] {
-  if (Deno.build.standalone) return [Deno.execPath(), WRITE_FOLDER];
+/** The command that starts a helper. To be called at the start, before an upgrade replaces the program. */
+export function ownCommand(argument: string): string[] {
+  if (Deno.build.standalone) return [Deno.execPath(), argument];
   const cache = Deno.env.get("DENO_DIR");
-  const rights = ["--allow-read", "--allow-ffi", "--allow-env", "--allow-sys"];
+  const rights = [
+    "--allow-read",
+    "--allow-ffi",
+    "--allow-env",
+    "--allow-sys",
+    "--allow-run=/bin/sh",
+  ];
   const main = Deno.mainModule.startsWith("file:") ? fromFileUrl(Deno.mainModule) : Deno.mainModule;
   return [
     ...cache === undefined ? [] : ["env", `DENO_DIR=${cache}`],
-    ...[Deno.execPath(), "run", "--quiet", "--no-prompt", ...rights, main, WRITE_FOLDER],
+    ...[Deno.execPath(), "run", "--quiet", "--no-prompt", ...rights, main, argument],
   ];
 }

@@ -120,6 +120,7 @@ export async function assertFilesHidden(
   const contents = {
     managed: markers.managed,
     replaced: markers.replaced,
+    edited: markers.replaced,
     copied: markers.copied,
     script: `: ${markers.script}\nexit 1\n`,
     config: `${Deno.readTextFileSync(config)}\n`,
@@ -134,6 +135,13 @@ export async function assertFilesHidden(
     job,
     written: { ...written, source: "managed", action: "false", recheck: "0s" },
     refused: { ...written, path: cluster.path("new"), source: "managed", validate: QUOTING },
+    edited: {
+      type: "file_lines",
+      path: cluster.path("edited"),
+      lines: { absent: "." },
+      repair: true,
+      validate: QUOTING,
+    },
     quoted: { type: "file_exists", path: config, content: "other" },
     unread: { type: "file_exists", path: cluster.path("replaced"), content: { gjson: { a: 1 } } },
     broken: { type: "toml", path: config, values: { a: 1 }, secret: true },

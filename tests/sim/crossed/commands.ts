@@ -122,9 +122,9 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   },
   "check -drain": rollOutCheck,
   "run -drain": (operator) => rollOut(operator, "run", {}, " true"),
-  "copy -drain": (operator) => rollOut(operator, "copy", {}, " motd /etc/motd"),
+  "copy -drain": (operator) => rollOut(operator, "copy", {}, " motd /srv/motd"),
   "copy -max-size": (operator) =>
-    rollOut(operator, "copy -max-size 5M", {}, " /release /etc/app.tgz"),
+    rollOut(operator, "copy -max-size 5M", {}, " /release /srv/app.tgz"),
   "copy -delete": (operator) => {
     for (const { machine } of operator.fleet.members) machine.folders.put("/srv/site/stray", "");
     return rollOut(operator, "copy -delete", {}, " /site /srv/site");

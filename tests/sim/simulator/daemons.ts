@@ -528,7 +528,7 @@ export class WorldDaemon {
         run: (job) =>
           Promise.try(() => runFolderJob(job, { reader: machine.folders, proceed() {} })),
       },
-      folderWriter: ["write-folder"],
+      writerCommand: ["write-files"],
       detachedActions: () => this.#detachedOf(process),
       openStore: ({ schema }) => this.disk.open(schema, process),
     };

@@ -11,7 +11,7 @@ import type {
 } from "../../../lib/runtime/host.ts";
 import { FakeHost } from "../../support/fakes/fake_host.ts";
 import type { Schedule } from "./time.ts";
-import { carryOutWriteOrder } from "../../../lib/content/folders/write_order.ts";
+import { carryOut } from "../../../lib/writer/writer.ts";
 import { MemoryFolders, MemoryPieceFiles } from "../../support/fakes/memory_folders.ts";
 
 const CHECKS_FOLDER = "/checks/";
@@ -81,6 +81,14 @@ export class WorldMachine extends FakeHost {
       : super.realPath(path);
   }
 
+  override openFile(path: string, call = {}): ReturnType<FakeHost["openFile"]> {
+    const bytes = path.startsWith(SERVED) && this.folders.entries.get(path)?.bytes;
+    if (!bytes) return super.openFile(path, call);
+    const file = Object.assign(new FakeHost(), { readBytes: Infinity });
+    file.files.set(path, bytes);
+    return file.openFile(path, call);
+  }
+
   override kernelText(path: string): Promise<string | undefined> {
     return path === "/proc/self/mountinfo" ? Promise.resolve(MOUNTS) : super.kernelText(path);
   }
@@ -95,7 +103,7 @@ export class WorldMachine extends FakeHost {
   }
 
   override runShell(command: string, options: ShellOptions): Promise<ShellResult> {
-    if (command.includes("write-folder")) return this.#writeFolder(options);
+    if (command.startsWith("write-files")) return this.#write(options);
     const name = /^repair (\S+)$/.exec(command)?.[1];
     if (name === undefined) return super.runShell(command, options);
     const time = this.#time;
@@ -121,16 +129,16 @@ export class WorldMachine extends FakeHost {
     return promise;
   }
 
-  /** Does what the helper process does. */
-  #writeFolder({ inputs }: ShellOptions): Promise<ShellResult> {
-    const [input, { folders }] = [new TextDecoder().decode(inputs![6]) + MOUNTS, this];
-    const ended = (code: number, output: string) =>
-      Promise.resolve<ShellResult>({ end: { type: "exited", code }, output, droppedBytes: 0 });
-    try {
-      return ended(0, carryOutWriteOrder(input, folders, folders.directory()));
-    } catch (error) {
-      return ended(1, String(error));
-    }
+  /** Does what the process of the writer does. */
+  async #write({ inputs }: ShellOptions): Promise<ShellResult> {
+    let output = "";
+    const print = (line: string) => void (output += `${line}\n`);
+    const order = JSON.parse(new TextDecoder().decode(inputs![6]));
+    const code = await carryOut(order, this.folders.system({ print })).catch((error) => {
+      print(String(error));
+      return 1;
+    });
+    return { end: { type: "exited", code }, output, droppedBytes: 0 };
   }
 
   /** Ends the running repairs with these ids; by default all. */

@@ -4,7 +4,12 @@
  */
 import { concat } from "@std/bytes";
 import { HostError } from "../../../lib/base/errors.ts";
-import type { FolderReader, OpenDirectory, PieceFiles } from "../../../lib/runtime/folders.ts";
+import type {
+  FolderReader,
+  OpenEntry,
+  PieceFiles,
+  WriterSystem,
+} from "../../../lib/runtime/folders.ts";
 
 /** The files of a store. */
 export class MemoryPieceFiles implements PieceFiles {
@@ -36,6 +41,10 @@ export interface MemoryEntry {
   bytes?: Uint8Array;
   linkTarget?: string;
   userId?: number;
+  groupId?: number;
+  modifiedMs?: number;
+  extended?: Map<string, Uint8Array>;
+  isLocked?: boolean;
   device?: number;
   changedMs?: number;
 }
@@ -44,7 +53,7 @@ export interface MemoryEntry {
 export class MemoryFolders implements FolderReader {
   readonly entries = new Map<string, MemoryEntry>([["", { type: "directory", mode: 0o755 }]]);
   /** Called before each change; it may raise. */
-  beforeChange = () => {};
+  beforeChange = (_change: string) => {};
   #changes = 0;
 
   /** Adds a file, or any entry, with its directories. */
@@ -72,6 +81,8 @@ export class MemoryFolders implements FolderReader {
         groupId: 0,
         device: 0,
         changedMs: 0,
+        identity: path,
+        links: 1,
         sizeBytes: entry.bytes?.length ?? 0,
         ...entry,
       };
@@ -93,48 +104,80 @@ export class MemoryFolders implements FolderReader {
     return { readAt, [Symbol.dispose]() {} };
   }
 
-  /** Opens a directory; "" is the root. */
-  directory(path = ""): OpenDirectory {
-    if (this.entries.get(path)?.type !== "directory") throw new HostError("not a directory");
-    const create = (name: string, entry: MemoryEntry) => {
-      this.beforeChange();
-      if (this.entries.has(`${path}/${name}`)) throw new HostError("it exists");
-      this.put(`${path}/${name}`, entry);
-      return this.entries.get(`${path}/${name}`)!;
-    };
-    const handle = (entry: MemoryEntry) => ({
-      setAttributes: ({ userId = entry.userId ?? 0 }, mode = entry.mode) => {
-        this.beforeChange();
-        Object.assign(entry, { userId, mode });
-      },
-      write: (bytes: Uint8Array) => {
-        this.beforeChange();
-        entry.bytes = concat([entry.bytes!, bytes]);
-      },
-      sync() {},
-      [Symbol.dispose]() {},
-    });
+  /** What a writer gets. It runs no program unless `more` says how. */
+  system(more: Partial<WriterSystem> = {}): WriterSystem {
     return {
-      ...handle(this.entries.get(path)!),
-      enter: (name) => this.directory(`${path}/${name}`),
-      createDirectory: (name) => void create(name, { type: "directory", mode: 0o700 }),
-      createFile: (name) =>
-        handle(create(name, { type: "file", mode: 0o600, bytes: new Uint8Array() })),
-      createLink: (name, linkTarget, { userId = 0 }) =>
-        void create(name, { type: "symlink", mode: 0o777, linkTarget, userId }),
-      rename: (from, to) => {
-        this.beforeChange();
-        if (this.entries.get(`${path}/${to}`)?.type === "directory") {
-          throw new HostError("a directory");
-        }
-        this.entries.set(`${path}/${to}`, this.entries.get(`${path}/${from}`)!);
-        this.entries.delete(`${path}/${from}`);
+      root: this.#open("")!,
+      userId: 0,
+      token: `token${++this.#changes}`,
+      print() {},
+      ask: () => Promise.resolve({ status: 1, output: "" }),
+      run: () => Promise.resolve({ status: 0, isStopped: false }),
+      ...more,
+    };
+  }
+
+  #open(path: string): (OpenEntry & { path: string }) | undefined {
+    const entry = this.entries.get(path);
+    if (entry === undefined) return undefined;
+    const change = (what: string, fields: Partial<MemoryEntry> = {}) => {
+      this.beforeChange(what);
+      Object.assign(entry, fields);
+    };
+    const create = (name: string, made: MemoryEntry) => {
+      this.beforeChange(`create ${path}/${name}`);
+      if (this.entries.has(`${path}/${name}`)) throw new HostError("it exists");
+      this.put(`${path}/${name}`, made);
+      return this.#open(`${path}/${name}`)!;
+    };
+    const addName = (name: string, to: string) => {
+      if (this.entries.get(to)?.type === "directory") throw new HostError("a directory");
+      this.entries.set(to, this.entries.get(`${path}/${name}`)!);
+      return true;
+    };
+    return {
+      path,
+      get status() {
+        return { userId: 0, groupId: 0, links: 1, sizeBytes: entry.bytes?.length ?? 0, ...entry };
+      },
+      open: (name) => this.#open(name === "." ? path : `${path}/${name}`),
+      names: () => this.names(path),
+      createDirectory: (name, mode) => {
+        if (!this.entries.has(`${path}/${name}`)) create(name, { type: "directory", mode });
+      },
+      createFile: (name) => create(name, { type: "file", mode: 0o600, bytes: new Uint8Array() }),
+      createLink: (name, linkTarget) =>
+        void create(name, { type: "symlink", mode: 0o777, linkTarget }),
+      addName: (name, to, toName) => (change("link"), addName(name, `${to.path}/${toName}`)),
+      rename: (name, to, toName) => {
+        change(`place ${to.path}/${toName}`);
+        addName(name, `${to.path}/${toName}`);
+        this.entries.delete(`${path}/${name}`);
       },
       remove: (name) => {
-        this.beforeChange();
+        change(`remove ${path}/${name}`);
         if (this.names(`${path}/${name}`).length > 0) throw new HostError("directory not empty");
         this.entries.delete(`${path}/${name}`);
       },
+      readAt: (offset, buffer) => {
+        const bytes = entry.bytes!.subarray(offset, offset + buffer.length);
+        buffer.set(bytes);
+        return buffer.subarray(0, bytes.length);
+      },
+      write: (bytes) => change(`write ${path}`, { bytes: concat([entry.bytes!, bytes]) }),
+      setTime: (modifiedMs) => change("time", { modifiedMs }),
+      setOwner: ({ userId = entry.userId ?? 0, groupId = entry.groupId ?? 0 }) =>
+        change("owner", { userId, groupId }),
+      setMode: (mode) => change("mode", { mode }),
+      readExtended: () => new Map(entry.extended),
+      setExtended(name, value) {
+        entry.extended ??= new Map();
+        if (value) entry.extended.set(name, value);
+        else entry.extended.delete(name);
+      },
+      lock: () => !entry.isLocked,
+      sync() {},
+      [Symbol.dispose]() {},
     };
   }
 }

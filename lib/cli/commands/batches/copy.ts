@@ -7,7 +7,6 @@ import { COMMAND_LINE } from "../../../checks/command_line.ts";
 import {
   COPY_SCRIPT,
   LARGE_COPY_SCRIPT,
-  NEW_FILE_MODE,
   VALIDATING_COPY_SCRIPT,
 } from "../../../checks/copy_script.ts";
 import { validateWarning } from "../../../checks/validation.ts";
@@ -26,6 +25,7 @@ import { NO_COMMAND } from "../../../checks/repairs/repair.ts";
 import { refuseDeletion } from "../../../checks/system_folders.ts";
 import { timeToCompare } from "../../../model/content.ts";
 import type { SourceListing } from "../../../content/source_listing.ts";
+import { NEW_FILE_MODE } from "../../../writer/operations.ts";
 import { join } from "@std/path";
 import { PATH } from "../../../checks/kinds.ts";
 
@@ -92,17 +92,21 @@ async function readLargeSource(
 ): Promise<SourceListing | undefined> {
   const { deletes, excluded: exclude, maxFileBytes: maxBytes, mode, validateCommand } =
     context.settings;
+  const { fileMode, directoryMode } = context.settings;
   const sources = await context.sourceFiles();
   const found = source === "-" ? undefined : sources.describe(source);
   if (context.settings.isTemplate && !found?.isFolder) return undefined;
   const misplaced = found?.isFolder
     ? context.settings.isTemplate && "-template" || mode !== undefined && "-mode" ||
       validateCommand !== undefined && "-validate"
-    : (found || source === "-") && (deletes && "-delete" || exclude !== undefined && "-exclude");
+    : (found || source === "-") &&
+      (deletes && "-delete" || exclude !== undefined && "-exclude" || fileMode && "-file-mode" ||
+        directoryMode && "-directory-mode");
   if (misplaced) {
     const [is, needs] = found?.isFolder ? ["a folder", "a file"] : ["no folder", "a folder"];
+    const hint = misplaced === "-mode" ? ": give -file-mode and -directory-mode" : "";
     throw new UsageError(
-      `flag ${misplaced} is for ${needs}, and ${JSON.stringify(source)} is ${is}`,
+      `flag ${misplaced} is for ${needs}, and ${JSON.stringify(source)} is ${is}${hint}`,
     );
   }
   const problem = findExclusionProblem(exclude ?? [], [join(destination)]);
@@ -111,6 +115,8 @@ async function readLargeSource(
   return await sources.read(source, {
     exclude: exclude ?? [],
     deletes,
+    fileMode,
+    directoryMode,
     maxBytes,
     remedy: "raise -max-size",
   });

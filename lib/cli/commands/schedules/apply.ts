@@ -10,7 +10,7 @@ import { matchesPattern } from "../../../model/node_patterns.ts";
 import { SCHEDULES_MAX } from "../../../schedules/definition.ts";
 import type { ApplyRecord } from "../../../status/records/schedule_records.ts";
 import { parseFleetFile } from "../../fleet_file.ts";
-import { fileDifferences, sharedPathWarnings } from "../../kept_files.ts";
+import { fileDifferences, hasFileContent, sharedPathWarnings } from "../../kept_files.ts";
 import { printOutput } from "../../output.ts";
 import {
   changeRecord,
@@ -178,7 +178,7 @@ async function sendSteps(
 /** A change without the lines that only stand for the contents which `-diff` has shown. */
 function withoutContents(change: ScheduleChange, { next }: Step["plan"]): ScheduleChange {
   const isFile = (check: string | undefined) =>
-    next.present?.checks.some(({ name, type }) => name === check && type === "file_equals");
+    next.present?.checks.some((each) => each.name === check && hasFileContent(each));
   const differences = change.differences?.filter(({ check, name }) =>
     name !== "content" || !isFile(check)
   );

@@ -2,12 +2,12 @@
  * The repair of `updates`: the script of `gcheck patch`.
  * @module
  */
-import { formatDuration } from "../base/duration.ts";
-import { ACTION_TIMEOUT_MAX_MS } from "../base/limits.ts";
-import type { CheckResult } from "../model/check.ts";
-import type { FieldValues } from "./check_type.ts";
-import { PACKAGE_SCRIPT } from "./packages/script.ts";
-import type { RepairType } from "./repairs/repair.ts";
+import { formatDuration } from "../../base/duration.ts";
+import { ACTION_TIMEOUT_MAX_MS } from "../../base/limits.ts";
+import type { CheckResult } from "../../model/check.ts";
+import type { FieldValues } from "../check_type.ts";
+import { PACKAGE_SCRIPT } from "../packages/script.ts";
+import type { RepairType } from "./repair.ts";
 
 /** Renews the lists of packages, as the audit log names that and as a shell command. */
 export const REFRESH = {
@@ -17,8 +17,8 @@ export const REFRESH = {
 } as const;
 
 /** The repair of `updates`. */
-export const UPDATE_REPAIR: RepairType = {
-  type: "updates",
+export const UPDATE_REPAIR: RepairType<void> = {
+  upgradeStep: "install",
   defaults: { action_timeout: formatDuration(ACTION_TIMEOUT_MAX_MS) },
   detach: "always",
   usesPackageManager: true,
@@ -28,6 +28,7 @@ export const UPDATE_REPAIR: RepairType = {
     ...fields.autoremove === true ? ["builtin:autoremove"] : [],
   ],
   subject: () => "updates",
+  look: () => Promise.resolve(),
   plan(fields) {
     const kind = "pending" in fields ? "all" : "security";
     const script = { name: "patch", text: PACKAGE_SCRIPT };
@@ -39,7 +40,7 @@ export const UPDATE_REPAIR: RepairType = {
       ...removes ? ["--autoremove"] : [],
     ];
     const words = `install ${kind} updates${removes ? " and remove unneeded packages" : ""}`;
-    return { steps: [{ words, command, script }] };
+    return { operations: [{ kind: "packages", words, command, script }] };
   },
   explain: withChangedPackages,
   addsNotes: true,

@@ -1,0 +1,45 @@
+/**
+ * Defines a check type whose verdict and plan come from one look at the host.
+ * @module
+ */
+import {
+  type CheckType,
+  defineCheckType,
+  type FieldDefinition,
+  type ProbeContext,
+  type ProbeOutcome,
+  type ReadFields,
+  readFields,
+  type TypeDefinition,
+} from "../check_type.ts";
+import type { RepairPlan, RepairTraits } from "./repair.ts";
+
+/** A check type with its repair. */
+export interface RepairedDefinition<F, Seen> extends Omit<TypeDefinition<F>, "probe" | "repair"> {
+  /** Reads the host, and changes nothing. Rejects with `HostError`. */
+  look(fields: ReadFields<F>, context: ProbeContext): Promise<Seen>;
+  /** It is pure. */
+  judge(fields: ReadFields<F>, seen: Seen): ProbeOutcome;
+  /** As in `RepairType`. */
+  plan(fields: ReadFields<F>, seen: Seen): RepairPlan;
+  readonly repair: RepairTraits;
+}
+
+/** Defines such a type. */
+export function defineRepairedType<F extends Readonly<Record<string, FieldDefinition>>, Seen>(
+  { look, judge, plan, repair, ...definition }: RepairedDefinition<F, Seen>,
+): CheckType {
+  return defineCheckType<F>({
+    ...definition,
+    async probe(fields, context) {
+      const seen = await look(fields, context);
+      context.keepSeen?.(seen);
+      return judge(fields, seen);
+    },
+    repair: {
+      ...repair,
+      look: (_fields, { seen }) => Promise.resolve(seen),
+      plan: (fields, seen) => plan(readFields(definition.fields, fields), seen as Seen),
+    },
+  });
+}

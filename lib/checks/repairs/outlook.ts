@@ -1,0 +1,143 @@
+/**
+ * Whether a plan can work: on the host as it is, and in a dry run after the plans that come before it.
+ * @module
+ */
+import { HostError } from "../../base/errors.ts";
+import { isWithin } from "../../base/paths.ts";
+import { findMissingParent } from "../../writer/links.ts";
+import type { Attributes, FileOperation } from "../../writer/operations.ts";
+import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
+import type { ProbeContext } from "../check_type.ts";
+import { runScript } from "../probes/programs.ts";
+import { findPlace } from "./places.ts";
+import { isProgram, type Provision, type RepairPlan, RepairRefusal } from "./repair.ts";
+
+/** `tree` is a folder or a link, below which any path may exist. */
+type Expected = Provision | { readonly kind: "tree"; readonly name: string };
+
+/** What earlier operations would have brought about. */
+export interface Outlook {
+  readonly expected: readonly Expected[];
+  /** Whether a shell action or a package comes before, after which anything that is missing may exist. */
+  readonly isOpen: boolean;
+}
+
+/** The host as it is. */
+export const PRESENT: Outlook = { expected: [], isOpen: false };
+
+/** Options of `foresee`. */
+export interface ForeseeOptions {
+  readonly before: Outlook;
+  /** A real run finds out by trying whether it may write. */
+  readonly isDryRun: boolean;
+}
+
+/** The outlook after several others. */
+export function joinOutlooks(outlooks: readonly Outlook[]): Outlook {
+  return {
+    expected: [...new Set(outlooks.flatMap(({ expected }) => expected))],
+    isOpen: outlooks.some(({ isOpen }) => isOpen),
+  };
+}
+
+/**
+ * Resolves with the outlook after a plan. Rejects with `RepairRefusal` if an operation cannot work, and
+ * nothing before it could provide what it lacks; with `HostError` if the host lacks its program.
+ */
+export async function foresee(
+  { operations }: RepairPlan,
+  context: ProbeContext,
+  { before, isDryRun }: ForeseeOptions,
+): Promise<Outlook> {
+  const outlook = { expected: [...before.expected], isOpen: before.isOpen };
+  const programs = operations.flatMap((each) =>
+    isProgram(each) && !each.script ? each.command.slice(0, 1) : []
+  );
+  if (!before.isOpen) await requirePrograms(programs, context);
+  for (const operation of operations) {
+    const lack = operation.lacks?.find((each) => !mayExist(each, outlook));
+    if (lack !== undefined) throw new RepairRefusal(lack.refusal);
+    if (!isProgram(operation)) {
+      const path = await requireDestination(operation, context, { before: outlook, isDryRun });
+      await requireAccounts(operation, context, outlook);
+      const kind = EFFECTS[operation.kind];
+      if (kind !== undefined) {
+        outlook.expected.push({ kind, name: path }, { kind, name: operation.path });
+      }
+    }
+    outlook.expected.push(...operation.provides ?? []);
+    outlook.isOpen ||= operation.kind === "packages";
+  }
+  return outlook;
+}
+
+const EFFECTS: Readonly<Record<FileOperation["kind"], Expected["kind"] | undefined>> = {
+  write: "path",
+  directory: "path",
+  folder: "tree",
+  link: "tree",
+  remove: "removal",
+  attributes: undefined,
+};
+
+function mayExist({ kind, name }: Provision, { expected, isOpen }: Outlook): boolean {
+  return isOpen || expected.some((each) => {
+    if (each.kind !== "path" && each.kind !== "tree") {
+      return each.kind === kind && each.name === name;
+    }
+    // A unit comes with its file or that of its template, or with a whole folder of units.
+    if (kind === "unit") {
+      const files = [name, name.replace(/@.*\./, "@.")];
+      return files.some((file) => each.name.endsWith(`/${file}`)) ||
+        each.kind === "tree" && each.name.includes("/systemd");
+    }
+    return kind === "path" &&
+      (isWithin(each.name, name) || each.kind === "tree" && isWithin(name, each.name));
+  });
+}
+
+/** Resolves with the path of an operation without its links. */
+async function requireDestination(
+  operation: FileOperation,
+  context: ProbeContext,
+  { before, isDryRun }: ForeseeOptions,
+): Promise<string> {
+  const place = await findPlace(operation.path, context, operation);
+  const [missing, directory] = [findMissingParent(place), place.parent?.path ?? "/"];
+  if (missing !== undefined) {
+    const isMade = operation.createsParents || mayExist({ kind: "path", name: directory }, before);
+    if (!isMade) throw new RepairRefusal(`the directory ${missing} does not exist`);
+  } else if (isDryRun && operation.kind === "write" && !before.isOpen && !/\n/.test(directory)) {
+    const { output } = await context.host.inspect('[ -w "$1" ] || echo no', {
+      ...context,
+      args: [directory],
+    });
+    if (output !== "") throw new RepairRefusal(`the directory ${directory} is not writable`);
+  }
+  return place.path;
+}
+
+async function requireAccounts(
+  operation: FileOperation,
+  context: ProbeContext,
+  outlook: Outlook,
+): Promise<void> {
+  const all: Attributes[] = [
+    "set" in operation && operation.set || {},
+    "ifNew" in operation && operation.ifNew || {},
+  ];
+  const named = all.flatMap(({ owner, group }) => [["user", owner], ["group", group]] as const);
+  for (const [kind, name] of named) {
+    if (name === undefined || /^\d+$/.test(name) || mayExist({ kind, name }, outlook)) continue;
+    if (await context.host.accounts[kind](name, context) !== undefined) continue;
+    throw new RepairRefusal(`no such ${kind}: ${name}`);
+  }
+}
+
+async function requirePrograms(programs: readonly string[], context: ProbeContext): Promise<void> {
+  if (programs.length === 0) return;
+  const script =
+    `${TOOL_ENVIRONMENT}; for each; do command -v "$each" >/dev/null || echo "$each"; done`;
+  const [missing] = (await runScript(script, programs, context)).stdout.split("\n");
+  if (missing) throw new HostError(`the program ${missing} is not installed`);
+}

@@ -1,0 +1,281 @@
+/** Each plan as a table: the fields of a check, what was seen of the host, and the operations. */
+import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
+import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
+import { FakeHost } from "../../../tests/support/fakes/fake_host.ts";
+import { UsageError } from "../../base/errors.ts";
+import { checkType } from "../registry.ts";
+import { describeCall } from "./plan_text.ts";
+import { RepairRefusal } from "./repair.ts";
+
+/** A line for each operation, with what it lacks; or why there is no plan. */
+function plan(type: string, fields: object, seen: object): string[] | string {
+  try {
+    return checkType(type)!.repair!.plan(fields, seen).operations.map((each) =>
+      [
+        describeCall(each).replaceAll("'", ""),
+        ...each.lacks?.map(({ kind, name }) => `${kind} ${name}`) ?? [],
+      ]
+        .join(" after ")
+    );
+  } catch (error) {
+    if (error instanceof RepairRefusal) return error.message;
+    throw error;
+  }
+}
+
+/** A row has what differs from the common fields and from what is commonly seen. */
+function table(
+  type: string,
+  common: object,
+  seen: object,
+  rows: [object, object, string[] | RegExp][],
+) {
+  Deno.test(`the plans of ${type}`, () => {
+    for (const [fields, differing, expected] of rows) {
+      const found = plan(type, { ...common, ...fields }, { ...seen, ...differing });
+      if (expected instanceof RegExp) {
+        assertMatch(typeof found === "string" ? found : "a plan", expected);
+      } else assertEquals(found, expected, JSON.stringify(fields));
+    }
+  });
+}
+
+const status = (type: string, mode = 0o644, more = {}) => ({
+  type,
+  mode,
+  userId: 0,
+  groupId: 0,
+  ...more,
+});
+const APP = { name: "app", id: 1500, groupId: 1500, home: "/home/app", shell: "/bin/sh" };
+const NO_KEYS = { missing: [], unwanted: [], unusable: [] };
+const HOME = ["directory /home/app", "directory /home/app/.ssh"];
+
+table("user", { name: "app" }, {
+  user: APP,
+  ownIds: [7],
+  home: "/home/app",
+  groups: ["app"],
+  knownGroups: ["adm"],
+}, [
+  [{}, { user: undefined }, ["useradd -m -U -- app"]],
+  [{}, { user: undefined, knownGroups: ["app"] }, ["useradd -m -g app -- app"]],
+  [{ gid: 4, groups: ["ops"] }, { user: undefined }, [
+    "useradd -m -g 4 -G ops -- app after group ops",
+  ]],
+  [{ groups: ["app", "adm"] }, {}, ["usermod -a -G adm -- app"]],
+  [{ uid: 1500, shell: "/bin/bash" }, {}, ["usermod -s /bin/bash -- app"]],
+  [{ uid: 9 }, { ownIds: [1500] }, /never renumbers the daemon's own user/],
+  [{ absent: true }, {}, ["userdel -- app"]],
+  [{ absent: true }, { user: { ...APP, id: 0 } }, /never removes a user with the id of root/],
+  [{}, { keys: NO_KEYS }, []],
+  [{}, { keys: { ...NO_KEYS, missing: [{ line: "key", comment: "" }] } }, [
+    ...HOME,
+    "write /home/app/.ssh/authorized_keys key",
+  ]],
+  [{}, { keys: { ...NO_KEYS, unusable: [".ssh", ".ssh/authorized_keys"] } }, [
+    ...HOME,
+    "attributes /home/app/.ssh mode=700 owner=app groupOf=app",
+    "write /home/app/.ssh/authorized_keys mode=600 owner=app groupOf=app",
+  ]],
+  [{}, { keys: { ...NO_KEYS, unwanted: [{ file: "authorized_keys2", comment: "" }] } }, [
+    ...HOME,
+    "write /home/app/.ssh/authorized_keys2",
+    "write /home/app/.ssh/authorized_keys",
+  ]],
+]);
+
+Deno.test("new keys belong to their user, and no link in the home leads to them", () => {
+  const seen = {
+    user: APP,
+    home: "/h",
+    groups: [],
+    keys: { ...NO_KEYS, missing: [{ line: "k" }] },
+  };
+  const { operations } = checkType("user")!.repair!.plan({ name: "app" }, seen);
+  assertEquals(
+    operations.map(({ below, ifNew: { owner, groupOf, mode } }) => [below, owner, groupOf, mode]),
+    [[undefined, "app", "app", 0o755], ["/h", "app", "app", 0o700], ["/h", "app", "app", 0o600]],
+  );
+});
+
+table("group", { name: "ops" }, {
+  group: { name: "ops", id: 50, members: ["a", "b"] },
+  ownIds: [7],
+  unknownUsers: [],
+}, [
+  [{ gid: 60 }, { group: undefined }, ["groupadd -g 60 -- ops"]],
+  [{ gid: 60 }, {}, ["groupmod -g 60 -- ops"]],
+  [{ gid: 60 }, { ownIds: [50] }, /never renumbers the daemon's own group/],
+  [{ members: ["a", "c"] }, { unknownUsers: ["c"] }, ["gpasswd -a c -- ops after user c"]],
+  [{ members: { "consist-of": ["a"] } }, {}, ["gpasswd -d b -- ops"]],
+  [{ absent: true }, {}, ["groupdel -- ops"]],
+]);
+
+const [DIRECTORY, FILE, LINK] = [
+  status("directory", 0o755),
+  status("file"),
+  status("symlink", 0o777, { linkTarget: "b" }),
+];
+const both = (own: object) => ({ own, file: own });
+
+table("file_exists", { path: "/a" }, { path: "/a", owner: "root" }, [
+  [{ filetype: "directory", mode: "750", uid: 5 }, {}, [
+    "directory /a",
+    "attributes /a mode=750 owner=5",
+  ]],
+  [{ filetype: "directory" }, both(FILE), ["directory /a after removal /a"]],
+  [{ filetype: "file" }, both(DIRECTORY), /does not replace/],
+  [{ linked_to: "c" }, both(LINK), ["link /a target=c"]],
+  [{ mode: "0644", owner: "root" }, both(FILE), []],
+  [{ mode: "0600" }, {}, ["attributes /a mode=600 after path /a"]],
+  [{}, {}, /creates only/],
+  [{ mode: "0600" }, { own: LINK }, /leads nowhere/],
+  [{ owner: "app" }, both(status("file", 0o4755)), /would clear its set-ID bits/],
+  [{ absent: true }, both(FILE), ["remove /a"]],
+  [{ absent: true }, { ...both(DIRECTORY), names: ["x"] }, ["remove /a after removal /a/x"]],
+  [{ absent: true }, { ...both(FILE), isOwnProgram: true }, /never removes gossipcheck/],
+]);
+
+table("file_equals", { path: "/a", content: "x", mode: "0644" }, {
+  content: Uint8Array.of(1),
+  other: {},
+}, [
+  [{ owner: "app" }, { difference: {} }, ["write /a mode=644 owner=app"]],
+  [{}, { file: FILE }, []],
+  [{ mode: "0600" }, { file: FILE }, ["write /a mode=600"]],
+  [{}, { file: LINK, difference: {} }, ["write /a mode=644 after removal /a"]],
+]);
+
+const FOUND = { counts: { add: 1, change: 0, remove: 0 }, lines: [] };
+
+table("directory_equals", { path: "/a/" }, { realPath: "/a", parts: [], found: FOUND }, [
+  [{}, {}, []],
+  [{ owner: "app" }, { found: { ...FOUND, changes: {} } }, ["folder /a owner=app"]],
+  [{}, { found: { ...FOUND, changes: {}, obstacle: "x is a directory" } }, /x is a directory/],
+  [{}, { obstacle: "it is a link" }, /it is a link/],
+]);
+
+const KEPT = "write /etc/sysctl.d/zz-gossipcheck-net.a.conf";
+
+table("kernel_param", { name: "net.a", value: 1 }, { now: "1\n" }, [
+  [{}, {}, [KEPT]],
+  [{}, { now: "0", boot: { value: "1" } }, ["set-parameter /proc/sys/net/a 1"]],
+  [{}, { now: undefined }, ["set-parameter /proc/sys/net/a 1 after path /proc/sys/net/a", KEPT]],
+  [{}, { boot: { value: "0", file: "/etc/sysctl.d/zzz.conf" } }, /zzz.conf would set it/],
+]);
+
+const systemctl = (verb: string) => `systemctl --no-ask-password --quiet ${verb} -- a.service`;
+const unit = (state: string, more = {}) => ({ status: { state, isEnabled: false, ...more } });
+
+table("service", { name: "a" }, { unit: "a.service", isBooted: true }, [
+  [{}, unit("active"), []],
+  [{ running: true, enabled: true }, unit("failed"), [systemctl("enable"), "start-unit a.service"]],
+  [{}, {}, ["start-unit a.service after unit a.service"]],
+  [{ running: false }, unit("active", { unit: { NeedDaemonReload: "yes" } }), [
+    "systemctl --no-ask-password daemon-reload",
+    systemctl("stop"),
+  ]],
+  [{ running: false }, { ...unit("active"), isOwn: true }, /never stops or disables gossipcheck/],
+  [{}, unit("inactive", { unitFileState: "masked" }), /is masked/],
+  [{ enabled: true }, unit("active", { unitFileState: "static" }), /is static/],
+]);
+
+const offer = (version: string, name = "a") => ({
+  name,
+  version,
+  architecture: "all",
+  isCandidate: true,
+});
+const choice = (more: object) => ({ choice: { offers: [], hasNewLists: true, ...more } });
+const installed = (...all: object[]) => ({ installed: all, right: all.slice(0, 1) });
+
+table("package", { name: "a" }, { tool: "apt", ...installed() }, [
+  [{}, choice({ chosen: offer("2") }), ["packages install a=2"]],
+  [{}, choice({ offers: [offer("1")] }), /no repository offers a, only 1/],
+  [{}, choice({ chosen: offer("1"), present: offer("2"), isDowngrade: true }), /downgrade/],
+  [{}, installed(offer("1")), []],
+  [{ absent: true }, installed(offer("1")), ["packages remove a"]],
+  [{ absent: true }, installed(offer("1"), offer("2")), /other versions/],
+  [{ name: "gossipcheck", absent: true }, installed(offer("1", "gossipcheck")), /never removes/],
+]);
+
+table("updates", {}, {}, [
+  [{ security: 0 }, {}, ["patch security"]],
+  [{ pending: 0, exclude: "a*", autoremove: true }, {}, ["patch all --exclude=a* --autoremove"]],
+]);
+
+Deno.test("the plan of restart_required spares what needs a reboot, and restarts the daemon last", () => {
+  const seen = [{ unit: "own.service", isOwn: true }, { unit: "a.service", isOwn: false }];
+  assertEquals(
+    plan("restart_required", {}, [...seen, { unit: "dbus.service", needsReboot: true }]),
+    [
+      "restart-units systemctl try-restart -- a.service",
+      "systemctl try-restart -- own.service",
+    ],
+  );
+});
+
+/** The file after the repair of `file_lines`, with one character for each byte; undefined if it passes. */
+async function editLines(bytes: string, lines: unknown[]): Promise<string | undefined> {
+  const [host, type, fields] = [new FakeHost(), checkType("file_lines")!, { path: "/a", lines }];
+  host.files.set("/a", Uint8Array.from(bytes, (each) => each.charCodeAt(0)));
+  let seen;
+  const { signal } = new AbortController();
+  const { status } = await type.probe(fields, { host, signal, keepSeen: (each) => seen = each });
+  const [write] = type.repair!.plan(fields, seen).operations;
+  assertEquals(status === "pass", write === undefined);
+  return write && atob(write.content.base64);
+}
+
+Deno.test("the plans of file_lines", async () => {
+  const a = { line: "a 2", replaces: "^#?a " };
+  const rows = [
+    ["#a 0\nb\na 1\n", [a], "a 2\nb\n"],
+    ["b\n", [a], "b\na 2\n"],
+    ["b", [a], "b\na 2\n"],
+    ["", ["a"], "a\n"],
+    ["b\nMatch x\nMatch y\n", [{ ...a, before: "^Match" }], "b\na 2\nMatch x\nMatch y\n"],
+    ["b\n", [{ ...a, before: "^Match" }], "b\na 2\n"],
+    ["b\r\na 1\r\n", [a, "c"], "b\r\na 2\r\nc\r\n"],
+    ["\xef\xbb\xbfa 1\n\xe9\xff", [a], "\xef\xbb\xbfa 2\n\xe9\xff"],
+    ["x\n", [{ line: "$& \\1 é", replaces: "(x)" }], "$& \\1 \xc3\xa9\n"],
+    ["a\nb\na\n", [{ absent: "^a$" }], "b\n"],
+    ["#x\ny\n", [{ line: "y", replaces: "^#x" }], "y\n"],
+    ["a\nb\na", ["a", { absent: "c" }], undefined],
+    ["a.b\n", ["a*b"], "a.b\na*b\n"],
+  ];
+  for (const [before, lines, after] of rows) assertEquals(await editLines(before, lines), after);
+});
+
+Deno.test("after file_lines has edited any file, it has the lines and passes", async () => {
+  for (let seed = 0; seed < 200; seed++) {
+    const random = new SeededRandom(seed);
+    const pieces = ["a 1", "#a", "b", "c", " ", "\n", "\n", "\r\n", "\xe9"];
+    const before = Array.from({ length: random.below(12) }, () => random.pick(pieces)).join("");
+    const rules = [{ line: "a 2", replaces: "^#a", before: "c" }, { line: "b", replaces: "b" }, {
+      absent: "^c",
+    }]
+      .filter((_, index) => index === seed % 3 || random.chance(0.5));
+    const after = await editLines(before, rules) ?? before;
+    assertEquals(await editLines(after, rules), undefined, `${seed}`);
+    assert(rules.every(({ line }) => !line || after.split(/\r?\n/).includes(line)), `${seed}`);
+  }
+});
+
+Deno.test("file_lines refuses items that cannot hold", () => {
+  const { kind } = checkType("file_lines")!.fields.lines;
+  const wrong = [
+    ["a\nb"],
+    [{ line: 5 }],
+    [{ line: "a", regexp: "a" }],
+    [{ line: "a", absent: "a" }],
+    [{ replaces: "a" }],
+    [{ line: "a", replaces: "(" }],
+    ["Port 22", { absent: "^Port" }],
+    [{ line: "Port 22", replaces: "^Port" }, "PortForward no"],
+  ];
+  for (const lines of wrong) {
+    assertThrows(() => kind.read(lines), UsageError, undefined, JSON.stringify(lines));
+  }
+});

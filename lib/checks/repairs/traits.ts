@@ -1,0 +1,107 @@
+/**
+ * What follows for a check from the traits of its repair.
+ * @module
+ */
+import { type ActionResult, type Check, namesOf, type Probed } from "../../model/check.ts";
+import { fieldProblems } from "../fields.ts";
+import { findType } from "../registry.ts";
+import { type KeptPath, NO_COMMAND, type RepairType } from "./repair.ts";
+import { defaultLine } from "./wanted.ts";
+
+/** The exit status of a shell whose command was ended by SIGTERM. */
+const SIGTERM_STATUS = 143;
+
+/** The repair that a check has turned on; undefined if it has none. */
+export function findRepair(check: Probed): RepairType | undefined {
+  const repair = findType(check)?.repair;
+  return check.fields.repair === true || repair?.endCommand ? repair : undefined;
+}
+
+/** The file or folder that a check keeps by its repair; undefined if there is none. */
+export function findKeptPath(check: Probed): KeptPath | undefined {
+  return findRepair(check)?.keeps?.(check.fields);
+}
+
+/** The command of a check's own action, which follows its repair; undefined if there is none. */
+export function followingAction({ action }: Check): string | undefined {
+  return action === NO_COMMAND ? undefined : action;
+}
+
+/** How a policy and the audit log name the repair of a check; undefined if it has no valid one. */
+export function repairLines(check: Check): readonly string[] | undefined {
+  const repair = findRepair(check);
+  if (repair === undefined || check.action === undefined) return undefined;
+  if (repair.lines === undefined) return [defaultLine(check.type, check.fields)];
+  const isValid = fieldProblems(findType(check)!, check.fields).length === 0;
+  return isValid ? repair.lines(check.fields) : undefined;
+}
+
+/** The action of a check as results and the audit log show it; undefined if it has none. */
+export function actionText(check: Check): string | undefined {
+  const [lines, after] = [repairLines(check), followingAction(check)];
+  if (lines === undefined) return check.action;
+  return [...lines, ...after === undefined ? [] : [after]].join(" && ");
+}
+
+/**
+ * Whether the action of a check outlives the daemon; without an action, its command. One that names a
+ * secret does not do so unasked, since its output would then be lost.
+ */
+export function isDetached(check: Check): boolean {
+  const sent = check.source?.check ?? check;
+  if (sent.detach || findRepair(sent)?.detach !== "unasked") return sent.detach === true;
+  return followingAction(sent) !== undefined && !hasSecretCommand(check);
+}
+
+/** Whether the action of a check, or its `validate`, names a secret. */
+export function hasSecretCommand(check: Check): boolean {
+  const sent = check.source?.check ?? check;
+  const fields = { validate: sent.fields.validate ?? null };
+  return namesOf({ ...sent, fields, onlyIf: undefined }, "secrets").length > 0;
+}
+
+/**
+ * Whether a check runs again after its action, since that may have helped: it has exited with 0, or
+ * the machine has rebooted since its start, or it was detached and ended as a shutdown would end it.
+ */
+export function isRechecked(
+  check: Check,
+  action: ActionResult | undefined,
+  hasRebooted = false,
+): boolean {
+  const [{ recheckMs = 0 }, end] = [check, action?.end];
+  if (recheckMs === 0 || end === undefined || end.type === "refused") return false;
+  if (hasRebooted || end.type === "exited" && end.code === 0) return true;
+  const isCutShort = end.type === "exited"
+    ? end.code === SIGTERM_STATUS
+    : end.type === "interrupted";
+  return isCutShort && isDetached(check);
+}
+
+/** Whether a check installs the pending updates if it fails. */
+export function installsUpdates(check: Probed): boolean {
+  return findRepair(check)?.upgradeStep === "install";
+}
+
+/** Whether a check installs updates or restarts the services after them: both may restart the daemon. */
+export function isUpgradeStep(check: Probed): boolean {
+  return findRepair(check)?.upgradeStep !== undefined;
+}
+
+/**
+ * Whether a check is no command, and it or one that it depends on is a step of an upgrade. That may
+ * restart the daemon, so the next session runs such a check if its action has not started.
+ */
+export function followsUpgrade(check: Check, checks: readonly Check[]): boolean {
+  const { dependsOn } = check;
+  return findType(check)?.commandOf === undefined && dependsOn !== undefined &&
+    checks.some((other) => dependsOn.includes(other.name) && [check, other].some(isUpgradeStep));
+}
+
+/** Whether one of `checks` depends on this one, and then restarts all services with replaced code. */
+export function precedesRestart({ name }: Check, checks: readonly Check[]): boolean {
+  return checks.some((each) =>
+    each.dependsOn?.includes(name) && findRepair(each)?.upgradeStep === "restart" &&
+    each.fields.except === undefined
+  );
+}

@@ -1,0 +1,181 @@
+/**
+ * A file that is to have a content, a mode and an owner: what `file_equals` and `copy` see and plan.
+ * @module
+ */
+import { HostError } from "../../base/errors.ts";
+import { quote } from "../../base/quote.ts";
+import { type ContentName, digestOfPiece } from "../../model/content.ts";
+import type { FileStatus } from "../../runtime/host.ts";
+import { NEW_FILE_MODE } from "../../writer/operations.ts";
+import type { ProbeContext } from "../check_type.ts";
+import { readBlocks } from "../content/file_blocks.ts";
+import { contentOf } from "../content/file_content.ts";
+import { requireContents } from "../content_access.ts";
+import { type Input, readInputBytes } from "../probes/command_input.ts";
+import type { Operation } from "./repair.ts";
+
+const LINE_FEED = 0x0a;
+
+/** What a file is to be. Absent attributes stay as they are. */
+export interface KeptFile {
+  readonly path: string;
+  /** In octal digits, as is `newMode`, which is for a file that does not exist yet. */
+  readonly mode?: string | undefined;
+  readonly newMode?: string | undefined;
+  readonly owner?: string | undefined;
+  readonly group?: string | undefined;
+  readonly validate?: string | undefined;
+  readonly secret?: boolean | undefined;
+}
+
+/** How the owner and the group of a file differ: the present name of each that is not the wanted one. */
+export interface OtherAccounts {
+  readonly owner?: string | undefined;
+  readonly group?: string | undefined;
+}
+
+/** A file beside what it is to be. */
+export interface SeenFile {
+  /** Of the path itself. */
+  readonly file: FileStatus | undefined;
+  /** The wanted bytes, or the pieces of a large file. */
+  readonly content: Uint8Array | { readonly name: ContentName; readonly pieces: readonly string[] };
+  /** Absent if a regular file has the content. Of a large one, the line is not known. */
+  readonly difference?: { readonly line?: number } | undefined;
+  readonly other: OtherAccounts;
+}
+
+/** Compares a file with what it is to be. Rejects with `HostError`. */
+export async function lookAtFile(
+  wanted: KeptFile,
+  input: Input,
+  context: ProbeContext,
+): Promise<SeenFile> {
+  const { path } = wanted;
+  const content = "list" in input
+    ? {
+      name: input,
+      pieces: (await requireContents(context).describeFile(input, context.signal)).digests,
+    }
+    : await readInputBytes(input, context);
+  const file = await context.host.fileStatus(path, { ...context, follow: false });
+  if (file?.type !== "file") return { file, content, difference: {}, other: {} };
+  const other = await compareAccounts(file, wanted, context);
+  if (content instanceof Uint8Array) {
+    const line = await firstDifference(path, content, context);
+    return { file, content, other, difference: line === undefined ? undefined : { line } };
+  }
+  const isEqual = file.sizeBytes === content.name.size &&
+    await hasPieces(path, content.pieces, context);
+  return { file, content, other, difference: isEqual ? undefined : {} };
+}
+
+/** Compares the owner and the group of a file with names or ids. Rejects with `HostError`. */
+export async function compareAccounts(
+  { userId, groupId }: FileStatus,
+  { owner, group }: Pick<KeptFile, "owner" | "group">,
+  context: ProbeContext,
+): Promise<OtherAccounts> {
+  const { accounts } = context.host;
+  const compare = async (kind: "user" | "group", id: number, expected = String(id)) => {
+    if (expected === String(id)) return undefined;
+    if ((await accounts[kind](expected, context))?.id === id) return undefined;
+    return (await accounts[kind](id, context))?.name ?? String(id);
+  };
+  return {
+    owner: await compare("user", userId, owner),
+    group: await compare("group", groupId, group),
+  };
+}
+
+/** How the attributes of a file differ, for a reason: `mode is "0600", expected "0640"`. */
+export function describeAttributes(
+  { mode, owner, group }: KeptFile,
+  file: FileStatus,
+  other: OtherAccounts,
+): (string | undefined)[] {
+  return [
+    mode === undefined || parseInt(mode, 8) === file.mode
+      ? undefined
+      : `mode is "${file.mode.toString(8).padStart(4, "0")}", expected "${mode}"`,
+    other.owner && `owner is ${quote(other.owner)}, expected ${quote(owner!)}`,
+    other.group && `group is ${quote(other.group)}, expected ${quote(group!)}`,
+  ];
+}
+
+/** What is to change, such as `content` and `mode 644 to 600`; for a new file, what it gets. */
+export function listChanges(
+  { mode, newMode = NEW_FILE_MODE.toString(8), owner, group }: KeptFile,
+  { file, difference, other }: Omit<SeenFile, "content">,
+): string[] {
+  const changes = file === undefined
+    ? [`mode ${mode ?? newMode}`, owner && `owner ${owner}`, group && `group ${group}`]
+    : [
+      difference && "content",
+      mode && parseInt(mode, 8) !== file.mode && `mode ${file.mode.toString(8)} to ${mode}`,
+      other.owner && `owner ${other.owner} to ${owner}`,
+      other.group && `group ${other.group} to ${group}`,
+    ];
+  return changes.filter((change) => typeof change === "string");
+}
+
+/** The operation that writes the file; none if it is as wanted. */
+export function planFile(wanted: KeptFile, seen: SeenFile): Operation[] {
+  const { path, mode, newMode, owner, group, validate, secret } = wanted;
+  const { file, content } = seen;
+  const isInTheWay = file !== undefined && file.type !== "file";
+  const changes = listChanges(wanted, isInTheWay ? { ...seen, file: undefined } : seen);
+  if (changes.length === 0) return [];
+  const refusal = file?.type === "symlink"
+    ? `${path} is a symbolic link to ${file.linkTarget}: name that file`
+    : `${path} is not a regular file`;
+  const octal = (digits?: string) => digits === undefined ? undefined : parseInt(digits, 8);
+  return [{
+    kind: "write",
+    words: `write ${path}`,
+    report: `${file ? "changed" : "created"}: ${changes.join(", ")}`,
+    path,
+    set: { mode: octal(mode), owner, group },
+    ...newMode !== undefined && { ifNew: { mode: octal(newMode) } },
+    ...validate !== undefined && { validate, isSecret: secret },
+    ...isInTheWay && { lacks: [{ kind: "removal", name: path, refusal }] },
+    ...content instanceof Uint8Array ? { content: { base64: content.toBase64() } } : {
+      content: { pieces: content.pieces },
+      pulls: {
+        content: content.name,
+        pieces: content.pieces,
+        similar: [{ path, digests: content.pieces }],
+      },
+    },
+  }];
+}
+
+/** The number of the first line in which a file differs; `undefined` if it has exactly these bytes. */
+async function firstDifference(
+  path: string,
+  expected: Uint8Array,
+  context: ProbeContext,
+): Promise<number | undefined> {
+  const file = await context.host.openFile(path, context);
+  if (file === undefined) throw new HostError(`${path} was deleted while it was examined`);
+  let [offset, line] = [0, 1];
+  for await (const piece of contentOf(file, context)) {
+    for (let index = 0; index < piece.length; index++) {
+      if (piece[index] !== expected[offset++]) return line;
+      if (piece[index] === LINE_FEED) line++;
+    }
+  }
+  return offset === expected.length ? undefined : line;
+}
+
+async function hasPieces(
+  path: string,
+  digests: readonly string[],
+  context: ProbeContext,
+): Promise<boolean> {
+  let count = 0;
+  for await (const block of readBlocks(context.host, path, context)) {
+    if (digestOfPiece(block) !== digests[count++]) return false;
+  }
+  return count === digests.length;
+}

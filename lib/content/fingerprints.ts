@@ -1,0 +1,68 @@
+/**
+ * The digests of the files of a folder from earlier runs, as in the index of git.
+ *
+ * A digest holds for as long as its file has the same inode, size and times. No program can set the time
+ * of the last change of an inode (ctime), so an edit that keeps the size and the other time is found too.
+ * @module
+ */
+import type { EntryStatus, FolderCache } from "../runtime/folders.ts";
+
+/** A file that was changed less long ago may change again without a new time. */
+const SETTLED_MS = 2_000;
+
+/** Where fingerprints are kept, and the time before any file was looked at, in Unix milliseconds. */
+export interface FingerprintOptions {
+  readonly cache?: FolderCache | undefined;
+  readonly nowMs?: number;
+}
+
+/** The fingerprints of one folder during one pass over it. Those that the pass does not use are dropped. */
+export class Fingerprints {
+  readonly #folder: string;
+  readonly #options: FingerprintOptions;
+  readonly #earlier: ReadonlyMap<string, string>;
+  readonly #used = new Map<string, string>();
+  #hasNew = false;
+
+  constructor(folder: string, options: FingerprintOptions) {
+    this.#folder = folder;
+    this.#options = options;
+    this.#earlier = parse(options.cache?.read(folder));
+  }
+
+  /** The key of a file's digests; undefined if it has changed too recently to have one. */
+  keyOf({ identity, sizeBytes, modifiedMs, changedMs }: EntryStatus): string | undefined {
+    const isSettled = changedMs < (this.#options.nowMs ?? 0) - SETTLED_MS;
+    return isSettled && identity
+      ? `${identity} ${sizeBytes} ${modifiedMs} ${changedMs}`
+      : undefined;
+  }
+
+  /** What was noted for a key. */
+  find(key: string | undefined): string | undefined {
+    const value = key === undefined ? undefined : this.#earlier.get(key);
+    if (value !== undefined) this.#used.set(key!, value);
+    return value;
+  }
+
+  /** Notes a value. The key of a file must be from before the file was read. */
+  note(key: string | undefined, value: string): void {
+    if (key === undefined) return;
+    this.#used.set(key, value);
+    this.#hasNew = true;
+  }
+
+  /** To be called after a whole pass. */
+  save(): void {
+    if (this.#hasNew) this.#options.cache?.write(this.#folder, JSON.stringify([...this.#used]));
+  }
+}
+
+function parse(text: string | undefined): ReadonlyMap<string, string> {
+  try {
+    return new Map(JSON.parse(text ?? "[]"));
+  } catch {
+    // A crash has cut it short: the files are read again.
+    return new Map();
+  }
+}

@@ -1,0 +1,59 @@
+/**
+ * Keeps a text for each folder in a private directory. The calls block.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import type { FolderCache } from "../../runtime/folders.ts";
+
+/** Beyond this number of folders, the texts that were written longest ago are evicted. */
+const FOLDERS_MAX = 100;
+/** A shorter text saves less time than it takes to write it. */
+const LEAST_LENGTH = 4_096;
+
+/** The cache in a directory. It is used only if no other user could have written it. */
+export function openFolderCache(directory: string): FolderCache {
+  const pathOf = (folder: string) =>
+    `${directory}/${createHash("sha256").update(folder).digest("hex")}`;
+  return {
+    read: (folder) =>
+      attempt(() => isOwn(directory) ? Deno.readTextFileSync(pathOf(folder)) : undefined),
+    write: (folder, text) =>
+      attempt(() => {
+        if (text.length < LEAST_LENGTH || !createOwn(directory)) return;
+        // A reader that finds a part of the text discards it.
+        Deno.writeTextFileSync(pathOf(folder), text, { mode: 0o600 });
+        evict(directory);
+      }),
+  };
+}
+
+function isOwn(directory: string): boolean {
+  const { uid, mode } = Deno.statSync(directory);
+  return uid === Deno.uid() && (mode! & 0o022) === 0;
+}
+
+/** Under sudo, the home directory may be that of another user, who must not get folders of root. */
+function createOwn(directory: string): boolean {
+  const isThere = attempt(() => isOwn(directory));
+  if (isThere !== undefined) return isThere;
+  if (!createOwn(directory.replace(/\/[^/]*$/, "") || "/")) return false;
+  Deno.mkdirSync(directory, { mode: 0o700, recursive: true });
+  return true;
+}
+
+function evict(directory: string): void {
+  const paths = Array.from(Deno.readDirSync(directory), ({ name }) => `${directory}/${name}`);
+  if (paths.length <= FOLDERS_MAX) return;
+  const times = new Map(paths.map((path) => [path, Deno.statSync(path).mtime!.getTime()]));
+  paths.sort((a, b) => times.get(b)! - times.get(a)!);
+  for (const path of paths.slice(FOLDERS_MAX)) Deno.removeSync(path);
+}
+
+function attempt<T>(work: () => T): T | undefined {
+  try {
+    return work();
+  } catch {
+    // Without the cache, the files are read.
+    return undefined;
+  }
+}

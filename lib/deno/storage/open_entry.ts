@@ -1,0 +1,306 @@
+/**
+ * Changes files through descriptors, with `openat(2)` and its relatives, which Deno lacks. The calls block.
+ * @module
+ */
+import { HostError } from "../../base/errors.ts";
+import { PATH_MAX_BYTES } from "../../base/limits.ts";
+import { encodeUtf8 } from "../../base/utf8.ts";
+import type { OpenEntry, OpenStatus, Ownership } from "../../runtime/folders.ts";
+import { fileStatusOf } from "../host/file_status.ts";
+import { openCLibrary } from "../startup/c_library.ts";
+
+const SYMBOLS = {
+  openat: { parameters: ["i32", "buffer", "i32", "u32"], result: "i32" },
+  mkdirat: { parameters: ["i32", "buffer", "u32"], result: "i32" },
+  symlinkat: { parameters: ["buffer", "i32", "buffer"], result: "i32" },
+  readlinkat: { parameters: ["i32", "buffer", "buffer", "u64"], result: "i32" },
+  linkat: { parameters: ["i32", "buffer", "i32", "buffer", "i32"], result: "i32" },
+  renameat: { parameters: ["i32", "buffer", "i32", "buffer"], result: "i32" },
+  unlinkat: { parameters: ["i32", "buffer", "i32"], result: "i32" },
+  fchownat: { parameters: ["i32", "buffer", "i32", "i32", "i32"], result: "i32" },
+  fchmod: { parameters: ["i32", "u32"], result: "i32" },
+  chmod: { parameters: ["buffer", "u32"], result: "i32" },
+  futimens: { parameters: ["i32", "buffer"], result: "i32" },
+  listxattr: { parameters: ["buffer", "buffer", "u64"], result: "i32" },
+  getxattr: { parameters: ["buffer", "buffer", "buffer", "u64"], result: "i32" },
+  setxattr: { parameters: ["buffer", "buffer", "buffer", "u64", "i32"], result: "i32" },
+  removexattr: { parameters: ["buffer", "buffer"], result: "i32" },
+  pread: { parameters: ["i32", "buffer", "u64", "i64"], result: "i32" },
+  write: { parameters: ["i32", "buffer", "u64"], result: "i32" },
+  flock: { parameters: ["i32", "i32"], result: "i32" },
+  fsync: { parameters: ["i32"], result: "i32" },
+  syncfs: { parameters: ["i32"], result: "i32" },
+  close: { parameters: ["i32"], result: "i32" },
+  umask: { parameters: ["u32"], result: "u32" },
+  // Older C libraries have no function for `fstat` and `getdents64`.
+  syscall: { parameters: ["i64", "i64", "buffer", "u64"], result: "i32" },
+  __errno_location: { parameters: [], result: "pointer" },
+  memcpy: { parameters: ["buffer", "pointer", "usize"], result: "void" },
+} as const;
+
+const IS_ARM = Deno.build.arch === "aarch64";
+const O_DIRECTORY = IS_ARM ? 0o40000 : 0o200000;
+const O_NOFOLLOW = IS_ARM ? 0o100000 : 0o400000;
+const [O_RDWR, O_CREAT, O_EXCL, O_CLOEXEC, O_PATH] = [0o2, 0o100, 0o200, 0o2000000, 0o10000000];
+const [AT_FDCWD, AT_REMOVEDIR, AT_EMPTY_PATH] = [-100, 0x200, 0x1000];
+const [SYS_FSTAT, SYS_GETDENTS] = IS_ARM ? [80n, 61n] : [5n, 217n];
+/** Offsets in `struct stat`. */
+const STAT = {
+  ...IS_ARM ? { mode: 16, links: 20, uid: 24, gid: 28 } : { links: 16, mode: 24, uid: 28, gid: 32 },
+  size: 48,
+  modified: 88,
+};
+/** Offsets in `struct linux_dirent64`. */
+const DIRENT = { length: 16, name: 19 };
+const LOCK_EXCLUSIVE_NOW = 0o2 | 0o4;
+/** The maximum size of an extended attribute, and of the list of their names. */
+const XATTR_MAX_BYTES = 64 * 1024;
+const [EPERM, ENOENT, EINTR, EAGAIN, EACCES, EEXIST, EXDEV] = [1, 2, 4, 11, 13, 17, 18];
+const [ENOTDIR, EINVAL, EMLINK, ENODATA, ENOTSUP] = [20, 22, 31, 61, 95];
+const EMPTY = Uint8Array.of(0);
+
+const REASONS: Readonly<Record<number, string>> = {
+  1: "operation not permitted",
+  2: "no such file or directory",
+  5: "input/output error",
+  13: "permission denied",
+  16: "it is a mount point",
+  17: "it has appeared meanwhile",
+  20: "a directory on its path was replaced",
+  21: "it is a directory",
+  22: "invalid argument",
+  24: "too many open files",
+  27: "file too large",
+  28: "no space left on device",
+  30: "read-only file system",
+  36: "file name too long",
+  39: "directory not empty",
+  40: "a directory on its path was replaced by a link",
+  95: "operation not supported",
+  122: "disk quota exceeded",
+};
+
+type Calls = NonNullable<ReturnType<typeof openCLibrary<typeof SYMBOLS>>>;
+type Bytes = Uint8Array<ArrayBuffer>;
+
+/** Opens the directory `/`. Raises `HostError`. */
+export function openRootDirectory(): OpenEntry {
+  const calls = openCLibrary(SYMBOLS);
+  if (calls === undefined) {
+    throw new HostError("cannot write files: the C library cannot be opened");
+  }
+  return new Descriptor(new SystemCalls(calls), AT_FDCWD).open("/")!;
+}
+
+/** The C library, with its errors as exceptions. */
+class SystemCalls {
+  readonly #errno = new Int32Array(1);
+  readonly #errnoAt: Deno.PointerValue;
+  readonly c: Calls;
+  /** For the result of one call. */
+  readonly buffer = new Uint8Array(XATTR_MAX_BYTES);
+  readonly view = new DataView(this.buffer.buffer);
+
+  constructor(calls: Calls) {
+    this.c = calls;
+    this.#errnoAt = calls.__errno_location();
+  }
+
+  /** Makes a call, again if a signal interrupts it. Returns an `expected` error negated, and raises others. */
+  check(call: () => number, expected: readonly number[] = []): number {
+    for (;;) {
+      const result = call();
+      if (result >= 0) return result;
+      // `Deno.UnsafePointerView` would need the permission for all libraries.
+      this.c.memcpy(this.#errno, this.#errnoAt, 4n);
+      const errno = this.#errno[0]!;
+      if (expected.includes(errno)) return -errno;
+      if (errno !== EINTR) throw new HostError(REASONS[errno] ?? `error ${errno} of the system`);
+    }
+  }
+}
+
+/** A descriptor. That of an existing entry only names it (`O_PATH`), so opening has no effect on a device. */
+class Descriptor implements OpenEntry {
+  readonly #system: SystemCalls;
+  readonly #fd: number;
+  /** The descriptor for its data, once that is needed. */
+  #dataFd: number | undefined;
+
+  constructor(system: SystemCalls, fd: number, dataFd?: number) {
+    this.#system = system;
+    this.#fd = fd;
+    this.#dataFd = dataFd;
+  }
+
+  get status(): OpenStatus {
+    const { buffer, view } = this.#system;
+    this.#call((c, fd) => c.syscall(SYS_FSTAT, BigInt(fd), buffer, 0n));
+    const [number, long] = [
+      (at: number) => view.getUint32(at, true),
+      (at: number) => Number(view.getBigInt64(at, true)),
+    ];
+    const { type, mode, userId, groupId, sizeBytes } = fileStatusOf({
+      ...{ mode: number(STAT.mode), uid: number(STAT.uid), gid: number(STAT.gid) },
+      ...{ size: long(STAT.size), mtime: null, dev: 0, ino: null },
+    });
+    const modifiedMs = long(STAT.modified) * 1e3 + long(STAT.modified + 8) / 1e6;
+    const status = {
+      type,
+      mode,
+      userId,
+      groupId,
+      sizeBytes,
+      modifiedMs,
+      links: number(STAT.links),
+    };
+    if (type !== "symlink") return status;
+    const length = this.#call((c, fd) => c.readlinkat(fd, EMPTY, buffer, BigInt(PATH_MAX_BYTES)));
+    return { ...status, linkTarget: new TextDecoder().decode(buffer.subarray(0, length)) };
+  }
+
+  open(name: string): Descriptor | undefined {
+    const [text, flags] = [cString(name), O_PATH | O_NOFOLLOW | O_CLOEXEC];
+    // Only the request for a directory triggers an automount.
+    let fd = this.#call((c, fd) => c.openat(fd, text, flags | O_DIRECTORY, 0), [ENOENT, ENOTDIR]);
+    if (fd === -ENOTDIR) fd = this.#call((c, fd) => c.openat(fd, text, flags, 0), [ENOENT]);
+    return fd < 0 ? undefined : new Descriptor(this.#system, fd);
+  }
+
+  names(): string[] {
+    const [{ buffer, view, c }, names] = [this.#system, [] as string[]];
+    const fd = this.#reopen();
+    try {
+      const read = () => c.syscall(SYS_GETDENTS, BigInt(fd), buffer, BigInt(buffer.length));
+      for (let length; (length = this.#system.check(read)) > 0;) {
+        for (let at = 0; at < length; at += view.getUint16(at + DIRENT.length, true)) {
+          const name = buffer.subarray(at + DIRENT.name, buffer.indexOf(0, at + DIRENT.name));
+          names.push(new TextDecoder().decode(name));
+        }
+      }
+    } finally {
+      c.close(fd);
+    }
+    return names.filter((name) => name !== "." && name !== "..");
+  }
+
+  createDirectory(name: string, mode: number): void {
+    const umask = this.#system.c.umask(0);
+    try {
+      this.#call((c, fd) => c.mkdirat(fd, cString(name), mode), [EEXIST]);
+    } finally {
+      this.#system.c.umask(umask);
+    }
+  }
+
+  createFile(name: string): Descriptor {
+    const flags = O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC;
+    const fd = this.#call((c, fd) => c.openat(fd, cString(name), flags, 0o600));
+    return new Descriptor(this.#system, fd, fd);
+  }
+
+  createLink(name: string, target: string): void {
+    this.#call((c, fd) => c.symlinkat(cString(target), fd, cString(name)));
+  }
+
+  rename(name: string, to: Descriptor, toName: string): void {
+    this.#call((c, fd) => c.renameat(fd, cString(name), to.#fd, cString(toName)));
+  }
+
+  addName(name: string, to: Descriptor, toName: string): boolean {
+    const link = (c: Calls, fd: number) => c.linkat(fd, cString(name), to.#fd, cString(toName), 0);
+    return this.#call(link, [EXDEV, EPERM, EMLINK, ENOTSUP]) === 0;
+  }
+
+  remove(name: string, isDirectory: boolean): void {
+    this.#call((c, fd) => c.unlinkat(fd, cString(name), isDirectory ? AT_REMOVEDIR : 0), [ENOENT]);
+  }
+
+  readAt(offset: number, buffer: Uint8Array): Uint8Array {
+    const fd = this.#dataFd ??= this.#reopen();
+    let filled = 0;
+    for (let count = 1; count > 0 && filled < buffer.length; filled += count) {
+      const rest = buffer.subarray(filled) as Bytes;
+      count = this.#call((c) => c.pread(fd, rest, BigInt(rest.length), BigInt(offset + filled)));
+    }
+    return buffer.subarray(0, filled);
+  }
+
+  write(bytes: Uint8Array): void {
+    for (let at = 0; at < bytes.length;) {
+      const rest = bytes.subarray(at) as Bytes;
+      at += this.#call((c, fd) => c.write(fd, rest, BigInt(rest.length)));
+    }
+  }
+
+  setTime(ms: number): void {
+    const { buffer, view } = this.#system;
+    for (const at of [0, 16]) {
+      view.setBigInt64(at, BigInt(Math.floor(ms / 1e3)), true);
+      view.setBigInt64(at + 8, BigInt(Math.floor(ms % 1e3) * 1e6), true);
+    }
+    this.#call((c, fd) => c.futimens(fd, buffer));
+  }
+
+  setOwner({ userId = -1, groupId = -1 }: Ownership): void {
+    if (userId === -1 && groupId === -1) return;
+    this.#call((c, fd) => c.fchownat(fd, EMPTY, userId | 0, groupId | 0, AT_EMPTY_PATH));
+  }
+
+  setMode(mode: number): void {
+    this.#call((c, fd) => fd === this.#dataFd ? c.fchmod(fd, mode) : c.chmod(this.#path(), mode));
+  }
+
+  readExtended(): Map<string, Uint8Array> {
+    const [{ buffer }, path, size] = [this.#system, this.#path(), BigInt(XATTR_MAX_BYTES)];
+    const length = this.#call((c) => c.listxattr(path, buffer, size), [ENOTSUP]);
+    const names = length > 0 ? new TextDecoder().decode(buffer.subarray(0, length - 1)) : undefined;
+    return new Map((names?.split("\0") ?? []).flatMap((name) => {
+      const read = (c: Calls) => c.getxattr(path, cString(name), buffer, size);
+      const length = this.#call(read, [ENODATA, EACCES]);
+      return length < 0 ? [] : [[name, buffer.slice(0, length)] as const];
+    }));
+  }
+
+  setExtended(name: string, value: Uint8Array | undefined): void {
+    const [path, text] = [this.#path(), cString(name)];
+    if (value === undefined) this.#call((c) => c.removexattr(path, text), [ENODATA]);
+    else this.#call((c) => c.setxattr(path, text, value as Bytes, BigInt(value.length), 0));
+  }
+
+  lock(): boolean {
+    const fd = this.#dataFd ??= this.#reopen();
+    return this.#call((c) => c.flock(fd, LOCK_EXCLUSIVE_NOW), [EAGAIN]) === 0;
+  }
+
+  sync(isWhole = false): void {
+    // A directory that its user may change but not read cannot be synced, nor one of some file systems.
+    const fd = this.#dataFd ?? this.#reopen([EACCES]);
+    if (fd < 0) return;
+    this.#dataFd = fd;
+    this.#call((c) => isWhole ? c.syncfs(fd) : c.fsync(fd), [EINVAL]);
+  }
+
+  [Symbol.dispose](): void {
+    const { c } = this.#system;
+    c.close(this.#fd);
+    if (this.#dataFd !== undefined && this.#dataFd !== this.#fd) c.close(this.#dataFd);
+  }
+
+  /** Leads to this very entry, for the calls that take no descriptor of `O_PATH`. */
+  #path(): Bytes {
+    return cString(`/proc/self/fd/${this.#fd}`);
+  }
+
+  #reopen(expected?: readonly number[]): number {
+    return this.#call((c) => c.openat(AT_FDCWD, this.#path(), O_CLOEXEC, 0), expected);
+  }
+
+  #call(call: (c: Calls, fd: number) => number, expected?: readonly number[]): number {
+    return this.#system.check(() => call(this.#system.c, this.#fd), expected);
+  }
+}
+
+function cString(text: string): Bytes {
+  return encodeUtf8(`${text}\0`);
+}

@@ -1,0 +1,233 @@
+/**
+ * The step "act": records the start of a change, and then carries out its plan and its action, at most once.
+ * @module
+ */
+import { ACTION_OUTPUT_MAX_BYTES } from "../base/limits.ts";
+import { environmentOf } from "../checks/environment.ts";
+import { messageOf, refusedAction, withShortReason } from "../checks/outcomes.ts";
+import type { Probe } from "../checks/probe.ts";
+import {
+  callWriter,
+  describeCall,
+  planShell,
+  type ShellCall,
+} from "../checks/repairs/plan_text.ts";
+import { isProgram, type RepairPlan } from "../checks/repairs/repair.ts";
+import {
+  actionText,
+  findRepair,
+  followingAction,
+  hasSecretCommand,
+} from "../checks/repairs/traits.ts";
+import {
+  actionId,
+  type ActionResult,
+  type CheckResult,
+  endText,
+  type Outcome,
+  resultOf,
+} from "../model/check.ts";
+import type { ShellResult } from "../runtime/host.ts";
+import { abortReason } from "../runtime/on_abort.ts";
+import { commandResult, prepareCommand } from "./detached_command.ts";
+import { type EndedAction, resultOfAction } from "./ended_action.ts";
+import { withForcedReboot } from "./reboots.ts";
+import { type FailedResult, hasSucceeded, type RunnerParts, type Task } from "./task.ts";
+
+/** An action that ran when its node went down. */
+export const INTERRUPTED: ActionResult = {
+  end: { type: "interrupted" },
+  output: "",
+  droppedBytes: 0,
+  durationMs: 0,
+};
+
+/** The output of a detached action goes to the state directory, where no daemon can redact it. */
+const WITHOUT_OUTPUT =
+  "echo 'the output of a detached action with a secret is not kept'; exec >/dev/null 2>&1; ";
+const SWEEP_TIMEOUT_MS = 600_000;
+
+/** A failure, and the plan of its repair if it has one. */
+export interface Intent {
+  readonly found: FailedResult;
+  readonly plan?: RepairPlan | undefined;
+}
+
+/** Resolves with how it has ended; with `undefined` if a detached action outlives the runner. Never rejects. */
+export async function act(
+  task: Task,
+  probe: Probe,
+  intent: Intent,
+): Promise<EndedAction | undefined> {
+  const { pipeline, check, revealed, stopping } = task;
+  try {
+    if (stopping.aborted) return refusedAction(abortReason(stopping));
+    if (check.action !== undefined) await recordStart(task, intent);
+    if (stopping.aborted) return refusedAction(abortReason(stopping));
+    const message = check.action === undefined ? undefined : intent.found.outcome.reason;
+    const environment = {
+      ...environmentOf({ check, message, options: probe.options }),
+      ...task.variables,
+    };
+    const start = pipeline.detached.runs(check) ? runDetached : runAttached;
+    const action = await start(task, probe, { ...intent, environment });
+    if (action !== undefined) await settle(task, action);
+    return action;
+  } catch (error) {
+    return refusedAction(revealed.reason(messageOf(error)));
+  }
+}
+
+/** To be called when an action has ended. Never rejects. */
+export async function settle({ pipeline, check }: Task, action: EndedAction): Promise<void> {
+  if (hasSucceeded(action)) await pipeline.owed.settle(check);
+  else if (findRepair(check)) void sweep(pipeline);
+}
+
+/** Removes what killed writers have left, if there is a record of one. Never rejects. */
+export async function sweep({ host, writer }: RunnerParts): Promise<void> {
+  try {
+    if (writer?.records === undefined || !(await host.list(writer.records))?.length) return;
+    const { shell, inputs } = callWriter(writer, { steps: [{ kind: "sweep" }] });
+    const limits = { timeoutMs: SWEEP_TIMEOUT_MS, outputLimitBytes: 0 };
+    await host.runShell(shell, { id: crypto.randomUUID(), environment: {}, inputs, ...limits });
+  } catch {
+    // The records stay for the next sweep.
+  }
+}
+
+/** Audits how an action ended, and returns the result with it. That of a command has no action. */
+export function endAction(task: Task, found: CheckResult, ended: EndedAction): CheckResult {
+  const { run, check, revealed } = task;
+  if (check.action === undefined) return endCommand(task, found, ended);
+  const action = resultOfAction(ended, revealed);
+  const { end } = action;
+  run.audit?.after({
+    event: end.type === "refused" ? "action_refused" : "action_ended",
+    check: check.name,
+    command: actionText(check) ?? "",
+    outcome: end.type === "refused" ? end.reason : endText(end),
+  });
+  const result = { ...found, action };
+  const output = ended.lastOutput ? action.output : revealed.output(ended.output);
+  return findRepair(check)?.explain?.(result, output) ?? result;
+}
+
+/** Runs the command of `gcheck run -detach`; `undefined` if it outlives the runner. Never rejects. */
+export async function runDetachedCommand(
+  task: Task,
+  probe: Probe,
+): Promise<CheckResult | undefined> {
+  const { pipeline: { detached: runner, prober }, run, check, revealed, index, stopping } = task;
+  const notRun = (outcome: Outcome) => resultOf(check, { outcome, durationMs: 0 });
+  const refusal = runner.refusal(check);
+  if (refusal !== undefined) return notRun({ status: "error", reason: refusal });
+  const start = await prepareCommand(probe, prober);
+  probe.slot.release();
+  if ("status" in start) return notRun(start);
+  const detached = { check, index, found: commandResult(revealed, INTERRUPTED) };
+  try {
+    await run.journal?.actionStarting(check, detached.found);
+    if (stopping.aborted) return notRun({ status: "skipped", reason: abortReason(stopping) });
+    await runner.start(probe.options.batchId, detached, start);
+  } catch (error) {
+    return notRun(revealed.outcome({ status: "error", reason: messageOf(error) }));
+  }
+  const ended = await runner.wait(probe.options.batchId, detached, run.signal);
+  return ended && commandResult(revealed, ended);
+}
+
+/** Operations that the line of the repair does not name follow it in the audit log, one a line. */
+async function recordStart(task: Task, { found, plan }: Intent): Promise<void> {
+  const { pipeline: { owed }, run, check, revealed } = task;
+  const operations = findRepair(check)?.lines ? [] : plan?.operations ?? [];
+  const calls = operations.map((operation) => revealed.output(describeCall(operation)));
+  const command = [actionText(check), ...calls].join("\n");
+  run.audit?.before({ event: "action_started", check: check.name, command });
+  await run.journal?.actionStarting(check, found);
+  await owed.starting(check);
+}
+
+type Start = Intent & { readonly environment: Readonly<Record<string, string>> };
+
+function makeCall(task: Task, plan: RepairPlan | undefined, { hasRun = false } = {}): ShellCall {
+  const { pipeline: { writer = { command: [] } }, run: { sentAtMs }, check, revealed: { real } } =
+    task;
+  if (plan === undefined) return { shell: withForcedReboot(check, real.action!) };
+  const [after, undoes] = [followingAction(real), findRepair(check)?.undoes];
+  return planShell(plan, { after, undoes, hasRun, writer, sentAtMs });
+}
+
+async function runDetached(task: Task, { options }: Probe, { found, plan, environment }: Start) {
+  const { pipeline: { detached: runner }, run, check, revealed, index } = task;
+  const { shell, inputs } = makeCall(task, plan);
+  // A kept file is on the disk with its secrets anyway.
+  const hasSecret = findRepair(check)?.detach === "unasked"
+    ? hasSecretCommand(check)
+    : actionText(revealed.real) !== actionText(check);
+  const command = hasSecret ? WITHOUT_OUTPUT + shell : shell;
+  await runner.start(options.batchId, { check, index, found }, {
+    command,
+    environment,
+    ...inputs && { inputs },
+  });
+  return await runner.wait(options.batchId, { check, index, found }, run.signal);
+}
+
+/** The only operation of a plan may share its call with those of other checks. */
+async function runAttached(
+  task: Task,
+  probe: Probe,
+  { plan, environment }: Start,
+): Promise<EndedAction> {
+  const { pipeline: { host, clock }, run: { signal }, check, share } = task;
+  const startMs = clock.nowMs();
+  const runShell = ({ shell, inputs }: ShellCall) =>
+    host.runShell(shell, {
+      ...inputs && { inputs },
+      id: actionId({ ...probe.options, check: check.name }),
+      environment,
+      timeoutMs: Math.max(1, check.actionTimeoutMs - Math.round(clock.nowMs() - startMs)),
+      outputLimitBytes: ACTION_OUTPUT_MAX_BYTES,
+      keepsLastOutput: true,
+      signal,
+    });
+  const [first, second] = plan?.operations ?? [];
+  let shared: ShellResult | undefined;
+  if (share && first && !second && isProgram(first) && first.operands) {
+    probe.slot.release();
+    shared = await share.run(first, (shell) => runShell({ shell }));
+  }
+  share?.[Symbol.dispose]();
+  const result = shared && !hasSucceeded(shared)
+    ? shared
+    : await runShell(makeCall(task, plan, { hasRun: shared !== undefined }));
+  const output = (result === shared ? "" : shared?.output ?? "") + result.output;
+  return { ...result, output, durationMs: Math.round(clock.nowMs() - startMs) };
+}
+
+/** The result of a command that has run as a repair. */
+function endCommand(task: Task, found: CheckResult, ended: EndedAction): CheckResult {
+  const [{ check, revealed, stopping }, { end }] = [task, ended];
+  const durationMs = found.durationMs + ended.durationMs;
+  if (end.type === "exited") {
+    const text = revealed.output(ended.output);
+    const { output, validateOutput, ...outcome } = findRepair(check)!
+      .endCommand!(check.fields, { status: end.code, text });
+    const refusal = validateOutput !== undefined && { validateOutput };
+    return resultOf(check, { outcome: revealed.outcome(outcome), durationMs, output, ...refusal });
+  }
+  const outcome: Outcome = end.type === "refused"
+    ? stopping.aborted
+      ? { status: "skipped", reason: abortReason(stopping) }
+      : { status: "error", reason: `not changed: ${end.reason}` }
+    : {
+      status: "error",
+      reason: end.type === "timed_out"
+        ? `timed out after ${check.actionTimeoutMs / 1_000} s`
+        : `interrupted after its command had started: ${
+          stopping.aborted ? abortReason(stopping) : endText(end)
+        }`,
+    };
+  return resultOf(check, { outcome: withShortReason(outcome), durationMs });
+}

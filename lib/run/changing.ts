@@ -1,0 +1,157 @@
+/**
+ * The steps of a check that has failed and may change the host: claim, plan, fetch, hold, act and judge.
+ * After a wait it looks again, since another change may have repaired what it found.
+ * @module
+ */
+import { CHECK_TIMEOUT_MS } from "../base/limits.ts";
+import { requireContents } from "../checks/content_access.ts";
+import { messageOf, refusedAction, withShortReason } from "../checks/outcomes.ts";
+import type { Probe } from "../checks/probe.ts";
+import { isProgram, type RepairPlan } from "../checks/repairs/repair.ts";
+import { findRepair } from "../checks/repairs/traits.ts";
+import type { CheckResult } from "../model/check.ts";
+import { pause } from "../runtime/on_abort.ts";
+import { act, endAction } from "./acting.ts";
+import { judge } from "./judging.ts";
+import { renewLists } from "./package_lists.ts";
+import { makePlan } from "./planning.ts";
+import { goesDownWithin, rebootOptions } from "./reboots.ts";
+import { type FailedResult, hasFailed, makeProbe, type Task } from "./task.ts";
+
+/** The pause between two looks at a service that is starting. */
+const START_POLL_MS = 1_000;
+/** A plan for files that is older than this, after a long fetch or a drain, is made again. */
+const PLAN_MAX_AGE_MS = 5_000;
+
+/** What is to be done about a failure, or the result of a check that has nothing to do. */
+type Prepared =
+  | {
+    readonly found: FailedResult;
+    readonly plan?: RepairPlan | undefined;
+    readonly result?: undefined;
+  }
+  | { readonly result: CheckResult };
+
+/** Resolves with the result; with `undefined` if that is left to the next session. Never rejects. */
+export async function change(task: Task, first: FailedResult): Promise<CheckResult | undefined> {
+  const { pipeline: { clock, host }, run, check, claims, stopping } = task;
+  const refusal = await claims.take(first);
+  if (refusal !== undefined) return endAction(task, first, refusedAction(refusal));
+  const probe = makeProbe(task, claims.slot);
+  const plannedAtMs = clock.nowMs();
+  let prepared = await prepare(task, probe, first, claims.hasWaited || !!task.isStarting);
+  if (prepared.result) return prepared.result;
+
+  const hold = () => run.hold?.(check);
+  let held = await claims.begin(hold);
+  const { plan, found: planned } = prepared;
+  const isOld = clock.nowMs() - plannedAtMs > PLAN_MAX_AGE_MS &&
+    plan?.operations.some((each) => !isProgram(each));
+  if (held === undefined && (isOld || plan?.needsNewLists)) {
+    prepared = plan?.needsNewLists
+      ? await planWithNewLists(task, probe, planned)
+      : await prepare(task, probe, planned, true);
+    if (prepared.result) return prepared.result;
+    // The lease must last from now on.
+    held = await hold();
+  }
+  if (held !== undefined) return endHeld(task, prepared.found, held);
+
+  // A check releases its slot while a file system does not answer.
+  await claims.slot.take(stopping);
+  const action = await act(task, probe, prepared);
+  task.share?.[Symbol.dispose]();
+  claims.endAction();
+  if (rebootOptions(check) && !await goesDownWithin(host, check.actionTimeoutMs)) {
+    claims.releaseHost();
+  }
+  return action && await judge(task, probe, endAction(task, prepared.found, action));
+}
+
+/** Looks again if that is asked for, plans, and fetches what the plan needs. */
+async function prepare(
+  task: Task,
+  probe: Probe,
+  first: FailedResult,
+  looksAgain: boolean,
+): Promise<Prepared> {
+  const { claims, stopping } = task;
+  const stopped = () => ({ result: endAction(task, first, refusedAction(claims.notStarted())) });
+  const found = looksAgain ? await lookAfterStart(task, probe) : first;
+  if (found.outcome.status === "skipped") return stopped();
+  if (!hasFailed(found)) return { result: found };
+  const objection = task.isStarting
+    ? "not started: the service is still starting"
+    : await claims.findObjection();
+  if (objection !== undefined) return { result: endHeld(task, found, objection) };
+  const prepared = await planRepair(task, probe, { found });
+  if (prepared.result) return prepared;
+  const why = await fetchContents(task, prepared.plan);
+  if (stopping.aborted) return stopped();
+  if (why === undefined) return prepared;
+  const reason = task.revealed.reason(
+    task.check.action === undefined
+      ? `not started: ${why}`
+      : `cannot repair it: ${why}; ${found.outcome.reason}`,
+  );
+  return { result: { ...found, outcome: withShortReason({ status: "error", reason }) } };
+}
+
+async function planRepair(
+  task: Task,
+  probe: Probe,
+  options: { readonly found: FailedResult; readonly hasNewLists?: boolean },
+): Promise<Prepared> {
+  const { plan, result } = await makePlan(task, probe, options);
+  if (result === undefined) return { found: options.found, plan };
+  return { result: result.action ? endAction(task, result, result.action) : result };
+}
+
+/** Resolves with why the pieces that a plan needs are not there. Meanwhile it needs no slot. */
+async function fetchContents(
+  task: Task,
+  plan: RepairPlan | undefined,
+): Promise<string | undefined> {
+  const { pipeline, claims: { slot }, stopping } = task;
+  const pulls = plan?.operations.flatMap(({ pulls }) => pulls ?? []) ?? [];
+  if (pulls.length > 0) slot.release();
+  try {
+    for (const pull of pulls) await requireContents(pipeline).pull(pull, stopping);
+  } catch (error) {
+    return messageOf(error);
+  }
+  await slot.take(stopping);
+  return undefined;
+}
+
+/** A repository that does not answer need not be that of the package, so its failure only explains. */
+async function planWithNewLists(task: Task, probe: Probe, failed: FailedResult): Promise<Prepared> {
+  const renew = () => renewLists(task.pipeline.host, probe);
+  probe.slot.release();
+  const failure = await (task.share?.renewOnce(renew) ?? renew());
+  await probe.slot.take(task.stopping);
+  const reason = task.revealed.reason(`${failed.outcome.reason}; ${failure?.reason}`);
+  const found = failure ? { ...failed, outcome: { ...failed.outcome, reason } } : failed;
+  const prepared = await planRepair(task, probe, { found, hasNewLists: true });
+  return prepared.result ? prepared : { ...prepared, found: failed };
+}
+
+/** Runs a check; again and again, up to its timeout, while it finds a service starting. */
+async function lookAfterStart(task: Task, probe: Probe): Promise<CheckResult> {
+  const { clock, timers, prober } = task.pipeline;
+  const untilMs = clock.nowMs() + (task.check.timeoutMs ?? CHECK_TIMEOUT_MS);
+  for (;;) {
+    task.isStarting = false;
+    const found = await prober.look(probe);
+    if (!task.isStarting || !hasFailed(found) || clock.nowMs() >= untilMs) return found;
+    probe.slot.release();
+    await pause(START_POLL_MS, timers, task.stopping);
+    await probe.slot.take(task.stopping);
+  }
+}
+
+/** A change that is held is not audited. */
+function endHeld(task: Task, found: CheckResult, why: string): CheckResult {
+  const action = refusedAction(why);
+  return findRepair(task.check)?.endCommand ? endAction(task, found, action) : { ...found, action };
+}

@@ -1,0 +1,213 @@
+/**
+ * All that a change must have to itself. It takes its claims in one step, and in one fixed order:
+ *
+ * 1. its turn among the actions with the same `serial`;
+ * 2. the host, which a reboot needs alone, and the lock of the package manager (`host_changes.ts`);
+ * 3. its repair, which never runs twice at once (`repair_locks.ts`);
+ * 4. its path (`path_locks.ts`);
+ * 5. the queue of its repair, such as that of the accounts;
+ * 6. a slot for actions.
+ * @module
+ */
+import { refusedAction, withShortReason } from "../checks/outcomes.ts";
+import { findKeptPath, findRepair } from "../checks/repairs/traits.ts";
+import { type Slot, Slots } from "../checks/slots.ts";
+import { type Check, type CheckResult, resultOf } from "../model/check.ts";
+import { heldReason } from "../model/held_reason.ts";
+import { abortReason } from "../runtime/on_abort.ts";
+import {
+  type HostChange,
+  HostChanges,
+  type HostChangesOptions,
+  type HostTurn,
+} from "./host_changes.ts";
+import { type PathClaim, PathLocks, type PathLocksOptions } from "./path_locks.ts";
+import { rebootOptions } from "./reboots.ts";
+import { type RepairClaim, RepairLocks } from "./repair_locks.ts";
+import { type SerialPlace, SerialQueues } from "./serial.ts";
+import type { RunContext } from "./types.ts";
+
+/** The locks of one node. */
+export class NodeLocks {
+  readonly serial = new SerialQueues();
+  readonly repairs = new RepairLocks();
+  readonly host: HostChanges;
+  readonly paths: PathLocks;
+  readonly actionSlots: Slots;
+  readonly #queues = new Map<string, Slots>();
+
+  constructor(options: HostChangesOptions & PathLocksOptions & { readonly maxParallel: number }) {
+    this.host = new HostChanges(options);
+    this.paths = new PathLocks(options);
+    this.actionSlots = new Slots({ count: options.maxParallel });
+  }
+
+  /** The queue of the repairs that name it. */
+  queue(name: string): Slots {
+    const queue = this.#queues.get(name) ?? new Slots({ count: 1 });
+    this.#queues.set(name, queue);
+    return queue;
+  }
+}
+
+/** The check that claims, in its run. */
+export interface Claimant {
+  readonly run: RunContext;
+  readonly check: Check;
+  /** Ends its waits. */
+  readonly stopping: AbortSignal;
+  /** Without it, the check only looks, and claims nothing. */
+  readonly mayChange: boolean;
+}
+
+/** The claims of one check. They are made at the start of its run, so that runs have their turns in order. */
+export class TaskClaims implements Disposable {
+  /** For its action, and for its looks once it has its claims. */
+  readonly slot: Slot;
+  readonly #locks: NodeLocks;
+  readonly #run: RunContext;
+  readonly #stopping: AbortSignal;
+  readonly #place: SerialPlace | undefined;
+  readonly #path: PathClaim | undefined;
+  #check: Check;
+  #repair: RepairClaim | undefined;
+  #turn: HostTurn | undefined;
+  #inQueue: Slot | undefined;
+  #hasWaited = false;
+  #wasQueued = false;
+
+  constructor(locks: NodeLocks, { run, check, stopping, mayChange }: Claimant) {
+    this.#locks = locks;
+    this.#run = run;
+    this.#check = check;
+    this.#stopping = stopping;
+    this.slot = locks.actionSlots.slot();
+    const serial = mayChange && check.action !== undefined ? check.serial : undefined;
+    this.#place = serial === undefined ? undefined : locks.serial.enter(serial);
+    const kept = mayChange && !check.skip ? findKeptPath(check) : undefined;
+    this.#path = kept && locks.paths.claim(kept, run);
+  }
+
+  /** After `take`: whether the host may have changed since the check looked. */
+  get hasWaited(): boolean {
+    return this.#hasWaited;
+  }
+
+  /** Sets the check as it is filled in: with the placeholders of its secrets, and with their values. */
+  fill({ check, real }: { readonly check: Check; readonly real: Check }): void {
+    this.#check = check;
+    const kept = this.#path && findKeptPath(real);
+    if (kept) this.#path.moveTo(kept);
+  }
+
+  /** Waits for the earlier batches that keep its path; false if it is stopped. To be called before it looks. */
+  async awaitEarlier(): Promise<boolean> {
+    return await this.#path?.awaitEarlier(this.#stopping) ?? true;
+  }
+
+  /** Notices from now on if the same repair ends. To be called just before it looks. */
+  watch(): void {
+    this.#repair = this.#locks.repairs.claim(this.#check, this.#run);
+  }
+
+  /** Takes all claims for a check that has found this. Resolves with why its action is refused, if it is. */
+  async take(found: CheckResult): Promise<string | undefined> {
+    const [locks, check, stopping] = [this.#locks, this.#check, this.#stopping];
+    if (this.#place?.first === false) {
+      this.#wasQueued = true;
+      this.#run.journal?.keep({
+        ...found,
+        action: refusedAction(this.notStarted("the node went down")),
+      });
+      if (!await this.#place.turn(stopping)) return this.notStarted();
+    }
+    const turn = this.#turn = this.newTurn(found);
+    const blocked = await turn.wait();
+    if (blocked !== undefined) return blocked;
+    const queue = findRepair(check)?.queue;
+    this.#inQueue = queue === undefined ? undefined : locks.queue(queue).slot();
+    // An earlier reboot holds the claim for as long as it waits for the shutdown.
+    const isTaken = (rebootOptions(check)?.force || await this.#repair!.acquire(stopping)) &&
+      await this.#path?.acquire(stopping) !== false &&
+      await this.#inQueue?.take(stopping) !== false;
+    if (!isTaken) return this.notStarted();
+    this.#hasWaited = this.#wasQueued || turn.hasWaited || this.#repair!.isStale ||
+      !!this.#path?.isStale || queue !== undefined || !locks.actionSlots.free;
+    if (!await this.slot.take(stopping)) return this.notStarted();
+    return undefined;
+  }
+
+  /** Why its change must not start although it has its claims: a later batch has set its path. */
+  async findObjection(): Promise<string | undefined> {
+    const later = await this.#path?.findLater();
+    return later && `the batch ${later}, which was sent later, has set this path`;
+  }
+
+  /** Counts as a change of the host from now on, unless `hold` resolves with a reason. */
+  begin(hold: Parameters<HostTurn["take"]>[0]): Promise<string | undefined> {
+    return this.#turn!.take(hold);
+  }
+
+  /** Takes the claims of an action that an earlier session has started, and that runs already. */
+  resume(found: CheckResult): void {
+    const end = this.#locks.host.resume(this.#change(found));
+    this.#turn = { ...this.newTurn(found), release: end };
+    this.watch();
+    void this.#repair!.acquire(this.#stopping);
+    void this.#path?.acquire(this.#stopping);
+  }
+
+  /** Lets the next action of its `serial` and of its queue start. */
+  endAction(): void {
+    this.#inQueue?.release();
+    this.#place?.leave();
+  }
+
+  /** No longer counts as a change of the host. */
+  releaseHost(): void {
+    this.#turn?.release();
+  }
+
+  /** Says that its check has succeeded. */
+  succeeded(): void {
+    this.#path?.succeeded();
+  }
+
+  /** A turn on the host for work without other claims. `found` is absent if the check has not run yet. */
+  newTurn(found?: CheckResult): HostTurn {
+    return this.#locks.host.turn(this.#change(found));
+  }
+
+  /** Why its action has not started; by default, why it was stopped. */
+  notStarted(why: string = abortReason(this.#stopping)): string {
+    const turn = `it was waiting for its turn (serial ${JSON.stringify(this.#check.serial)})`;
+    return this.#wasQueued ? `not started: ${why}; ${turn}` : why;
+  }
+
+  [Symbol.dispose](): void {
+    this.slot.release();
+    this.endAction();
+    this.releaseHost();
+    this.#repair?.[Symbol.dispose]();
+    this.#path?.[Symbol.dispose]();
+  }
+
+  #change(found: CheckResult | undefined): HostChange {
+    const [run, check] = [this.#run, this.#check];
+    const of = run.schedule === undefined ? `batch ${run.id}` : `schedule ${run.schedule}`;
+    const onWait = (what: string | undefined) => {
+      const reason = `waiting for ${what}`;
+      const outcome = withShortReason({ status: "skipped", reason });
+      const result = found === undefined
+        ? resultOf(check, { outcome, durationMs: 0 })
+        : { ...found, action: refusedAction(heldReason(reason)) };
+      run.onWait?.(check, what, result);
+    };
+    return {
+      check,
+      name: `${JSON.stringify(check.name)} of ${of}`,
+      stopping: this.#stopping,
+      onWait,
+    };
+  }
+}

@@ -1,0 +1,148 @@
+/**
+ * The first steps of a check: authorize, and look. They lead to its result, to what a dry run shows of
+ * its change, or to that change.
+ * @module
+ */
+import { validateExpressions } from "../checks/comparison.ts";
+import { errorOutcome, refusedAction, withShortReason } from "../checks/outcomes.ts";
+import type { Probe } from "../checks/probe.ts";
+import { findType } from "../checks/registry.ts";
+import { findRepair, followingAction, installsUpdates } from "../checks/repairs/traits.ts";
+import { type CheckResult, type Outcome, resultOf } from "../model/check.ts";
+import { abortReason } from "../runtime/on_abort.ts";
+import { endAction, runDetachedCommand } from "./acting.ts";
+import { actionRefusal, checkProblem } from "./authorize.ts";
+import { change } from "./changing.ts";
+import { renewLists } from "./package_lists.ts";
+import { makePlan, previewAction } from "./planning.ts";
+import { type Dependencies, unmetCondition } from "./preconditions.ts";
+import type { SharedCalls } from "./shared_calls.ts";
+import { hasFailed, makeProbe, type Task } from "./task.ts";
+import type { Run } from "./types.ts";
+
+/** What the checks of one run share. */
+export interface SharedByRun {
+  readonly mode: Run["mode"];
+  readonly dependencies: Dependencies;
+  readonly calls: SharedCalls;
+}
+
+/** Resolves with the result of a check; with `undefined` if that is left to the next session. Never rejects. */
+export async function decide(task: Task, parts: SharedByRun): Promise<CheckResult | undefined> {
+  const [{ check, claims }, { mode, dependencies, calls }] = [task, parts];
+  const unmet = await findProblem(task) ?? await dependencies.unmet(check);
+  if (unmet !== undefined) return notRun(task, unmet);
+  if (!await claims.awaitEarlier()) return notRun(task, stopped(task));
+  const shares = mode === "repair" && findRepair(check)?.usesPackageManager && !check.detach &&
+    check.serial === undefined;
+  task.share = shares ? calls.enter() : undefined;
+  using slot = task.pipeline.checkSlots.slot();
+  const probe = makeProbe(task, slot);
+  const { found, hasLooked } = await look(task, probe, mode);
+  slot.release();
+  if (!hasLooked || mode === "look" || !mayAct(task)) return found;
+  const refused = findRefusal(task);
+  if (mode === "dry_run") {
+    if (refused !== undefined) return { ...found, action: refusedAction(refused) };
+    return await preview(task, probe, { found, dependencies });
+  }
+  if (!hasFailed(found)) return found;
+  if (refused !== undefined) return endAction(task, found, refusedAction(refused));
+  task.run.onRepair?.(found);
+  return await change(task, found);
+}
+
+/** The outcome of a check that is not valid, or that the node's policy does not allow. */
+async function findProblem({ pipeline, revealed, stopping }: Task): Promise<Outcome | undefined> {
+  const { host, policy } = pipeline;
+  try {
+    await validateExpressions(revealed.real, host, stopping);
+    const reason = await host.pace(() => checkProblem(revealed, policy));
+    return reason === undefined ? undefined : revealed.outcome({ status: "error", reason });
+  } catch (error) {
+    // Every node has the checks of a schedule: one that breaks a parser must not end them all.
+    return revealed.outcome(errorOutcome(error));
+  }
+}
+
+type Looked =
+  | { readonly hasLooked: true; readonly found: CheckResult }
+  /** Its result is final. */
+  | { readonly hasLooked?: undefined; readonly found: CheckResult | undefined };
+
+/** Runs a check after its `only_if`. A command that changes the host counts as a change meanwhile. */
+async function look(task: Task, probe: Probe, mode: Run["mode"]): Promise<Looked> {
+  const { pipeline: { prober, self }, check, claims, stopping } = task;
+  const ended = (outcome: Outcome) => ({ found: notRun(task, outcome) });
+  const isChange = mode === "repair" && !check.isOutputUnasked &&
+    findType(check)?.changesHost?.(check.fields);
+  using turn = isChange ? claims.newTurn() : undefined;
+  const blocked = turn && await turn.take();
+  if (blocked !== undefined) return ended({ status: "skipped", reason: blocked });
+  if (!await probe.slot.take(stopping)) return ended(stopped(task));
+  const excluded = await unmetCondition(probe, prober, self);
+  if (excluded !== undefined) return ended(excluded);
+  if (turn && check.detach && check.action === undefined) {
+    return { found: await runDetachedCommand(task, probe) };
+  }
+  if (mode === "repair" && mayAct(task)) claims.watch();
+  if (mode !== "look" && mayAct(task) && installsUpdates(check)) {
+    const failure = await renewListsFirst(task, probe);
+    if (failure !== undefined) return ended(failure);
+    if (!await probe.slot.take(stopping)) return ended(stopped(task));
+  }
+  task.hasRunCommand = false;
+  const found = await prober.look(probe);
+  if (found.outcome.status !== "skipped" || !task.hasRunCommand) return { hasLooked: true, found };
+  const reason = `interrupted after its command had started: ${found.outcome.reason}`;
+  return { found: { ...found, outcome: { status: "error", reason } } };
+}
+
+/** Resolves with the outcome of a check that has no new lists: by the old ones, it must not pass. */
+async function renewListsFirst(task: Task, probe: Probe): Promise<Outcome | undefined> {
+  probe.slot.release();
+  using turn = task.claims.newTurn();
+  const refusal = findRefusal(task);
+  const reason = refusal === undefined
+    ? await turn.wait()
+    : `cannot renew the lists of packages: ${refusal}`;
+  if (reason === undefined) return await renewLists(task.pipeline.host, probe);
+  return withShortReason({ status: task.stopping.aborted ? "skipped" : "error", reason });
+}
+
+/** The result of a dry run: what would be done after the changes before it. */
+async function preview(
+  task: Task,
+  probe: Probe,
+  { found, dependencies }: { readonly found: CheckResult; readonly dependencies: Dependencies },
+): Promise<CheckResult> {
+  const { check } = task;
+  if (!hasFailed(found) || check.action === undefined) return found;
+  const before = dependencies.foresee(check);
+  task.outlook = before.outlook;
+  const { plan, result } = await makePlan(task, probe, { found });
+  if (result !== undefined) return result;
+  dependencies.wouldChange(check.name, {
+    outlook: { ...task.outlook, isOpen: task.outlook.isOpen || !plan || !!followingAction(check) },
+    assumed: plan ? before.assumed : [...before.assumed, check.name],
+  });
+  return { ...found, action: previewAction(task, plan, before.assumed) };
+}
+
+function mayAct({ check }: Task): boolean {
+  return check.action !== undefined || findRepair(check)?.endCommand !== undefined;
+}
+
+/** Why the action of a check may not start. A command has had its permission before it looked. */
+function findRefusal({ pipeline: { policy, detached }, run, check }: Task): string | undefined {
+  if (check.action === undefined) return undefined;
+  return actionRefusal(check, policy) ?? run.refusal ?? detached.refusal(check);
+}
+
+function stopped({ stopping }: Task): Outcome {
+  return { status: "skipped", reason: abortReason(stopping) };
+}
+
+function notRun({ check }: Task, outcome: Outcome): CheckResult {
+  return resultOf(check, { outcome, durationMs: 0 });
+}

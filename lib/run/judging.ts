@@ -1,0 +1,116 @@
+/**
+ * The last steps of a check: judge, which looks again to see whether its action has helped, and report.
+ *
+ * An action may take its host down. So if the daemon stops before the check is found repaired, or the
+ * machine is shutting down, the next session judges it, after the boot.
+ * @module
+ */
+import { withShortReason } from "../checks/outcomes.ts";
+import type { Probe } from "../checks/probe.ts";
+import {
+  actionText,
+  findRepair,
+  followingAction,
+  installsUpdates,
+  isRechecked,
+} from "../checks/repairs/traits.ts";
+import { type CheckResult, isFailure, isSettled } from "../model/check.ts";
+import { pause } from "../runtime/on_abort.ts";
+import { goesDownWithin } from "./reboots.ts";
+import { recheck } from "./recheck.ts";
+import { hasSucceeded, isClosed, type Task } from "./task.ts";
+
+/** The signal of a run that nothing cancels. */
+const NEVER: AbortSignal = new AbortController().signal;
+
+/** Resolves with the result after an action; with `undefined` if it is left to the next session. */
+export async function judge(
+  task: Task,
+  probe: Probe,
+  acted: CheckResult,
+): Promise<CheckResult | undefined> {
+  const { run: { journal }, check, stopping, hasRebooted } = task;
+  const { boot, host, timers } = task.pipeline;
+  if (!check.recheckMs || acted.action?.end.type === "refused") return acted;
+  const { outcome, action } = acted;
+  const isProven = findRepair(check)?.provesItself && !followingAction(check) && !hasRebooted;
+  if (isProven && action && hasSucceeded(action) && isFailure(outcome)) {
+    return { ...acted, outcome: { status: "repaired", reason: outcome.reason } };
+  }
+  const isDetached = task.pipeline.detached.runs(check);
+  if (!isDetached) journal?.actionEnded?.(check, acted);
+  const mayHaveHelped = isRechecked(check, acted.action, hasRebooted);
+  const result = mayHaveHelped ? await lookUntilRepaired(task, probe, acted) : acted;
+  probe.slot.release();
+  if (!isDetached && !journal?.actionEnded) return result;
+  // A reboot command returns before the daemon is stopped, and the check may pass meanwhile.
+  const goesDown = boot && !hasRebooted && !installsUpdates(check) &&
+    await goesDownWithin(host, check.actionTimeoutMs);
+  if (goesDown && !stopping.aborted) await pause(check.actionTimeoutMs, timers, stopping);
+  const isOpen = result.outcome.status !== "repaired" && (mayHaveHelped || journal?.resumesAll);
+  return (goesDown || isOpen) && isClosed(task) ? undefined : result;
+}
+
+/** Runs the check at once, and then, without the slot of `probe`, until it passes or its time is over. */
+async function lookUntilRepaired(
+  task: Task,
+  probe: Probe,
+  acted: CheckResult,
+): Promise<CheckResult> {
+  const { run, check, stopping } = task;
+  const { outcome: failure } = acted;
+  if (!isFailure(failure)) return acted;
+  // A node that stops waits for running actions, so only a cancellation ends these checks.
+  const cancelled = run.signal ?? NEVER;
+  let measured: Pick<CheckResult, "performance"> = {};
+  let notes: string | undefined;
+  const lookOnce = async (slot: Probe["slot"], followsAction = false) => {
+    const { outcome, performance, output } = await task.pipeline.prober.find({
+      ...probe,
+      options: { ...probe.options, followsAction },
+      slot,
+      stopping: cancelled,
+    });
+    if (performance !== undefined) measured = { performance };
+    if (findRepair(check)?.addsNotes && isSettled(outcome)) notes = output?.text;
+    return outcome.status === "skipped" ? undefined : outcome;
+  };
+  const { clock, timers } = task.pipeline;
+  const sinceMs = clock.nowMs();
+  const found = await lookOnce(probe.slot, true);
+  probe.slot.release();
+  const look = async () => {
+    using slot = task.pipeline.checkSlots.slot();
+    return await slot.take(cancelled) ? await lookOnce(slot) : undefined;
+  };
+  const periodMs = check.recheckMs ?? 0;
+  const outcome = await recheck({
+    clock,
+    timers,
+    periodMs,
+    sinceMs,
+    failure,
+    found,
+    look,
+    stopping,
+  });
+  const text = [acted.output?.text, notes].filter(Boolean).join("\n");
+  const noted = notes && { output: { droppedBytes: 0, ...acted.output, text } };
+  return { ...acted, ...measured, ...noted, outcome: withShortReason(outcome) };
+}
+
+/** Audits a recheck, and passes a result to the journal and to the caller. Returns it. */
+export function report({ run, check, hasRebooted }: Task, result: CheckResult): CheckResult {
+  if (isRechecked(check, result.action, hasRebooted)) {
+    const { status, reason } = result.outcome;
+    run.audit?.after({
+      event: "recheck_ended",
+      check: check.name,
+      command: actionText(check) ?? "",
+      outcome: status === "pass" || status === "repaired" ? status : `${status}: ${reason}`,
+    });
+  }
+  run.journal?.keep(result);
+  run.onResult?.(result);
+  return result;
+}

@@ -1,0 +1,84 @@
+/**
+ * The step "plan": asks the repair of a check what it would do, and shows that in a dry run.
+ * @module
+ */
+import { REASON_MAX_BYTES } from "../base/limits.ts";
+import { utf8Length } from "../base/utf8.ts";
+import type { CheckType } from "../checks/check_type.ts";
+import { plannedAction, refusedAction, withShortReason } from "../checks/outcomes.ts";
+import type { Probe } from "../checks/probe.ts";
+import { foresee, PRESENT } from "../checks/repairs/outlook.ts";
+import { describePlan } from "../checks/repairs/plan_text.ts";
+import { type RepairPlan, RepairRefusal } from "../checks/repairs/repair.ts";
+import { actionText, findRepair, followingAction } from "../checks/repairs/traits.ts";
+import type { ActionResult, CheckResult } from "../model/check.ts";
+import type { Task } from "./task.ts";
+
+/** The plan, which an action without a repair lacks; or the result of a check that cannot be repaired. */
+export type Planned =
+  | { readonly plan?: RepairPlan; readonly result?: undefined }
+  | { readonly plan?: undefined; readonly result: CheckResult };
+
+/** Plans the repair of a check that has just found this, with the check's timeout and view. Never rejects. */
+export async function makePlan(
+  task: Task,
+  probe: Probe,
+  { found, hasNewLists = false }: { readonly found: CheckResult; readonly hasNewLists?: boolean },
+): Promise<Planned> {
+  const { pipeline: { prober, owed }, check, seen, outlook } = task;
+  const repair = findRepair(check);
+  if (repair === undefined) return {};
+  // A further look would audit a command again. One that has an output has ended.
+  if (repair.endCommand) {
+    return found.output ? { result: found } : { plan: repair.plan(check.fields, seen) };
+  }
+  let plan: RepairPlan | undefined;
+  const look: CheckType["probe"] = async (fields, context) => {
+    try {
+      plan = repair.plan(fields, await repair.look(fields, { ...context, seen, hasNewLists }));
+      const after = await foresee(plan, context, {
+        before: outlook ?? PRESENT,
+        isDryRun: !!outlook,
+      });
+      if (outlook) task.outlook = after;
+      if (plan.operations.length > 0 || owed.has(check)) return { status: "pass" };
+      return { status: "fail", reason: "the repair has no step for this" };
+    } catch (error) {
+      if (error instanceof RepairRefusal) return { status: "fail", reason: error.message };
+      throw error;
+    }
+  };
+  const { status, reason } = await prober.outcome({
+    ...probe,
+    type: { ...probe.type, probe: look },
+  });
+  if (status === "pass") return { plan: plan! };
+  if (status !== "error") return { result: { ...found, action: refusedAction(reason) } };
+  const whole = `${found.outcome.reason}; cannot repair it: ${reason}`;
+  return { result: { ...found, outcome: withShortReason({ status, reason: whole }) } };
+}
+
+/**
+ * What a dry run reports of an action. `assumed` names the checks before it whose shell actions have to
+ * help. Words that are too long for a reason are also its output.
+ */
+export function previewAction(
+  { check, revealed }: Task,
+  plan: RepairPlan | undefined,
+  assumed: readonly string[],
+): ActionResult {
+  const command = revealed.reason(actionText(check) ?? "");
+  if (plan === undefined && assumed.length === 0) return plannedAction(command);
+  const names = assumed.map((name) => JSON.stringify(name)).join(" and ");
+  const words =
+    describePlan(plan ?? { operations: [] }, plan ? followingAction(check) : check.action) +
+    (names &&
+      ` (if the ${
+        assumed.length === 1 ? `action of ${names} helps` : `actions of ${names} help`
+      })`);
+  const action = plannedAction(command, revealed.reason(words));
+  if (plan?.details) return revealed.action({ ...action, output: plan.details });
+  if (plan === undefined || utf8Length(words) <= REASON_MAX_BYTES) return action;
+  const output = plan.operations.flatMap(({ words }) => words ?? []).join("\n");
+  return revealed.action({ ...action, output });
+}

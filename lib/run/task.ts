@@ -1,0 +1,143 @@
+/**
+ * A check on its way through the pipeline, and the parts of its node that the steps share.
+ * @module
+ */
+import { HostError } from "../base/errors.ts";
+import type { ContentAccess } from "../checks/content_access.ts";
+import type { Probe, Prober } from "../checks/probe.ts";
+import type { Outlook } from "../checks/repairs/outlook.ts";
+import type { WriterAccess } from "../checks/repairs/plan_text.ts";
+import type { Revealed } from "../checks/secrets/secrets.ts";
+import type { Slots } from "../checks/slots.ts";
+import {
+  type ActionResult,
+  type Check,
+  type CheckResult,
+  type Failure,
+  isFailure,
+  isSettled,
+} from "../model/check.ts";
+import type { TargetedMember } from "../model/target.ts";
+import type { DetachedActions, Host, ReadSecrets } from "../runtime/host.ts";
+import type { Records } from "../runtime/records.ts";
+import type { Clock, Timers } from "../runtime/runtime.ts";
+import type { ActionPolicy } from "./authorize.ts";
+import type { CheckMemories } from "./check_memories.ts";
+import type { TaskClaims } from "./claims.ts";
+import type { DetachedRunner } from "./detached.ts";
+import type { ListMembers } from "./file_templates.ts";
+import type { OwedActions } from "./owed_actions.ts";
+import { type BootView, typeOf } from "./reboots.ts";
+import type { CallShare } from "./shared_calls.ts";
+import type { Run, RunContext } from "./types.ts";
+
+/** Options of a `Runner`. */
+export interface RunnerOptions {
+  readonly host: Host;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** Maximum number of checks that run at once over all runs, and of actions; at least 1. */
+  readonly maxParallel: number;
+  /** Runs detached actions; without it they are refused. */
+  readonly detached?: DetachedActions | undefined;
+  /** Keeps which actions are owed after repairs; absent without a daemon, as are the next three. */
+  readonly owedActions?: Records;
+  readonly memories?: CheckMemories;
+  readonly boot?: BootView;
+  readonly writer?: WriterAccess;
+  /** Reads the files of `{{secrets.NAME}}`, and never rejects. Default: there are none. */
+  readonly readSecrets?: ReadSecrets | undefined;
+  /** Absent without a daemon. */
+  readonly listMembers?: ListMembers;
+  /** Default: all check types and actions are allowed. */
+  readonly policy?: ActionPolicy;
+  /** This node as targets see it; absent without a daemon. */
+  readonly self?: () => TargetedMember;
+  readonly contents?: ContentAccess | undefined;
+  /** As in `ProberOptions`. */
+  readonly ownPaths?: (() => readonly string[]) | undefined;
+}
+
+/** What all tasks of a node share. */
+export interface RunnerParts extends Omit<RunnerOptions, "detached"> {
+  readonly prober: Prober;
+  /** Checks have a limit of their own, so that actions that hang delay none. */
+  readonly checkSlots: Slots;
+  readonly owed: OwedActions;
+  readonly detached: DetachedRunner;
+  /** Aborts when the runner is closed. */
+  readonly closing: AbortSignal;
+}
+
+/** One check of one run. */
+export interface Task {
+  readonly pipeline: RunnerParts;
+  readonly run: RunContext & Pick<Run, "hold" | "onRepair">;
+  /** With the placeholders of its secrets. */
+  readonly check: Check;
+  readonly revealed: Revealed;
+  /** The position of the check in its run, from 0. */
+  readonly index: number;
+  readonly claims: TaskClaims;
+  /** Aborts if the run is cancelled or the runner is closed. */
+  readonly stopping: AbortSignal;
+  /** As in `ProbeContext`. */
+  readonly precedesRestart?: boolean;
+  readonly keptPaths?: () => readonly string[];
+  /** Whether its action was started in an earlier boot. */
+  readonly hasRebooted?: boolean;
+  /** In a dry run: what the checks before it would have done, and after its plan also itself. */
+  outlook?: Outlook;
+  /** Its part in the calls that the repairs of its run share. */
+  share?: CallShare | undefined;
+  /** Whether the check has started a command. */
+  hasRunCommand?: boolean;
+  /** Whether the check has found a service in the middle of its start. */
+  isStarting?: boolean;
+  /** What the check has passed to the environment of its action. */
+  variables?: Readonly<Record<string, string>>;
+  /** What its last look has seen, for its plan. */
+  seen?: unknown;
+}
+
+/** The result of a check that needs its repair or its action. */
+export type FailedResult = CheckResult & { readonly outcome: Failure };
+
+/** Whether a check needs its repair or its action. */
+export function hasFailed(result: CheckResult): result is FailedResult {
+  return isFailure(result.outcome) && !isSettled(result.outcome);
+}
+
+/** Whether an action has exited with 0. */
+export function hasSucceeded({ end }: Pick<ActionResult, "end">): boolean {
+  return end.type === "exited" && end.code === 0;
+}
+
+/** Whether the runner was closed, and the run was not cancelled before that. */
+export function isClosed({ pipeline: { closing }, stopping }: Task): boolean {
+  return closing.aborted && stopping.reason === closing.reason;
+}
+
+/** The check of a task, which must have no `checkProblem`, for the prober. */
+export function makeProbe(task: Task, slot: Probe["slot"]): Probe {
+  const { pipeline: { self, memories, owed, boot }, run, check, revealed, stopping } = task;
+  const options = {
+    node: self?.().name ?? "",
+    batchId: run.id ?? "",
+    origin: run.origin,
+    memory: memories?.forCheck(run.schedule, check.name),
+    revealed,
+    beforeCommand(command: string) {
+      if (run.refusal !== undefined) throw new HostError(run.refusal);
+      run.audit?.before({ event: "command_started", check: check.name, command });
+      task.hasRunCommand = true;
+    },
+    onStarting: () => void (task.isStarting = true),
+    precedesRestart: task.precedesRestart,
+    keptPaths: task.keptPaths,
+    passToAction: (variables: Task["variables"]) => void (task.variables = variables),
+    keepSeen: (seen: unknown) => void (task.seen = seen),
+  };
+  const type = owed.guard(check, typeOf(check, { boot, hasRebooted: task.hasRebooted })!);
+  return { check, type, stopping, slot, options };
+}

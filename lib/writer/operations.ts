@@ -1,0 +1,125 @@
+/**
+ * The operations on files, and the order in which a daemon passes them to the writer. An order is JSON.
+ * After an upgrade the program that reads it is newer than the daemon, so a field keeps its meaning.
+ * @module
+ */
+
+/** How the line begins with which the writer reports that `validate` has refused a file. */
+export const NOT_VALID = "not written: validate exited with ";
+/** The mode of a new file if its operation has none. */
+export const NEW_FILE_MODE = 0o644;
+/** How the name of a directory begins in which files wait for their rename. */
+export const STAGED_PREFIX = ".gcheck-staged.";
+
+/** A mode and an owner. What is absent stays as it is. */
+export interface Attributes {
+  readonly mode?: number | undefined;
+  /** A name or an id, as is `group`. The account may be made by an earlier step. */
+  readonly owner?: string | undefined;
+  readonly group?: string | undefined;
+  /** In place of `group`: the user whose primary group it is. */
+  readonly groupOf?: string | undefined;
+}
+
+/** Where an operation works. */
+export interface OperationPath {
+  /** Absolute. */
+  readonly path: string;
+  /** A directory at the start of the path, below which no link is followed at all. */
+  readonly below?: string | undefined;
+  /** Whether a link at the end of the path is followed. */
+  readonly follow?: boolean | undefined;
+  /** Whether missing parents are made, with the mode 0755 and the owner of the directory above. */
+  readonly createsParents?: boolean | undefined;
+}
+
+/** The bytes of a file. */
+export type FileContent =
+  | { readonly base64: string }
+  /** Digests of pieces in the store. */
+  | { readonly pieces: readonly string[] }
+  /** The present lines without some, and with others. A text has one character for each byte. */
+  | { readonly dropped: readonly string[]; readonly added: readonly string[] };
+
+/** Replaces or creates a regular file in one step. */
+export interface WriteOperation extends OperationPath {
+  readonly kind: "write";
+  readonly content: FileContent;
+  readonly set?: Attributes | undefined;
+  /** For a file that does not exist yet, unless `set` says otherwise. The default mode is 0644. */
+  readonly ifNew?: Attributes | undefined;
+  /** For an edit: the SHA-256 of the bytes that were edited. A file that has changed since stays. */
+  readonly edited?: string | undefined;
+  /** A shell command that must accept the new file. */
+  readonly validate?: string | undefined;
+  /** Whether the words of that command are left out. */
+  readonly isSecret?: boolean | undefined;
+  /** The line to print afterwards. */
+  readonly report?: string | undefined;
+}
+
+/** A path in a folder that is to go. */
+export interface ExtraPath {
+  readonly path: string;
+  readonly isDirectory: boolean;
+}
+
+/** How a folder differs from a list. A folder that is to go comes after what is in it. */
+export interface FolderChanges {
+  /** The positions in the list of the entries to write, ascending. */
+  readonly positions: readonly number[];
+  /** What has to go before these can be written. */
+  readonly inTheWay: readonly ExtraPath[];
+  readonly extra: readonly ExtraPath[];
+}
+
+/** Makes a folder equal to a list. */
+export interface FolderOperation extends OperationPath, FolderChanges {
+  readonly kind: "folder";
+  /** Where the path led when the folder was compared. */
+  readonly realPath: string;
+  /** The pieces of the list. */
+  readonly parts: readonly string[];
+  /** Without a mode. */
+  readonly set: Attributes;
+  /** Whether the top keeps its owner. It always keeps its mode. */
+  readonly keepsTop: boolean;
+  /** The lines to print afterwards. */
+  readonly report: string;
+}
+
+/** One change of the files of a host. */
+export type FileOperation =
+  | WriteOperation
+  | FolderOperation
+  /** Leaves an existing directory alone. The default mode is 0755. */
+  | OperationPath & { readonly kind: "directory"; readonly ifNew?: Attributes | undefined }
+  /** Replaces an earlier link in one step. */
+  | OperationPath & { readonly kind: "link"; readonly target: string }
+  | OperationPath & { readonly kind: "attributes"; readonly set: Attributes }
+  /** A file, a link or an empty directory. */
+  | OperationPath & { readonly kind: "remove" };
+
+/** A step of an order. The first that fails ends the order. */
+export type OrderStep =
+  | FileOperation
+  | { readonly kind: "print"; readonly line: string }
+  /** With `undoes`, a failure puts back the files that the order has replaced or created by `write`. */
+  | { readonly kind: "shell"; readonly command: string; readonly undoes?: boolean }
+  /** Removes what writers that were killed have left behind. */
+  | { readonly kind: "sweep" };
+
+/** Where a writer finds the files of its daemon. Both are absent without a state directory. */
+export interface WriterFolders {
+  /** The directory of the pieces. */
+  readonly store?: string | undefined;
+  /** The directory of the writers' records. */
+  readonly records?: string | undefined;
+}
+
+/** All that one process of the writer does. */
+export interface WriterOrder extends WriterFolders {
+  readonly steps: readonly OrderStep[];
+  /** When the change was sent, in Unix milliseconds: the time of the written files. Default: now. */
+  readonly sentAtMs?: number | undefined;
+}

@@ -1,0 +1,93 @@
+/**
+ * Stages files: makes each whole, with its owner, mode, ACL and label, where nobody else can read it.
+ * One rename then puts it in place.
+ * @module
+ */
+import { useOnce } from "../base/disposal.ts";
+import { HostError } from "../base/errors.ts";
+import { joinEntryPath } from "../model/content.ts";
+import type { OpenEntry, Ownership } from "../runtime/folders.ts";
+import { copyExtended, LABEL } from "./extended_attributes.ts";
+import { STAGED_PREFIX } from "./operations.ts";
+import type { Directory, Workplace } from "./workplace.ts";
+
+/** A file or a link to stage. Without an owner, it gets that of what it replaces. */
+export interface EntryToStage {
+  readonly name: string;
+  readonly owner: Ownership;
+  /** What it replaces, if that is of the same type. */
+  readonly old?: OpenEntry | undefined;
+  /** Its label, if it is new. */
+  readonly label?: Uint8Array | undefined;
+}
+
+/** A file to stage. */
+export interface FileToStage extends EntryToStage {
+  readonly chunks: Iterable<Uint8Array>;
+  readonly mode: number;
+  /** In Unix milliseconds. Default: now. */
+  readonly modifiedMs?: number | undefined;
+}
+
+/** The name of a writer's stage in any directory. */
+export function stageName({ system }: Workplace): string {
+  return STAGED_PREFIX + system.token;
+}
+
+/** The path of a writer's stage in a directory. */
+export function stagePath(directory: string, place: Workplace): string {
+  return joinEntryPath(directory, stageName(place));
+}
+
+/**
+ * Opens the stage of a directory: a directory in it that only the writer's user can enter. What is made
+ * there inherits the same group and ACL as beside it. Raises `HostError`.
+ */
+export function openStage({ entry, path }: Directory, place: Workplace): OpenEntry {
+  entry.createDirectory(stageName(place), 0o700);
+  const stage = place.openMadeDirectory(entry, stageName(place));
+  // A file system without modes shows 0755.
+  if (stage !== undefined && (stage.status.mode & 0o022) === 0) return stage;
+  throw new HostError(`${stagePath(path, place)} was replaced`);
+}
+
+/** Writes a file into a stage, and returns it. Raises `HostError`. */
+export function stageFile(stage: OpenEntry, staged: FileToStage): OpenEntry {
+  const { name, chunks, mode, modifiedMs, old } = staged;
+  const file = stage.createFile(name);
+  try {
+    for (const chunk of chunks) file.write(chunk);
+    adopt(file, staged);
+    if (old !== undefined) copyExtended(old.readExtended(), file);
+    // After the owner, which clears the set-ID bits, and after the ACL, whose mask it sets.
+    file.setMode(mode);
+    if (modifiedMs !== undefined) file.setTime(modifiedMs);
+    return file;
+  } catch (error) {
+    file[Symbol.dispose]();
+    throw error;
+  }
+}
+
+/** Makes a link in a stage. Raises `HostError`. */
+export function stageLink(stage: OpenEntry, staged: EntryToStage, target: string): void {
+  stage.createLink(staged.name, target);
+  useOnce(stage.open(staged.name)!, (link) => adopt(link, staged));
+}
+
+/** Gives a new entry its owner and its label. Raises `HostError`. */
+export function adopt(entry: OpenEntry, { owner, old, label }: Omit<EntryToStage, "name">): void {
+  const { userId = old?.status.userId, groupId = old?.status.groupId } = owner;
+  entry.setOwner({ userId, groupId });
+  if (label !== undefined) entry.setExtended(LABEL, label);
+}
+
+/** Runs a change of a path, whose errors get that path. Raises `HostError`. */
+export function changing<T>(path: string, change: () => T): T {
+  try {
+    return change();
+  } catch (cause) {
+    if (!(cause instanceof HostError)) throw cause;
+    throw new HostError(`cannot change ${path}: ${cause.message}`, { cause });
+  }
+}

@@ -1,0 +1,163 @@
+/**
+ * The host as the operations of one order see it: places, accounts, labels, and the store of pieces.
+ * @module
+ */
+import { useOnce } from "../base/disposal.ts";
+import { HostError } from "../base/errors.ts";
+import { encodeUtf8 } from "../base/utf8.ts";
+import { PIECE_BYTES } from "../model/content.ts";
+import type { OpenEntry, Ownership, WriterSystem } from "../runtime/folders.ts";
+import type { FileType } from "../runtime/host.ts";
+import { LABEL } from "./extended_attributes.ts";
+import { findMissingParent, type PathWalker, walkPath } from "./links.ts";
+import type { Attributes, OperationPath, WriterOrder } from "./operations.ts";
+import { TOOL_ENVIRONMENT } from "./tools.ts";
+
+/** The words of `matchpathcon -m`. */
+const LABELLED_TYPES: Partial<Record<FileType, string>> = { directory: "dir", symlink: "lnk_file" };
+
+/** An open directory. */
+export interface Directory {
+  /** Absolute, and without links. */
+  readonly path: string;
+  readonly entry: OpenEntry;
+}
+
+/** A name in an open directory. */
+export interface ReachedName {
+  readonly directory: Directory;
+  readonly name: string;
+  /** Absolute, and without links. */
+  readonly path: string;
+  /** What had the name when it was reached. */
+  readonly entry: OpenEntry | undefined;
+}
+
+/** Reaches places and answers questions for the writer. The methods reject with `HostError`. */
+export class Workplace {
+  readonly system: WriterSystem;
+  readonly order: WriterOrder;
+  readonly #walker: PathWalker<OpenEntry>;
+  readonly #buffer = new Uint8Array(PIECE_BYTES);
+  #store: Directory | undefined;
+
+  constructor(system: WriterSystem, order: WriterOrder) {
+    this.system = system;
+    this.order = order;
+    this.#walker = {
+      root: system.root,
+      open: (directory, name) => directory.open(name),
+      isTrusted: (id) => id === 0 || id === system.userId,
+      listGroups: async (id) =>
+        (await this.#ask('id -G -- "$1"', String(id)))?.split(" ").map(Number) ?? [],
+    };
+  }
+
+  /** Opens the directory of a destination, which must exist, and what is at the destination. */
+  async reach({ path, createsParents, ...options }: OperationPath): Promise<ReachedName> {
+    const createParent = async (directory: OpenEntry, name: string) => {
+      const { userId, groupId } = directory.status;
+      directory.createDirectory(name, 0o755);
+      if (await this.#walker.isTrusted(userId)) return;
+      const made = this.openMadeDirectory(directory, name);
+      if (made) useOnce(made, () => made.setOwner({ userId, groupId }));
+    };
+    const { follow, below } = options;
+    const how = { follow, below, ...createsParents && { createParent } };
+    const place = await walkPath(path, this.#walker, how);
+    const missing = findMissingParent(place);
+    if (missing !== undefined) throw new HostError(`the directory ${missing} does not exist`);
+    const { path: above, entry } = place.parent ?? place;
+    return { ...place, name: place.name || ".", directory: { path: above, entry: entry! } };
+  }
+
+  /** Opens a directory; undefined if it does not exist and is not to be created. */
+  async openDirectory(path: string, { creates = false } = {}): Promise<Directory | undefined> {
+    const place = await walkPath(path, this.#walker, { follow: true });
+    if (place.entry?.status.type === "directory") return { path: place.path, entry: place.entry };
+    if (!creates || place.parent?.entry === undefined) return undefined;
+    place.parent.entry.createDirectory(place.name, 0o700);
+    return await this.openDirectory(path);
+  }
+
+  /** Opens a directory that was just created; undefined if another user has put one in its place. */
+  openMadeDirectory(directory: OpenEntry, name: string): OpenEntry | undefined {
+    const made = directory.open(name);
+    const { type, userId } = made?.status ?? {};
+    if (type === "directory" && userId === this.system.userId) return made;
+    made?.[Symbol.dispose]();
+    return undefined;
+  }
+
+  /** Refuses a file that another user could have given this name, to have it read or changed. */
+  async requireOwnName({ entry, directory, path }: ReachedName): Promise<void> {
+    const status = entry?.status;
+    if (status === undefined || status.type === "directory" || status.links === 1) return;
+    // Also in a sticky directory, anybody can make a hard link.
+    const { userId, mode } = directory.entry.status;
+    if (await this.#walker.isTrusted(userId) && (mode & 0o022) === 0) return;
+    throw new HostError(`${path} is a hard link that another user could have planted`);
+  }
+
+  /** The ids of an owner and a group. */
+  async findIds({ owner, group, groupOf }: Attributes): Promise<Ownership> {
+    const find = async (kind: string, script: string, name: string | undefined) => {
+      if (name === undefined) return undefined;
+      const id = /^\d+$/.test(name) ? name : await this.#ask(script, name);
+      if (!id) throw new HostError(`no such ${kind}: ${name}`);
+      return Number(id);
+    };
+    return {
+      userId: await find("user", 'id -u -- "$1"', owner),
+      groupId: groupOf === undefined
+        ? await find("group", 'getent group -- "$1" | cut -d: -f3', group)
+        : await find("user", 'id -g -- "$1"', groupOf),
+    };
+  }
+
+  /**
+   * The SELinux labels that the host's policy has for new entries below a directory, by path. Without one,
+   * an entry keeps the label that it inherits.
+   */
+  async findLabels(
+    { entry }: Directory,
+    type: FileType,
+    paths: readonly string[],
+  ): Promise<ReadonlyMap<string, Uint8Array>> {
+    if (paths.length === 0 || !entry.readExtended().has(LABEL)) return new Map();
+    const { output } = await this.system.ask(
+      `${TOOL_ENVIRONMENT}; xargs -0 matchpathcon -n -m "$1"`,
+      { args: [LABELLED_TYPES[type] ?? "file"], input: paths.join("\0") },
+    );
+    const labels = output.split("\n").slice(0, -1);
+    if (labels.length !== paths.length) return new Map();
+    return new Map(
+      labels.flatMap((label, index) =>
+        label.includes(":") ? [[paths[index]!, encodeUtf8(`${label}\0`)] as const] : []
+      ),
+    );
+  }
+
+  /** Returns a function that reads a piece, unverified. Its result is valid until its next call. */
+  async openStore(): Promise<(digest: string) => Uint8Array> {
+    const store = this.#store ??= await this.openDirectory(this.order.store!);
+    let last: { readonly digest: string; readonly bytes: Uint8Array } | undefined;
+    // The files of a pack come one after the other.
+    return (digest) => {
+      if (last?.digest === digest) return last.bytes;
+      using piece = store?.entry.open(digest);
+      if (piece === undefined) {
+        throw new HostError("a piece has left the store of this node; try again");
+      }
+      last = { digest, bytes: piece.readAt(0, this.#buffer) };
+      return last.bytes;
+    };
+  }
+
+  async #ask(script: string, name: string): Promise<string | undefined> {
+    const { status, output } = await this.system.ask(`${TOOL_ENVIRONMENT}; ${script}`, {
+      args: [name],
+    });
+    return status === 0 ? output.trim() : undefined;
+  }
+}

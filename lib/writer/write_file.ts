@@ -1,0 +1,189 @@
+/**
+ * The operation `write`: stages a file, lets `validate` look at it, and renames it.
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import { createHash } from "node:crypto";
+import { useOnce } from "../base/disposal.ts";
+import { HostError } from "../base/errors.ts";
+import { truncateUtf8 } from "../base/utf8.ts";
+import { digestOfPiece, joinEntryPath, PIECE_BYTES } from "../model/content.ts";
+import type { OpenEntry } from "../runtime/folders.ts";
+import { describeLoss } from "./extended_attributes.ts";
+import { type Leftovers, removeWithFiles } from "./leftovers.ts";
+import { NEW_FILE_MODE, NOT_VALID, STAGED_PREFIX, type WriteOperation } from "./operations.ts";
+import {
+  changing,
+  type FileToStage,
+  openStage,
+  stageFile,
+  stageName,
+  stagePath,
+} from "./staging.ts";
+import type { ReachedName, Workplace } from "./workplace.ts";
+
+/** Why a piece is not used. */
+export const DAMAGED_PIECE = "a piece in the store of this node is damaged; try again";
+
+const NAME_MAX_BYTES = 255;
+const WORDS_MAX_BYTES = 1_000;
+const VALIDATE = 'cd / && GOSSIPCHECK_FILE=$1 exec /bin/sh -c "$2" </dev/null 2>&1';
+
+/** What a write needs of its writer. */
+export interface WriteContext {
+  readonly place: Workplace;
+  readonly leftovers: Leftovers;
+  /** If present, the write adds a function that undoes it. */
+  readonly undoSteps?: (() => void)[] | undefined;
+}
+
+/** Writes a file. Resolves with what it has lost, if anything. Rejects with `HostError`. */
+export async function writeFile(
+  operation: WriteOperation,
+  context: WriteContext,
+): Promise<string | undefined> {
+  const { place, leftovers, undoSteps } = context;
+  const slot = await place.reach(operation);
+  const { directory, name, path, entry: old } = slot;
+  const staged = await describeStaged(operation, slot, place);
+  await leftovers.add([stagePath(directory.path, place)]);
+  using stage = changing(path, () => openStage(directory, place));
+  using file = changing(path, () => stageFile(stage, staged));
+  if (operation.validate !== undefined) {
+    await validate(operation, { slot, stage, staged, digest: digestOfFile(file) }, context);
+  }
+  changing(path, () => file.sync());
+  using present = directory.entry.open(name);
+  if (operation.edited !== undefined && digestOfFile(present) !== operation.edited) {
+    throw new HostError(`not written: another program has changed ${path} meanwhile; try again`);
+  }
+  const loss = old && describeLoss(path, old.readExtended());
+  if (undoSteps) undoSteps.push(await keepOld({ ...slot, entry: present }, context));
+  changing(path, () => {
+    stage.rename(name, directory.entry, name);
+    if (stage.names().length === 0) directory.entry.remove(stageName(place), true);
+    directory.entry.sync();
+  });
+  return loss;
+}
+
+async function describeStaged(
+  operation: WriteOperation,
+  slot: ReachedName,
+  place: Workplace,
+): Promise<FileToStage> {
+  const { content, set = {}, ifNew = {}, edited } = operation;
+  const { directory, name, path, entry: old } = slot;
+  const status = old?.status;
+  if (status?.type === "symlink") {
+    throw new HostError(`${path} is a symbolic link to ${status.linkTarget}: name that file`);
+  }
+  if (status && status.type !== "file") throw new HostError(`${path} is not a regular file`);
+  if (edited !== undefined || "added" in content) await place.requireOwnName(slot);
+  const [owner, first] = [await place.findIds(set), await place.findIds(old ? {} : ifNew)];
+  const { sentAtMs = 0 } = place.order;
+  return {
+    name,
+    old,
+    chunks: await readContent(operation, old, place),
+    owner: { userId: owner.userId ?? first.userId, groupId: owner.groupId ?? first.groupId },
+    mode: set.mode ?? status?.mode ?? ifNew.mode ?? NEW_FILE_MODE,
+    label: (await place.findLabels(directory, "file", old ? [] : [path])).get(path),
+    // A template gives new contents for one sending, and programs notice them only by a later time.
+    modifiedMs: sentAtMs > (status?.modifiedMs ?? 0) ? sentAtMs : undefined,
+  };
+}
+
+/** The bytes of the file. They can be read several times. */
+async function readContent(
+  { content }: WriteOperation,
+  old: OpenEntry | undefined,
+  place: Workplace,
+): Promise<Iterable<Uint8Array>> {
+  if ("base64" in content) return [Uint8Array.fromBase64(content.base64)];
+  if ("added" in content) {
+    const bytes = old?.readAt(0, new Uint8Array(old.status.sizeBytes)) ?? [];
+    const lines = Buffer.from(bytes).toString("latin1").split("\n");
+    if (lines.at(-1) === "") lines.pop();
+    const kept = lines.filter((line) => !content.dropped.includes(line));
+    const all = [...kept, ...new Set(content.added).difference(new Set(kept))];
+    return [Buffer.from(all.map((line) => `${line}\n`).join(""), "latin1")];
+  }
+  const readPiece = await place.openStore();
+  return {
+    *[Symbol.iterator]() {
+      for (const digest of content.pieces) {
+        const piece = readPiece(digest);
+        if (digestOfPiece(piece) !== digest) throw new HostError(DAMAGED_PIECE);
+        yield piece;
+      }
+    },
+  };
+}
+
+/**
+ * The command gets a copy beside the destination, where relative includes work. That has the permissions
+ * of the file to come, since the command may run as the service's user, and a name that ends as its own.
+ */
+async function validate(
+  { validate: command, isSecret }: WriteOperation,
+  file: { slot: ReachedName; stage: OpenEntry; staged: FileToStage; digest: string },
+  { place, leftovers }: WriteContext,
+): Promise<void> {
+  const { slot: { directory, name, path }, stage, staged, digest } = file;
+  const whole = `.gcheck-copy.${place.system.token.slice(0, 6)}-${name}`;
+  const trial = truncateUtf8(whole, NAME_MAX_BYTES).text;
+  const trialPath = joinEntryPath(directory.path, trial);
+  await leftovers.add([trialPath]);
+  changing(path, () => {
+    stageFile(stage, { ...staged, name: trial })[Symbol.dispose]();
+    stage.rename(trial, directory.entry, trial);
+  });
+  const { status, output } = await place.system.ask(VALIDATE, { args: [trialPath, command!] });
+  const tested = directory.entry.open(trial);
+  const isEdited = !tested || useOnce(tested, digestOfFile) !== digest;
+  removeWithFiles(directory.entry, trial, place.system.userId);
+  if (status !== 0) {
+    const words = isSecret ? "" : output.trimEnd().replace(/[\n\t ]+/g, " ");
+    const { text } = truncateUtf8(words, WORDS_MAX_BYTES);
+    throw new HostError(`${NOT_VALID}${status}${text && `: ${text}`}`);
+  }
+  if (isEdited) {
+    throw new HostError(`${NOT_VALID}0, but it has changed the file, which it may only read`);
+  }
+}
+
+/**
+ * Keeps what is in a slot, and returns the function that puts it back. It is kept in the daemon's state if
+ * that is on the same file system, so that a service which reads a whole directory does not find it.
+ */
+async function keepOld(
+  { directory, name, path, entry }: ReachedName,
+  { place, leftovers, undoSteps }: WriteContext,
+): Promise<() => void> {
+  if (entry === undefined) return () => changing(path, () => directory.entry.remove(name, false));
+  const kept = `${STAGED_PREFIX}${place.system.token}.${undoSteps!.length}`;
+  const { directory: state } = leftovers;
+  if (state) await leftovers.add([joinEntryPath(state.path, kept)]);
+  const keeper = changing(path, () => {
+    if (state && directory.entry.addName(name, state.entry, kept)) return state.entry;
+    const stage = openStage(directory, place);
+    if (!directory.entry.addName(name, stage, kept)) directory.entry.rename(name, stage, kept);
+    return stage;
+  });
+  return () =>
+    changing(path, () => {
+      keeper.rename(kept, directory.entry, name);
+      directory.entry.sync();
+    });
+}
+
+/** The SHA-256 of a regular file; empty for anything else. */
+function digestOfFile(file: OpenEntry | undefined): string {
+  if (file?.status.type !== "file") return "";
+  const [hash, buffer] = [createHash("sha256"), new Uint8Array(PIECE_BYTES)];
+  for (let at = 0, part; (part = file.readAt(at, buffer)).length > 0; at += part.length) {
+    hash.update(part);
+  }
+  return hash.digest("hex");
+}

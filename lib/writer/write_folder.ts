@@ -1,0 +1,276 @@
+/**
+ * The operation `folder`.
+ *
+ * All files are first staged and made durable. Then the new ones are renamed, then the replaced ones, and
+ * last the extra ones are removed. So a full disk leaves the old files, and a new page never names a file
+ * that is not there yet. Each directory is opened from the one above it, so no link is followed.
+ * @module
+ */
+import { concat } from "@std/bytes";
+import { HostError } from "../base/errors.ts";
+import {
+  digestOfPiece,
+  type FileEntry,
+  joinEntryPath,
+  type ListEntry,
+  listFilePieces,
+  pickEntries,
+  splitEntryPath,
+} from "../model/content.ts";
+import type { OpenEntry, Ownership } from "../runtime/folders.ts";
+import { describeLoss } from "./extended_attributes.ts";
+import { type Leftovers, removeWithFiles } from "./leftovers.ts";
+import type { ExtraPath, FolderOperation } from "./operations.ts";
+import {
+  adopt,
+  changing,
+  openStage,
+  stageFile,
+  stageLink,
+  stageName,
+  stagePath,
+} from "./staging.ts";
+import type { Directory, ReachedName, Workplace } from "./workplace.ts";
+import { DAMAGED_PIECE, type WriteContext } from "./write_file.ts";
+
+/** More files than this are made durable together with their whole file system, which is faster. */
+const SYNCED_SINGLY_MAX = 32;
+/** What the owner of a directory needs to change it. */
+const OWNER_ACCESS = 0o700;
+
+/** Writes a folder. Resolves with what its files have lost. Rejects with `HostError`. */
+export async function writeFolder(
+  operation: FolderOperation,
+  { place, leftovers }: WriteContext,
+): Promise<string[]> {
+  const top = await place.reach(operation);
+  if (top.path !== operation.realPath) {
+    throw new HostError(`${operation.path} leads to another folder than just now; try again`);
+  }
+  const readPiece = await place.openStore();
+  const list = concat(operation.parts.map((digest) => {
+    const part = readPiece(digest).slice();
+    if (digestOfPiece(part) === digest) return part;
+    throw new HostError(DAMAGED_PIECE);
+  }));
+  const entries = pickEntries(list, operation.positions);
+  const labels = new Map<string, Uint8Array>();
+  for (const [type, same] of Map.groupBy(entries, ({ type }) => type)) {
+    const paths = same.map(({ path }) => joinEntryPath(top.path, path));
+    for (const [path, label] of await place.findLabels(top.directory, type, paths)) {
+      labels.set(path, label);
+    }
+  }
+  const owner = await place.findIds(operation.set);
+  const leaves = entries.filter(({ type }) => type !== "directory");
+  const folders = [...new Set(leaves.map(({ path }) => splitEntryPath(path).folder))];
+  await leftovers.add(folders.map((each) => stagePath(joinEntryPath(top.path, each), place)));
+  const parts = { operation, top, place, leftovers, readPiece, owner, labels };
+  return new FolderWriter(parts).write(entries);
+}
+
+interface FolderWriterParts {
+  readonly operation: FolderOperation;
+  readonly top: ReachedName;
+  readonly place: Workplace;
+  readonly leftovers: Leftovers;
+  readonly readPiece: (digest: string) => Uint8Array;
+  readonly owner: Ownership;
+  /** For new entries, by absolute path. */
+  readonly labels: ReadonlyMap<string, Uint8Array>;
+}
+
+/** A directory of the folder that is open, with its stage once that is needed. */
+interface OpenFolder extends Directory {
+  readonly name: string;
+  stage?: OpenEntry;
+}
+
+class FolderWriter {
+  readonly #parts: FolderWriterParts;
+  readonly #syncsSingly: boolean;
+  /** The directories from the top down to the one that was used last. */
+  readonly #open: OpenFolder[] = [];
+  /** The directories that are read-only in the end, and are not meanwhile: their modes by path. */
+  readonly #finalModes = new Map<string, number>();
+  /** The directories that have a stage, and all whose names have changed. */
+  readonly #staged = new Set<string>();
+  readonly #changed = new Set<string>();
+  readonly #losses: string[] = [];
+
+  constructor(parts: FolderWriterParts) {
+    const { positions, extra } = parts.operation;
+    this.#parts = parts;
+    this.#syncsSingly = positions.length + extra.length <= SYNCED_SINGLY_MAX;
+  }
+
+  write(entries: readonly ListEntry[]): string[] {
+    try {
+      this.#install(entries);
+    } finally {
+      this.#tidy();
+    }
+    if (!this.#syncsSingly) this.#syncAll();
+    else for (const folder of this.#changed) this.#in(folder, ({ entry }) => entry.sync());
+    this.#closeFrom(0);
+    return this.#losses;
+  }
+
+  #install(entries: readonly ListEntry[]): void {
+    const { inTheWay, extra } = this.#parts.operation;
+    // A directory that gives way to a file stays until that file is staged.
+    const leaves = new Set(entries.flatMap(({ type, path }) => type === "directory" ? [] : path));
+    const givesWay = ({ path }: ExtraPath) =>
+      path.split("/").some((_, index, names) => leaves.has(names.slice(0, index + 1).join("/")));
+    for (const each of inTheWay) if (!givesWay(each)) this.#remove(each);
+    const [added, replaced]: [string[], string[]] = [[], []];
+    for (const entry of entries) {
+      if (entry.type === "directory") this.#makeDirectory(entry.path, entry.mode);
+      else (this.#stage(entry) ? replaced : added).push(entry.path);
+    }
+    if (!this.#syncsSingly) this.#syncAll();
+    const place = (path: string) =>
+      this.#at(path, (folder, name) => this.#stageOf(folder).rename(name, folder.entry, name));
+    added.forEach(place);
+    for (const each of inTheWay) if (givesWay(each)) this.#remove(each);
+    replaced.forEach(place);
+    for (const each of extra) this.#remove(each);
+  }
+
+  /** Removes the stages, and then makes directories read-only, the inner ones first. */
+  #tidy(): void {
+    const { place, leftovers } = this.#parts;
+    for (const folder of this.#staged) {
+      this.#in(folder, ({ entry, path }) => {
+        removeWithFiles(entry, stageName(place), place.system.userId);
+        leftovers.forget(stagePath(path, place));
+      });
+    }
+    for (const [folder, mode] of [...this.#finalModes].sort(([a], [b]) => b.length - a.length)) {
+      this.#in(folder, ({ entry }) => entry.setMode(mode));
+    }
+  }
+
+  #makeDirectory(path: string, mode: number): void {
+    const { top, owner, labels, operation: { keepsTop } } = this.#parts;
+    const make = ({ entry: parent }: Directory, name: string) => {
+      using old = parent.open(name);
+      if (old === undefined) parent.createDirectory(name, OWNER_ACCESS);
+      const { entry, path: whole } = this.#enter(path);
+      const isKeptTop = path === "" && old !== undefined;
+      if (isKeptTop) return entry.setOwner(keepsTop ? {} : owner);
+      adopt(entry, { owner, label: old ? undefined : labels.get(whole) });
+      entry.setMode(mode | OWNER_ACCESS);
+      requireAttributes(entry, owner, mode | OWNER_ACCESS);
+      if ((mode & OWNER_ACCESS) === OWNER_ACCESS) this.#finalModes.delete(path);
+      else this.#finalModes.set(path, mode);
+    };
+    if (path !== "") return this.#at(path, make);
+    changing(top.path, () => {
+      make(top.directory, top.name);
+      top.directory.entry.sync();
+    });
+  }
+
+  /** Stages a file or a link. Returns whether something is in its place. */
+  #stage(entry: ListEntry & { readonly type: "file" | "symlink" }): boolean {
+    const { owner, labels, place } = this.#parts;
+    return this.#at(entry.path, (folder, name) => {
+      using present = folder.entry.open(name);
+      const old = present?.status.type === entry.type ? present : undefined;
+      const path = joinEntryPath(folder.path, name);
+      const staged = { name, owner, old, label: old ? undefined : labels.get(path) };
+      this.#staged.add(splitEntryPath(entry.path).folder);
+      const stage = this.#stageOf(folder);
+      if (entry.type === "symlink") stageLink(stage, staged, entry.target);
+      else {
+        const [{ mode }, chunks, modifiedMs] = [entry, this.#read(entry), place.order.sentAtMs];
+        using file = stageFile(stage, { ...staged, chunks, mode, modifiedMs });
+        if (old !== undefined) {
+          this.#losses.push(...[describeLoss(path, old.readExtended()) ?? []].flat());
+        }
+        requireAttributes(file, owner, mode);
+        if (this.#syncsSingly) file.sync();
+      }
+      return present !== undefined;
+    });
+  }
+
+  *#read(entry: FileEntry): Generator<Uint8Array> {
+    const { pack, size, digests } = entry;
+    for (const [index, digest] of listFilePieces(entry).entries()) {
+      const piece = this.#parts.readPiece(digest);
+      const bytes = pack ? piece.subarray(pack.offset, pack.offset + size) : piece;
+      if (digestOfPiece(bytes) !== digests[index]) throw new HostError(DAMAGED_PIECE);
+      yield bytes;
+    }
+  }
+
+  #remove({ path, isDirectory }: ExtraPath): void {
+    this.#at(path, ({ entry }, name) => entry.remove(name, isDirectory));
+    this.#finalModes.delete(path);
+    this.#changed.delete(path);
+  }
+
+  #syncAll(): void {
+    this.#in("", ({ entry }) => entry.sync(true));
+  }
+
+  #stageOf(folder: OpenFolder): OpenEntry {
+    return folder.stage ??= openStage(folder, this.#parts.place);
+  }
+
+  /** Calls back with the directory of an entry that is to change, and with the entry's name. */
+  #at<T>(path: string, change: (folder: OpenFolder, name: string) => T): T {
+    const { folder, name } = splitEntryPath(path);
+    return changing(joinEntryPath(this.#parts.top.path, path), () => {
+      const open = this.#enter(folder);
+      if (!this.#changed.has(folder)) this.#unlock(folder, open.entry);
+      this.#changed.add(folder);
+      return change(open, name);
+    });
+  }
+
+  #in(folder: string, use: (folder: OpenFolder) => void): void {
+    changing(joinEntryPath(this.#parts.top.path, folder), () => use(this.#enter(folder)));
+  }
+
+  /** Only root can change a read-only directory as it is. */
+  #unlock(folder: string, entry: OpenEntry): void {
+    const [{ mode, userId }, self] = [entry.status, this.#parts.place.system.userId];
+    if (self === 0 || userId !== self || (mode & OWNER_ACCESS) === OWNER_ACCESS) return;
+    entry.setMode(mode | OWNER_ACCESS);
+    this.#finalModes.set(folder, mode);
+  }
+
+  #enter(folder: string): OpenFolder {
+    const { top } = this.#parts;
+    const names = folder === "" ? [top.name] : [top.name, ...folder.split("/")];
+    const differing = this.#open.findIndex(({ name }, depth) => name !== names[depth]);
+    if (differing !== -1) this.#closeFrom(differing);
+    for (const name of names.slice(this.#open.length)) {
+      const above = this.#open.at(-1) ?? top.directory;
+      const entry = above.entry.open(name);
+      if (entry?.status.type !== "directory") {
+        entry?.[Symbol.dispose]();
+        throw new HostError("a directory on its path was replaced");
+      }
+      this.#open.push({ name, entry, path: joinEntryPath(above.path, name) });
+    }
+    return this.#open.at(-1)!;
+  }
+
+  #closeFrom(depth: number): void {
+    for (const { entry, stage } of this.#open.splice(depth)) {
+      entry[Symbol.dispose]();
+      stage?.[Symbol.dispose]();
+    }
+  }
+}
+
+/** No second comparison follows the writer, and some file systems ignore modes and owners. */
+function requireAttributes({ status }: OpenEntry, owner: Ownership, mode: number): void {
+  const { userId = status.userId, groupId = status.groupId } = owner;
+  if (status.mode === mode && status.userId === userId && status.groupId === groupId) return;
+  throw new HostError(`its file system has not taken the mode ${mode.toString(8)} or the owner`);
+}

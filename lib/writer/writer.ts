@@ -1,0 +1,144 @@
+/**
+ * The writer: does all operations on the files of a host, for `copy` and for every repair.
+ *
+ * It is a process of its own, so a disk that hangs holds up nothing else, and a detached repair outlives
+ * its daemon. It works through descriptors, by the rule of `links.ts`.
+ * @module
+ */
+import { HostError } from "../base/errors.ts";
+import { printable } from "../base/printable.ts";
+import type { WriterSystem } from "../runtime/folders.ts";
+import { describeLoss } from "./extended_attributes.ts";
+import { Leftovers, sweep } from "./leftovers.ts";
+import type { FileOperation, OrderStep, WriterOrder } from "./operations.ts";
+import { adopt, changing, openStage, stageLink, stagePath } from "./staging.ts";
+import { Workplace } from "./workplace.ts";
+import { type WriteContext, writeFile } from "./write_file.ts";
+import { writeFolder } from "./write_folder.ts";
+
+/** A report names this many files that have lost a capability. */
+const LOSSES_MAX = 5;
+
+type Of<Kind> = Extract<FileOperation, { readonly kind: Kind }>;
+
+/** Carries out an order, and resolves with the exit status. Rejects with `HostError`. */
+export async function carryOut(order: WriterOrder, system: WriterSystem): Promise<number> {
+  const place = new Workplace(system, order);
+  const mayUndo = order.steps.some((step) => step.kind === "shell" && step.undoes);
+  const context = { place, leftovers: new Leftovers(place), undoSteps: mayUndo ? [] : undefined };
+  try {
+    for (const step of order.steps) {
+      const status = await takeStep(step, context);
+      if (status) return status;
+    }
+    return 0;
+  } finally {
+    await context.leftovers.clear();
+  }
+}
+
+/** Resolves with the exit status of a shell command. */
+async function takeStep(step: OrderStep, context: WriteContext): Promise<number | void> {
+  const { place } = context;
+  const report = (line: string | undefined, losses: readonly (string | undefined)[]) => {
+    const lost = losses.filter((each) => each !== undefined).map(printable);
+    const more = lost.length > LOSSES_MAX && `${lost.length - LOSSES_MAX} more have lost theirs`;
+    const whole = [line, ...lost.slice(0, LOSSES_MAX), more].filter(Boolean).join("; ");
+    if (whole !== "") place.system.print(whole);
+  };
+  switch (step.kind) {
+    case "write":
+      return report(step.report, [await writeFile(step, context)]);
+    case "folder":
+      return report(step.report, await writeFolder(step, context));
+    case "directory":
+      return await makeDirectory(step, place);
+    case "link":
+      return await makeLink(step, context);
+    case "attributes":
+      return report(undefined, [await setAttributes(step, place)]);
+    case "remove":
+      return await remove(step, place);
+    case "print":
+      return place.system.print(step.line);
+    case "shell":
+      return await runShell(step, context);
+    case "sweep":
+      return await sweep(place);
+    default:
+      throw new HostError(`the installed program is older than the daemon: restart the daemon`);
+  }
+}
+
+async function runShell(
+  { command, undoes }: Extract<OrderStep, { readonly kind: "shell" }>,
+  { place: { system }, undoSteps = [] }: WriteContext,
+): Promise<number> {
+  const { status, isStopped } = await system.run(command);
+  // An action that was cut short has not refused the file. It stays owed.
+  if (status === 0 || !undoes || isStopped) return status;
+  for (const undo of undoSteps.toReversed()) undo();
+  system.print("the action has failed, so the write was undone");
+  return status;
+}
+
+async function makeDirectory(operation: Of<"directory">, place: Workplace): Promise<void> {
+  const { directory, name, path, entry } = await place.reach(operation);
+  const { ifNew = {} } = operation;
+  if (entry?.status.type === "directory") return;
+  if (entry !== undefined) {
+    throw new HostError(`${path} is a ${entry.status.type}, not a directory`);
+  }
+  const owner = await place.findIds(ifNew);
+  const label = (await place.findLabels(directory, "directory", [path])).get(path);
+  changing(path, () => {
+    directory.entry.createDirectory(name, ifNew.mode ?? 0o755);
+    using made = place.openMadeDirectory(directory.entry, name);
+    if (made !== undefined) adopt(made, { owner, label });
+    directory.entry.sync();
+  });
+}
+
+async function makeLink(operation: Of<"link">, { place, leftovers }: WriteContext): Promise<void> {
+  const { directory, name, path, entry } = await place.reach(operation);
+  if (entry && entry.status.type !== "symlink") throw new HostError(`${path} is not a link`);
+  const label = (await place.findLabels(directory, "symlink", [path])).get(path);
+  await leftovers.add([stagePath(directory.path, place)]);
+  changing(path, () => {
+    using stage = openStage(directory, place);
+    stageLink(stage, { name, owner: {}, label }, operation.target);
+    stage.rename(name, directory.entry, name);
+    directory.entry.sync();
+  });
+}
+
+/** Resolves with what the file has lost: a new owner clears its capabilities. */
+async function setAttributes(
+  operation: Of<"attributes">,
+  place: Workplace,
+): Promise<string | undefined> {
+  const [owner, { mode }] = [await place.findIds(operation.set), operation.set];
+  const slot = await place.reach(operation);
+  const { entry, path } = slot;
+  if (entry === undefined) throw new HostError(`${path} does not exist`);
+  const { type, userId, groupId } = entry.status;
+  if (type === "symlink" && mode !== undefined) {
+    throw new HostError(`${path} is a link, which has no mode`);
+  }
+  await place.requireOwnName(slot);
+  const isOwned = (owner.userId ?? userId) === userId && (owner.groupId ?? groupId) === groupId;
+  return changing(path, () => {
+    const loss = isOwned ? undefined : describeLoss(path, entry.readExtended());
+    if (!isOwned) entry.setOwner(owner);
+    if (mode !== undefined) entry.setMode(mode);
+    return loss;
+  });
+}
+
+async function remove(operation: Of<"remove">, place: Workplace): Promise<void> {
+  const { directory, name, path, entry } = await place.reach(operation);
+  changing(path, () => {
+    directory.entry.remove(name, entry?.status.type === "directory");
+    directory.entry.sync();
+  });
+}
