@@ -7,7 +7,7 @@ import { UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import type { FieldValue } from "../../model/check.ts";
 import { DEFAULT_KEY } from "../../model/member_values.ts";
-import { type SourceNode, valueOf, type Written } from "../files/source.ts";
+import { asWritten, type SourceNode, valueOf, type Written } from "../files/source.ts";
 import type { Expansion } from "./expansion.ts";
 import { hasBraces } from "./fill.ts";
 import { NO_VARIABLES, type Scope, type ScopeVariables, type Variables } from "./names.ts";
@@ -27,8 +27,7 @@ export class VariableLayers {
   readonly #defaults: ScopeVariables;
   readonly #user: ScopeVariables;
   readonly #parameters: ScopeVariables;
-  /** What `{{vars.NAME}}` stands for. */
-  readonly variables: ScopeVariables;
+  #variables: ScopeVariables | undefined;
 
   constructor(
     user: ScopeVariables,
@@ -40,7 +39,11 @@ export class VariableLayers {
     this.#defaults = defaults;
     this.#user = user;
     this.#parameters = parameters;
-    this.variables = overlay(overlay(defaults, user), parameters);
+  }
+
+  /** What `{{vars.NAME}}` stands for. */
+  get variables(): ScopeVariables {
+    return this.#variables ??= overlay(overlay(this.#defaults, this.#user), this.#parameters);
   }
 
   /** The layers of a file that is included with this `with`, for one item of its `for`. */
@@ -54,28 +57,40 @@ export class VariableLayers {
   }
 
   /** The layers with the `defaults` of a file. A default can name those before it. */
-  withDefaults({ children = [] }: SourceNode, reader: ValueReader): VariableLayers {
+  withDefaults(node: SourceNode, reader: ValueReader): VariableLayers {
+    const { children = [] } = node;
     const given = overlay(this.#user, this.#parameters);
-    const isSection = (property: SourceNode) => SECTION_KEY.test(nameOf(property));
+    const { literal = [], filled = [], section = [] } = Object.groupBy(children, (property) => {
+      if (SECTION_KEY.test(nameOf(property))) return "section";
+      return needsFilling(property) ? "filled" : "literal";
+    });
     // Each variable gets its plain value, and then those of its sections wherever these stand.
+    const own = filled.map((each) => [nameOf(each), each] as const);
+    const sections = section.flatMap(splitSection);
+    const names = new Set(own.map(([name]) => name));
     const parts = [
-      ...children.filter((each) => !isSection(each)).map((each) => [nameOf(each), each] as const),
-      ...children.filter(isSection).flatMap(splitSection),
+      ...sections.filter(([name]) => !names.has(name)),
+      ...own.flatMap((part) => [part, ...sections.filter(([name]) => name === part[0])]),
     ];
-    let defaults = this.#defaults;
-    for (const [name, property] of [...Map.groupBy(parts, ([name]) => name).values()].flat()) {
+    const literals = asWritten({ ...node, children: literal }) as Written<Variables>;
+    let defaults = node.type === "object" ? overlay(this.#defaults, literals) : this.#defaults;
+    for (const [name, property] of parts) {
       if (Object.hasOwn(given.value, name)) continue;
-      const variables = hasBraces(valueOf(property.children![1]!))
-        ? overlay(defaults, given)
-        : NO_VARIABLES;
+      const variables = needsFilling(property) ? overlay(defaults, given) : NO_VARIABLES;
       defaults = overlay(defaults, readProperty(property, { variables }, reader));
     }
-    return new VariableLayers(this.#user, { defaults, parameters: this.#parameters });
+    const layers = new VariableLayers(this.#user, { defaults, parameters: this.#parameters });
+    layers.#variables = overlay(defaults, given);
+    return layers;
   }
 }
 
 function nameOf({ children: [key] = [] }: SourceNode): string {
   return String(key?.value);
+}
+
+function needsFilling({ children: [, value] = [] }: SourceNode): boolean {
+  return value !== undefined && hasBraces(valueOf(value));
 }
 
 /** Each variable of a section by its name, as a section of its own. */
@@ -142,10 +157,12 @@ function overlay(lower: ScopeVariables, upper: ScopeVariables): ScopeVariables {
   if (lower === NO_VARIABLES) return upper;
   if (upper === NO_VARIABLES) return lower;
   const merged = (below: Variables, above: Variables) => {
+    const isShared = (key: string) => Object.hasOwn(above, key) && SECTION_KEY.test(key);
+    if (!Object.keys(below).some(isShared)) return mergeVariables([below, above]);
     const entries = Object.entries(below).map(([given, value]) => {
       // With another spelling, a section that both have stays two, each in its place.
       let key = given;
-      if (SECTION_KEY.test(key) && Object.hasOwn(above, key)) {
+      if (isShared(key)) {
         while (Object.hasOwn(above, key) || Object.hasOwn(below, key)) key += " ";
       }
       return [key, value];

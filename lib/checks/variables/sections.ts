@@ -29,7 +29,7 @@ export interface VariableSection {
 export const SECTION_KEY: RegExp = /^(target|member) +(\S.*)$/;
 
 function isSection(entry: [string, FieldValue]): entry is [string, Values] {
-  return SECTION_KEY.test(entry[0]) && isObject(entry[1]);
+  return isObject(entry[1]) && SECTION_KEY.test(entry[0]);
 }
 
 /** Merges the variables of several sources. A later plain value replaces those of earlier sections too. */
