@@ -30,7 +30,7 @@ const [GROUP_FILES, GROUP_BYTES] = [2_000, 4 * 1024 * 1024];
 const GROUP_MIN_FILES = 8;
 
 /** The files of a member as one transfer may read them. The calls reject with `OwnFileError` for a file of the daemon. */
-export interface FetchedFiles {
+export interface ReadableFiles {
   hostFor(path: string): ReadableHost;
   /** As `Host.fileStatus`, and the path without links if `readSmallFiles` may read it. */
   locate(
@@ -53,7 +53,7 @@ interface ListedEntry extends Listed {
 
 /** One reading of several files. It has the interface of `FileReader`. */
 export class ArchiveReader {
-  readonly #files: FetchedFiles;
+  readonly #files: ReadableFiles;
   readonly #wanted: WantedFile;
   readonly #call: HostCall;
   readonly #isExcluded: (path: string) => boolean;
@@ -75,7 +75,7 @@ export class ArchiveReader {
 
   /** Lists the files; `undefined` if nothing matches. Rejects with `HostError`. */
   static async open(
-    files: FetchedFiles,
+    files: ReadableFiles,
     wanted: WantedFile,
     call: HostCall,
   ): Promise<ArchiveReader | undefined> {
@@ -87,7 +87,7 @@ export class ArchiveReader {
   }
 
   /** Made by `open`. */
-  constructor(files: FetchedFiles, wanted: WantedFile, call: HostCall) {
+  constructor(files: ReadableFiles, wanted: WantedFile, call: HostCall) {
     this.#files = files;
     this.#wanted = wanted;
     this.#call = call;

@@ -13,7 +13,7 @@ import type { Host } from "../runtime/host.ts";
 import { readRecord, type Records } from "../runtime/records.ts";
 import type { Clock } from "../runtime/runtime.ts";
 import type { Trust } from "../trust/trust.ts";
-import type { FetchedFiles } from "./archive_reader.ts";
+import type { ReadableFiles } from "./archive_reader.ts";
 
 /** Options of `FetchAccess`. */
 export interface FetchAccessOptions {
@@ -55,7 +55,7 @@ export class FetchAccess {
   }
 
   /** The files for one transfer. */
-  startReading(): FetchedFiles {
+  startReading(): ReadableFiles {
     const { trust, host, ownPaths, clock, readSmallFiles } = this.#options;
     const confinement = new Confinement(host, ownPaths, clock);
     const confined = confinement.hostFor(["/"]);
