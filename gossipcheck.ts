@@ -6,13 +6,16 @@
  */
 import process from "node:process";
 import configuration from "./deno.json" with { type: "json" };
-import { calledProgram } from "./lib/base/called_program.ts";
+import { calledProgram, WRITE_FILES } from "./lib/base/called_program.ts";
 import { keepPermissions } from "./lib/deno/startup/permissions.ts";
 
 const { program, args } = calledProgram(process.argv0, Deno.args);
 const { [program]: needed, gossipcheck: granted } = configuration.permissions;
 keepPermissions(needed, { granted });
-if (program === "gossipcheckd") {
+if (args[0] === WRITE_FILES) {
+  const { runWriter } = await import("./writer.ts");
+  await runWriter();
+} else if (program === "gossipcheckd") {
   // SIGHUP would end the program while it loads. No reload is lost: nothing has been read yet.
   Deno.addSignalListener("SIGHUP", () => {});
   const { runDaemon } = await import("./main.ts");

@@ -305,22 +305,19 @@ async function main(args: readonly string[], output: LogOutput): Promise<void> {
   await output.close(LOG_GRACE_MS);
 }
 
-/** Runs the writer on the order in stdin, and exits with its status. */
-async function runWriter(argument: string): Promise<never> {
-  const { runWriterProcess } = await import("./lib/deno/storage/writer_process.ts");
-  const { carryOut } = await import("./lib/writer/writer.ts");
-  return await runWriterProcess(async (input, system) => {
-    if (argument === WRITE_FILES) return await carryOut(JSON.parse(input), system);
-    const { translateFolderOrder } = await import("./lib/content/folders/write_order.ts");
-    const { makeFolderReader } = await import("./lib/deno/storage/folder_reader.ts");
-    return await carryOut(translateFolderOrder(input, makeFolderReader()), system);
-  });
+/** Runs the writer, on an order of this release or of the one before. */
+async function runAsWriter(argument: string): Promise<never> {
+  const { runWriter } = await import("./writer.ts");
+  if (argument === WRITE_FILES) return await runWriter();
+  const { translateFolderOrder } = await import("./lib/content/folders/write_order.ts");
+  const { makeFolderReader } = await import("./lib/deno/storage/folder_reader.ts");
+  return await runWriter((input) => translateFolderOrder(input, makeFolderReader()));
 }
 
 /** Runs the daemon with the arguments of its command line, and exits with its status. */
 export async function runDaemon(args: readonly string[]): Promise<never> {
   if (args[0] === READ_FILES) await runSmallFileReader();
-  if (args[0] === WRITE_FILES || args[0] === WRITE_FOLDER) await runWriter(args[0]);
+  if (args[0] === WRITE_FILES || args[0] === WRITE_FOLDER) await runAsWriter(args[0]);
   // For an end that nobody asked for, if nothing is left to wait for.
   Deno.exitCode = EXIT_STATUS.failed;
   const output = new LogOutput({

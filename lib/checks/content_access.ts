@@ -53,6 +53,8 @@ export interface ContentPull {
 export interface ContentAccess {
   /** The one entry of a content that is a file. */
   describeFile(content: ContentName, signal: AbortSignal): Promise<FileEntry>;
+  /** Pulls a content that is a small file, and resolves with its bytes. */
+  readFile(content: ContentName, signal: AbortSignal): Promise<Uint8Array>;
   compareFolder(request: FolderRequest, signal: AbortSignal): Promise<FolderFindings>;
   /** The pieces of the list of a content; none where checks only look. */
   listParts(content: ContentName, signal: AbortSignal): Promise<readonly string[]>;

@@ -2,6 +2,7 @@
  * `ContentAccess` for the checks of a daemon, and for those of `gcheck local-check`.
  * @module
  */
+import { concat } from "@std/bytes";
 import { HostError, WireError } from "../base/errors.ts";
 import { requireDecodableNames } from "../base/undecodable_names.ts";
 import { readBlocks } from "../checks/content/file_blocks.ts";
@@ -44,6 +45,14 @@ export class NodeContents implements ContentAccess {
     const top = readTop(await this.#options.readList(content, signal));
     if (top.type === "file" && top.pack === undefined) return top;
     throw new HostError("the content is a folder; expected a file");
+  }
+
+  async readFile(content: ContentName, signal: AbortSignal): Promise<Uint8Array> {
+    const { digests: pieces } = await this.describeFile(content, signal);
+    await this.pull({ content, pieces, similar: [] }, signal);
+    const { store } = this.#options.contents!;
+    const blocks = await Promise.all(pieces.map((digest) => store.read(digest)));
+    return concat(blocks.map((block) => block ?? new Uint8Array()));
   }
 
   async listParts(content: ContentName, signal: AbortSignal): Promise<readonly string[]> {

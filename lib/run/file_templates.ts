@@ -3,14 +3,12 @@
  * Secrets stay names in that content, so all later steps treat it as any other.
  * @module
  */
-import { concat } from "@std/bytes";
 import { HostError } from "../base/errors.ts";
-import { readBlocks } from "../checks/content/file_blocks.ts";
 import { type ContentAccess, requireContents } from "../checks/content_access.ts";
 import { type ContentName, readTemplateText } from "../model/content.ts";
 import { BoundedMap } from "../base/bounded_map.ts";
 import { CHECK_TIMEOUT_MS, REASON_MAX_BYTES, TEMPLATE_FILE_MAX_BYTES } from "../base/limits.ts";
-import { decodeUtf8, encodeUtf8, truncateUtf8 } from "../base/utf8.ts";
+import { encodeUtf8, truncateUtf8 } from "../base/utf8.ts";
 import { RENDER_FILE } from "../checks/file_templates/computation.ts";
 import {
   type PackedTemplate,
@@ -114,7 +112,7 @@ export class FileTemplates {
 
   /** The text of a template that is too large for its schedule. */
   async #pullText(content: ContentName, check: Check, stopping: AbortSignal): Promise<string> {
-    const { host, timers } = this.#options;
+    const { timers } = this.#options;
     if (check.confinedTo !== undefined || content.size > TEMPLATE_FILE_MAX_BYTES) {
       throw new HostError(
         `a large template needs the role admin, and at most ${TEMPLATE_FILE_MAX_BYTES} bytes`,
@@ -124,12 +122,7 @@ export class FileTemplates {
     const cancel = timers.after(check.timeoutMs ?? CHECK_TIMEOUT_MS, () => late.abort());
     const signal = AbortSignal.any([stopping, late.signal]);
     try {
-      const pieces = await requireContents(this.#options).pullFile(content, [], signal);
-      const blocks: Uint8Array[] = [];
-      for (const path of decodeUtf8(pieces)!.split("\0").slice(0, -1)) {
-        for await (const block of readBlocks(host, path, { signal })) blocks.push(block.slice());
-      }
-      const bytes = concat(blocks);
+      const bytes = await requireContents(this.#options).readFile(content, signal);
       if (bytes.length !== content.size) throw new HostError("the stored template is damaged");
       return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
     } finally {

@@ -22,6 +22,7 @@ const SOURCES = [
   "cli.ts",
   "worker.ts",
   "folder_worker.ts",
+  "writer.ts",
   "deno.json",
   "deno.lock",
   "lib",
