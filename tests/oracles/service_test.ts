@@ -295,9 +295,10 @@ StartLimitIntervalSec=0'
     unit polite.service ExecStart= "$polite"
     unit polite-once.service Type=oneshot ExecStart= "$polite"
     for name in good bad; do printf '[Timer]\\nOnCalendar=2199-01-01\\n' >/etc/systemd/system/$name.timer; done
+    printf '[Timer]\\nOnUnitActiveSec=1h\\n' >/etc/systemd/system/never.timer
     mkdir -p /var/log/journal && journalctl --flush
     systemctl daemon-reload
-    systemctl start loop once good kept stopped rebooted good.timer bad.timer
+    systemctl start loop once good kept stopped rebooted good.timer bad.timer never.timer
     systemctl start --no-block polite polite-once
     until [ -e /run/polite ] && [ -e /run/polite-once ]; do sleep 0.1; done
     systemctl stop stopped polite polite-once bad.timer
@@ -318,6 +319,8 @@ StartLimitIntervalSec=0'
     ];
     await assertRows(container, [
       [service("loop"), /^fail: .*running is false/],
+      [service("never.timer"), /^fail: .*running is false \(elapsed/],
+      [service("good.timer"), "pass"],
       [service("once"), "pass"],
       [service("once", { uptime: "<10m" }), "pass"],
       [service("once", { uptime: ">10m" }), "fail"],

@@ -33,7 +33,8 @@ export function logBench(fields = {}) {
     list: () => (call(), Promise.resolve([...files.keys()].map((path) => path.slice(5)))),
     fileStatus(path) {
       call();
-      const { inode, text, modifiedMs, isTouched } = files.get(path) ?? {};
+      const { inode, text, modifiedMs, isTouched, error } = files.get(path) ?? {};
+      if (error) return Promise.reject(error);
       return Promise.resolve(
         inode &&
           { type: "file", identity: `${inode}`, sizeBytes: text.length, modifiedMs, isTouched },

@@ -30,6 +30,7 @@ import {
   narrowLines,
 } from "./line_encoding.ts";
 import {
+  FILE_TIME_STEP_MS,
   listLogFiles,
   type LogFile,
   type LogListing,
@@ -50,8 +51,6 @@ const BLOCK_BYTES = 2 * 1024 * 1024;
 const UNFINISHED_MS = 60_000;
 /** Maximum length of the start of a line that is joined to its rest in the next file. */
 const CARRY_MAX_BYTES = 8 * 1024;
-/** The coarsest step of the times of files. */
-const FILE_TIME_STEP_MS = 2_000;
 /** A time of day or a Unix time, which a job that runs again does not repeat. */
 const TIME = /\d\d:\d\d|\d{10}/;
 /** How often a run begins if files are rotated meanwhile. */

@@ -11,6 +11,8 @@ import { startBudget } from "./reading.ts";
 const ROTATED_MAX = 32;
 /** Up to this distance, reading on costs less than opening the file again. */
 const SKIP_MAX_BYTES = 256 * 1024;
+/** The coarsest step of the times of files. */
+export const FILE_TIME_STEP_MS = 2_000;
 
 const DECOMPRESSORS: Readonly<Record<string, Decompressor>> = {
   gz: "gzip",
@@ -41,6 +43,8 @@ export interface LogPaths {
   readonly olddir?: string | undefined;
   /** The file to which `path` was a link at the last run. */
   readonly lastTarget?: string | undefined;
+  /** For several logs that share directories. */
+  readonly directories?: DirectoryCache | undefined;
 }
 
 /** The files of a log at one time. */
@@ -48,6 +52,23 @@ export interface LogListing {
   readonly current: LogFile | undefined;
   /** The oldest first. */
   readonly rotated: readonly LogFile[];
+}
+
+/** Lists a directory again only if its time has changed. */
+export class DirectoryCache {
+  readonly #lists = new Map<string, { modifiedMs: number; names: readonly string[] | undefined }>();
+
+  /** As `Host.list`. */
+  async list(path: string, context: ProbeContext): Promise<readonly string[] | undefined> {
+    const { host } = context;
+    const { modifiedMs = NaN } = await host.fileStatus(path, context) ?? {};
+    const known = this.#lists.get(path);
+    if (known?.modifiedMs === modifiedMs) return known.names;
+    const isSettled = host.services.clock.wallMs() - modifiedMs > FILE_TIME_STEP_MS;
+    const names = await host.list(path, context);
+    if (isSettled) this.#lists.set(path, { modifiedMs, names });
+    return names;
+  }
 }
 
 /** A file was renamed, removed or truncated during the run, which must begin again. */
@@ -66,7 +87,7 @@ export async function listLogFiles(paths: LogPaths, context: ProbeContext): Prom
 }
 
 async function listOnce(
-  { path, olddir, lastTarget }: LogPaths,
+  { path, olddir, lastTarget, directories }: LogPaths,
   context: ProbeContext,
 ): Promise<LogListing> {
   const { host } = context;
@@ -81,7 +102,8 @@ async function listOnce(
   };
   const found = new Set(lastTarget === undefined || lastTarget === real ? [] : [lastTarget]);
   for (const { directory, name } of Array.from(bases, splitPath)) {
-    const names = await host.list(directory || "/", context).catch(unlessRefused) ?? [];
+    const names =
+      await (directories ?? host).list(directory || "/", context).catch(unlessRefused) ?? [];
     const others = names.filter((each) => isRotatedName(each, name));
     for (const each of others) {
       // The compressor removes its input when the output is whole.
@@ -130,16 +152,17 @@ export function isCompressed(path: string): boolean {
 
 /** Whether a path is that of a rotated file of a log. */
 export function isRotatedPath(path: string, logPath: string): boolean {
-  const [file, log] = [splitPath(path), splitPath(logPath)];
-  return file.directory === log.directory && isRotatedName(file.name, log.name);
+  const { directory, name } = splitPath(logPath);
+  return path.startsWith(`${directory}/`) && isRotatedName(path.slice(directory.length + 1), name);
 }
 
 function isRotatedName(candidate: string, name: string): boolean {
+  const dot = name.lastIndexOf(".");
+  if (!candidate.startsWith(dot > 0 ? name.slice(0, dot) : name)) return false;
   const plain = candidate.replace(COMPRESSED, "");
   if (plain === name) return candidate !== name;
   if (plain.startsWith(name) && SUFFIX.test(plain.slice(name.length))) return true;
-  const dot = name.lastIndexOf(".");
-  return dot > 0 && plain.startsWith(name.slice(0, dot)) && plain.endsWith(name.slice(dot)) &&
+  return dot > 0 && plain.endsWith(name.slice(dot)) &&
     INFIX.test(plain.slice(dot, dot - name.length));
 }
 

@@ -8,13 +8,16 @@ import { hasWildcard, matchesName, splitAtWildcard } from "../../base/path_patte
 import { literalPath } from "../../base/paths.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { type FileLogOptions, type FilePlace, isAtEnd, isFileOf, readFileLog } from "./file_log.ts";
-import { isCompressed, isRotatedPath, type LogFile } from "./log_files.ts";
-import { joinReadings, type LogReading, startBudget } from "./reading.ts";
+import { DirectoryCache, isCompressed, isRotatedPath, type LogFile } from "./log_files.ts";
+import { joinReadings, type LogReading, type Loss, startBudget } from "./reading.ts";
 
 /** Maximum number of paths that match, at each level of a pattern. */
 const PATHS_MAX = 1_000;
 /** A file that is not the newest is finished after this time. It is no loss if it is then overwritten. */
 const FINISHED_MS = 10 * 60_000;
+/** Files that are examined at a time. Most of the time of a small one is spent in waiting. */
+const PARALLEL_FILES = 8;
+const NOTHING = { matches: { count: 0, lines: [] }, isBehind: false };
 
 /** The place in the files of a pattern. */
 export interface PatternPlace {
@@ -35,6 +38,8 @@ interface Log extends LogFile {
   readonly hasRotated: boolean;
 }
 
+type Reading = Omit<LogReading<unknown>, "place">;
+
 /** A path to read. It has no file if it no longer matches, and no place if it is new. */
 interface Start {
   readonly file?: Log | undefined;
@@ -48,39 +53,68 @@ export async function readPatternLog(
 ): Promise<LogReading<PatternPlace>> {
   const { from } = options;
   const atMs = context.host.services.clock.wallMs();
-  const isSpent = startBudget(context);
   const before: PatternPlace = typeof from === "object" ? from : { files: {}, atMs };
-  const files = await findLogs(options.path, Object.keys(before.files), context);
-  const known = Object.values(before.files);
-  const newestMs = Math.max(...known.map(({ sinceMs }) => sinceMs));
+  const { files, unseen } = await findLogs(options.path, Object.keys(before.files), context);
+  const isSpent = startBudget(context);
+  const newestMs = Math.max(...Object.values(before.files).map(({ sinceMs }) => sinceMs));
   const isInUse = ({ sinceMs, marks }: FilePlace) =>
     sinceMs >= Math.min(newestMs, before.atMs - FINISHED_MS) || marks.some(({ isDone }) => !isDone);
-  const starts = await findStarts(files, before, context);
+  const directories = new DirectoryCache();
   const places: Record<string, FilePlace> = {};
-  const readings: Omit<LogReading<unknown>, "place">[] = [];
-  for (const [path, { file, place }] of starts) {
+  const read = async ([path, { file, place }]: [string, Start]): Promise<Reading> => {
     const isFinished = place !== undefined && !isInUse(place);
-    if (isFinished && (file === undefined || !file.hasRotated && isAtEnd(place, file))) {
-      if (file !== undefined) places[path] = place;
-      continue;
+    if (file === undefined && isFinished && unseen === undefined) return NOTHING;
+    const isUnchanged = place !== undefined && file !== undefined && isAtEnd(place, file);
+    // Such a file was moved here, or an earlier run had no time for it.
+    const isOld = place === undefined && file!.modifiedMs < before.atMs - FINISHED_MS;
+    const isQuiet = isUnchanged && !mayHaveRotatedLines(file, place);
+    if (isQuiet || (isOld || isUnchanged) && isSpent()) {
+      if (place !== undefined) places[path] = place;
+      return { ...NOTHING, isBehind: !isQuiet };
     }
-    // A file that was moved here has old lines.
-    const isOld = file !== undefined && file.modifiedMs < before.atMs - FINISHED_MS;
     const start = typeof from === "string"
       ? from
       : place ?? (isOld ? "end" : { marks: [], sinceMs: before.atMs });
     try {
-      const reading = await readFileLog({ ...options, path, from: start, isSpent }, context);
+      const reading = await readFileLog(
+        { ...options, isSpent, directories, path, from: start },
+        context,
+      );
       if (!reading.isMissing) places[path] = reading.place;
-      readings.push(isFinished ? { ...reading, loss: undefined } : reading);
+      if (isFinished || reading.loss === undefined) return { ...reading, loss: undefined };
+      const deleted = { reason: `${path} was deleted`, isExpected: true };
+      return reading.isMissing ? { ...reading, loss: deleted } : reading;
     } catch (error) {
-      if (!(error instanceof HostError) || context.signal.aborted) throw error;
       if (typeof start === "object") places[path] = start;
-      readings.push({ ...joinReadings([]), unseen: { reason: error.message } });
+      return { ...NOTHING, unseen: describeUnseen(error, context) };
     }
+  };
+  const readings = await mapInGroups([...await findStarts(files, before, context)], read);
+  const isMissing = files.length === 0 && Object.keys(places).length === 0 && unseen === undefined;
+  return {
+    ...joinReadings([...readings, { ...NOTHING, unseen }]),
+    place: { files: places, atMs },
+    isMissing,
+  };
+}
+
+/** While a log is empty, its writer may still have a rotated file open. */
+function mayHaveRotatedLines({ hasRotated, sizeBytes }: Log, { marks }: FilePlace): boolean {
+  return hasRotated || sizeBytes === 0 && marks.length > 1 || marks.some(({ isDone }) => !isDone);
+}
+
+async function mapInGroups<T, R>(items: readonly T[], map: (item: T) => Promise<R>): Promise<R[]> {
+  const results: R[] = [];
+  for (let start = 0; start < items.length; start += PARALLEL_FILES) {
+    results.push(...await Promise.all(items.slice(start, start + PARALLEL_FILES).map(map)));
   }
-  const isMissing = files.length === 0 && Object.keys(places).length === 0;
-  return { ...joinReadings(readings), place: { files: places, atMs }, isMissing };
+  return results;
+}
+
+/** One file that cannot be read must not hide the others. Raises the error if it is of another kind. */
+function describeUnseen(error: unknown, { signal }: ProbeContext): Loss {
+  if (!(error instanceof HostError) || signal.aborted) throw error;
+  return { reason: error.message };
 }
 
 /**
@@ -115,7 +149,7 @@ async function findLogs(
   pattern: string,
   known: readonly string[],
   context: ProbeContext,
-): Promise<Log[]> {
+): Promise<{ files: Log[]; unseen: Loss | undefined }> {
   const { host } = context;
   const paths = (await expandPattern(pattern, context)).filter((path) => !isCompressed(path));
   const all = [...new Set([...paths, ...known])];
@@ -127,8 +161,17 @@ async function findLogs(
   );
   const withRotated = new Set(originals.values());
   const byIdentity = new Map<string, Log>();
-  for (const path of paths.filter((each) => originals.get(each) === undefined)) {
-    const status = await host.fileStatus(path, context);
+  let unseen: Loss | undefined;
+  const logs = paths.filter((path) => originals.get(path) === undefined);
+  const statuses = await mapInGroups(
+    logs,
+    (path) =>
+      host.fileStatus(path, context).catch((error) =>
+        void (unseen = describeUnseen(error, context))
+      ),
+  );
+  for (const [index, path] of logs.entries()) {
+    const status = statuses[index];
     if (status?.type !== "file") continue;
     const { identity = path, sizeBytes, modifiedMs = 0 } = status;
     // A link such as current.log moves from file to file.
@@ -137,7 +180,7 @@ async function findLogs(
     const hasRotated = withRotated.has(path);
     if (!isAlias) byIdentity.set(identity, { path, identity, sizeBytes, modifiedMs, hasRotated });
   }
-  return [...byIdentity.values()].sort((a, b) => a.modifiedMs - b.modifiedMs);
+  return { files: [...byIdentity.values()].sort((a, b) => a.modifiedMs - b.modifiedMs), unseen };
 }
 
 /** As in a shell, a wildcard does not match the dot at the start of a name. */

@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { logBench } from "../../../tests/support/log_bench.ts";
-import { UsageError } from "../../base/errors.ts";
+import { HostError, UsageError } from "../../base/errors.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -67,6 +67,32 @@ Deno.test("log reads the other files if one of a pattern cannot be read", async 
   append("b", "ERROR b\n");
   assertMatch(await look({ memory: undefined }), /"ERROR b"; \/log\/a is in UTF-32LE/);
   assertMatch(await look(), /^\/log\/a is in UTF-32LE/);
+});
+
+Deno.test("log keeps the place of a file that cannot be examined, and warns of a deleted one", async () => {
+  const { disk, append, look } = watch("/log/*");
+  append("a", "ERROR old\n");
+  append("b", "fine\n");
+  await look();
+  disk.files.get("/log/a").error = new HostError("/log/a cannot be read");
+  append("b", "ERROR b\n");
+  assertMatch(await look(), /^1 line .*"ERROR b"; \/log\/a cannot be read$/);
+  delete disk.files.get("/log/a").error;
+  assertEquals(await look(), 1);
+  disk.files.delete("/log/a");
+  const { status, reason } = await disk.run({ count: 1 });
+  assertEquals([status, reason], ["warning", "lines may be lost: /log/a was deleted"]);
+});
+
+Deno.test("log finds its place in many old files over several runs", async () => {
+  const { disk, look } = watch("/log/*");
+  for (const name of "abcdefghijklmnopqrst") {
+    disk.create(`/log/${name}`, "ERROR old\n", { modifiedMs: 0 });
+  }
+  disk.callMs = 500;
+  assertMatch(await look(), /than one run can read/);
+  await look();
+  assertEquals(await look(), 0);
 });
 
 Deno.test("log takes only wildcards in its path, and an escaped one as a character", async () => {

@@ -14,8 +14,8 @@ const READ_ONLY = ["ro", "emergency_ro", "shutdown"];
 
 /** A file system on a disk. */
 export interface Disk {
-  /** One of its mounts that is not left out. */
-  readonly mountPoint: string;
+  /** Those of its mounts that are not left out; the one that names it best is the first. */
+  readonly mountPoints: readonly string[];
   /** Whether it can be written through any of its mounts. */
   readonly isWritable: boolean;
 }
@@ -38,9 +38,10 @@ export function listDisks(
     .sort((a, b) => rankOf(a) - rankOf(b) || a.mountPoint.length - b.mountPoint.length);
   // Bind mounts and subvolumes share the space of their device, so one stands for all.
   return [...Map.groupBy(disks, ({ source }) => source).values()].flatMap((all) => {
-    const named = all.find((mount) => !isExcepted(mount) && !isOfSandbox(mount, all));
-    return named ? [{ mountPoint: named.mountPoint, isWritable: all.some(isWritableMount) }] : [];
-  }).sort((a, b) => a.mountPoint < b.mountPoint ? -1 : 1);
+    const mountPoints = all.filter((mount) => !isExcepted(mount) && !isOfSandbox(mount, all))
+      .map(({ mountPoint }) => mountPoint);
+    return mountPoints.length === 0 ? [] : [{ mountPoints, isWritable: all.some(isWritableMount) }];
+  }).sort((a, b) => a.mountPoints[0]! < b.mountPoints[0]! ? -1 : 1);
 }
 
 /** Whether files can be written through a mount. */

@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { DeniedError } from "../../base/errors.ts";
 import { DISK } from "../types/disk.ts";
 
 const TABLE = `
@@ -42,7 +43,9 @@ async function judgeFull(table, fields) {
     kernelText: () => Promise.resolve(table),
     realPath: (path) => Promise.resolve(path),
     fileSystem: (mountPoint) =>
-      Promise.resolve({ mountPoint, totalBytes: 100, freeBytes: 0, availableBytes: 0 }),
+      mountPoint === "/k"
+        ? Promise.reject(new DeniedError(mountPoint))
+        : Promise.resolve({ mountPoint, totalBytes: 100, freeBytes: 0, availableBytes: 0 }),
   };
   const { status, reason } = await DISK.probe({ all: true, ...fields }, { host });
   return [status, ...reason?.split("; ").map((each) => each.split(":")[0]) ?? []];
@@ -68,6 +71,15 @@ Deno.test("except of disk leaves out a file system only with all its mounts", as
   assertEquals(await judge("/mnt"), ["fail", "/", "/a"]);
   assertEquals(await judge("/a", "/mnt"), ["fail", "/"]);
   assertEquals(await judge("/"), ["fail", "/a"]);
+});
+
+Deno.test("a mount that the daemon may not enter does not hide its disk", async () => {
+  const table = `
+1 0 8:1 / / rw - ext4 /dev/sda1 rw
+2 1 8:2 / /k rw - ext4 /dev/sdb rw
+3 1 8:2 / /data rw - ext4 /dev/sdb rw
+`;
+  assertEquals(await judgeFull(table, { free: ">1%", except: "/" }), ["fail", "/data"]);
 });
 
 Deno.test("a read-only view does not fail a disk that can be written elsewhere", async () => {

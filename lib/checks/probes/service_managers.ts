@@ -42,6 +42,8 @@ export interface ServiceStatus {
     readonly state: string;
     readonly isPausing: boolean;
   };
+  /** Set for an active timer that is meant to repeat, but has no next time. */
+  readonly isElapsed?: boolean;
   /** Present if a running systemd has answered. */
   readonly unit?: UnitProperties;
 }
@@ -90,6 +92,7 @@ const SHOWN = [
   "ConsistsOf",
   "Wants",
   "Requires",
+  "TimersMonotonic",
   ...HISTORY_PROPERTIES,
 ];
 
@@ -260,8 +263,11 @@ export async function serviceStatus(
     ? Object.fromEntries([...SHOWN, "Uptime"].map((key) => [key, values(key)[0]]))
     : undefined;
   const downInstance = unit && await findDownInstance(unit, context);
+  const isElapsed = unit?.SubState === "elapsed" &&
+    values("TimersMonotonic").some((timer) => timer.includes("OnUnit"));
   return {
     state,
+    ...(isElapsed && { isElapsed }),
     ...(downInstance && { downInstance }),
     ...((isStarting || downInstance?.state === "activating" && !downInstance.isPausing) &&
       { isStarting: true }),

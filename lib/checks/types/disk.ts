@@ -2,7 +2,7 @@
  * Check type `disk`: the free space and inodes of a file system.
  * @module
  */
-import { HostError } from "../../base/errors.ts";
+import { DeniedError, HostError } from "../../base/errors.ts";
 import { PERFORMANCE_MAX_BYTES } from "../../base/limits.ts";
 import {
   formatPerformance,
@@ -29,7 +29,7 @@ import {
   sized,
   tenths,
 } from "../observed.ts";
-import { isWritableMount, listDisks } from "../probes/disks.ts";
+import { type Disk, isWritableMount, listDisks } from "../probes/disks.ts";
 import type { Quantity } from "../quantity.ts";
 
 const FIELDS = {
@@ -98,18 +98,11 @@ async function judgeAll(fields: DiskFields, context: ProbeContext): Promise<Prob
   const withReadOnly = fields.writable !== undefined;
   const disks = listDisks(mounts, { except, withReadOnly });
   if (disks.length === 0) throw new HostError("no file system is left to check; see except");
-  const outcomes = await Promise.all(disks.map(async (disk): Promise<ProbeOutcome> => {
-    try {
-      return await judgeDisk({ ...disk, path: disk.mountPoint }, fields, context);
-    } catch (error) {
-      if (error instanceof HostError) return { status: "error", reason: error.message };
-      throw error;
-    }
-  }));
+  const outcomes = await Promise.all(disks.map((disk) => judgeMounts(disk, fields, context)));
   const values = outcomes.flatMap(({ performance = "" }, index) =>
     parsePerformance(performance).map((each) => ({
       ...each,
-      label: `${disks[index]!.mountPoint} ${each.label}`,
+      label: `${disks[index]!.mountPoints[0]} ${each.label}`,
     }))
   );
   const performance = truncatePerformance(formatPerformance(values), PERFORMANCE_MAX_BYTES);
@@ -123,6 +116,23 @@ async function judgeAll(fields: DiskFields, context: ProbeContext): Promise<Prob
     reason: problems.map(({ reason }) => reason).join("; "),
     ...data,
   };
+}
+
+/** Judges a disk by the first of its mounts that the daemon may enter. */
+async function judgeMounts(
+  { mountPoints: [path, ...others], isWritable }: Disk,
+  fields: DiskFields,
+  context: ProbeContext,
+): Promise<ProbeOutcome> {
+  try {
+    return await judgeDisk({ path: path!, isWritable }, fields, context);
+  } catch (error) {
+    if (error instanceof DeniedError && others.length > 0) {
+      return await judgeMounts({ mountPoints: others, isWritable }, fields, context);
+    }
+    if (error instanceof HostError) return { status: "error", reason: error.message };
+    throw error;
+  }
 }
 
 /** Without `isWritable`, the mount that holds the path decides that. */

@@ -43,7 +43,7 @@ export const SERVICE: CheckType = defineCheckType({
       BOOLEAN_MATCHER,
       "Whether it runs: systemd says active. Default: true, if none of failed, enabled, " +
         "runlevels and succeeded is given. `true` fails in a crash loop: systemd has restarted it " +
-        "twice within a minute, and it has not yet run for 10 s and for twice that interval. For a unit that only groups instances, as postgresql does on Debian, it also fails if one of them has failed, or if none runs.",
+        "twice within a minute, and it has not yet run for 10 s and for twice that interval. For a unit that only groups instances, as postgresql does on Debian, it also fails if one of them has failed, or if none runs. So does a repeating timer that has no next time.",
     ),
     allow_restarts: withDefault(BOOLEAN, {
       summary:
@@ -123,8 +123,7 @@ export const SERVICE: CheckType = defineCheckType({
     // One that must be stopped is not stopped by crashing.
     const loops = unit !== undefined && !absent && !fields.allow_restarts &&
       expected?.matches(false) === false && isActive() && await isInCrashLoop(unit, context);
-    const down = expected?.matches(false) === false ? status?.downInstance : undefined;
-    const state = down ? `${down.name} is ${down.state}` : status?.state;
+    const idle = expected?.matches(false) === false && status ? describeIdle(status) : undefined;
     const unitFor = (field: string) => {
       if (unit !== undefined) return unit;
       throw new HostError(`${field} of service ${name} is not known: it needs a running systemd`);
@@ -142,9 +141,11 @@ export const SERVICE: CheckType = defineCheckType({
         {
           name: "running",
           expected,
-          read: () => isPausing || isActive() && !loops && !down,
+          read: () => isPausing || isActive() && !loops && !idle,
           text: (isRunning) =>
-            `${isRunning} (${loops ? `crash loop, ${unit.NRestarts} restarts` : state})`,
+            `${isRunning} (${
+              loops ? `crash loop, ${unit.NRestarts} restarts` : idle ?? status.state
+            })`,
         },
         measured("uptime", {
           expected: fields.uptime,
@@ -175,6 +176,12 @@ export const SERVICE: CheckType = defineCheckType({
     });
   },
 });
+
+/** Why a unit that systemd calls active does no work; `undefined` if it does. */
+function describeIdle({ downInstance, isElapsed }: ServiceStatus): string | undefined {
+  if (isElapsed) return "elapsed, and will not start again";
+  return downInstance && `${downInstance.name} is ${downInstance.state}`;
+}
 
 /** The attribute `succeeded`. A run that has failed, or none, meets no comparison. */
 async function successOf(
