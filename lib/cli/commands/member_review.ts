@@ -66,13 +66,12 @@ function warnOfLeftOut(
 
 function warnOfOldMembers(checks: readonly Check[], members: readonly MemberInfo[]): string[] {
   const old = members.filter((member) => member.version && !supports(member, "member_values"));
-  const check = old.length === 0 ? undefined : checks.find(findNewFeature);
-  if (check === undefined) return [];
-  return [
-    `check ${quote(check.name)} has ${findNewFeature(check)}, which needs gossipcheckd ` +
-    `${firstReleaseWith("member_values")} or later: upgrade ` +
-    foldNames(old.map(({ name }) => name)).join(", "),
-  ];
+  if (old.length === 0) return [];
+  const names = foldNames(old.map(({ name }) => name)).join(", ");
+  return [...Map.groupBy(checks, findNewFeature)].flatMap(([feature, [check]]) =>
+    feature === undefined ? [] : `check ${quote(check!.name)} has ${feature}, which needs ` +
+      `gossipcheckd ${firstReleaseWith("member_values")} or later: upgrade ${names}`
+  );
 }
 
 /** What a member without `member_values` refuses, or takes for a fact that it lacks. */

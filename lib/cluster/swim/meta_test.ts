@@ -161,3 +161,17 @@ Deno.test("the mark of an unreachable node is the first to go if the tags leave 
   const full = tagsOf(300 + 512 - encodeMeta(tagsOf(300), plain).length);
   assertEquals(decodeMeta(encodeMeta(full, marked)).presence, plain);
 });
+
+Deno.test("tags that fit beside the facts of 0.5.0 displace only the later facts", () => {
+  const presence = (facts) => ({
+    session: "0123456789abcdef",
+    protocol: { min: 3, max: 4, current: 3 },
+    version: "0.6.0",
+    facts: new Map(Object.entries(facts)),
+  });
+  const tags = (length) => new Map([["a", "x".repeat(length)]]);
+  const earlier = presence({ os: "debian" });
+  const length = 300 + 512 - encodeMeta(tags(300), earlier).length - 1;
+  const meta = encodeMeta(tags(length), presence({ os: "debian", os_family: "debian" }));
+  assertEquals(decodeMeta(meta).presence, earlier);
+});

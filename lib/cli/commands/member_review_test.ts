@@ -1,0 +1,29 @@
+import { assertEquals } from "@std/assert";
+import { needsReview, reviewForMembers } from "./member_review.ts";
+
+const member = (name, version, tags = {}) => ({ name, version, tags, runsGossipcheck: true });
+const check = (name, more) => ({ name, type: "package", fields: { name: "a" }, ...more });
+const onlyIf = (where) => ({ onlyIf: { type: "target", target: { where } } });
+
+Deno.test("a check is named if no targeted member would run it", async () => {
+  const members = [member("a", "0.6.0", { role: "web" }), member("b", "0.6.0", { role: "db" })];
+  const checks = [check("x", onlyIf("role=db")), check("y", onlyIf("role=db"))];
+  assertEquals(await reviewForMembers(checks, {}, members), []);
+  assertEquals(await reviewForMembers(checks, { where: "role=web" }, members), [
+    'checks "x", "y" are left out on every member: none meets only_if "role=db"',
+  ]);
+  assertEquals(needsReview([check("plain")]), false);
+});
+
+Deno.test("a member of 0.5.0 is named for each thing that it lacks", async () => {
+  const members = [member("new", "0.6.0"), member("old", "0.5.0")];
+  const checks = [
+    check("x", { fields: { name: '{{vars.a ("default": "b")}}' }, templates: ["name"] }),
+    check("y", onlyIf("os_family!=redhat")),
+  ];
+  assertEquals(await reviewForMembers(checks, {}, members), [
+    'check "x" has values by target in a field, which needs gossipcheckd 0.6.0 or later: upgrade old',
+    'check "y" has the fact os_family, which needs gossipcheckd 0.6.0 or later: upgrade old',
+  ]);
+  assertEquals(await reviewForMembers(checks, { nodes: ["new"] }, members), []);
+});
