@@ -39,6 +39,8 @@ const FLAPPING_CHANGES = 6;
 const STEADY_CHANGES = 1;
 /** The least time for which a failure by the lines of a log is shown: two rounds of a sender. */
 const LINES_SHOWN_MS = 5_000;
+/** A node reads its state every 15 seconds. After a gap of this length, its process has not run. */
+const PAUSE_MS = 30_000;
 /** The repairs that a node lists as its latest. */
 const REPAIRS_KEPT = 10;
 /** After a schedule's name, the key of the ended repairs of its unfinished run. */
@@ -93,6 +95,8 @@ export class OwnChecks {
   /** The schedules whose runs are from an earlier boot, and serve only as the past of the next one. */
   #beforeBoot = new Set<string>();
   #applied = new Map<string, AppliedSchedule>();
+  /** When the state was last read, by the monotonic clock. */
+  #readMs = Infinity;
   #repairing: readonly Repair[] = [];
   #repairs: readonly Repair[] = [];
   /** The repairs of each schedule that have ended since its last run ended. */
@@ -160,6 +164,7 @@ export class OwnChecks {
   /** The state now, with the runs in the order of their schedules. */
   state(): Omit<OwnState, "receivers"> {
     const { clock, overdueAfterMs } = this.#options;
+    this.#skipPause();
     const late = { overdue: [] as string[], waiting: [] as string[] };
     for (const [name, { info, sinceMs, outdated }] of this.#applied) {
       if (info.job) {
@@ -305,6 +310,17 @@ export class OwnChecks {
       if (this.#isCurrent(name)) this.#options.spans.extend(name, this.#wallMs());
       if (this.#stored.get(name) !== run) this.#store(run);
       else this.#options.spans.store(name);
+    }
+  }
+
+  /** The time in which the process was stopped makes no run overdue: the others have reported that. */
+  #skipPause(): void {
+    const nowMs = this.#options.clock.nowMs();
+    const gapMs = nowMs - this.#readMs;
+    this.#readMs = nowMs;
+    if (gapMs < PAUSE_MS) return;
+    for (const [name, applied] of this.#applied) {
+      this.#applied.set(name, { ...applied, sinceMs: Math.min(nowMs, applied.sinceMs + gapMs) });
     }
   }
 

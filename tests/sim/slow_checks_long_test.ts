@@ -38,6 +38,22 @@ for (
   });
 }
 
+Deno.test("a member that wakes from a pause has time for its slow run", async () => {
+  using world = await slowWorld(() => 25_000);
+  await world.daemons[0].addSchedule("base", "-every 1m", check("slow", { timeout: "30s" }));
+  await world.pass(2 * MINUTE);
+  await world.passUntil(
+    () =>
+      world.daemons[1].daemon.fleet.own().runs[0].atMs >
+        world.daemons[1].host.clock.wallMs() - 27_000,
+    2 * MINUTE,
+  );
+  world.daemons[1].host.pause(10 * MINUTE);
+  await world.pass(13 * MINUTE);
+  const kinds = world.web.notifications.flatMap(({ alerts }) => alerts).map(({ kind }) => kind);
+  assertEquals(kinds, ["member_failed", "member_failed"]);
+});
+
 Deno.test("a check that hangs until its timeout is one alert, with that cause", async () => {
   let takesMs = 0;
   using world = await slowWorld(() => takesMs);

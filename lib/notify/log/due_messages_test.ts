@@ -257,3 +257,14 @@ Deno.test("an isolated sender does not report members that are back by its next 
   one.log = editLog(EMPTY_LOG, 1, changes);
   assertEquals([changes.length, one.round(observe({}))], [1, []]);
 });
+
+Deno.test("a sender that has not caught up closes nothing, since another one would send that", () => {
+  const one = sender();
+  one.round(observe({ a: "fail" }));
+  const observation = observe({});
+  const compared = compareAlerts(new Map(), readLog(one.log), observation, AGES);
+  const context = { observation, ages: AGES, endingSinceMs: () => 0 };
+  const types = (isCurrent) =>
+    findIncidentChanges(compared, { ...context, isCurrent }).map(({ type }) => type);
+  assertEquals([types(false), types(true)], [[], ["closes"]]);
+});

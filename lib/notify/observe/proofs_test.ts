@@ -30,11 +30,23 @@ function proofsOf(members, { schedule = {}, schedules, isForgotten = false } = {
 /** The incident was seen in the summary 10 of the session s1, after a run at 1,000. */
 const STAMP = proofsOf([member({ stamp: { session: "s1", sequence: 10 }, run: { atMs: 1_000 } })])
   .stamp(CHECK, "a");
+const SAME_SUMMARY = { stamp: { session: "s1", sequence: 10 } };
 const RESTARTED = { stamp: { session: "s2", sequence: 1 } };
 const skipped = (fields) => ({ outcome: { status: "skipped", ...fields } });
 
 const TABLE = {
   "a later run passes": [{}, {}, "passed"],
+  "the same summary passes": [SAME_SUMMARY, {}, undefined],
+  "the same summary is a warning": [
+    { ...SAME_SUMMARY, outcome: { status: "warning" } },
+    {},
+    "still_warning",
+  ],
+  "the same summary is a warning, in a record that has just arrived": [
+    { ...SAME_SUMMARY, outcome: { status: "warning" } },
+    { isSettled: false },
+    undefined,
+  ],
   "an earlier summary passes": [{ stamp: { session: "s1", sequence: 9 } }, {}, undefined],
   "a later run passes before the member goes silent": [{ stale: true }, {}, "passed"],
   "the last known state is earlier": [
@@ -71,6 +83,7 @@ const TABLE = {
   "it is skipped for its dependency": [skipped({}), {}, undefined],
   "it is skipped by its file": [skipped({ planned: true }), {}, "skipped"],
   "it is accepted": [skipped({ planned: true, accepted: true }), {}, "accepted"],
+  "it fails, but has not lasted": [{ outcome: { status: "fail" } }, {}, undefined],
   "it is a warning": [{ outcome: { status: "warning" } }, {}, "still_warning"],
   "the check is renamed": [{}, { schedule: { checks: [{ name: "space" }] } }, "check_removed"],
   "the schedule is removed": [{ stale: true }, { schedules: [] }, "schedule_removed"],

@@ -115,14 +115,9 @@ export function selectIncidents(
   };
 }
 
-/** A warning whose last run has failed is held: it is neither critical yet, nor a mere warning. */
+/** A warning whose last run has failed is left out too: `Proofs` does not end its incident. */
 function withoutWarnings(alert: Alert): Alert[] {
   const incidents = alert.incidents.filter(({ severity }) => severity === "critical");
-  const held = [
-    ...alert.held.filter(({ severity, rising }) =>
-      severity === "critical" || rising === "critical"
-    ),
-    ...alert.incidents.filter(({ rising }) => rising === "critical"),
-  ];
+  const held = alert.held.filter(({ severity }) => severity === "critical");
   return incidents.length + held.length > 0 ? [{ ...alert, incidents, held }] : [];
 }

@@ -2,9 +2,11 @@
  * The second half of the model: it holds the messages of each alert against the verdicts. Every message
  * must be expected, and every expectation must be met in its window of time. A window is as wide as
  * the rounds of a sender make it; only a change that is shorter than `notify-wait` may be told or not.
+ * `allowances.ts` lists all such choices of a sender.
  * @module
  */
-import type { Story } from "./story.ts";
+import { type Allowance, ALLOWANCES } from "./allowances.ts";
+import { isLog, type Story } from "./story.ts";
 import { type Course, followCourses, type Span, type Timeline } from "./timeline.ts";
 import { checkTimes } from "./times.ts";
 import { type Finding, type Level, type Message, names, type Trace } from "./trace.ts";
@@ -13,6 +15,8 @@ import { ROUNDS_MS, Windows } from "./windows.ts";
 
 const UPDATE_WAITS = 6;
 const FLAP_WINDOW_MS = 600_000;
+/** An older repair is no news. */
+const REPAIR_NEWS_MS = 3_600_000;
 /** An alert that begins for this time in a row keeps returning. */
 const RETURNING_STARTS = 3;
 
@@ -30,18 +34,49 @@ export interface Disagreement {
  * All disagreements, the first one first. While a new `match` reaches the senders one by one, they must
  * change to it once: at any of the reloads.
  */
-export function audit(story: Story, trace: Trace): Disagreement[] {
+export function audit(story: Story, trace: Trace, without?: Allowance): Disagreement[] {
   const reloads = trace.facts.filter(({ type }) => type === "reloaded").map(({ atMs }) => atMs);
   let best: Disagreement[] | undefined;
-  for (const agreedMs of reloads.length > 0 ? reloads : [0]) {
-    const found = auditCourses(followCourses(story, trace, agreedMs), story, trace);
+  for (const agreedMs of reloads.length > 0 && without !== "match" ? reloads : [0]) {
+    const found = auditCourses(findCourses(story, trace, agreedMs), story, trace, without);
     if (best === undefined || found.length < best.length) best = found;
     if (best.length === 0) break;
   }
   return best!.sort((a, b) => a.atMs - b.atMs);
 }
 
-function auditCourses(courses: readonly Course[], story: Story, trace: Trace): Disagreement[] {
+/** By each allowance: the disagreements that it alone excuses. */
+export function countAllowances(story: Story, trace: Trace): Map<Allowance, number> {
+  const { length } = audit(story, trace);
+  return new Map(
+    (Object.keys(ALLOWANCES) as Allowance[])
+      .map((name) => [name, Math.max(0, audit(story, trace, name).length - length)]),
+  );
+}
+
+/** The messages whose loss the audit would not notice. */
+export function findUnmissed(story: Story, trace: Trace, among = trace.messages): Message[] {
+  return among.filter((lost) =>
+    audit(story, { ...trace, messages: trace.messages.filter((it) => it !== lost) }).length === 0
+  );
+}
+
+/** The courses depend only on the facts, and take most of the time. By those, and then by `agreedMs`. */
+const COURSES = new WeakMap<Trace["facts"], Map<number, Course[]>>();
+
+function findCourses(story: Story, trace: Trace, agreedMs: number): Course[] {
+  const known = COURSES.get(trace.facts) ?? new Map<number, Course[]>();
+  if (!known.has(agreedMs)) known.set(agreedMs, followCourses(story, trace, agreedMs));
+  COURSES.set(trace.facts, known);
+  return known.get(agreedMs)!;
+}
+
+function auditCourses(
+  courses: readonly Course[],
+  story: Story,
+  trace: Trace,
+  without: Allowance | undefined,
+): Disagreement[] {
   const unclaimed = new Set(trace.messages);
   const found = courses.flatMap((course) => {
     const { receiver, subject, members } = course;
@@ -52,7 +87,7 @@ function auditCourses(courses: readonly Course[], story: Story, trace: Trace): D
       );
       for (const each of messages) unclaimed.delete(each);
       const own = node === undefined ? members : new Map([[node, members.get(node)!]]);
-      const alert = new AlertAudit({ ...course, members: own }, messages, story, trace);
+      const alert = new AlertAudit(course, messages, { own, story, trace, without });
       return Array.from(
         alert.check(),
         ([atMs, rule, about = node]) => (
@@ -78,18 +113,36 @@ const lastKnown = (it: Verdict): Level => it.is === "undecided" && it.lastKnown 
 class AlertAudit {
   readonly #course: Course;
   readonly #members: readonly [string, Timeline][];
+  /** Those of all members, also if the alert is about one alone. */
+  readonly #lines: readonly Timeline[];
   readonly #messages: readonly Message[];
   readonly #story: Story;
   readonly #trace: Trace;
   readonly #windows: Windows;
+  readonly #without: Allowance | undefined;
 
-  constructor(course: Course, messages: readonly Message[], story: Story, trace: Trace) {
-    this.#course = course;
-    this.#members = [...course.members];
+  constructor(
+    course: Course,
+    messages: readonly Message[],
+    { own, story, trace, without }: {
+      own: Course["members"];
+      story: Story;
+      trace: Trace;
+      without: Allowance | undefined;
+    },
+  ) {
+    this.#course = { ...course, members: own };
+    this.#members = [...own];
+    this.#lines = [...course.members.values()];
     this.#messages = messages;
     this.#story = story;
     this.#trace = trace;
-    this.#windows = new Windows(story, trace);
+    this.#windows = new Windows(story, trace, without !== "takeover");
+    this.#without = without;
+  }
+
+  #allows(name: Allowance): boolean {
+    return name !== this.#without;
   }
 
   *check(): Iterable<Finding> {
@@ -140,7 +193,7 @@ class AlertAudit {
       const openedMs = this.#windows.deadline(fromMs, this.#story.waitMs);
       const last = this.#since(openedMs).at(-1);
       // The words before may not have been told, so that these are the known ones again.
-      const isKnown = toldMs > 0 &&
+      const isKnown = this.#allows("known words") && toldMs > 0 &&
         !this.#messages.some((it) =>
           names(it, node) && it.atMs > toldMs + ROUNDS_MS && it.atMs < fromMs
         );
@@ -165,18 +218,12 @@ class AlertAudit {
       const holds = line.spans(({ is }) => is === "undecided");
       const deadline = (ms: number) =>
         this.#windows.deadline(ms, (UPDATE_WAITS + 1) * this.#story.waitMs);
-      for (const { atMs } of repairs) {
-        const dueMs = deadline(atMs);
-        const isOwed = dueMs < this.#trace.endMs && line.during(atMs, dueMs).every(isDue);
-        if (isOwed && !told.some((each) => each.atMs > atMs && each.atMs <= dueMs)) {
-          yield [dueMs, "a repair is not told", node];
-        }
-      }
+      for (const { atMs } of repairs) yield* this.#expectRepair(node, line, atMs);
       for (const [index, { atMs }] of told.entries()) {
         const earlier = repairs.filter((each) => each.atMs < atMs);
         const recent = line.during(this.#windows.seenFrom(atMs), atMs);
         // What has happened is told, also if its check is removed while the message waits.
-        const hasWaited = recent.some(isDeliberate) &&
+        const hasWaited = this.#allows("removed repair") && recent.some(isDeliberate) &&
           earlier.some((each) => {
             // A hold that begins before the message is due keeps it back until its end.
             const freeMs = holds.filter((it) => it.fromMs < atMs).reduce(
@@ -198,6 +245,30 @@ class AlertAudit {
       if (state !== "firing" && state !== "update" || level !== 1 || strangers) {
         yield [atMs, "is no plain warning about members"];
       }
+    }
+    if (this.#messages[0]?.state === "update") {
+      yield [this.#messages[0].atMs, "is update, and is not open"];
+    }
+  }
+
+  /** A repair is told at the pace of updates, and one under a hold from the end of that. */
+  *#expectRepair(node: string, line: Timeline, atMs: number): Iterable<Finding> {
+    const [{ waitMs }, { isAlertmanager }] = [this.#story, this.#course.receiver];
+    for (const span of line.spans(isDue).filter(({ untilMs }) => untilMs > atMs)) {
+      const fromMs = Math.max(span.fromMs, atMs);
+      if (fromMs - atMs > REPAIR_NEWS_MS / 2 || line.during(atMs, fromMs).some(isOver)) return;
+      const openedMs = this.#windows.deadline(fromMs, waitMs);
+      const last = this.#messages.findLast((each) => each.atMs <= openedMs);
+      const dueMs = last === undefined || isAlertmanager
+        ? openedMs
+        : Math.max(openedMs, this.#windows.deadline(last.atMs, UPDATE_WAITS * waitMs));
+      if (dueMs >= Math.min(span.untilMs, this.#trace.endMs)) continue;
+      const isTold = this.#messages.some((it) =>
+        names(it, node) && it.atMs > atMs && it.atMs <= dueMs &&
+        (it.repairsMs?.some((ms) => Math.abs(ms - atMs) < 1_000) ?? true)
+      );
+      if (!isTold) yield [dueMs, "a repair is not told", node];
+      return;
     }
   }
 
@@ -249,10 +320,14 @@ class AlertAudit {
     const hasWaited = this.#members.some(([, line]) =>
       line.during(sinceMs, atMs - this.#story.waitMs).some(isDue)
     );
-    const hasCompany = this.#trace.messages.some((each) =>
-      each !== message && each.receiver === receiver && Math.abs(each.atMs - atMs) < ROUNDS_MS / 2
-    );
-    if (!hasWaited && !hasCompany) yield [atMs, "begins before notify-wait is over"];
+    const hasCompany = this.#allows("company") &&
+      this.#trace.messages.some((each) =>
+        each !== message && each.receiver === receiver && Math.abs(each.atMs - atMs) < ROUNDS_MS / 2
+      );
+    // Alertmanager has an alert for each member, but they share their wait.
+    const sharesWait = this.#allows("company") && this.#course.receiver.isAlertmanager &&
+      this.#lines.some((line) => line.during(sinceMs, atMs - this.#story.waitMs).some(isDue));
+    if (!hasWaited && !hasCompany && !sharesWait) yield [atMs, "begins before notify-wait is over"];
   }
 
   /** An alert begins as flapping if its check flaps on all its members, or if it keeps returning. */
@@ -270,13 +345,15 @@ class AlertAudit {
     const must = least >= RETURNING_STARTS ||
       nodes.length > 0 && flaps.every((each) => each.length > 0 && each.every(Boolean));
     const may = most >= RETURNING_STARTS || flaps.every((each) => each.some(Boolean));
-    if (state === "flapping" ? !may : must) yield [atMs, `begins as ${state}, wrongly`];
+    if (state === "flapping" ? !(this.#allows("label") ? may : must) : must) {
+      yield [atMs, `begins as ${state}, wrongly`];
+    }
   }
 
   /** The least and the most times that an alert has begun in a row, up to one of its beginnings. */
   #countStarts(index: number): [number, number] {
     const [message, end] = [this.#messages[index]!, this.#messages[index - 1]];
-    if (end === undefined) return [1, 1];
+    if (end === undefined || isLog(this.#story, this.#course.subject)) return [1, 1];
     const run = this.#since(end.atMs, index - 1);
     let [least, most] = this.#countStarts(index - 1 - run.length);
     // An alert that has become steady counts as a first one.
@@ -329,9 +406,8 @@ class AlertAudit {
     const hasRisen = news.some(([, line]) =>
       line.during(atMs - 2 * waitMs - ROUNDS_MS, atMs).some((it) => levelIn(it) === 1)
     );
-    if (
-      atMs - last.atMs < UPDATE_WAITS * waitMs - 1_000 && !holdsUpEnd && !(level === 2 && hasRisen)
-    ) {
+    const mayBeEarly = this.#allows("early update") && (holdsUpEnd || level === 2 && hasRisen);
+    if (atMs - last.atMs < UPDATE_WAITS * waitMs - 1_000 && !mayBeEarly) {
       yield [atMs, "is an update too soon after the last message"];
     }
   }
@@ -420,26 +496,27 @@ class AlertAudit {
     const { waitMs } = this.#story;
     for (const level of [1, 2] as const) {
       for (const span of line.spans((each) => levelIn(each) >= level)) {
-        if (!this.#lasts(span)) continue;
+        if (!this.#lasts(span) && this.#allows("short change")) continue;
         const { fromMs } = span;
         const openedMs = this.#windows.deadline(fromMs, waitMs);
         const told = this.#since(openedMs);
         const before = this.#since(fromMs);
         const named = before.findLast((each) => names(each, node));
-        const mayKnowLevel = level === 1 || before.at(-1)?.level === 2 &&
+        const mayKnowLevel = level === 1 ||
+          this.#allows("known level") && before.at(-1)?.level === 2 &&
             (!named || named.level === 2 && named.past.includes(node) ||
               line.during(this.#windows.seenFrom(named.atMs), fromMs - 1)
                 .some((it) => levelIn(it) === 2 || lastKnown(it) === 2));
         const wasOpen = this.#mayBeOpen(line, fromMs - 1);
         const mayJoin = this.#mayJoin(span, told) && (level === 1 || told.at(-1)!.level === 2);
-        const isKnown = (this.#mayFlap(before) || wasOpen) &&
+        const isKnown = this.#allows("known") && (this.#mayFlap(before) || wasOpen) &&
           this.#mayKnow(node, line, before, fromMs - 1);
         // What was told of an earlier incident does not matter to a new one that joins.
         const needsNoMessage = (isKnown || mayJoin) && mayKnowLevel || mayJoin && !wasOpen;
         if (needsNoMessage && told[0] === (before[0] ?? told[0])) continue;
         const isUrgent = told.length === 0 || level > told.at(-1)!.level;
         const dueMs = isUrgent ? openedMs : this.#updateDeadline(openedMs, told.at(-1)!.atMs);
-        const isKeptBack = line.during(fromMs, dueMs)
+        const isKeptBack = this.#allows("kept back") && line.during(fromMs, dueMs)
           .some((each) => each.is === "undecided" || isDeliberate(each));
         const isTold = this.#messages.some((each) =>
           each.atMs >= fromMs && each.atMs <= dueMs && names(each, node) &&
@@ -462,11 +539,12 @@ class AlertAudit {
       this.#windows.deadline(lastMs, UPDATE_WAITS * this.#story.waitMs),
     );
     const { spreadMs } = this.#course.joins.findLast((each) => each.fromMs <= dueMs)!;
-    const isSpreading = this.#members.some(([, line]) =>
-      line.during(this.#windows.seenFrom(dueMs), dueMs).some((it) =>
-        it.is === "undecided" && it.isYoung
-      )
-    );
+    const isSpreading = this.#allows("spreading") &&
+      this.#members.some(([, line]) =>
+        line.during(this.#windows.seenFrom(dueMs), dueMs).some((it) =>
+          it.is === "undecided" && it.isYoung
+        )
+      );
     return isSpreading ? Math.max(dueMs, this.#windows.deadline(lastMs, spreadMs)) : dueMs;
   }
 
@@ -487,11 +565,13 @@ class AlertAudit {
           this.#lasts({ fromMs, untilMs: Math.min(untilMs, atMs) })
         )
       );
+    if (!this.#allows("no longer flapping")) return this.#mayFlap(told);
     return told[0]?.state === "flapping" && !told.slice(1).some(maySettle);
   }
 
   /** Whether an alert has begun as flapping, and none of its messages must have told that it is steady. */
   #mayFlap(told: readonly Message[]): boolean {
+    if (!this.#allows("still flapping")) return this.#mustFlap(told);
     if (told[0]?.state !== "flapping") return false;
     return !told.some(({ atMs }) => (this.#findSteady(told[0]!.atMs, 0) ?? Infinity) < atMs);
   }
@@ -524,7 +604,8 @@ class AlertAudit {
     const last = line.spans(isDue).findLast(({ fromMs }) => fromMs <= atMs);
     return last !== undefined &&
       !line.spans(isOver).some(({ fromMs, untilMs }) =>
-        fromMs >= last.untilMs && this.#lasts({ fromMs, untilMs: Math.min(untilMs, atMs) })
+        fromMs >= last.untilMs && fromMs <= atMs &&
+        (!this.#allows("still open") || this.#lasts({ fromMs, untilMs: Math.min(untilMs, atMs) }))
       );
   }
 
@@ -536,7 +617,7 @@ class AlertAudit {
 
   /** With `-alert-after 1`, a member that fails just after a message joins the alert without an update. */
   #mayJoin({ fromMs, untilMs }: Span, told: readonly Message[]): boolean {
-    if (this.#course.receiver.perMember) return false;
+    if (this.#course.receiver.perMember || !this.#allows("join")) return false;
     const withinMs = this.#course.joins.findLast((each) => each.fromMs <= fromMs)!.withinMs;
     return withinMs > 0 && told.some(({ atMs }) => untilMs > atMs && fromMs < atMs + withinMs);
   }

@@ -6,13 +6,17 @@
  *     --size N    the senders see N members
  *     --hours N   the story lasts for N hours, with the default times
  *     --whole     does not shrink
+ *     --count     counts what each allowance excuses, and the messages whose loss is not noticed
+ *     --text      prints the shrunk story of a seed for `tests/data/alert_stories/`
  * @module
  */
 import { parseArgs } from "@std/cli/parse-args";
 import { print } from "../seed_program.ts";
-import { audit, type Disagreement } from "./audit.ts";
+import { ALLOWANCES } from "./allowances.ts";
+import { audit, countAllowances, type Disagreement, findUnmissed } from "./audit.ts";
 import { play } from "./play.ts";
 import { drawStory, type Story } from "./story.ts";
+import { formatStory } from "./story_text.ts";
 import type { TimedFact } from "./trace.ts";
 
 /** A story that was played. */
@@ -26,6 +30,13 @@ export interface Trial {
 export async function tryStory(story: Story): Promise<Trial> {
   const trace = await play(story);
   return { story, trace, disagreements: audit(story, trace) };
+}
+
+/** Plays a story, and returns its trace. Throws with all that has happened if the model disagrees. */
+export async function assertAgrees(story: Story): Promise<Trial["trace"]> {
+  const trial = await tryStory(story);
+  if (trial.disagreements.length > 0) throw new Error(tell(trial));
+  return trial.trace;
 }
 
 /** Leaves out steps of a story for as long as its first disagreement stays: halves first, then less. */
@@ -103,19 +114,40 @@ function seconds(ms: number): string {
 }
 
 if (import.meta.main) {
-  const flags = parseArgs(Deno.args, { string: ["size", "hours"], boolean: ["whole"] });
+  const flags = parseArgs(Deno.args, {
+    string: ["size", "hours"],
+    boolean: ["whole", "count", "text"],
+  });
   const [first = 1, last = flags._.length > 0 ? first : 500] = flags._.map(Number);
   const [size, hours] = [flags.size, flags.hours].map((it) => it ? Number(it) : undefined);
   let [failed, messages, virtualMs] = [0, 0, 0];
+  const counts = new Map<string, number>();
+  const add = (name: string, count: number) => counts.set(name, (counts.get(name) ?? 0) + count);
   for (let seed = first; seed <= last; seed++) {
     const trial = await tryStory(drawStory(seed, { size, hours }));
     const [wrong] = trial.disagreements;
-    if (flags._.length === 1) print(tell(wrong && !flags.whole ? await shrink(trial) : trial));
-    else if (wrong) print(`seed ${seed}: ${describe(wrong)}`);
+    if (flags._.length === 1) {
+      const shown = wrong && !flags.whole ? await shrink(trial) : trial;
+      print(flags.text ? formatStory(shown.story, wrong?.rule ?? "") : tell(shown));
+    } else if (wrong) print(`seed ${seed}: ${describe(wrong)}`);
+    if (flags.count && !wrong) {
+      const { story, trace } = trial;
+      for (const [name, count] of countAllowances(story, trace)) {
+        add(`excused by "${name}": a sender may ${ALLOWANCES[name]}`, count);
+      }
+      for (const [kind, some] of Map.groupBy(trace.messages, (it) => it.subject.split(" ")[0])) {
+        add(`messages of the kind ${kind}`, some.length);
+        add(
+          `messages of the kind ${kind} whose loss is not noticed`,
+          findUnmissed(story, trace, some).length,
+        );
+      }
+    }
     failed += Number(wrong !== undefined);
     messages += trial.trace.messages.length;
     virtualMs += trial.trace.endMs;
   }
+  for (const [name, count] of counts) print(`${String(count).padStart(6)} ${name}`);
   const time = `${(virtualMs / 3_600_000).toFixed(1)} hours`;
   print(`seeds ${first} to ${last}: ${failed} failed, ${messages} messages in ${time}`);
   if (failed > 0) Deno.exitCode = 1;

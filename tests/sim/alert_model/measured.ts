@@ -4,16 +4,10 @@
  * @module
  */
 import type { WorldMachine } from "../simulator/machine.ts";
-import type { Story } from "./story.ts";
 
 const LOG_PATH = "/var/log/app.log";
 /** A log has no warnings: the letter `w` writes an error with other words. */
 const WORDS = { f: "payment refused", w: "disk quota" };
-
-/** Whether a story has these checks. A crowd has one record for many members, without their words. */
-export function isMeasured({ seed, crowd }: Story): boolean {
-  return seed % 3 === 0 && crowd === 1;
-}
 
 /** The checks by their names. A line counts only in the run that reads it. */
 export const MEASURED_CHECKS = {

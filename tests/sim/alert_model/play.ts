@@ -9,7 +9,7 @@ import { ALERTMANAGER, Alertmanager } from "../simulator/alertmanager.ts";
 import { check, DaemonWorld, repaired, type WorldDaemon } from "../simulator/daemons.ts";
 import { WEBHOOK } from "../simulator/web_server.ts";
 import { multiplyMember } from "./crowd.ts";
-import { addMeasured, findWords, isMeasured, MEASURED_CHECKS } from "./measured.ts";
+import { addMeasured, findWords, MEASURED_CHECKS } from "./measured.ts";
 import { readMessages } from "./reading.ts";
 import {
   type Action,
@@ -54,6 +54,10 @@ class Player implements Disposable {
   readonly #unnoticed = new Set<string>();
   /** By member: when the first sender to notice it has listed it as down. */
   readonly #downMs = new Map<string, number>();
+  /** The members whose processes do not run now. */
+  readonly #frozen = new Set<string>();
+  /** By member: how long each check of a file takes. */
+  readonly #slowMs = new Map<string, number>();
   /** By member: the `match` that it has got while it was down, and reads at its boot. */
   readonly #unread = new Map<string, Match>();
 
@@ -119,6 +123,10 @@ class Player implements Disposable {
         return member?.machine.files.set(COMPARED_PATH, action.text);
       case "repairs help":
         return member && (member.machine.repairHelps = action.helps);
+      case "slow":
+        return this.#slowMs.set(action.node, action.forMs);
+      case "freeze":
+        return member && this.#isAwake(member) && await this.#freeze(member, action.forMs);
       case "silence":
         return (member || !action.node) && await this.#silence(action);
       case "end silence": {
@@ -138,7 +146,7 @@ class Player implements Disposable {
         return await this.#gcheck(`schedule ${action.type} ${action.schedule}`, action);
       case "shut down":
       case "crash":
-        return member?.host.running && member !== this.#first &&
+        return member && this.#isAwake(member) && member !== this.#first &&
           await this.#stop(member, action.type === "crash");
       case "boot":
         return member && !member.host.running && await this.#boot(member);
@@ -162,7 +170,7 @@ class Player implements Disposable {
   }
 
   #define(schedule: string, version: Version): Promise<unknown> {
-    const { checks, everyMs, alertAfter, alertWhen, failWhen } = version;
+    const { checks, everyMs, isDefault, alertAfter, alertWhen, failWhen } = version;
     if (schedule === JOB) {
       // A story begins on a Wednesday, so the job runs only when it is told to.
       const line =
@@ -177,11 +185,14 @@ class Player implements Disposable {
         ? check(name, { severity: "warning" })
         : (name === REPAIRED ? repaired : check)(name, sizes)
     );
-    for (const name of isMeasured(this.#story) ? checks : []) {
+    if (this.#story.steps.some(({ type }) => type === "slow")) {
+      for (const fields of file.flatMap(Object.values)) fields.timeout = "40s";
+    }
+    for (const name of this.#story.isMeasured ? checks : []) {
       if (name in MEASURED_CHECKS) file.push({ [name]: MEASURED_CHECKS[name] });
     }
     const line = `schedule add ${schedule} -file checks.json -every ${everyMs}ms ` +
-      `-alert-after ${alertAfter} -max-repairs 2` +
+      "-max-repairs 2" + (isDefault ? "" : ` -alert-after ${alertAfter}`) +
       (alertWhen ? ` -alert-when ${alertWhen}` : "") + (failWhen ? ` -fail-when ${failWhen}` : "");
     return this.#gcheck(line, { type: "define", schedule, version }, Object.assign({}, ...file));
   }
@@ -223,7 +234,7 @@ class Player implements Disposable {
         const member = this.#members.get(node);
         if (member === undefined) return;
         member.settings = this.#settings(node, match);
-        if (!member.host.running) return void this.#unread.set(node, match);
+        if (!this.#isAwake(member)) return void this.#unread.set(node, match);
         this.#note({ type: "reloaded", node, match });
         member.reload().catch((error) => world.fail(error));
       });
@@ -235,7 +246,7 @@ class Player implements Disposable {
     this.#members.set(node, member);
     const { machine } = member;
     machine.files.set(COMPARED_PATH, "a");
-    if (isMeasured(this.#story)) {
+    if (this.#story.isMeasured) {
       const letterOf = (name: string) =>
         !machine.broken.has(name) ? "p" : this.#mild.has(`${node} ${name}`) ? "w" : "f";
       addMeasured(machine, { letterOf, nowMs: () => this.#world.nowMs });
@@ -243,6 +254,11 @@ class Player implements Disposable {
     const fileStatus = machine.fileStatus.bind(machine);
     machine.fileStatus = async (path, call) => {
       const name = path.split("/").at(-1)!;
+      const slowMs = this.#slowMs.get(node);
+      const pass = (ms: number) =>
+        new Promise((done) => this.#world.network.schedule.after(ms, done));
+      if (slowMs) await pass(slowMs);
+      while (this.#frozen.has(node)) await pass(1_000);
       const isMild = machine.broken.has(name) && this.#mild.has(`${node} ${name}`);
       if (!isMild || name === MINOR) return await fileStatus(path, call);
       return { type: "file", mode: 0o644, userId: 0, groupId: 0, sizeBytes: WARNING_BYTES };
@@ -286,8 +302,37 @@ class Player implements Disposable {
     });
   }
 
+  #isAwake({ name, host }: WorldDaemon): boolean {
+    return host.running && !this.#frozen.has(name);
+  }
+
+  async #freeze(member: WorldDaemon, forMs: number): Promise<void> {
+    const [{ name: node }, world] = [member, this.#world];
+    // A member that has just booted must have joined, or nobody would miss it.
+    await world.pass(5_000);
+    await this.#noteStop(member);
+    this.#frozen.add(node);
+    member.host.pause(forMs);
+    world.network.schedule.after(forMs + 1, () => {
+      this.#frozen.delete(node);
+      this.#note({ type: "started", node });
+      const match = this.#unread.get(node);
+      if (!this.#unread.delete(node)) return;
+      this.#note({ type: "reloaded", node, match: match! });
+      member.reload().catch((error) => world.fail(error));
+    });
+  }
+
   /** A crash is a shutdown that no member hears of. So it loses nothing that a disk should have. */
   async #stop(member: WorldDaemon, isCrash: boolean): Promise<void> {
+    await this.#noteStop(member);
+    if (isCrash) this.#world.partition([member]);
+    await member.shutDown();
+    this.#world.heal();
+  }
+
+  /** Waits for a quiet moment, and notes that a member stops then. */
+  async #noteStop(member: WorldDaemon): Promise<void> {
     const world = this.#world;
     // A daemon that ends as it sends or repairs is a fault, for the crossed simulation.
     const isBusy = () =>
@@ -298,9 +343,6 @@ class Player implements Disposable {
     this.#note({ type: "stopped", node: member.name });
     this.#unnoticed.add(member.name);
     this.#downMs.delete(member.name);
-    if (isCrash) world.partition([member]);
-    await member.shutDown();
-    world.heal();
   }
 
   /** To detect a failure is the work of the membership, so its time is a fact of the story. */
@@ -320,7 +362,7 @@ class Player implements Disposable {
 
   #ran(
     member: WorldDaemon,
-    { schedule, results, held, pending, repeated, due }: ScheduleRan,
+    { schedule, results, held, pending, repeated, due, durationMs }: ScheduleRan,
   ): void {
     const decided = results.filter(({ check }) => !pending?.has(check) && !repeated?.has(check));
     const outcomes = Object.fromEntries(decided.map(({ check, outcome, compared }) => [check, {
@@ -330,7 +372,8 @@ class Player implements Disposable {
       words: findWords(outcome.reason),
       held: held.find((each) => each.check === check)?.why,
     }]));
-    this.#note({ type: "run", node: member.name, schedule, outcomes });
+    const slow = this.#slowMs.has(member.name) && { slowMs: durationMs };
+    this.#note({ type: "run", node: member.name, schedule, outcomes, ...slow });
     for (const { check } of decided) this.#advance(member, check);
   }
 

@@ -53,15 +53,15 @@ function readAlertmanager(changes: readonly AlertChange[], crowd: number): Messa
     const [subject = "", node = ""] = key.split("\n");
     const firing = new Map<string, AlertChange["alert"]["labels"]>();
     const messages: Message[] = [];
-    let [wasFiring, begun] = [false, [] as string[]];
+    let [wasFiring, begun] = [false, [] as AlertChange["alert"]["labels"][]];
     for (const [index, { atMs, alert: { labels, annotations }, fires, sender }] of all.entries()) {
       const id = `${labels["node"]} ${labels["severity"]} ${labels["at"]}`;
-      if (fires) firing.set(id, labels), begun.push(labels["node"]!);
+      if (fires) firing.set(id, labels), begun.push(labels);
       else firing.delete(id);
       if ((all[index + 1]?.atMs ?? Infinity) - atMs < TOGETHER_MS) continue;
       // Each repair is an alert of its own, which ends without a meaning.
       const isRepair = subject.startsWith("repair");
-      const names = isRepair ? begun : Array.from(firing.values(), (each) => each["node"]!);
+      const names = Array.from(isRepair ? begun : firing.values(), (each) => each["node"]!);
       const levels = new Set(firing.values().map((each) => toLevel(each["severity"])));
       const isFlawed = levels.size > 1 || sender === undefined && !isRepair;
       if (!isRepair || begun.length > 0) {
@@ -74,6 +74,7 @@ function readAlertmanager(changes: readonly AlertChange[], crowd: number): Messa
           level: [...levels][0] ?? toLevel(labels["severity"]),
           nodes: foldCrowd(names, crowd),
           past: [],
+          repairsMs: isRepair ? begun.map((each) => readTime(each["at"])!) : undefined,
           isEnded: annotations?.["ended"] !== undefined,
         });
       }

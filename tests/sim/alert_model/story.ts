@@ -10,6 +10,8 @@ export interface Version {
   readonly checks: readonly string[];
   readonly everyMs: number;
   readonly alertAfter: number;
+  /** Set if `alertAfter` is the default, and not given. */
+  readonly isDefault?: boolean | undefined;
   readonly alertWhen?: string | undefined;
   readonly failWhen?: string | undefined;
 }
@@ -48,6 +50,10 @@ export type Action =
   /** The file of `COMPARED` gets a content. */
   | { readonly type: "content"; readonly node: string; readonly text: string }
   | { readonly type: "repairs help"; readonly node: string; readonly helps: boolean }
+  /** Each check of a file takes so long on a member from now on. */
+  | { readonly type: "slow"; readonly node: string; readonly forMs: number }
+  /** The process of a member does not run for a time, as in a paused virtual machine. */
+  | { readonly type: "freeze"; readonly node: string; readonly forMs: number }
   | { readonly type: "silence" } & Silence
   | { readonly type: "end silence" }
   /** `JOB` runs, and has work on these members. */
@@ -70,6 +76,8 @@ export interface Story {
   readonly senders: readonly string[];
   /** For how many members `CROWD` stands in the status that the senders read. */
   readonly crowd: number;
+  /** Whether `LOG` reads a log, and `disk` is a measured value. */
+  readonly isMeasured: boolean;
   readonly waitMs: number;
   readonly repeatMs: number;
   readonly leftAfterMs: number;
@@ -83,6 +91,8 @@ export interface Story {
 export const CROWD = "n1";
 /** The check that has a repair. */
 export const REPAIRED = "motd";
+/** The check that reads a log in some stories. */
+export const LOG = "web/app";
 /** The check with `severity: warning`. */
 export const MINOR = "cert";
 /** The check with `same`, and its schedule. Each third story has them. */
@@ -90,6 +100,11 @@ export const [COMPARED, DRIFT] = ["conf", "drift"];
 
 /** A job that drains its members, and its check. */
 export const [JOB, JOB_CHECK] = ["weekly", "updates"];
+
+/** Whether a subject, such as `check web/app`, is about the lines of a log. */
+export function isLog({ isMeasured }: Story, subject: string): boolean {
+  return isMeasured && subject === `check ${LOG}`;
+}
 
 const CHECKS = { base: ["disk", MINOR, REPAIRED], web: ["app", "db"] };
 const OUTCOMES = [
@@ -131,12 +146,18 @@ export function drawStory(seed: number, options: StoryOptions = {}): Story {
   if (seed % 3 === 2 && seed > 2 && size === undefined && hours === undefined) {
     addJob(new SeededRandom(`job ${seed}`), { all, schedules, steps });
   }
+  if (seed % 3 === 1 && seed > 1 && hours === undefined) {
+    addDelays(new SeededRandom(`delays ${seed}`), { all, senders, steps });
+  }
   const members = size === 1 ? ["n0"] : all;
+  const crowd = Math.max(1, (size ?? 0) - members.length + 1);
   return {
     seed,
     members,
     senders: size === undefined ? senders : ["n0"],
-    crowd: Math.max(1, (size ?? 0) - members.length + 1),
+    crowd,
+    // A crowd has one record for many members, without their words.
+    isMeasured: seed % 3 === 0 && crowd === 1,
     ...hours === undefined
       ? { waitMs: 4_000, repeatMs: 120_000, leftAfterMs: 40_000 }
       : { waitMs: 10_000, repeatMs: 4 * 3_600_000, leftAfterMs: 600_000 },
@@ -158,6 +179,21 @@ function addDrift(random: SeededRandom, { all, everyMs, schedules, steps }): voi
     const text = random.pick(["a", "b", "b", "c"]);
     const nodes = random.chance(0.25) ? all : [random.pick(all)];
     steps.splice(index, 0, ...nodes.map((node) => ({ type: "content", node, text, afterMs: 1 })));
+  }
+}
+
+/** Adds checks that become slow, also slower than their interval, and senders that freeze. */
+function addDelays(random: SeededRandom, { all, senders, steps }): void {
+  for (let index = steps.length; index > 0; index--) {
+    if (!random.chance(0.15)) continue;
+    const step = senders.length > 1 && random.chance(0.5)
+      ? {
+        type: "freeze",
+        node: random.pick(senders.slice(1)),
+        forMs: random.pick([60_000, 150_000]),
+      }
+      : { type: "slow", node: random.pick(all), forMs: random.pick([0, 8_000, 25_000]) };
+    steps.splice(index, 0, { ...step, afterMs: 1 });
   }
 }
 
@@ -200,7 +236,9 @@ class Author {
     return {
       checks: random.chance(0.15) ? all.slice(1) : all,
       everyMs: this.#everyMs * random.pick([1, 1, 1.5]),
-      alertAfter: random.pick([1, 2, 2, 3]),
+      ...random.pick([{ alertAfter: 1 }, { alertAfter: 2, isDefault: true }, { alertAfter: 2 }, {
+        alertAfter: 3,
+      }]),
       alertWhen: random.chance(0.15) ? some() : undefined,
       failWhen: random.chance(0.15) ? some() : undefined,
     };

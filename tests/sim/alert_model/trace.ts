@@ -23,8 +23,14 @@ export interface Outcome {
 
 /** Something that has happened in the fleet. */
 export type Fact =
-  /** `outcomes` has the checks that the run has decided. */
-  | { type: "run"; node: string; schedule: string; outcomes: Record<string, Outcome> }
+  /** `outcomes` has the checks that the run has decided. `slowMs` is its duration, if its checks are slow. */
+  | {
+    type: "run";
+    node: string;
+    schedule: string;
+    outcomes: Record<string, Outcome>;
+    slowMs?: number;
+  }
   | { type: "repair"; node: string; check: string }
   /** The drain of a member has changed. */
   | { type: "drain"; node: string; isChanging: boolean; hasFailed: boolean }
@@ -32,7 +38,7 @@ export type Fact =
   | { type: "silence ended"; id: number }
   | { type: "define"; schedule: string; version: Version }
   | { type: "pause" | "resume" | "remove"; schedule: string }
-  /** `stopped`: its daemon has ended. `failed`, `left`: the others list it so. */
+  /** `stopped`: its daemon has ended or is frozen. `started`: also if it wakes. `failed`, `left`: the others list it so. */
   | { type: "started" | "stopped" | "failed" | "left" | "forgotten"; node: string }
   | { type: "reloaded"; node: string; match: Match };
 
@@ -53,6 +59,8 @@ export interface Message {
   readonly nodes: readonly string[];
   /** The members that it names in the past tense. */
   readonly past: readonly string[];
+  /** In Alertmanager: the times of the repairs that it tells. */
+  readonly repairsMs?: readonly number[] | undefined;
   /** Of `resolved`: whether it says that it is no recovery. */
   readonly isEnded: boolean;
   /** When it says that the alert began and ended, and how long the longest of `past` lasted. */

@@ -9,6 +9,7 @@ import {
   COMPARED,
   CROWD,
   DRIFT,
+  isLog,
   JOB,
   type Match,
   type Silence,
@@ -48,6 +49,11 @@ class Series {
     const changes = recent.filter((each, index) => index > 0 && each !== recent[index - 1]).length;
     this.flaps = this.flaps ? changes > FLAPPING.ends : changes >= FLAPPING.begins;
   }
+
+  /** The lines of a log never flap, and count as at least so many runs. */
+  addLines(hasLines: boolean, leastRuns: number): void {
+    this.runs = hasLines ? Math.max(this.runs + 1, leastRuns) : 0;
+  }
 }
 
 interface CheckState {
@@ -66,8 +72,8 @@ interface Member {
   readonly checks: Map<string, CheckState>;
   /** The schedules whose present version it has run since its boot. */
   readonly current: Set<string>;
-  /** The checks whose results were found under a hold that has ended. */
-  readonly rechecking: Set<string>;
+  /** The checks whose results were found under a hold, with the time of its end. */
+  readonly rechecking: Map<string, number>;
   /** While it is down: the checks that were accepted in its last results. */
   accepted?: readonly string[];
   drain?: { readonly isChanging: boolean; readonly hasFailed: boolean } | undefined;
@@ -80,7 +86,7 @@ type Hold = Silence & { readonly acknowledged: Map<string, Level> };
 export class Truth {
   readonly #story: Story;
   readonly #members = new Map<string, Member>();
-  readonly #schedules = new Map<string, Version & { isPaused: boolean }>();
+  readonly #schedules = new Map<string, Version & { isPaused: boolean; sinceMs: number }>();
   readonly #holds = new Map<number, Hold>();
   /** The `match` that the senders have agreed on. */
   match: Match = {};
@@ -126,7 +132,7 @@ export class Truth {
         );
         // The results of a job and its drain outlast a boot.
         const current = new Set(member?.current.has(JOB) ? [JOB] : []);
-        const fresh = { current, rechecking: new Set<string>(), drain: member?.drain };
+        const fresh = { current, rechecking: new Map<string, number>(), drain: member?.drain };
         this.#members.set(fact.node, { state: "alive", sinceMs: fact.atMs, checks, ...fresh });
         return;
       }
@@ -138,7 +144,7 @@ export class Truth {
       case "forgotten":
         return void this.#members.delete(fact.node);
       case "run":
-        return this.#addRun(fact.node, fact.schedule, fact.outcomes);
+        return this.#addRun(fact);
       case "drain":
         if (member!.drain?.isChanging && !fact.isChanging) this.#recheck({ node: fact.node });
         return void (member!.drain = fact);
@@ -264,7 +270,11 @@ export class Truth {
   }
 
   /** Applies `-alert-when` and `-fail-when` to the members on which a check is as bad as a level. */
-  #count(check: string, level: 1 | 2, withLeft = false): { staysOpen: boolean; mayBegin: boolean } {
+  #count(
+    check: string,
+    level: 1 | 2,
+    withLeft = false,
+  ): Record<"staysOpen" | "mayBegin" | "failsInStatus", boolean> {
     const schedule = scheduleOf(check);
     const { alertAfter, alertWhen, failWhen } = this.#schedules.get(schedule)!;
     const sums = { targeted: 0, found: 0, due: 0, total: 0, failing: 0, lasting: 0 };
@@ -293,16 +303,19 @@ export class Truth {
     };
     const { targeted, found, due, total, failing, lasting } = sums;
     return {
+      failsInStatus: reaches(failWhen, failing, total),
       staysOpen: reaches(alertWhen, found, targeted) && reaches(failWhen, failing, total),
       mayBegin: reaches(alertWhen, due, targeted) && reaches(failWhen, lasting, total),
     };
   }
 
-  #addRun(node: string, schedule: string, outcomes: Record<string, Outcome>): void {
+  #addRun({ node, schedule, outcomes, atMs, slowMs = 0 }: TimedFact & { type: "run" }): void {
     const member = this.#members.get(node)!;
     const version = this.#schedules.get(schedule);
     if (version === undefined) return;
-    member.current.add(schedule);
+    // A slow run may have begun with the version before, or under a hold.
+    const startMs = atMs - slowMs + 1;
+    if (startMs >= version.sinceMs) member.current.add(schedule);
     for (const check of member.checks.keys()) {
       const [of, name] = check.split("/");
       if (of === schedule && !version.checks.includes(name!)) member.checks.delete(check);
@@ -321,7 +334,10 @@ export class Truth {
       if (last.content !== undefined) {
         content.add(last.content, version.alertAfter, this.#isInMaintenance(node));
       }
-      for (const level of [1, 2] as const) series[level].add(last.level >= level);
+      for (const level of [1, 2] as const) {
+        if (!isLog(this.#story, `check ${check}`)) series[level].add(last.level >= level);
+        else series[level].addLines(last.level > 0, version.isDefault ? version.alertAfter : 1);
+      }
       series[1].flaps ||= series[2].flaps;
       member.checks.set(check, {
         last,
@@ -329,12 +345,13 @@ export class Truth {
         content,
         isRepaired: isRepaired && last.held !== "max_repairs",
       });
-      member.rechecking.delete(check);
+      if (startMs >= member.rechecking.get(check)!) member.rechecking.delete(check);
       // An acknowledgement ends where the problem is over, or has become worse.
       for (const { acknowledged } of this.#holds.values()) {
         const isOver = last.level === 0 && !series[1].flaps;
         const key = `${node} ${check}`;
-        if (isOver || last.level > acknowledged.get(key)!) acknowledged.delete(key);
+        const level = this.#count(check, 2).failsInStatus ? last.level : Math.min(last.level, 1);
+        if (isOver || level > acknowledged.get(key)!) acknowledged.delete(key);
       }
     }
   }
@@ -342,7 +359,7 @@ export class Truth {
   #define(name: string, version: Version | undefined): void {
     const isPaused = this.#schedules.get(name)?.isPaused ?? false;
     if (version === undefined) this.#schedules.delete(name);
-    else this.#schedules.set(name, { ...version, isPaused });
+    else this.#schedules.set(name, { ...version, isPaused, sinceMs: this.nowMs });
     for (const { current, checks, state } of this.#members.values()) {
       current.delete(name);
       if (version !== undefined || state !== "alive") continue;
@@ -356,7 +373,9 @@ export class Truth {
       const state = checks.get(silence.check!);
       if (state === undefined || node !== (silence.node ?? node)) continue;
       const flapsAt = state.series[2].flaps ? 2 : state.series[1].flaps ? 1 : 0;
-      const level = Math.max(state.last.level, flapsAt) as Level;
+      // The status has a failure as a warning while it is below `-fail-when`.
+      const worst = this.#count(silence.check!, 2).failsInStatus ? 2 : 1;
+      const level = Math.min(Math.max(state.last.level, flapsAt), worst) as Level;
       if (level > 0) acknowledged.set(`${node} ${silence.check}`, level);
     }
     this.#holds.set(id, { ...silence, acknowledged });
@@ -373,7 +392,7 @@ export class Truth {
     for (const [node, { checks, rechecking, state }] of this.#members) {
       for (const check of state === "alive" ? checks.keys() : []) {
         const runs = scheduleOf(check) !== JOB && !this.#schedules.get(scheduleOf(check))?.isPaused;
-        if (runs && covers(hold, node, check)) rechecking.add(check);
+        if (runs && covers(hold, node, check)) rechecking.set(check, this.nowMs);
       }
     }
   }

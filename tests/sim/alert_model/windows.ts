@@ -17,12 +17,15 @@ const DETECTION_MS = 15_000;
 export class Windows {
   /** The setting `notify-wait`. */
   readonly waitMs: number;
+  /** How long the slowest run of the story has waited for its checks. */
+  readonly runMs: number;
   /** The times in which a sender takes over, or waits for a collector that has crashed. */
   readonly #delays: readonly Span[];
 
-  constructor({ senders, waitMs }: Story, { facts }: Trace) {
+  constructor({ senders, waitMs }: Story, { facts }: Trace, allowsTakeover = true) {
     this.waitMs = waitMs;
-    this.#delays = facts.flatMap((fact) => {
+    this.runMs = Math.max(0, ...facts.map((it) => it.type === "run" && it.slowMs || 0));
+    this.#delays = (allowsTakeover ? facts : []).flatMap((fact) => {
       if (fact.type !== "stopped" && fact.type !== "started" || fact.atMs < 5_000) return [];
       const forMs = senders.includes(fact.node) ? TAKEOVER_MS : DETECTION_MS;
       return { fromMs: fact.atMs, untilMs: fact.atMs + forMs };
