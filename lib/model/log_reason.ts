@@ -25,13 +25,18 @@ export interface QuotedLines {
   readonly omitted: number;
 }
 
+/** Whether a word differs between two reports of the same error. */
+export function isVarying(word: string): boolean {
+  return VARYING.test(word);
+}
+
 /**
  * The words of a line, without numbers, ids and dates. Senders of all releases must agree on them, or
  * each would send an update for the words of the other.
  */
 export function extractWords(line: string): string {
   const words = line.replace(UNSPACED_NUMBER, " ").match(/[\p{L}\d]+/gu) ?? [];
-  return words.filter((word) => !VARYING.test(word)).join(" ");
+  return words.filter((word) => !isVarying(word)).join(" ");
 }
 
 /** A reason such as `2 lines within 15m in /var/log/app.log: "ERROR a", "ERROR b"`. */

@@ -94,6 +94,16 @@ Deno.test("log tells each line that has other words", async () => {
   }
 });
 
+Deno.test("log tells new words that stand beyond the length of a quote", async () => {
+  const { run, told } = await watch({ regex: "error" });
+  const line = (message) => `{"level":"error","trace":"${"0a".repeat(200)}","msg":"${message}"}`;
+  for (const message of ["cache miss", "disk is corrupt", "disk is corrupt", "cache miss"]) {
+    await run(line(message));
+  }
+  assertEquals(told.length, 2);
+  assertStringIncludes(told[1], "disk is corrupt");
+});
+
 Deno.test("log has no news when a line expires, or when known words return", async () => {
   const { run, told } = await watch({ within: "2m" });
   await run("ERROR cache");

@@ -7,7 +7,7 @@
  * wording of its own, as in Drain (He et al., 2017): `mail to * bounced`.
  * @module
  */
-import { extractWords } from "../../model/log_reason.ts";
+import { isVarying } from "../../model/log_reason.ts";
 
 /** Stands for a name in a template. */
 const ANY = "*";
@@ -52,7 +52,7 @@ const WORD = /\p{L}+(?:[._-]\p{L}+)*/gu;
  */
 export function extractWording(line: string): string {
   return (line.replace(VALUES, " ").match(WORD) ?? [])
-    .filter((word) => word.length > 3 || extractWords(word) !== "").slice(0, WORDS_MAX).join(" ");
+    .filter((word) => !isVarying(word)).slice(0, WORDS_MAX).join(" ");
 }
 
 /** Whether a result of `Wordings.add` is a template, which is never news. */
@@ -63,7 +63,8 @@ export function isTemplate(wording: string): boolean {
 /** A set of wordings, which learns templates. */
 export class Wordings {
   readonly #all = new Set<string>();
-  /** The words of those that are no template, by their number. */
+  /** The words of the templates, and of the others by their number. */
+  readonly #templates: string[][] = [];
   readonly #byLength = new Map<number, string[][]>();
 
   constructor(known: Iterable<string> = []) {
@@ -79,15 +80,21 @@ export class Wordings {
   }
 
   #remember(wording: string): void {
+    if (this.#all.has(wording)) return;
     this.#all.add(wording);
-    if (isTemplate(wording)) return;
     const words = wording.split(" ");
+    if (isTemplate(wording)) return void this.#templates.push(words);
     const others = this.#byLength.get(words.length) ?? [];
     others.push(words);
     this.#byLength.set(words.length, others);
   }
 
   #findTemplate(words: readonly string[]): string | undefined {
+    const known = this.#templates.find((template) =>
+      template.length === words.length &&
+      template.every((word, at) => word === ANY || word === words[at])
+    );
+    if (known !== undefined) return known.join(" ");
     const most = Math.min(NAMES_MAX, Math.floor((words.length - 1) / 3));
     const examples = new Map<string, string[][]>();
     for (const other of this.#byLength.get(words.length) ?? []) {

@@ -33,7 +33,7 @@ import {
 } from "../kinds.ts";
 import { type FilePlace, readFileLog, TRIAL_BYTES } from "../logs/file_log.ts";
 import { type JournalPlace, readJournalLog } from "../logs/journal_log.ts";
-import { type LineFilter, MatchCounter } from "../logs/matching_lines.ts";
+import { type LineFilter, type LineMatches, MatchCounter } from "../logs/matching_lines.ts";
 import { type PatternPlace, readPatternLog } from "../logs/pattern_log.ts";
 import { quoteLine } from "../logs/quoted_line.ts";
 import type { LogReading, Loss } from "../logs/reading.ts";
@@ -137,10 +137,8 @@ export const LOG: CheckType = defineCheckType({
     const reading = await readLog(fields, { filter, from }, context);
 
     const nowMs = context.host.services.clock.wallMs();
-    const shown = (line: string) => quoteLine(line, filter, context);
     const { count, lines } = reading.matches;
-    const quotes = (secret ? [] : lines)
-      .map(({ wording, first, last }) => ({ wording, first: shown(first), last: shown(last) }));
+    const quotes = secret ? [] : quoteMatches(lines, { ...filter, known: before?.recent }, context);
     const window = { nowMs, withinMs, allowed: fields.count };
     // What an action has answered must not start it again.
     const recent = memory && context.followsAction
@@ -178,6 +176,23 @@ function readLog(
   }
   const start = from === "trial" ? { lastMs: within } : from as JournalPlace | "end";
   return readJournalLog({ unit: unit!, priority, filter, from: start }, context);
+}
+
+/** A sender notices new words only in a quote. So each shows a word that the news before it lacks. */
+function quoteMatches(
+  lines: LineMatches["lines"],
+  { regex, known }: LineFilter & { readonly known: RecentLines | undefined },
+  context: ProbeContext,
+): LineMatches["lines"] {
+  const told = known?.lines.at(-1)?.wording?.split(" ");
+  return lines.map(({ wording, first, last }) => {
+    const newWord = told && wording.split(" ").find((word) => !told.includes(word));
+    return {
+      wording,
+      first: quoteLine(first, { regex, newWord }, context),
+      last: quoteLine(last, { regex, newWord }, context),
+    };
+  });
 }
 
 /** The lines of earlier runs. After a change of the filter, none if it rejects all that were kept. */

@@ -23,6 +23,7 @@ import {
   type ReasonGroup,
 } from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
+import { findNews } from "../../model/log_reason.ts";
 import type { Resolution } from "../observe/proofs.ts";
 
 const REASONS_MAX = 5;
@@ -59,7 +60,8 @@ export function groupReasons(incidents: readonly Named[]): ReasonGroup[] {
     .slice(0, REASONS_MAX).map(({ reason, group }) => {
       const names = new Set(group.map(({ node }) => node));
       return {
-        reason: truncateUtf8(reason, REASON_BYTES).text,
+        // Each line of a log with new words must be told, and its check has bounded their size.
+        reason: findNews(reason) === "" ? truncateUtf8(reason, REASON_BYTES).text : reason,
         count: names.size,
         nodes: foldNames(names).slice(0, NAMES_MAX),
       };
