@@ -222,7 +222,9 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
   };
   const isTyped = terminal.interactive &&
     (await import("../deno/host/foreground.ts")).leadsForeground();
-  revokePermissions({ ...needs, processes: processes || unread.size > 0 });
+  // The fingerprints of a source are saved when it is read.
+  const writes = needs.files || unread.has(sourceFiles);
+  revokePermissions({ files: writes, processes: processes || unread.size > 0 });
   const complete = names ? undefined : (text: string) => completeHints(settings, text);
   return {
     settings,

@@ -9,11 +9,15 @@ import type { EntryStatus, FolderCache } from "../runtime/folders.ts";
 
 /** A file that was changed less long ago may change again without a new time. */
 const SETTLED_MS = 2_000;
+/** Fewer digests than these, of 64 small files or of 16 MiB, are computed again sooner than all are saved. */
+const WORTH_LENGTH = 64 * 64;
 
 /** Where fingerprints are kept, and the time before any file was looked at, in Unix milliseconds. */
 export interface FingerprintOptions {
   readonly cache?: FolderCache | undefined;
   readonly nowMs?: number;
+  /** The length of the new digests above which they are saved. */
+  readonly worthLength?: number;
 }
 
 /** The fingerprints of one folder during one pass over it. Those that the pass does not use are dropped. */
@@ -22,7 +26,7 @@ export class Fingerprints {
   readonly #options: FingerprintOptions;
   readonly #earlier: ReadonlyMap<string, string>;
   readonly #used = new Map<string, string>();
-  #hasNew = false;
+  #newLength = 0;
 
   constructor(folder: string, options: FingerprintOptions) {
     this.#folder = folder;
@@ -49,12 +53,13 @@ export class Fingerprints {
   note(key: string | undefined, value: string): void {
     if (key === undefined) return;
     this.#used.set(key, value);
-    this.#hasNew = true;
+    this.#newLength += value.length;
   }
 
   /** To be called after a whole pass. */
   save(): void {
-    if (this.#hasNew) this.#options.cache?.write(this.#folder, JSON.stringify([...this.#used]));
+    const { cache, worthLength = WORTH_LENGTH } = this.#options;
+    if (this.#newLength > worthLength) cache?.write(this.#folder, JSON.stringify([...this.#used]));
   }
 }
 

@@ -129,7 +129,7 @@ Deno.test("a member reads a file again only if it differed, is recent or has cha
   const look = () => {
     const { compare } = prepare(disk);
     let found;
-    const read = watchReads(disk, () => found = compare({ cache, nowMs: 10_000 }));
+    const read = watchReads(disk, () => found = compare({ cache, worthLength: 0, nowMs: 10_000 }));
     return [read, found.entries.map(({ entry }) => entry.path).join("")];
   };
   assertEquals([look(), look()], [["abc", "bd"], ["bc", "bd"]]);
@@ -146,7 +146,11 @@ Deno.test("a member reads a file again only if it differed, is recent or has cha
 });
 
 Deno.test("the client reads only what has changed, and names the same content", () => {
-  const [disk, known] = [new MemoryFolders(), { cache: memoryCache(), nowMs: 10_000 }];
+  const [disk, known] = [new MemoryFolders(), {
+    cache: memoryCache(),
+    worthLength: 0,
+    nowMs: 10_000,
+  }];
   for (let page = 0; page < 200; page++) disk.put(`/source/${page}`, `${page}`);
   disk.put("/source/film", new Uint8Array(PIECE_BYTES + 1));
   const countReads = () => watchReads(disk, () => prepare(disk, {}, known)).length;
@@ -164,6 +168,7 @@ Deno.test("fingerprints never hide a difference, and no path is listed twice", a
     fill(disk, "/site", random);
     const [{ compare, find, install }, known] = [prepare(disk), {
       cache: memoryCache(),
+      worthLength: 0,
       nowMs: 1e6,
     }];
     const paths = find().lines.map(({ path }) => path.replace(/\/$/, ""));

@@ -26,15 +26,21 @@ export function fileStatusOf(
   const bits = mode ?? 0;
   const isTouched = mtime && atime?.getTime() === mtime.getTime() &&
     birthtime?.getTime() !== mtime.getTime();
-  return {
-    type: TYPES.get(bits & TYPE_BITS) ?? "file",
+  // Without spreading, which takes longer than the system call for each file of a large folder.
+  const status: { -readonly [K in keyof FileStatus]: FileStatus[K] } = {
+    type: typeOfMode(bits),
     mode: bits & 0o7777,
     userId: uid ?? 0,
     groupId: gid ?? 0,
     sizeBytes: size,
-    ...(mtime && { modifiedMs: mtime.getTime() }),
-    ...(isTouched && { isTouched }),
-    ...(typeof ino === "number" && { identity: `${dev}:${ino}` }),
-    ...(linkTarget !== undefined && { linkTarget }),
   };
+  if (mtime) status.modifiedMs = mtime.getTime();
+  if (typeof ino === "number") status.identity = `${dev}:${ino}`;
+  if (linkTarget !== undefined) status.linkTarget = linkTarget;
+  return status;
+}
+
+/** The type of a file by its whole mode. */
+export function typeOfMode(mode: number): FileType {
+  return TYPES.get(mode & TYPE_BITS) ?? "file";
 }

@@ -7,8 +7,6 @@ import type { FolderCache } from "../../runtime/folders.ts";
 
 /** Beyond this number of folders, the texts that were written longest ago are evicted. */
 const FOLDERS_MAX = 100;
-/** A shorter text saves less time than it takes to write it. */
-const LEAST_LENGTH = 4_096;
 
 /** The cache in a directory. It is used only if no other user could have written it. */
 export function openFolderCache(directory: string): FolderCache {
@@ -19,7 +17,7 @@ export function openFolderCache(directory: string): FolderCache {
       attempt(() => isOwn(directory) ? Deno.readTextFileSync(pathOf(folder)) : undefined),
     write: (folder, text) =>
       attempt(() => {
-        if (text.length < LEAST_LENGTH || !createOwn(directory)) return;
+        if (!createOwn(directory)) return;
         // A reader that finds a part of the text discards it.
         Deno.writeTextFileSync(pathOf(folder), text, { mode: 0o600 });
         evict(directory);

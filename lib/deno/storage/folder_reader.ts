@@ -23,12 +23,8 @@ export function makeFolderReader(locked: readonly FileIdentity[] = []): FolderRe
       attempt(path, () =>
         unlessMissing(() => {
           const info = Deno.lstatSync(path);
-          return {
-            ...fileStatusOf(info),
-            ...(info.isSymlink && { linkTarget: Deno.readLinkSync(path) }),
-            device: info.dev,
-            changedMs: info.ctime?.getTime() ?? 0,
-          };
+          const status = fileStatusOf(info, info.isSymlink ? Deno.readLinkSync(path) : undefined);
+          return Object.assign(status, { device: info.dev, changedMs: info.ctime?.getTime() ?? 0 });
         })),
     names: (path) => attempt(path, () => Array.from(Deno.readDirSync(path), ({ name }) => name)),
     realPath: (path) => attempt(path, () => unlessMissing(() => Deno.realPathSync(path))),

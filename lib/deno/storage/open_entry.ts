@@ -6,7 +6,7 @@ import { HostError } from "../../base/errors.ts";
 import { PATH_MAX_BYTES } from "../../base/limits.ts";
 import { encodeUtf8 } from "../../base/utf8.ts";
 import type { OpenEntry, OpenStatus, Ownership } from "../../runtime/folders.ts";
-import { fileStatusOf } from "../host/file_status.ts";
+import { typeOfMode } from "../host/file_status.ts";
 import { openCLibrary } from "../startup/c_library.ts";
 
 const SYMBOLS = {
@@ -136,25 +136,18 @@ class Descriptor implements OpenEntry {
   get status(): OpenStatus {
     const { buffer, view } = this.#system;
     this.#call((c, fd) => c.syscall(SYS_FSTAT, BigInt(fd), buffer, 0n));
-    const [number, long] = [
-      (at: number) => view.getUint32(at, true),
-      (at: number) => Number(view.getBigInt64(at, true)),
-    ];
-    const { type, mode, userId, groupId, sizeBytes } = fileStatusOf({
-      ...{ mode: number(STAT.mode), uid: number(STAT.uid), gid: number(STAT.gid) },
-      ...{ size: long(STAT.size), mtime: null, dev: 0, ino: null },
-    });
-    const modifiedMs = long(STAT.modified) * 1e3 + long(STAT.modified + 8) / 1e6;
+    const long = (at: number) => Number(view.getBigInt64(at, true));
+    const mode = view.getUint32(STAT.mode, true);
     const status = {
-      type,
-      mode,
-      userId,
-      groupId,
-      sizeBytes,
-      modifiedMs,
-      links: number(STAT.links),
+      type: typeOfMode(mode),
+      mode: mode & 0o7777,
+      userId: view.getUint32(STAT.uid, true),
+      groupId: view.getUint32(STAT.gid, true),
+      links: view.getUint32(STAT.links, true),
+      sizeBytes: long(STAT.size),
+      modifiedMs: long(STAT.modified) * 1e3 + long(STAT.modified + 8) / 1e6,
     };
-    if (type !== "symlink") return status;
+    if (status.type !== "symlink") return status;
     const length = this.#call((c, fd) => c.readlinkat(fd, EMPTY, buffer, BigInt(PATH_MAX_BYTES)));
     return { ...status, linkTarget: new TextDecoder().decode(buffer.subarray(0, length)) };
   }

@@ -262,9 +262,25 @@ Deno.test(
         "an edit that keeps size and time is found among files with fingerprints",
         async () => {
           for (let page = 0; page < 100; page++) put(at(`many/${page}`), "same");
-          const copy = () => gcheck("copy", at("many"), at("copied"));
+          const copy = async () => {
+            const environment = { XDG_CACHE_HOME: at("cache") };
+            const line = commandOf("gcheck", [
+              "-server",
+              cluster.origin.clientAddress,
+              "copy",
+              at("many"),
+              at("copied"),
+            ]);
+            const { code, stdout } = await runCommand({
+              ...line,
+              environment: { ...line.environment, ...environment },
+            });
+            return `${code} ${stdout}`;
+          };
           await copy();
-          await until(async () => (await copy(), await sh("ls state/n00/fingerprints")) !== "");
+          await until(async () =>
+            (await copy(), await sh("ls state/n00/fingerprints/* cache/*/*/*")) !== ""
+          );
           for (const top of ["copied", "many"]) {
             await sh(`touch -r ${top}/7 time; printf edit >${top}/7; touch -r time ${top}/7`);
             assertMatch(await copy(), /^0 [^]*changed 1/);
