@@ -35,6 +35,7 @@ export function fileStatusOf(
     sizeBytes: size,
   };
   if (mtime) status.modifiedMs = mtime.getTime();
+  if (isTouched) status.isTouched = isTouched;
   if (typeof ino === "number") status.identity = `${dev}:${ino}`;
   if (linkTarget !== undefined) status.linkTarget = linkTarget;
   return status;
