@@ -351,7 +351,7 @@ for (const { name, order, more, message } of NOT_AS_SIGNED) {
 
 /** The same array with one item more, as a later version would write it. */
 function appended(bytes: Uint8Array): Uint8Array {
-  return encode([...decode(bytes) as ValueType[], "later"]);
+  return encode([...decode(bytes) as ValueType[], null, "later"]);
 }
 
 Deno.test("the signed bytes are stored and sent unchanged, also fields that this version does not know", async () => {
