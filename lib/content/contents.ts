@@ -44,6 +44,8 @@ const UPLOAD_MS = 15 * 60_000;
 const TIDY_MS = 60_000;
 /** A member may ask for a content a moment before its batch arrives here. */
 const NAMING_MS = 2_000;
+/** Parts of a list that are read at once. */
+const PARALLEL_READS = 8;
 /** The origin gets at most about this many messages of progress a second. */
 const PROGRESS_RATE = 50;
 
@@ -193,12 +195,16 @@ export class Contents {
     const { parts } = await this.index(content, signal);
     await this.pull(content, parts.map(({ digest }) => digest), { signal });
     const list = new Uint8Array(parts.reduce((sum, { size }) => sum + size, 0));
-    const buffer = new Uint8Array(PIECE_BYTES);
-    let at = 0;
-    for (const { digest, size } of parts) {
-      list.set((await this.#read(this.#use(content.list), digest, buffer)).subarray(0, size), at);
-      at += size;
-    }
+    let end = 0;
+    const places = parts.map(({ digest, size }) => ({ digest, size, at: (end += size) - size }));
+    const [known, queue] = [this.#use(content.list), places.values()];
+    const largest = parts.reduce((most, { size }) => Math.max(most, size), 0);
+    await Promise.all(Array.from({ length: Math.min(PARALLEL_READS, parts.length) }, async () => {
+      const buffer = new Uint8Array(largest + 1);
+      for (const { digest, size, at } of queue) {
+        list.set((await this.#read(known, digest, buffer)).subarray(0, size), at);
+      }
+    }));
     return list;
   }
 

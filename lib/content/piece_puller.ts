@@ -16,6 +16,8 @@ import { type PieceSource, SourceChoice } from "./source_choice.ts";
 
 const ASKED_MIN = 2;
 const WINDOW_MS = 500;
+/** Further pieces are asked for when only this share of the window is still to come. */
+const REFILL_SHARE = 0.75;
 /** A stream that nothing is wanted of stays open for this time. */
 const LINGER_MS = 2_000;
 /** The rate of a source is measured over this time. */
@@ -170,11 +172,9 @@ export class PiecePuller {
     for (;;) {
       while (arrivals[0]! < clock.nowMs() - WINDOW_MS) arrivals.shift();
       const window = Math.min(ASKED_MAX, ASKED_MIN + arrivals.length);
-      for (const [digest, { lacking }] of this.#wanted) {
-        if (asked.size >= window) break;
-        if (asked.has(digest) || lacking.has(source.name)) continue;
-        asked.add(digest);
-        await channel.send(PIECE_FRAME.piece, Uint8Array.fromHex(digest));
+      // In bursts, since each write wakes the source.
+      if (asked.size <= REFILL_SHARE * window) {
+        await this.#askUpTo(window, { channel, source, asked });
       }
       const [digest] = asked;
       if (digest === undefined) {
@@ -203,6 +203,21 @@ export class PiecePuller {
       if (await this.#shouldLeave(source, next, period.pieces / tookMs)) return true;
       period = { sinceMs: clock.nowMs(), pieces: 0 };
     }
+  }
+
+  /** Asks for the pieces that have been wanted longest, until `asked` has `window` of them. */
+  async #askUpTo(
+    window: number,
+    { channel, source, asked }: { channel: BulkChannel; source: PieceSource; asked: Set<string> },
+  ): Promise<void> {
+    const digests: Uint8Array[] = [];
+    for (const [digest, { lacking }] of this.#wanted) {
+      if (asked.size >= window) break;
+      if (asked.has(digest) || lacking.has(source.name)) continue;
+      asked.add(digest);
+      digests.push(Uint8Array.fromHex(digest));
+    }
+    await channel.sendEach(PIECE_FRAME.piece, digests);
   }
 
   /** Whether to change the source. `rate` is in pieces a millisecond. */

@@ -71,14 +71,17 @@ export class PieceStore {
     return held !== undefined && (this.#isFresh(held) || !!await this.read(digest, buffer()));
   }
 
-  /** Reads a piece into a buffer of `PIECE_BYTES`; undefined if it is missing or damaged. */
+  /** Reads a piece into a buffer that has room for it; undefined if it is missing or damaged. */
   async read(
     digest: string,
-    buffer = new Uint8Array(PIECE_BYTES) as Uint8Array,
+    buffer?: Uint8Array,
   ): Promise<Uint8Array | undefined> {
     const held = this.#held.get(digest);
     if (held === undefined) return undefined;
-    const piece = await this.#options.files.read(digest, buffer);
+    const piece = await this.#options.files.read(
+      digest,
+      buffer ?? new Uint8Array(Math.min(held.size, PIECE_BYTES) + 1),
+    );
     if (piece?.length === held.size && this.#isFresh(held)) return piece;
     if (piece === undefined || digestOfPiece(piece) !== digest) return void await this.drop(digest);
     held.verifiedMs = this.#options.clock.nowMs();

@@ -27,6 +27,8 @@ const TICKET_MARK = [0xc1, 0x62, 0x6c, 0x6b];
 const [TICKET_BYTES, KEY_BYTES, LENGTH_BYTES, TAG_BYTES] = [16, 32, 4, 16];
 /** A frame is written in steps of this size, each within `SILENCE_MS`. */
 const WRITE_BYTES = 64 * 1024;
+/** One read takes up to this many bytes, or a frame that is longer: a read costs more than a small frame. */
+const READ_BYTES = 128 * 1024;
 
 /** The right to one connection. */
 export interface BulkGrant {
@@ -54,6 +56,8 @@ export function defineBulkMethod<Request>(
 export interface BulkChannel extends Disposable {
   /** Sends a frame: a kind from 0 to 255, and bytes, which the caller may change once it resolves. */
   send(kind: number, data?: Uint8Array): Promise<void>;
+  /** Sends a frame of one kind for each of several short contents, in one write. */
+  sendEach(kind: number, contents: readonly Uint8Array[]): Promise<void>;
   /** The next frame. Its bytes are valid until the next call, or until the channel is closed. */
   receive(): Promise<{ readonly kind: number; readonly data: Uint8Array }>;
 }
@@ -192,7 +196,9 @@ class SealedChannel implements BulkChannel {
   readonly #options: SealedChannelOptions;
   readonly #counts = { sent: 0, received: 0 };
   #outgoing = new Uint8Array();
-  #incoming = new Uint8Array(LENGTH_BYTES + 1);
+  #incoming = new Uint8Array(READ_BYTES);
+  /** The part of `#incoming` that has been read, and belongs to further frames. */
+  #ahead = this.#incoming.subarray(0, 0);
   /** Whether bytes have moved in either direction since the last look. */
   #hasMoved = false;
   #cancelWatch: () => void;
@@ -202,13 +208,31 @@ class SealedChannel implements BulkChannel {
     this.#cancelWatch = this.#watch();
   }
 
-  async send(kind: number, data: Uint8Array = new Uint8Array()): Promise<void> {
-    const { stream, key, end } = this.#options;
-    const headBytes = LENGTH_BYTES + 1;
-    const length = headBytes + data.length + TAG_BYTES;
+  send(kind: number, data: Uint8Array = new Uint8Array()): Promise<void> {
+    return this.sendEach(kind, [data]);
+  }
+
+  async sendEach(kind: number, contents: readonly Uint8Array[]): Promise<void> {
+    const frameBytes = (data: Uint8Array) => LENGTH_BYTES + 1 + data.length + TAG_BYTES;
+    const length = contents.reduce((sum, data) => sum + frameBytes(data), 0);
     if (this.#outgoing.length < length) this.#outgoing = new Uint8Array(length);
-    const frame = this.#outgoing.subarray(0, length);
-    new DataView(frame.buffer).setUint32(0, data.length);
+    const frames = this.#outgoing;
+    let filled = 0;
+    for (const data of contents) {
+      this.#seal(frames.subarray(filled, filled += frameBytes(data)), kind, data);
+    }
+    for (let at = 0; at < length;) {
+      const step = length - at < 2 * WRITE_BYTES ? length - at : WRITE_BYTES;
+      await this.#options.stream.write(frames.subarray(at, at += step));
+      this.#hasMoved = true;
+    }
+  }
+
+  /** Writes a frame, which fills `frame`. */
+  #seal(frame: Uint8Array, kind: number, data: Uint8Array): void {
+    const { key, end } = this.#options;
+    const headBytes = LENGTH_BYTES + 1;
+    new DataView(frame.buffer, frame.byteOffset).setUint32(0, data.length);
     frame[LENGTH_BYTES] = kind;
     const cipher = createCipheriv(
       "aes-256-gcm",
@@ -220,12 +244,7 @@ class SealedChannel implements BulkChannel {
     frame.set(sealed, headBytes);
     freeBytes(sealed);
     cipher.final();
-    frame.set(cipher.getAuthTag(), length - TAG_BYTES);
-    for (let at = 0; at < length;) {
-      const step = length - at < 2 * WRITE_BYTES ? length - at : WRITE_BYTES;
-      await stream.write(frame.subarray(at, at += step));
-      this.#hasMoved = true;
-    }
+    frame.set(cipher.getAuthTag(), frame.length - TAG_BYTES);
   }
 
   async receive(): Promise<{ readonly kind: number; readonly data: Uint8Array }> {
@@ -268,15 +287,24 @@ class SealedChannel implements BulkChannel {
     }
   }
 
+  /** The next bytes of the stream. They are valid until the next call. */
   async #fill(length: number): Promise<Uint8Array> {
-    if (this.#incoming.length < length) this.#incoming = new Uint8Array(length);
-    for (let filled = 0; filled < length;) {
-      const count = await this.#options.stream.read(this.#incoming.subarray(filled, length));
-      if (count === undefined) throw new StreamError("the other end has closed the stream");
-      filled += count;
-      this.#hasMoved = true;
+    if (this.#ahead.length < length) {
+      if (this.#incoming.length < length) this.#incoming = new Uint8Array(length);
+      this.#incoming.set(this.#ahead);
+      let filled = this.#ahead.length;
+      while (filled < length) {
+        const room = this.#incoming.subarray(filled, Math.max(length, READ_BYTES));
+        const count = await this.#options.stream.read(room);
+        if (count === undefined) throw new StreamError("the other end has closed the stream");
+        filled += count;
+        this.#hasMoved = true;
+      }
+      this.#ahead = this.#incoming.subarray(0, filled);
     }
-    return this.#incoming.subarray(0, length);
+    const bytes = this.#ahead.subarray(0, length);
+    this.#ahead = this.#ahead.subarray(length);
+    return bytes;
   }
 
   #watch(): () => void {

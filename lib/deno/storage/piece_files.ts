@@ -28,30 +28,17 @@ export function openPieceFiles(directory: string): PieceFiles {
       attempt("read", async () => {
         using file = await Deno.open(`${directory}/${name}`).catch(unlessMissing);
         if (file === undefined) return undefined;
-        let filled = 0;
-        for (
-          let count;
-          filled < buffer.length && (count = await file.read(buffer.subarray(filled)));
-        ) {
-          filled += count;
-        }
-        return buffer.subarray(0, filled);
+        // A regular file gives fewer bytes only at its end.
+        return buffer.subarray(0, await file.read(buffer) ?? 0);
       }),
     write: (name, bytes) =>
       attempt("write to", async () => {
-        const open = () =>
-          Deno.open(`${directory}/${name}`, {
-            write: true,
-            create: true,
-            truncate: true,
-            mode: 0o600,
-          });
-        using file = await open().catch(async (error) => {
+        const write = () => Deno.writeFile(`${directory}/${name}`, bytes, { mode: 0o600 });
+        await write().catch(async (error) => {
           unlessMissing(error);
           await Deno.mkdir(directory, { recursive: true, mode: 0o700 });
-          return await open();
+          await write();
         });
-        for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
       }),
     remove: (name) =>
       attempt("remove from", () => Deno.remove(`${directory}/${name}`).catch(unlessMissing)),

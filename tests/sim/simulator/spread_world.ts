@@ -152,6 +152,9 @@ export class SpreadWorld {
           if (isClosed) throw new StreamError("closed");
           this.time.after(DELAY_MS, () => (other.frames.push(frame), other.wake()));
         },
+        async sendEach(kind, contents) {
+          for (const data of contents) await channel.send(kind, data);
+        },
         async receive() {
           while (own.frames.length === 0 && !isClosed) await new Promise((wake) => own.wake = wake);
           if (isClosed) throw new StreamError("closed");
