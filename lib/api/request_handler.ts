@@ -109,11 +109,11 @@ export class RequestHandler implements ClientService {
     },
     offer_pieces: ({ pieces }) =>
       withContents(this.#options.contents, async (contents) => (
-        { type: "lacking_pieces", places: await contents.offer(pieces) } as const
+        { type: "lacking_pieces", places: await contents.offer(pieces), takesMore: true } as const
       )),
-    put_piece: ({ piece }) =>
+    put_piece: ({ piece, more = [] }) =>
       withContents(this.#options.contents, async (contents) => {
-        await contents.upload(piece);
+        for (const each of [piece, ...more]) await contents.upload(each);
         return { type: "done" } as const;
       }),
     pulls: ({ root }) => ({

@@ -179,7 +179,13 @@ export const REQUESTS = {
   /** Stores a piece of a content, for the batch or schedule that follows. Error: `refused`. */
   put_piece: request({
     role: "admin",
-    fields: { "0.5.0": { piece: bytes({ max: PIECE_BYTES }) } },
+    fields: {
+      "0.5.0": { piece: bytes({ max: PIECE_BYTES }) },
+      "0.6.0": {
+        /** Further pieces, if `lacking_pieces` has `takesMore`. */
+        more: optional(list(bytes({ max: PIECE_BYTES }), OFFERED_MAX)),
+      },
+    },
     last: "done",
   }),
   /** Asks how far the members are with a content of a batch that this daemon has issued. */
@@ -408,6 +414,8 @@ export const REPLIES = {
   lacking_pieces: {
     /** Their positions in the offer, from 0. */
     places: list(count(OFFERED_MAX), OFFERED_MAX),
+    /** Whether `put_piece` may have `more`. Absent before 0.6.0. */
+    takesMore: optional(boolean),
   },
   /** The members that have begun to pull a content. */
   pulls: {

@@ -52,7 +52,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   "lines reply": { open: "node skipped complete", admin: { lines: "all" } },
   "file_part reply": { admin: { node: "all", sizeBytes: "all", data: "all", isArchive: "all" } },
   "file_end reply": { admin: { node: "all", end: "all" } },
-  "lacking_pieces reply": { admin: { places: "all" } },
+  "lacking_pieces reply": { admin: { places: "all", takesMore: "all" } },
   "pulls reply": { admin: { members: "all" } },
   "settled reply": {},
   "precedence reply": { admin: { precedence: "all" } },

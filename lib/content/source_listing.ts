@@ -18,7 +18,7 @@ import {
   type ContentName,
   digestOfPiece,
   encodeIndex,
-  encodeListEntry,
+  encodeListEntries,
   encodeRoot,
   FOLDER_ENTRIES_MAX,
   INDEX_RECORD_BYTES,
@@ -106,7 +106,7 @@ export class SourceListing {
       known.save();
       const data = this.pieces;
       const groups = splitAfter(entries, ({ path }) => weightOf("part", path) < 1 / PART_ENTRIES);
-      const parts = groups.flatMap((group) => cutIntoPieces(concat(group.map(encodeListEntry))));
+      const parts = groups.flatMap((group) => cutIntoPieces(encodeListEntries(group)));
       this.list = concat(parts);
       if (this.list.length > LIST_MAX_BYTES) {
         throw new HostError(`its list is over ${bytesText(LIST_MAX_BYTES)} long: divide it`);

@@ -24,7 +24,9 @@ import {
   taggedRow,
   text,
 } from "../base/msgpack_codec.ts";
+import { Encoder } from "../std/msgpack_encode.ts";
 import type { Check, FieldValue } from "./check.ts";
+import { readPackedEntry } from "./packed_entry.ts";
 
 /** The size of each piece of a large file but the last, and the maximum size of any piece. */
 export const PIECE_BYTES: number = 256 * 1024;
@@ -117,15 +119,18 @@ const ROOT = row<ContentRoot>({
   index: list(PIECE_DIGEST),
 });
 
+const LEAVES_FOLDER = /\0|(?:^|\/)\.{0,2}(?:\/|$)/;
+const FILE_MODE_MAX = 0o777;
+
 const ENTRY_PATH = checked(text({ max: PATH_MAX_BYTES }), (path, at) => {
-  if (path === "" || !/\0|(?:^|\/)\.{0,2}(?:\/|$)/.test(path)) return path;
+  if (path === "" || !LEAVES_FOLDER.test(path)) return path;
   throw malformed(at, "a path that stays in its folder");
 });
 
 const LIST_ENTRY = taggedRow<ListEntry, "type">("type", {
   file: {
     path: ENTRY_PATH,
-    mode: count(0o777),
+    mode: count(FILE_MODE_MAX),
     size: count(CONTENT_MAX_BYTES),
     digests: list(PIECE_DIGEST),
     pack: optional(row({ piece: PIECE_DIGEST, offset: count(PIECE_BYTES) })),
@@ -211,13 +216,29 @@ export function decodeIndex(piece: Uint8Array): PieceRecord[] {
   });
 }
 
-/** Encodes one entry of a list, with its length in front. */
-export function encodeListEntry(entry: ListEntry): Uint8Array {
-  const body = encodeMessage(LIST_ENTRY, entry);
-  const encoded = new Uint8Array(4 + body.length);
-  new DataView(encoded.buffer).setUint32(0, body.length);
-  encoded.set(body, 4);
-  return encoded;
+/** Encodes consecutive entries of a list, each with its length in front. */
+export function encodeListEntries(entries: readonly ListEntry[]): Uint8Array {
+  // To allocate the buffers of each entry would take longer than to encode it.
+  const encoder = new Encoder();
+  let [encoded, at] = [new Uint8Array(16 * 1024), 0];
+  for (const entry of entries) {
+    const body = encoder.encodeSharedRef(LIST_ENTRY.encode(entry));
+    const end = at + 4 + body.length;
+    if (end > encoded.length) encoded = new Uint8Array(encoded.buffer.transfer(2 * end));
+    new DataView(encoded.buffer).setUint32(at, body.length);
+    encoded.set(body, at + 4);
+    at = end;
+  }
+  return encoded.slice(0, at);
+}
+
+/** Raises `WireError`. */
+function decodeListEntry(bytes: Uint8Array, what: string): ListEntry {
+  const packed = readPackedEntry(bytes);
+  const isValid = packed && packed.mode <= FILE_MODE_MAX && !LEAVES_FOLDER.test(packed.path);
+  return isValid
+    ? packed
+    : decodeMessage(bytes, { codec: LIST_ENTRY, what, maxValues: PIECES_MAX });
 }
 
 /**
@@ -235,8 +256,7 @@ export function* decodeList(encoded: Uint8Array): Generator<ListEntry, void, und
     if (end > encoded.length || number > FOLDER_ENTRIES_MAX) {
       throw malformed(what, `at most ${FOLDER_ENTRIES_MAX} whole entries`);
     }
-    const options = { codec: LIST_ENTRY, what, maxValues: PIECES_MAX };
-    const entry = decodeMessage(encoded.subarray(at + 4, end), options);
+    const entry = decodeListEntry(encoded.subarray(at + 4, end), what);
     at = end;
     const { folder, name } = splitEntryPath(entry.path);
     while (open.length > 0 && open.at(-1)!.path !== folder) open.pop();

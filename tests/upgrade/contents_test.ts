@@ -1,8 +1,9 @@
-/** Members and daemons without `contents` are named, and still get small files. */
+/** Contents in mixed clusters. Members and daemons without `contents` are named, and still get small files. */
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { describeTree, put, randomBytes } from "../support/trees.ts";
 import { Fleet, PATIENT } from "./fleet.ts";
-import { CURRENT, testRelease } from "./programs.ts";
+import { CURRENT, testEachRelease, testRelease } from "./programs.ts";
+import { releasesSince } from "./releases.ts";
 
 testRelease("0.4.0", "a member of %s gets small files, and refuses the rest", async (release) => {
   await using fleet = await Fleet.create(release);
@@ -62,3 +63,35 @@ testRelease("0.4.0", "a member of %s gets small files, and refuses the rest", as
   assertEquals([...describeTree(at("old")).keys()], ["small"]);
   fleet.assertAllRead();
 });
+
+testEachRelease(
+  "folders travel between this version and %s, with one checksum",
+  async (release) => {
+    await using fleet = await Fleet.create(release);
+    await fleet.add("new", CURRENT);
+    await fleet.add("old", release);
+    await fleet.converged();
+    const at = (name: string) => fleet.path(name);
+    for (const node of fleet.names) Deno.mkdirSync(at(node));
+    for (const [via, client, other] of [["old", CURRENT, release], ["new", release, CURRENT]]) {
+      for (let index = 0; index < 600; index++) {
+        put(at(`site/${index % 3}/${index % 2 ? "é" : ""}${index}`), randomBytes(index));
+      }
+      const listPieces = () => [...describeTree(fleet.statePath(via, "content-pieces")).keys()];
+      const copy = async (programs, name: string) => {
+        const args = [PATIENT, "copy", at("site"), at(`{{node.name}}/${name}`)];
+        const { code, stdout, stderr } = await fleet.gcheck(via, args, programs);
+        assertEquals(code, 0, stdout + stderr);
+        for (const node of fleet.names) {
+          assertEquals(describeTree(at(`${node}/${name}`)), describeTree(at("site")));
+        }
+      };
+      await copy(client, "first");
+      const pieces = listPieces();
+      await copy(other, "second");
+      assertEquals(listPieces(), pieces);
+    }
+    fleet.assertAllRead();
+  },
+  { releases: releasesSince("0.5.0") },
+);

@@ -6,15 +6,20 @@ import { OFFERED_MAX } from "../../api/requests.ts";
 import { bytesText } from "../../base/byte_size.ts";
 import type { SourceListing } from "../../content/source_listing.ts";
 import type { Check } from "../../model/check.ts";
-import { listContents, type MemberPull, PIECE_BYTES } from "../../model/content.ts";
+import {
+  listContents,
+  type MemberPull,
+  PIECE_BYTES,
+  type PieceRecord,
+} from "../../model/content.ts";
 import { printable } from "../../base/printable.ts";
 import { pause } from "../../runtime/on_abort.ts";
 import { RedrawnLines } from "../redrawn_lines.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 
-/** Pieces that are on their way to the daemon at once. */
-const PARALLEL_PIECES = 8;
+/** Requests with pieces that are on their way to the daemon at once. */
+const PARALLEL_REQUESTS = 8;
 const POLL_MS = 500;
 const SLOWEST_SHOWN = 3;
 
@@ -33,10 +38,12 @@ export async function uploadContents(
 async function upload(context: CommandContext, listing: SourceListing): Promise<void> {
   const [api, { pieces }, { clock }] = [apiOf(context), listing, context];
   const lacking: typeof pieces = [];
+  let groupBytes = 0;
   for (let at = 0; at < pieces.length; at += OFFERED_MAX) {
     const offered = pieces.slice(at, at + OFFERED_MAX);
-    const { places } = await api.ask({ type: "offer_pieces", pieces: offered });
+    const { places, takesMore } = await api.ask({ type: "offer_pieces", pieces: offered });
     lacking.push(...places.flatMap((place) => offered[place] ?? []));
+    if (takesMore) groupBytes = PIECE_BYTES;
   }
   const [neededBytes, startMs] = [lacking.reduce((sum, { size }) => sum + size, 0), clock.nowMs()];
   let [bytes, hasFailed] = [0, false];
@@ -47,20 +54,38 @@ async function upload(context: CommandContext, listing: SourceListing): Promise<
     lines:
       () => [`sending to the daemon: ${amountText(bytes, neededBytes, clock.nowMs() - startMs)}`],
   });
-  const queue = lacking.values();
+  const queue = groupPieces(lacking, groupBytes);
   const work = async () => {
     const buffer = new Uint8Array(PIECE_BYTES);
-    for (const { digest, size } of queue) {
+    for (const group of queue) {
       if (hasFailed) return;
-      await api.ask({ type: "put_piece", piece: listing.read(digest, buffer) });
-      bytes += size;
+      let filled = 0;
+      const [piece, ...more] = group.map(({ digest, size }) =>
+        listing.read(digest, buffer.subarray(filled, filled += size))
+      );
+      await api.ask({ type: "put_piece", piece: piece!, ...(more.length > 0 && { more }) });
+      bytes += filled;
     }
   };
   line.start();
-  await Promise.all(Array.from({ length: PARALLEL_PIECES }, work)).finally(() => {
+  await Promise.all(Array.from({ length: PARALLEL_REQUESTS }, work)).finally(() => {
     hasFailed = true;
     line.stop();
   });
+}
+
+/** Yields the pieces of each request: one, or as many as have at most `maxBytes` together. */
+function* groupPieces(pieces: readonly PieceRecord[], maxBytes: number): Generator<PieceRecord[]> {
+  let [group, bytes] = [[] as PieceRecord[], 0];
+  for (const piece of pieces) {
+    if (group.length > 0 && (bytes + piece.size > maxBytes || group.length === OFFERED_MAX)) {
+      yield group;
+      [group, bytes] = [[], 0];
+    }
+    group.push(piece);
+    bytes += piece.size;
+  }
+  if (group.length > 0) yield group;
 }
 
 /** Asks the daemon how far the members are with the contents of checks, until `stop`. */

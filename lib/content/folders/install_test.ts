@@ -1,5 +1,4 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
-import { concat } from "@std/bytes";
 import { MemoryFolders } from "../../../tests/support/fakes/memory_folders.ts";
 import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import { HostError, WireError } from "../../base/errors.ts";
@@ -7,7 +6,7 @@ import { compileExclusions } from "../../base/path_patterns.ts";
 import {
   decodeList,
   digestOfPiece,
-  encodeListEntry,
+  encodeListEntries,
   type ListEntry,
   PIECE_BYTES,
 } from "../../model/content.ts";
@@ -276,7 +275,7 @@ Deno.test("a list cannot name a path outside its folder, or behind a link", () =
     [link, folder("a")],
   ];
   for (const entries of lists) {
-    const list = concat([folder(""), ...entries].map(encodeListEntry));
+    const list = encodeListEntries([folder(""), ...entries]);
     assertThrows(() => [...decodeList(list)], WireError);
   }
 });

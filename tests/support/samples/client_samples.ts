@@ -130,7 +130,7 @@ export const REQUESTS: {
   ],
   put_input: [{ type: "put_input", sha256: "a".repeat(64), index: 7, part: Uint8Array.of(0, 255) }],
   offer_pieces: [{ type: "offer_pieces", pieces: [{ digest: "a".repeat(64), size: 9 }] }],
-  put_piece: [{ type: "put_piece", piece: Uint8Array.of(0, 255) }],
+  put_piece: [{ type: "put_piece", piece: Uint8Array.of(0, 255), more: [Uint8Array.of(1)] }],
   pulls: [{ type: "pulls", root: "a".repeat(64) }],
   members: [{ type: "members" }],
   batches: [{ type: "batches" }],
@@ -195,7 +195,7 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
     unanswered: ["b"],
   }],
   entry: [{ type: "entry", node: "a" }, { type: "entry", node: "a", entry: ENTRY }],
-  lacking_pieces: [{ type: "lacking_pieces", places: [0, 7] }],
+  lacking_pieces: [{ type: "lacking_pieces", places: [0, 7], takesMore: true }],
   pulls: [{ type: "pulls", members: [{ node: "a", bytes: 1, neededBytes: 9 }] }],
   file_part: [{ type: "file_part", node: "a", sizeBytes: 9, data: Uint8Array.of(0, 255) }],
   file_end: [
