@@ -251,17 +251,36 @@ class AlertAudit {
     }
   }
 
+  /**
+   * The windows for the repairs of a member. These follow each other so closely that a wide window hides
+   * a lost message, so a start counts only for that member and for those that have sent to the receiver.
+   */
+  #findOwnWindows(node: string): Windows {
+    const { receiver } = this.#course;
+    if (receiver.isAlertmanager) return this.#windows;
+    const { facts, messages } = this.#trace;
+    const senders = messages.filter((it) => it.receiver === receiver.name).map((it) => it.sender!);
+    if (senders.length === 0) return this.#windows;
+    const own = facts.filter((it) => it.type !== "started" || [node, ...senders].includes(it.node));
+    return new Windows(
+      { ...this.#story, senders },
+      { ...this.#trace, facts: own },
+      this.#allows("takeover"),
+    );
+  }
+
   /** A repair is told at the pace of updates, and one under a hold from the end of that. */
   *#expectRepair(node: string, line: Timeline, atMs: number): Iterable<Finding> {
     const [{ waitMs }, { isAlertmanager }] = [this.#story, this.#course.receiver];
+    const windows = this.#findOwnWindows(node);
     for (const span of line.spans(isDue).filter(({ untilMs }) => untilMs > atMs)) {
       const fromMs = Math.max(span.fromMs, atMs);
       if (fromMs - atMs > REPAIR_NEWS_MS / 2 || line.during(atMs, fromMs).some(isOver)) return;
-      const openedMs = this.#windows.deadline(fromMs, waitMs);
+      const openedMs = windows.deadline(fromMs, waitMs);
       const last = this.#messages.findLast((each) => each.atMs <= openedMs);
       const dueMs = last === undefined || isAlertmanager
         ? openedMs
-        : Math.max(openedMs, this.#windows.deadline(last.atMs, UPDATE_WAITS * waitMs));
+        : Math.max(openedMs, windows.deadline(last.atMs, UPDATE_WAITS * waitMs));
       if (dueMs >= Math.min(span.untilMs, this.#trace.endMs)) continue;
       const isTold = this.#messages.some((it) =>
         names(it, node) && it.atMs > atMs && it.atMs <= dueMs &&

@@ -19,13 +19,14 @@ export function readMessages(
   changes: readonly AlertChange[],
   crowd: number,
 ): Message[] {
-  const posted = notifications.flatMap(({ atMs, receiver, alerts }) =>
+  const posted = notifications.flatMap(({ atMs, receiver, sender, alerts }) =>
     alerts.map(({ kind, schedule, check, node, state, severity, ended, ...news }): Message => {
       const read = (groups: typeof news.reasons = []) =>
         foldCrowd(groups.flatMap(({ nodes }) => nodes.flatMap(expandRanges)), crowd);
       return {
         atMs,
         receiver,
+        sender,
         subject: nameSubject(kind, schedule, check),
         node,
         state,

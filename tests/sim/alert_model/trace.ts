@@ -49,6 +49,7 @@ export type TimedFact = Fact & { readonly atMs: number };
 export interface Message {
   readonly atMs: number;
   readonly receiver: string;
+  readonly sender?: string | undefined;
   /** The kind, and then `SCHEDULE/CHECK` or `SCHEDULE` if it has them: `check base/disk`. */
   readonly subject: string;
   /** The member, if the alert is about it alone. */
