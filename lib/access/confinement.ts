@@ -27,7 +27,7 @@ function needsMark(check: Check): boolean {
 }
 
 function readsFiles({ type, fields }: Probed): boolean {
-  const { fields: known = {}, readsFiles = false } = checkType(type) ?? {};
-  return readsFiles ||
+  const { fields: known = {}, readsFiles: readsMore } = checkType(type) ?? {};
+  return readsMore?.(fields) ||
     Object.keys(fields).some((name) => known[name]?.kind?.name.startsWith("path") ?? true);
 }

@@ -172,6 +172,20 @@ Deno.test("a batch names the token that sent it, whatever the client states", as
   }
 });
 
+Deno.test("a check of ssh_keys is confined to the paths of its token, and one of a user is not", () => {
+  const isConfined = (fields: object) => {
+    const checks = [{
+      name: "a",
+      type: "user",
+      fields: { name: "a", ...fields },
+      actionTimeoutMs: 1,
+    }];
+    const body = encodeBody({ type: "checks", checks });
+    return confinedBody(body, ["/srv"]) !== body;
+  };
+  assert(isConfined({ ssh_keys: "key" }) && !isConfined({}));
+});
+
 Deno.test("a revoked token may do nothing", () => {
   const caller: Caller = { token: "ops", role: "admin", revoked: AbortSignal.abort() };
   assertEquals(denialOf({ type: "members" }, caller), 'token "ops" was revoked, or has expired');

@@ -81,8 +81,8 @@ export interface CheckType {
   changesHost?(fields: FieldValues): boolean;
   /** Present for a check whose action counts as a reboot. */
   reboots?(fields: FieldValues): RebootOptions | undefined;
-  /** Set if it reads files or processes that no field of the kind `path` names. */
-  readonly readsFiles?: true;
+  /** Whether it reads files or processes that no field of the kind `path` names. */
+  readsFiles?(fields: FieldValues): boolean;
   /** The fields that only the role `admin` sees. */
   privateFields?(fields: FieldValues): readonly string[];
   /** Present if `gcheck` reads a local `source`, and sends it as `content`. A file may be a `template`. */

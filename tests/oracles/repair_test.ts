@@ -144,6 +144,27 @@ containerTest("a repair that is killed after any of its tools is finished later"
   assertEquals([...killed].sort(), tools.split(" ").sort());
 }, { boot: true });
 
+containerTest("the repair of a user passes only if its login is as wanted", async (host) => {
+  await startDaemon(host);
+  await host.sh(`useradd -m bob; useradd -m bert; install -d -o bert /home/anna; useradd -u 3000 app
+    setpriv --reuid=bob sleep 100 </dev/null >/dev/null 2>&1 &`);
+  const user = (name: string, fields = {}) => ({ type: "user", name, ...fields });
+  await assertRole(host, {
+    busy: user("bob", { absent: true }),
+    foreign: user("anna", { ssh_keys: sshKey(1) }),
+    new: user("cleo", { ssh_keys: sshKey(1) }),
+    homeless: user("shop", { home: "/nonexistent" }),
+    renumbered: user("app", { uid: 3001 }),
+  }, {
+    busy: /^fail: userdel: user bob is currently used/,
+    foreign: /^refused: sshd refuses the home .home.anna, which belongs to bert/,
+    new: /^repaired/,
+    homeless: /^repaired/,
+    renumbered: /^repaired: .*files outside its home keep the id 3000/,
+  });
+  await host.sh("! su bob -c true && grep -q '^cleo:[*]:' /etc/shadow && [ ! -e /nonexistent ]");
+});
+
 containerTest("repairs refuse what would do harm", async (host) => {
   await startDaemon(host);
   await host.sh(`useradd -m eve; useradd -m ida; useradd -m hal; useradd -o -u 0 toor

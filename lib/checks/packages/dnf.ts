@@ -58,7 +58,7 @@ const CHANGES = `
       shift
       case $each in *=*) set -- "$@" "\${each%%=*}-\${each#*=}" ;; *) set -- "$@" "$each" ;; esac
     done
-    step dnf -y install "$@"
+    step dnf -y --setopt=allow_downgrade=0 install "$@"
   }
   remove() {
     step rpm -e --test --allmatches "$@" &&

@@ -119,7 +119,8 @@ finish
 case $operation in
 all) upgrade ;;
 security) upgrade_security $${PACKAGES_VARIABLE} ;;
-install | remove) $operation "$@" ;;
+# Only restart_required may restart a service, and it knows which ones the role spares.
+install | remove) export NEEDRESTART_MODE=l; $operation "$@" ;;
 esac && { [ -z "$removes" ] || autoremove; }
 result=$?
 installed | sort -u >"$work/after"

@@ -4,6 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
+import { ipToBytes, isIp } from "../../base/address.ts";
 import { HostError, UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import type { User } from "../../runtime/accounts.ts";
@@ -40,6 +41,8 @@ export interface KeyDifference {
   readonly unwanted: readonly UnwantedLine[];
   /** The names in the home directory that sshd does not accept, because of their owner or mode. */
   readonly unusable: readonly string[];
+  /** Why sshd takes no key from the home directory itself. */
+  readonly badHome?: string | undefined;
 }
 
 const LINE_MAX_LENGTH = 16 * 1024;
@@ -53,6 +56,8 @@ const OPTION = new RegExp(
     '(?:command|environment|expiry-time|from|permitlisten|permitopen|principals|tunnel)="")$',
   "i",
 );
+
+const EXPIRY_TIME = /^\d{4}(?:0[1-9]|1[0-2])(?:0[1-9]|[12]\d|3[01])(?:\d{4}|\d{6})?(?:Z|UTC)?$/i;
 
 /** The number of strings in a key, with its type (RFC 4253, RFC 5656, RFC 8709, PROTOCOL.u2f). */
 const PARTS: Readonly<Record<string, number>> = {
@@ -90,11 +95,33 @@ export const SSH_KEYS: Kind<readonly AuthorizedKey[]> = {
       }
       const options = key.options === "" ? [] : key.options.replace(QUOTED, '""').split(",");
       const unknown = options.find((option) => !OPTION.test(option));
-      if (unknown === undefined) return key;
-      throw new UsageError(`has the unknown option ${quote(unknown)} in line ${index + 1}`);
+      const problem = unknown === undefined
+        ? findBadValue(key.options)
+        : `the unknown option ${quote(unknown)}`;
+      if (problem === undefined) return key;
+      throw new UsageError(`has ${problem} in line ${index + 1}`);
     });
   },
 };
+
+/** A value for which sshd would refuse the whole key. */
+function findBadValue(options: string): string | undefined {
+  for (const [, name = "", value = ""] of options.matchAll(/([\w-]+)="((?:\\"|[^"])*)"/g)) {
+    if (name.toLowerCase() === "expiry-time" && !EXPIRY_TIME.test(value)) {
+      return `the time ${quote(value)}, which is not YYYYMMDD[HHMM[SS]],`;
+    }
+    const network = name.toLowerCase() === "from" && value.split(",").find(isBadNetwork);
+    if (network) return `the network ${quote(network)}, whose address does not fit its mask,`;
+  }
+  return undefined;
+}
+
+function isBadNetwork(pattern: string): boolean {
+  const [, address = "", length] = /^!?(.*)\/(\d+)$/.exec(pattern) ?? [];
+  if (!isIp(address)) return false;
+  const bits = Array.from(ipToBytes(address), (byte) => byte.toString(2).padStart(8, "0")).join("");
+  return Number(length) > bits.length || bits.includes("1", Number(length));
+}
 
 function isEntry(line: string): boolean {
   return !/^[ \t\r]*(?:#|$)/.test(line);
@@ -156,7 +183,28 @@ export async function compareKeys(
       });
     }
   }
-  return { missing: keys.filter((key) => !found.has(key)), unwanted, unusable };
+  return {
+    missing: keys.filter((key) => !found.has(key)),
+    unwanted,
+    unusable,
+    badHome: await judgeHome(home || "/", user.id, context),
+  };
+}
+
+/** The files of a user that is about to be made may have an id that nobody has now. */
+async function judgeHome(
+  home: string,
+  id: number | undefined,
+  context: ProbeContext,
+): Promise<string | undefined> {
+  const status = await context.host.fileStatus(home, context);
+  if (status === undefined) return undefined;
+  const { userId, mode } = status;
+  if (mode & 0o002) return `sshd refuses the home ${home}, in which everybody can write`;
+  if (userId === 0 || userId === id) return undefined;
+  const owner = (await context.host.accounts.user(userId, context))?.name;
+  if (owner === undefined && id === undefined) return undefined;
+  return `sshd refuses the home ${home}, which belongs to ${owner ?? `the id ${userId}`}`;
 }
 
 /** sshd reads as the user, and with `StrictModes` refuses what others can write. */
@@ -166,7 +214,10 @@ function isUsable({ mode, userId, type }: FileStatus, id: number | undefined): b
 }
 
 /** A difference in words, without the comments of the file; `undefined` if there is none. */
-export function describeKeys({ missing, unwanted, unusable }: KeyDifference): string | undefined {
+export function describeKeys(
+  { missing, unwanted, unusable, badHome }: KeyDifference,
+): string | undefined {
+  if (badHome !== undefined) return badHome;
   const parts = [
     missing.length > 0 && `lacks ${missing.map(({ fingerprint }) => fingerprint).join(", ")}`,
     unwanted.length > 0 && `has the unwanted ${unwanted.map(({ name }) => name).join(", ")}`,

@@ -77,6 +77,8 @@ const PROTECTED = new RegExp(`^(?:${
     ...["lx[cd].*", "incus.*", "snap\\.(?:docker|lxd|microk8s)\\..*", "systemd-nspawn@.*"],
     ...["libvirt.*", "virt\\w+d", "xen.*"],
     ...["network(?:ing)?", "ifup@.*", "NetworkManager", "wicked.*", "wpa_supplicant.*"],
+    ...["ModemManager", "bird6?", "frr", "quagga", "openvpn(?:-server|-client)?(?:@.*)?"],
+    ...["tinc(?:@.*)?", "(?:open|free|libre|strong)swan(?:-starter)?", "ipsec"],
   ].join("|")
 })\\.service$`);
 

@@ -36,6 +36,10 @@ import {
 } from "./wanted.ts";
 
 const ACCOUNTS_MAX_MIB = 64;
+/** The home of accounts that have none. It must never exist. */
+const NO_HOME = "/nonexistent";
+/** No password has this hash. The default, `!`, means a locked account, whose keys sshd refuses without PAM. */
+const NO_PASSWORD = "*";
 const ABSOLUTE_PATH = textRule('one absolute path without ":"', /^\/[^\p{Cc}:]*$/u);
 
 /** The attributes that `useradd` and `usermod` set with the same option. */
@@ -87,8 +91,10 @@ export const USER_REPAIR: RepairType<SeenUser> = {
   look: lookAtUser,
   plan(fields, seen) {
     const { user, home, keys } = seen;
-    if (fields.absent === true) return { operations: user ? [removal("user", user, seen)] : [] };
+    if (fields.absent === true) return { operations: user ? planRemoval(user, seen) : [] };
     const account = { operations: planUser(fields, seen) };
+    if (keys && home === NO_HOME) throw new RepairRefusal(`the home ${home} cannot hold keys`);
+    if (keys?.badHome) throw new RepairRefusal(`${keys.badHome}; a repair does not change that`);
     return keys ? joinPlans(account, planKeys({ name: String(fields.name), home }, keys)) : account;
   },
 };
@@ -219,13 +225,23 @@ function planUser(fields: FieldValues, seen: SeenUser): Operation[] {
   ];
   const attributes = [
     ...changed.map((field) => `${field} ${fields[field]}`),
+    ...user && changed.includes("uid") ? [`files outside its home keep the id ${user.id}`] : [],
     ...groups.map((group) => `in group ${group}`),
   ];
   const object = `user ${name}${attributes.length > 0 ? ` (${attributes.join(", ")})` : ""}`;
   const lacks = lackAll("group", groups.filter((group) => !knownGroups.includes(group)));
   if (user === undefined) {
     const primary = "gid" in fields ? [] : knownGroups.includes(name) ? ["-g", name] : ["-U"];
-    const command = ["useradd", "-m", ...primary, ...options, "--", name];
+    const command = [
+      "useradd",
+      home === NO_HOME ? "-M" : "-m",
+      "-p",
+      NO_PASSWORD,
+      ...primary,
+      ...options,
+      "--",
+      name,
+    ];
     const provides: Provision[] = [{ kind: "user", name }, { kind: "path", name: home }];
     if (primary.includes("-U")) provides.push({ kind: "group", name });
     return [{ kind: "run", ...wording("create", object), command, lacks, provides }];
@@ -240,6 +256,15 @@ function planUser(fields: FieldValues, seen: SeenUser): Operation[] {
 async function defaultHome(name: string, context: ProbeContext): Promise<string> {
   const { stdout } = await runScript(`${TOOL_ENVIRONMENT}; useradd -D`, [], context);
   return `${/^HOME=(.*)/m.exec(stdout)?.[1] ?? "/home"}/${name}`;
+}
+
+/** `userdel` refuses while a process of the user runs. An expired account has neither a login nor sudo. */
+function planRemoval(user: User, seen: SeenUser): Operation[] {
+  const command = ["usermod", "-e", "1", "--", user.name];
+  return [
+    { kind: "run", words: `shut the account ${user.name}`, command },
+    removal("user", user, seen),
+  ];
 }
 
 function removal(
@@ -274,7 +299,13 @@ async function requireLocal(
   context: ProbeContext,
 ): Promise<void> {
   const [path, parse] = kind === "user" ? ["/etc/passwd", parseUsers] : ["/etc/group", parseGroups];
-  const text = new TextDecoder().decode(await smallFile(path, context, ACCOUNTS_MAX_MIB));
+  const text = new TextDecoder().decode(
+    await smallFile(
+      path,
+      { ...context, host: context.wholeHost ?? context.host },
+      ACCOUNTS_MAX_MIB,
+    ),
+  );
   if (parse(text).some((account) => account.name === name)) return;
   throw new RepairRefusal(
     `${kind} ${name} is not in ${path}, and a repair leaves accounts of a directory service alone`,

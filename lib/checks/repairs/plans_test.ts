@@ -58,15 +58,20 @@ table("user", { name: "app" }, {
   groups: ["app"],
   knownGroups: ["adm"],
 }, [
-  [{}, { user: undefined }, ["useradd -m -U -- app"]],
-  [{}, { user: undefined, knownGroups: ["app"] }, ["useradd -m -g app -- app"]],
+  [{}, { user: undefined }, ["useradd -m -p * -U -- app"]],
+  [{}, { user: undefined, knownGroups: ["app"] }, ["useradd -m -p * -g app -- app"]],
   [{ gid: 4, groups: ["ops"] }, { user: undefined }, [
-    "useradd -m -g 4 -G ops -- app after group ops",
+    "useradd -m -p * -g 4 -G ops -- app after group ops",
   ]],
   [{ groups: ["app", "adm"] }, {}, ["usermod -a -G adm -- app"]],
   [{ uid: 1500, shell: "/bin/bash" }, {}, ["usermod -s /bin/bash -- app"]],
   [{ uid: 9 }, { ownIds: [1500] }, /never renumbers the daemon's own user/],
-  [{ absent: true }, {}, ["userdel -- app"]],
+  [{ absent: true }, {}, ["usermod -e 1 -- app", "userdel -- app"]],
+  [{ home: "/nonexistent" }, { user: undefined, home: "/nonexistent" }, [
+    "useradd -M -p * -U -d /nonexistent -- app",
+  ]],
+  [{}, { keys: NO_KEYS, home: "/nonexistent" }, /cannot hold keys/],
+  [{}, { keys: { ...NO_KEYS, badHome: "it is bert's" } }, /it is bert's; a repair does not change/],
   [{ absent: true }, { user: { ...APP, id: 0 } }, /never removes a user with the id of root/],
   [{}, { keys: NO_KEYS }, []],
   [{}, { keys: { ...NO_KEYS, missing: [{ line: "key", comment: "" }] } }, [

@@ -56,6 +56,17 @@ Deno.test("ssh_keys refuses an empty list, and any line that sshd would not take
   for (const keys of [KEY, [`${KEY} a b`], `# team\n${KEY}\r\n`, `no-pty,command="a, b" ${KEY}`]) {
     parse(user(keys));
   }
+  parse(user(`expiry-time="203001011200Z",from="10.0.0.0/8,!fd00::/8,*.example.com" ${KEY}`));
+  for (
+    const option of [
+      'expiry-time="2030-01-01"',
+      'from="a,10.0.0.1/8"',
+      'from="fd00::1/64"',
+      'from="10.0.0.0/33"',
+    ]
+  ) {
+    assertMatch(problem(user(`${option} ${KEY}`)), /field "ssh_keys": has the (time|network)/);
+  }
   const wrong = [[], "", "# none", [KEY, ""], [5], KEY.slice(0, -4), KEY.replace("ed25519", "rsa")];
   for (const keys of [...wrong, `no-tty ${KEY}`, `from="a ${KEY}`, `${KEY}\n-----BEGIN`]) {
     assertMatch(problem(user(keys)), /field "ssh_keys"/);

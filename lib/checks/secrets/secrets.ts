@@ -99,7 +99,7 @@ export class SecretValues {
     // The role `check` could guess secrets by what is redacted, so it must be one of an admin.
     const type = checkType(check.type);
     const readsAll = type?.commandOf !== undefined ||
-      (("path" in check.fields || type?.readsFiles) && !("confinedTo" in check));
+      (("path" in check.fields || type?.readsFiles?.(check.fields)) && !("confinedTo" in check));
     const others = acts || readsAll ? [...this.#redacted.values()] : [];
     const redacted = others.map((each) => each.redacted);
     const names = secretNames(check);

@@ -119,7 +119,7 @@ export const LOG: CheckType = defineCheckType({
     ],
     notTried: ["NFS"],
   },
-  readsFiles: true,
+  readsFiles: () => true,
   example: { path: "/var/log/app.log", regex: "ERROR|FATAL", except: "favicon", within: "15m" },
   async probe(fields, context) {
     const { path, unit, within: withinMs } = fields;

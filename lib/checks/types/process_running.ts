@@ -72,7 +72,7 @@ export const PROCESS_RUNNING: CheckType = defineCheckType({
     observed: [],
     missing: { absent: true },
   },
-  readsFiles: true,
+  readsFiles: () => true,
   example: { path: "/usr/sbin/sshd", check: "-D" },
   async probe({ count, absent, ...fields }, context) {
     const { host } = context;

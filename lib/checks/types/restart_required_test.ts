@@ -18,6 +18,8 @@ Deno.test("restart_required: only a service that may be restarted fails the chec
       ["nginx.service", "Type=forking", restart],
       ["own.service", "Transient=yes", restart],
       ["dockerish.service", "", restart],
+      ["openvpn-server@office.service", "", reboot],
+      ["frr.service", "", reboot],
       ...["dbus", "dbus-broker", "systemd-logind", "user@0", "serial-getty@ttyS0", "containerd"]
         .map((name) => [`${name}.service`, "", reboot]),
       ["session-3.scope", "", reboot],

@@ -49,6 +49,7 @@ export const USER: CheckType = defineCheckType({
     }),
   },
   needsProcesses: true,
+  readsFiles: (fields) => "ssh_keys" in fields,
   addition: {
     fieldsOf: (name) => ({ name }),
     observed: ["uid", "gid", "groups", "home", "shell"],
