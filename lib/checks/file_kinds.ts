@@ -38,5 +38,12 @@ export const SOURCE_FILE_MODE: Kind<string> = matching(
   'octal digits in quotes, such as "0644" or "0644X"',
 );
 
+/** The permissions of a directory that its owner can read and enter. */
+export const DIRECTORY_MODE: Kind<string> = matching(
+  "mode",
+  /^[0-7]?[57][0-7]{2}$/,
+  'octal digits in quotes that let the owner enter, such as "0755"',
+);
+
 /** A path on the machine of `gcheck`. */
 export const LOCAL_PATH: Kind<string> = matching("local path", /^[^\0]+$/, "the path of a file");

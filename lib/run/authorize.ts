@@ -44,7 +44,9 @@ export function actionRefusal(check: Check, policy: ActionPolicy | undefined): s
     const refusal = repair.countsAsCommand ? policy?.commandRefusal(line) : policy?.refusal(line);
     if (refusal === undefined) continue;
     // The result shows a single line of a repair's own as its command.
-    return repair.lines && lines.length === 1 ? refusal : `${refusal}; its line: ${line}`;
+    const isShown = repair.lines && lines.length === 1 &&
+      !lines[0]!.startsWith(`builtin:${check.type} `);
+    return isShown ? refusal : `${refusal}; its line: ${line}`;
   }
   return after && policy?.refusal(after);
 }

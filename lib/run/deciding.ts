@@ -117,8 +117,18 @@ async function preview(
   { found, dependencies }: { readonly found: CheckResult; readonly dependencies: Dependencies },
 ): Promise<CheckResult> {
   const { check } = task;
-  if (!hasFailed(found) || check.action === undefined) return found;
+  if (check.action === undefined) return found;
   const before = dependencies.foresee(check);
+  if (
+    found.outcome.status === "error" &&
+    (before.outlook.isOpen || before.outlook.expected.length > 0)
+  ) {
+    // Such as the home of a user that is yet to be made.
+    dependencies.wouldChange(check.name, before);
+    const reason = `it can be planned only after the changes before it: ${found.outcome.reason}`;
+    return { ...found, outcome: withShortReason({ status: "skipped", reason }) };
+  }
+  if (!hasFailed(found)) return found;
   task.outlook = before.outlook;
   const { plan, result } = await makePlan(task, probe, { found });
   if (result !== undefined) return result;

@@ -25,6 +25,7 @@ import type { ReachedName, Workplace } from "./workplace.ts";
 /** Why a piece is not used. */
 export const DAMAGED_PIECE = "a piece in the store of this node is damaged; try again";
 
+const SET_ID_BITS = 0o6000;
 const NAME_MAX_BYTES = 255;
 const WORDS_MAX_BYTES = 1_000;
 const VALIDATE = 'cd / && GOSSIPCHECK_FILE=$1 exec /bin/sh -c "$2" </dev/null 2>&1';
@@ -82,12 +83,16 @@ async function describeStaged(
   if (edited !== undefined || "added" in content) await place.requireOwnName(slot);
   const [owner, first] = [await place.findIds(set), await place.findIds(old ? {} : ifNew)];
   const { sentAtMs = 0 } = place.order;
+  const { userId = status?.userId, groupId = status?.groupId } = owner;
+  // As by chown: the program of one user must not run with the rights of another.
+  const isOwned = userId === status?.userId && groupId === status?.groupId;
+  const keptMode = status && (isOwned ? status.mode : status.mode & ~SET_ID_BITS);
   return {
     name,
     old,
     chunks: await readContent(operation, old, place),
     owner: { userId: owner.userId ?? first.userId, groupId: owner.groupId ?? first.groupId },
-    mode: set.mode ?? status?.mode ?? ifNew.mode ?? NEW_FILE_MODE,
+    mode: set.mode ?? keptMode ?? ifNew.mode ?? NEW_FILE_MODE,
     label: (await place.findLabels(directory, "file", old ? [] : [path])).get(path),
     // A template gives new contents for one sending, and programs notice them only by a later time.
     modifiedMs: sentAtMs > (status?.modifiedMs ?? 0) ? sentAtMs : undefined,

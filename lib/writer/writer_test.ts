@@ -52,6 +52,20 @@ Deno.test("a sweep spares what a living writer has staged", async () => {
   assertEquals(disk.names("/etc/.gcheck-staged.x"), ["a"]);
 });
 
+Deno.test("a new owner clears the set-ID bits of a file, unless the change names its mode", async () => {
+  for (
+    const [set, mode] of [[{}, 0o6755], [{ owner: "0" }, 0o755], [
+      { group: "4", mode: 0o2755 },
+      0o2755,
+    ]]
+  ) {
+    const disk = new MemoryFolders();
+    disk.put("/a", { type: "file", mode: 0o6755, userId: 7 });
+    await carryOut({ steps: [write("/a", "x", { set })] }, disk.system());
+    assertEquals(disk.status("/a").mode, mode);
+  }
+});
+
 Deno.test("an edit is not written over a change of another program", async () => {
   const disk = new MemoryFolders();
   disk.put("/etc/a", "theirs");

@@ -242,7 +242,7 @@ function planUser(fields: FieldValues, seen: SeenUser): Operation[] {
       "--",
       name,
     ];
-    const provides: Provision[] = [{ kind: "user", name }, { kind: "path", name: home }];
+    const provides: Provision[] = [{ kind: "user", name }, { kind: "tree", name: home }];
     if (primary.includes("-U")) provides.push({ kind: "group", name });
     return [{ kind: "run", ...wording("create", object), command, lacks, provides }];
   }

@@ -12,12 +12,9 @@ import { runScript } from "../probes/programs.ts";
 import { findPlace } from "./places.ts";
 import { isProgram, type Provision, type RepairPlan, RepairRefusal } from "./repair.ts";
 
-/** `tree` is a folder or a link, below which any path may exist. */
-type Expected = Provision | { readonly kind: "tree"; readonly name: string };
-
 /** What earlier operations would have brought about. */
 export interface Outlook {
-  readonly expected: readonly Expected[];
+  readonly expected: readonly Provision[];
   /** Whether a shell action or a package comes before, after which anything that is missing may exist. */
   readonly isOpen: boolean;
 }
@@ -71,8 +68,8 @@ export async function foresee(
   return outlook;
 }
 
-const EFFECTS: Readonly<Record<FileOperation["kind"], Expected["kind"] | undefined>> = {
-  write: "path",
+const EFFECTS: Readonly<Record<FileOperation["kind"], Provision["kind"] | undefined>> = {
+  write: "file",
   directory: "path",
   folder: "tree",
   link: "tree",
@@ -82,7 +79,7 @@ const EFFECTS: Readonly<Record<FileOperation["kind"], Expected["kind"] | undefin
 
 function mayExist({ kind, name }: Provision, { expected, isOpen }: Outlook): boolean {
   return isOpen || expected.some((each) => {
-    if (each.kind !== "path" && each.kind !== "tree") {
+    if (!["path", "file", "tree"].includes(each.kind)) {
       return each.kind === kind && each.name === name;
     }
     // A unit comes with its file or that of its template, or with a whole folder of units.
@@ -104,6 +101,15 @@ async function requireDestination(
 ): Promise<string> {
   const place = await findPlace(operation.path, context, operation);
   const [missing, directory] = [findMissingParent(place), place.parent?.path ?? "/"];
+  const last = before.expected.findLast(({ kind, name }) =>
+    kind === "file" || kind === "removal" ? isWithin(directory, name) : isWithin(name, directory)
+  );
+  if (last?.kind === "file") {
+    throw new RepairRefusal(`${last.name} would be a file, not a directory`);
+  }
+  if (last?.kind === "removal" && !operation.createsParents && !before.isOpen) {
+    throw new RepairRefusal(`the directory ${last.name} would be removed first`);
+  }
   if (missing !== undefined) {
     const isMade = operation.createsParents || mayExist({ kind: "path", name: directory }, before);
     if (!isMade) throw new RepairRefusal(`the directory ${missing} does not exist`);

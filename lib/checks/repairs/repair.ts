@@ -14,9 +14,12 @@ import type { ContentPull } from "../content_access.ts";
 /** The action of a check with `repair: true` and no command: a check without an action changes nothing. */
 export const NO_COMMAND = ":";
 
-/** Something that an operation can bring about. `removal` is the absence of a path. */
+/**
+ * Something that an operation can bring about. `removal` is the absence of a path, and `tree` a folder or
+ * a link, below which any path may exist.
+ */
 export interface Provision {
-  readonly kind: "path" | "removal" | "user" | "group" | "unit";
+  readonly kind: "path" | "file" | "tree" | "removal" | "user" | "group" | "unit";
   readonly name: string;
 }
 

@@ -6,7 +6,12 @@ import { HostError, UsageError } from "../../base/errors.ts";
 import { findExclusionProblem } from "../../base/path_patterns.ts";
 import { isWithin } from "../../base/paths.ts";
 import { quote, quoteWord } from "../../base/quote.ts";
-import { type ContentName, readContentName } from "../../model/content.ts";
+import {
+  type ContentName,
+  joinEntryPath,
+  readContentName,
+  splitEntryPath,
+} from "../../model/content.ts";
 import {
   type CheckType,
   type FieldValues,
@@ -18,7 +23,7 @@ import {
   withDefault,
 } from "../check_type.ts";
 import { type FolderFindings, requireContents } from "../content_access.ts";
-import { ACCOUNT, FILE_MODE, LOCAL_PATH, SOURCE_FILE_MODE } from "../file_kinds.ts";
+import { ACCOUNT, DIRECTORY_MODE, LOCAL_PATH, SOURCE_FILE_MODE } from "../file_kinds.ts";
 import { countSteps, DONE, listPaths } from "../folder_text.ts";
 import { BOOLEAN, type Kind, listOf, PATH, TEXT } from "../kinds.ts";
 import { defineRepairedType } from "../repairs/define.ts";
@@ -69,7 +74,7 @@ const FIELDS = {
       "executable in the source are so for all who may read them. Default: as in the source.",
   ),
   directory_mode: optional(
-    FILE_MODE,
+    DIRECTORY_MODE,
     'With `source`: the mode of all directories, such as "0755". Default: as in the source.',
   ),
   owner: optional(
@@ -177,9 +182,7 @@ async function lookAtFolder(fields: Fields, context: ProbeContext): Promise<Seen
   // Only the node knows where the links in the path lead.
   const problem = findExclusionProblem(exclude, [realPath]);
   if (problem !== undefined) throw new HostError(`exclude ${problem}`);
-  const spared = (deletes && context.keptPaths?.() || []).flatMap((kept) =>
-    [path, realPath].flatMap((top) => isWithin(kept, top) && kept.slice(top.length + 1) || [])
-  );
+  const spared = deletes ? await findSpared([path, realPath], context) : [];
   const contents = requireContents(context);
   const request = { content, path: realPath, exclude, deletes, spared, owner };
   const found = await contents.compareFolder({ ...request, isRepaired, isConfined }, signal);
@@ -189,6 +192,19 @@ async function lookAtFolder(fields: Fields, context: ProbeContext): Promise<Seen
     lack,
     parts: found.changes ? await contents.listParts(content, signal) : [],
   };
+}
+
+/** The paths in a folder, from its top, that other checks keep: also through a link such as `current`. */
+async function findSpared(tops: readonly string[], context: ProbeContext): Promise<string[]> {
+  const { wholeHost = context.host } = context;
+  const all = await Promise.all((context.keptPaths?.() ?? []).map(async (kept) => {
+    const { folder, name } = splitEntryPath(kept);
+    const real = await wholeHost.realPath(folder || "/", context).catch(() => undefined);
+    return real === undefined ? [kept] : [kept, joinEntryPath(real, name)];
+  }));
+  return all.flat().flatMap((kept) =>
+    tops.flatMap((top) => isWithin(kept, top) && kept.slice(top.length + 1) || [])
+  );
 }
 
 function planFolder({ path, content, owner, group }: Fields, seen: SeenFolder): RepairPlan {

@@ -99,15 +99,15 @@ const RULES: Kind<readonly LineRule[]> = {
 export const FILE_LINES: CheckType = defineRepairedType({
   name: "file_lines",
   summary: `Passes if a text file of up to ${FILE_MAX_MIB} MiB has some lines and lacks others. ` +
-    "Results name the lines of the file by their numbers; only a dry run for the role admin " +
-    "shows them.",
+    "Results name the lines of the file by their numbers, and a wanted one by its first word. " +
+    "Only a dry run for the role admin shows them whole.",
   fields: {
     path: required(PATH, "Absolute path on the node; a symbolic link there fails."),
     lines: required(
       RULES,
       "Each item is a line of plain text, or an object. With `line`, the first line that matches " +
         "the regular expression `replaces` becomes that line, and further matches go. A missing " +
-        "line is added at the end, or `before` the first match of that expression. With " +
+        "line is added at the end, or `before` the first match of that expression; below that match it counts as missing. With " +
         "`absent`, all lines that match it go.",
     ),
     create: withDefault(BOOLEAN, {
@@ -135,7 +135,7 @@ export const FILE_LINES: CheckType = defineRepairedType({
     path: "/etc/ssh/sshd_config",
     lines: [{ line: "PermitRootLogin no", replaces: "^#?PermitRootLogin" }],
   },
-  privateFields: ({ secret }) => secret === true ? ["lines"] : [],
+  privateFields: () => ["lines"],
   async look({ path, lines: rules, ...wanted }, context): Promise<SeenLines> {
     const file = await context.host.fileStatus(path, { ...context, follow: false });
     const isFile = file?.type === "file";
@@ -163,7 +163,7 @@ export const FILE_LINES: CheckType = defineRepairedType({
     const { changes } = edit(rules, seen);
     const named = changes.slice(0, NAMED_MAX).map(({ old, line }) => {
       if (line === undefined) return `line ${old!.number} is unwanted`;
-      const shown = secret ? "a secret line" : quote(line);
+      const shown = secret ? "a secret line" : quote(line.replace(/(?<=\S)([\s=:]).+/, "$1…"));
       return old ? `line ${old.number} is not ${shown}` : `${shown} is missing`;
     });
     const more = changes.length > NAMED_MAX
@@ -206,9 +206,7 @@ export const FILE_LINES: CheckType = defineRepairedType({
     ownFields: ["validate", "create"],
     // Results show this line to every role, but not a digest that is named so.
     lines: ({ lines, ...fields }) => [
-      fields.secret === true
-        ? `${defaultLine("file_lines", fields)} stdin:${sha256Of(JSON.stringify(lines))}`
-        : defaultLine("file_lines", { ...fields, lines: lines! }),
+      `${defaultLine("file_lines", fields)} stdin:${sha256Of(JSON.stringify(lines))}`,
     ],
     subject: ({ path }) => String(path),
     keeps: (fields) => keptAt(fields, { extent: "lines" }),
@@ -230,8 +228,7 @@ function readRule(value: FieldValue): LineRule {
       );
     }
     if (key !== "line") {
-      expressionOf(text);
-      const problem = lineProblem({ expression: text });
+      const problem = lineProblem({ expression: text }) ?? findSlip(text);
       if (problem !== undefined) throw new UsageError(problem);
     } else if (/[\0\r\n]/.test(text) || !text.isWellFormed()) {
       throw new UsageError("has a line with a line end or NUL; give each line an item of its own");
@@ -241,6 +238,18 @@ function readRule(value: FieldValue): LineRule {
   throw new UsageError(
     `has an item with ${Object.keys(value).join(" and ") || "nothing"}; ${EXPECTED}`,
   );
+}
+
+/** What is wrong with an expression that matches no line or every line. Raises `UsageError` for a bad one. */
+function findSlip(expression: string): string | undefined {
+  const matches = expressionOf(expression);
+  if (/^\/\^.*\/$|^\/.*[^\\]\$\/$/.test(expression)) {
+    return `has ${quote(expression)}, which never matches; leave out the slashes around it`;
+  }
+  const matchesAll = matches("") && matches("a line");
+  return matchesAll
+    ? `has ${quote(expression)}, which matches every line; make it narrower`
+    : undefined;
 }
 
 function describeObstacle(path: string, file: FileStatus | undefined): string {
@@ -273,7 +282,10 @@ function edit(
   for (const { line, replaces, before, absent } of rules) {
     const made = (text: string) => ({ bytes: Buffer.from(text).toString("latin1"), text, end });
     const isMeant = (each: Line) => each.text === line || matches(replaces ?? absent, each);
-    const first = line === undefined ? undefined : lines.find(isMeant);
+    // Below the match of `before`, as in a section of the file, the line would not do what is meant.
+    const anchor = lines.findIndex((each) => matches(before, each));
+    const above = anchor === -1 ? lines : lines.slice(0, anchor + 1);
+    const first = line === undefined ? undefined : above.find(isMeant);
     lines = lines.flatMap((old) => {
       const stays = old === first ? old.text === line : !(replaces ?? absent) || !isMeant(old);
       if (stays) return old;

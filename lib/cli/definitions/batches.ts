@@ -175,7 +175,11 @@ export const BATCH_COMMANDS = {
       },
       "directory-mode": {
         field: "directoryMode",
-        value: matching("MODE", /^0?[0-7]{3,4}$/, "an octal mode such as 755"),
+        value: matching(
+          "MODE",
+          /^0?[0-7]?[57][0-7]{2}$/,
+          "an octal mode that lets the owner enter, such as 755",
+        ),
         unset: "those of the source",
         meaning: "For a folder: permissions of all directories, in octal.",
       },

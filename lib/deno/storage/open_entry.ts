@@ -237,7 +237,11 @@ class Descriptor implements OpenEntry {
 
   setOwner({ userId = -1, groupId = -1 }: Ownership): void {
     if (userId === -1 && groupId === -1) return;
-    this.#call((c, fd) => c.fchownat(fd, EMPTY, userId | 0, groupId | 0, AT_EMPTY_PATH));
+    const change = (c: Calls, fd: number) =>
+      c.fchownat(fd, EMPTY, userId | 0, groupId | 0, AT_EMPTY_PATH);
+    if (this.#call(change, [EPERM]) < 0) {
+      throw new HostError("not permitted to set its owner or group");
+    }
   }
 
   setMode(mode: number): void {

@@ -193,6 +193,18 @@ Deno.test(
             },
             typo: file("bare/ap/conf", { depends_on: "folder" }),
             nobody: file("bare/owned", { owner: "no-such-user", depends_on: "folder" }),
+            belowFile: {
+              type: "file_exists",
+              path: at("bare/app/conf/x"),
+              filetype: "directory",
+              depends_on: "conf",
+            },
+            unknown: {
+              type: "file_exists",
+              path: "/a",
+              home: "~no-such-user",
+              depends_on: "folder",
+            },
             afterTypo: file("bare/later", { depends_on: "typo" }),
             shell: { type: "file_exists", path: at("opt"), repair: false, action: "true" },
             made: file("opt/x/conf", { owner: "no-such-user", depends_on: "shell" }),
@@ -205,6 +217,8 @@ Deno.test(
             site: "fail add 2 in bare/site",
             typo: "fail the directory bare does not exist",
             nobody: "fail no such user: no-such-user",
+            belowFile: "fail bare/app/conf would be a file, not a directory",
+            unknown: "skipped",
             afterTypo: "skipped",
             shell: "fail",
             made: 'fail write opt/x/conf (if the action of "shell" helps)',
@@ -232,6 +246,11 @@ Deno.test(
           };
           await send({ site, conf });
           assertEquals(await send({ site, conf }), { site: "pass", conf: "pass" });
+          await sh("ln -s srv current");
+          assertEquals(
+            (await send({ site, conf: { ...conf, path: at("current/conf") } })).site,
+            "pass",
+          );
           assertEquals(await sh("ls -A srv"), "conf\npage");
           const apply = (site: object) => {
             const schedule = (name: string, check: object) => (
