@@ -69,7 +69,9 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     secondArgument: "out",
     maxFileBytes: 8 * 2 ** 30,
   }],
-  [["copy", "-delete", "-exclude=*.log", "a", "/b"], {
+  [["copy", "-delete", "-exclude=*.log", "-file-mode=644X", "-directory-mode=755", "a", "/b"], {
+    fileMode: "644X",
+    directoryMode: "755",
     command: "copy",
     argument: "a",
     secondArgument: "/b",

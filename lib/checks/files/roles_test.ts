@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { CheckFileError } from "../../base/errors.ts";
 import { encodeUtf8 } from "../../base/utf8.ts";
-import { hiddenCheck } from "../../model/passwords.ts";
+import { hiddenCheck } from "../private_fields.ts";
 import { unpackTemplate } from "../file_templates/packed.ts";
 import { formatProblem } from "../parse.ts";
 import { fillChecks } from "../variables/node.ts";
