@@ -105,7 +105,11 @@ Deno.test("metrics: a check passes only by a recent run of the present version",
   await expect("current", "pass", [1], true);
   node.define({ motd: "critical" }, { counter: 2 });
   await expect("waiting", "unknown", [], true);
-  await node.clock.pass(OVERDUE_MS + 1);
+  // A node that does not read its state meanwhile counts as paused.
+  for (let part = 0; part < 4; part++) {
+    await node.clock.pass(OVERDUE_MS / 4 + 1);
+    node.own.state();
+  }
   await expect("overdue", "unknown", [0], false);
   node.define({ motd: "critical" }, { counter: 3 });
   await expect("waiting", "unknown", [], false);
