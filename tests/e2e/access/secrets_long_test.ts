@@ -33,8 +33,8 @@ function everyField(url: string): Record<string, unknown> {
     if (type === "command") Object.assign(base, { command: "false" });
     // The client reads a source or a template, and in a script the secret would be code.
     const names = Object.keys(fields).filter((name) =>
-      !/^(source|template|script|warn|repair|validate)$/.test(name) &&
-      !(type === "directory_equals" && /^(content|exclude)$/.test(name))
+      !/^(source|template|script|warn|repair|validate|create)$/.test(name) &&
+      !(type === "directory_equals" && /^(content|exclude|(file|directory)_mode)$/.test(name))
     );
     return names.flatMap((field) =>
       (fields[field]!.kind.name.startsWith("path") ? [PW, `/none/${PW}`] : [PW])
