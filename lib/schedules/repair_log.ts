@@ -160,7 +160,9 @@ export class RepairLog {
     if (startsMs.length - uncounted >= maxRepairs) {
       const times = maxRepairs === 1 ? "once" : `${maxRepairs} times`;
       const window = formatDuration(repairWindowMs);
-      return { why: "max_repairs", reason: `its repair ran ${times} in ${window} (-max-repairs)` };
+      const reason = `its repair ran ${times} in ${window} (-max-repairs); ` +
+        `"gcheck schedule resume ${schedule.name}" allows more`;
+      return { why: "max_repairs", reason };
     }
     if (tries === 0) return undefined;
     // The 2nd, 4th, 8th run after the repair; half an interval allows for jitter.

@@ -80,4 +80,5 @@ Deno.test("-max-repairs counts for one content of a check, and a stage names the
   const [count, stdout] = await repairsAfter(`${add} -batch-size 1`, { ...first, ...check("ok") });
   assertEquals(count, 3);
   assertMatch(stdout, /check m: .*; no repair: held: its repair ran once in 1h \(-max-repairs\)/);
+  assertMatch(stdout, /"gcheck schedule resume base" allows more/);
 });
