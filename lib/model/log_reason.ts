@@ -14,6 +14,7 @@ const UNSPACED_NUMBER =
   /(?<=[\u0e00-\u0eff\u3040-\ud7ff])\d+|(?<!\d)\d+(?=[\u0e00-\u0eff\u3040-\ud7ff])/g;
 /** The start of a reason, and its first line, which may be cut off. */
 const FIRST_LINE = /^(\d+ lines? [^"]*): "((?:[^"\\]|\\.)*)/;
+const QUOTE = /"(?:[^"\\]|\\.)*"/g;
 const NO_NEWS = ", none with new words";
 
 /** The lines that a reason quotes. */
@@ -60,4 +61,11 @@ export function describeLines(
 export function findNews(reason: string): string {
   const [, head = "", line = ""] = FIRST_LINE.exec(reason) ?? [];
   return head.endsWith(NO_NEWS) ? "" : extractWords(line);
+}
+
+/** A reason, followed by the lines with other words from an earlier one that nobody has been told. */
+export function withUntoldLines(reason: string, untold: string): string {
+  const known = new Set(reason.match(QUOTE)?.map(extractWords));
+  const lines = untold.match(QUOTE)?.filter((line) => !known.has(extractWords(line))) ?? [];
+  return lines.length === 0 ? reason : `${reason}; earlier: ${lines.join(", ")}`;
 }

@@ -66,3 +66,17 @@ Deno.test("a line that expires is no update, and one that expires before its upd
   world.write("ERROR the database is corrupt");
   assertEquals(await keepFailing(20), ["update the database is corrupt"]);
 });
+
+Deno.test("a line that has expired is not replaced by a later one while its message waits", async () => {
+  using world = await watching("-every 2s", { within: "5s" });
+  const lines = ["the database is corrupt", "mail bounced", "slow query"];
+  world.web.reachable = () => false;
+  for (const words of lines) {
+    world.write(`ERROR ${words}`);
+    await world.pass(MINUTE);
+  }
+  world.web.reachable = () => true;
+  await world.pass(10 * MINUTE);
+  const told = JSON.stringify(world.web.notifications);
+  assertEquals(lines.filter((words) => !told.includes(words)), []);
+});

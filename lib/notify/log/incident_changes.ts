@@ -6,6 +6,7 @@
  * @module
  */
 import { truncateUtf8 } from "../../base/utf8.ts";
+import { withUntoldLines } from "../../model/log_reason.ts";
 import {
   type Alert,
   ALERT_RECORDS_MAX,
@@ -109,7 +110,9 @@ function openIncidents(
         isFiring(message) && (!before.isLate || message.state === "flapping"));
       const joins = isJoining && !before?.isLate && record.news === undefined;
       const delivery: DeliveryState = isKnown ? before.delivery : joins ? "joined" : "waiting";
-      if (isOwed(delivery)) return { ...record, delivery, isTentative };
+      if (isOwed(delivery)) {
+        return { ...record, reason: cutReason(incident, before), delivery, isTentative };
+      }
       const { severity, news } = isKnown ? before : { ...record, severity: message!.severity };
       const told = { ...record, delivery, severity: findLeast(severity, record.severity), news };
       return findNews(told, incident, tellsEach) ?? told;
@@ -152,14 +155,17 @@ function findNews(
   return {
     ...record,
     severity: findWorst([record, incident]),
-    reason: cutReason(incident),
+    reason: cutReason(incident, record),
     news,
     delivery: isTold ? advance(record.delivery, "grow") : record.delivery,
   };
 }
 
-function cutReason({ reason, news }: Incident): string {
-  return truncateUtf8(reason, news === undefined ? RECORD_REASON_BYTES : RECORD_LINES_BYTES).text;
+/** The reason for a record. It keeps the lines of a log that the record before it still owes. */
+function cutReason({ reason, news }: Incident, before?: IncidentRecord): string {
+  if (news === undefined) return truncateUtf8(reason, RECORD_REASON_BYTES).text;
+  const untold = before?.news !== undefined && isOwed(before.delivery) ? before.reason : "";
+  return truncateUtf8(withUntoldLines(reason, untold), RECORD_LINES_BYTES).text;
 }
 
 /** A record for each incident, or else a set for each severity; each with one of its incidents. */

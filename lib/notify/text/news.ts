@@ -2,6 +2,7 @@
  * Turns a message that is due into its JSON. A pure function.
  * @module
  */
+import { withUntoldLines } from "../../model/log_reason.ts";
 import { NAMED_MEMBERS_MAX } from "../../status/fleet/headline.ts";
 import { sortNames } from "../../status/name_list.ts";
 import { type AlertNews, findWorst, type Incident, pickSubject } from "../alert.ts";
@@ -71,11 +72,16 @@ export function listMembers(
   observation: Observation,
 ): readonly (Named & Partial<Incident>)[] {
   const { reason, severity, atMs, sinceMs } = record;
+  if (state !== "shown") {
+    return listNames(record, observation)
+      .map((node) => ({ node, reason, severity, atMs, sinceMs }));
+  }
+  if (record.node === "" || record.news === undefined || !isOwed(record.delivery)) return incidents;
   // A line of a log may have expired while its message has waited.
-  const owesLine = record.node !== "" && record.news !== undefined && isOwed(record.delivery) &&
-    incidents[0]?.news === undefined;
-  if (state === "shown") return owesLine ? [{ ...incidents[0]!, reason }] : incidents;
-  return listNames(record, observation).map((node) => ({ node, reason, severity, atMs, sinceMs }));
+  return incidents.map((each) => ({
+    ...each,
+    reason: each.news === undefined ? reason : withUntoldLines(each.reason, reason),
+  }));
 }
 
 /** For an `overflow` alert: the members of its unlisted alerts, with a reason that names those. */
