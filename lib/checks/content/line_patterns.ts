@@ -60,12 +60,23 @@ export function lineProblem(sought: SoughtLine): string | undefined {
   return `has ${quote(text)}, which never matches, since no line has a line feed; ${ACROSS_LINES}`;
 }
 
-/** A warning about an expression whose dot is meant to match a line feed. */
+/** A warning about an expression with a backspace, or whose dot is meant to match a line feed. */
 export function lineWarning(sought: SoughtLine): string | undefined {
-  if ("part" in sought || !/\(\?[imU]*s[imU]*[:)].*(?<!\\)\./s.test(sought.expression)) {
-    return undefined;
+  if ("part" in sought) return undefined;
+  const { expression } = sought;
+  if (expression.includes("\b")) {
+    return "has a backspace; for the border of a word, write \\b in single quotes, or \\\\b in double ones";
   }
-  return `has ${quote(sought.expression)}, whose flag s has no effect on one line; ${ACROSS_LINES}`;
+  if (!/\(\?[imU]*s[imU]*[:)].*(?<!\\)\./s.test(expression)) return undefined;
+  return `has ${quote(expression)}, whose flag s has no effect on one line; ${ACROSS_LINES}`;
+}
+
+/** What to say of an expression that is meant to pick some lines, if it matches all of them. */
+export function everyLineProblem(expression: string): string | undefined {
+  const matches = expressionOf(expression);
+  return matches("") && matches("a line")
+    ? `has ${quote(expression)}, which matches every line; make it narrower`
+    : undefined;
 }
 
 /** What a pattern searches for. */

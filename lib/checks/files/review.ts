@@ -11,6 +11,7 @@ import type { FieldProblem } from "../fields.ts";
 import { COMMAND } from "../kinds.ts";
 import { canWarn, type Quantity } from "../quantity.ts";
 import {
+  everyLineProblem,
   lineProblem,
   lineWarning,
   patternWarning,
@@ -49,7 +50,10 @@ export function reviewFields(fields: FieldValues, options: ReviewOptions): Field
       else options.refuse({ field, message });
     };
     if (kind.isLineExpression) {
-      for (const expression of [value].flat()) reviewLine({ expression: String(expression) });
+      for (const expression of [value].flat().map(String)) {
+        reviewLine({ expression });
+        if (field === "except" && !options.isTemplate(field)) warn(everyLineProblem(expression));
+      }
     }
     if (field === "warn" && !options.isTemplate(field)) {
       for (const name of Object.keys(value as FieldValues)) {

@@ -141,6 +141,18 @@ Deno.test("a no-break space in a command or a path gets a warning", async () => 
   assertEquals(both.warnings, [warning, warning]);
 });
 
+Deno.test("a pattern with a backspace, and an exception for every line, get a warning", async () => {
+  const warningsOf = async (fields) => (await load(`type: log, path: /a, ${fields}`)).warnings;
+  assertEquals(await warningsOf(String.raw`regex: "\bERROR\b"`), [
+    String
+      .raw`has a backspace; for the border of a word, write \b in single quotes, or \\b in double ones`,
+  ]);
+  assertEquals(await warningsOf("except: [a, 'b|']"), [
+    'has "b|", which matches every line; make it narrower',
+  ]);
+  assertEquals(await warningsOf(String.raw`regex: '\bERROR\b|', except: '^$'`), []);
+});
+
 Deno.test("a pattern that needs a line feed is refused wherever single lines are searched", async () => {
   const forms = (pattern) => [
     `type: file_contains, path: /a, absent: true, regex: '${pattern}'`,

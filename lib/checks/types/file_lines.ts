@@ -7,6 +7,7 @@ import { HostError, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import { quote } from "../../base/quote.ts";
 import { expressionOf } from "../../base/regular_expression.ts";
+import { everyLineProblem } from "../content/line_patterns.ts";
 import { decodeUtf8 } from "../../base/utf8.ts";
 import type { FieldValue } from "../../model/check.ts";
 import type { FileStatus } from "../../runtime/host.ts";
@@ -242,14 +243,10 @@ function readRule(value: FieldValue): LineRule {
 
 /** What is wrong with an expression that matches no line or every line. Raises `UsageError` for a bad one. */
 function findSlip(expression: string): string | undefined {
-  const matches = expressionOf(expression);
   if (/^\/\^.*\/$|^\/.*[^\\]\$\/$/.test(expression)) {
     return `has ${quote(expression)}, which never matches; leave out the slashes around it`;
   }
-  const matchesAll = matches("") && matches("a line");
-  return matchesAll
-    ? `has ${quote(expression)}, which matches every line; make it narrower`
-    : undefined;
+  return everyLineProblem(expression);
 }
 
 function describeObstacle(path: string, file: FileStatus | undefined): string {
