@@ -6,6 +6,8 @@ import type { Inspection } from "../runtime/host.ts";
 import { FactWatch } from "./fact_watch.ts";
 
 /** A watch on a host that prints what the test says. */
+const DEBIAN = { os: "debian", os_family: "debian" };
+
 function watchOn(inspect: () => Promise<Inspection>) {
   const time = new VirtualTime();
   const logged: string[] = [];
@@ -21,12 +23,12 @@ Deno.test("facts that change are noticed within an hour, once", async () => {
   host.inspections.set("", "os=debian\nos_version=12");
   const { time, watch, changes } = watchOn(() => host.inspect(""));
   await watch.known;
-  assertEquals(Object.fromEntries(watch.facts), { os: "debian", os_version: "12" });
+  assertEquals(Object.fromEntries(watch.facts), { ...DEBIAN, os_version: "12" });
   host.inspections.set("", "os=debian\nos_version=13");
   await time.pass(3_599_999);
   assertEquals(changes.length, 1);
   await time.pass(1);
-  assertEquals(changes.at(-1), { os: "debian", os_version: "13" });
+  assertEquals(changes.at(-1), { ...DEBIAN, os_version: "13" });
   await time.pass(2 * 3_600_000);
   assertEquals(changes.length, 2);
   watch.close();
@@ -46,7 +48,7 @@ Deno.test("a host that is slow or does not answer holds up no start, and is aske
   assertEquals([watch.facts.size, logged], [0, []]);
   late.reject(new HostError("timed out"));
   await time.pass(60_000);
-  assertEquals([changes, logged], [[{ os: "debian" }], ["facts_unknown"]]);
+  assertEquals([changes, logged], [[DEBIAN], ["facts_unknown"]]);
   await time.pass(24 * 3_600_000);
-  assertEquals([changes, logged], [[{ os: "debian" }], ["facts_unknown"]]);
+  assertEquals([changes, logged], [[DEBIAN], ["facts_unknown"]]);
 });
