@@ -25,7 +25,7 @@ const NEXT: readonly Patch[] = [
   { file: "lib/model/check.ts", find: "further.every((item) => item === null)", replace: "true" },
   {
     file: "lib/model/body.ts",
-    find: "  return encodeMessage(BODY, body);\n",
+    find: "  return encodeMessage(SHORTEST_BODY, body);\n",
     replace: `  const value = BODY.encode(body);
     if (body.checks?.[0].name === "later_kind") value[0] = "later";
     return encodeMessage({ encode: () => value }, body);\n`,
