@@ -154,7 +154,7 @@ containerTest("the repair of a user passes only if its login is as wanted", asyn
     foreign: user("anna", { ssh_keys: sshKey(1) }),
     new: user("cleo", { ssh_keys: sshKey(1) }),
     homeless: user("shop", { home: "/nonexistent" }),
-    renumbered: user("app", { uid: 3001 }),
+    renumbered: user("app", { uid: 2500 }),
   }, {
     busy: /^fail: userdel: user bob is currently used/,
     foreign: /^refused: sshd refuses the home .home.anna, which belongs to bert/,
