@@ -5,17 +5,18 @@ import { formatJoinToken, parseJoinToken } from "../../lib/cli/join_token.ts";
 import type { Json } from "../support/http_client.ts";
 import { eventually } from "../support/process.ts";
 import { Fleet } from "./fleet.ts";
-import { CURRENT, testRelease } from "./programs.ts";
+import { CURRENT, testEachRelease, testRelease } from "./programs.ts";
+import { onlyRelease } from "./releases.ts";
 import { Inbox } from "./watching.ts";
 
 const ID = "f".repeat(16);
 
-testRelease("0.3.0", "join tokens of %s and of this version work with both", async (release) => {
+testEachRelease("join tokens of %s and of this version work with both", async (release) => {
   const old = await import(join(release.directory, "lib/cli/join_token.ts"));
   const token = { peers: ["192.0.2.1:3505"], label: "prod", keys: [new Uint8Array(32)] };
   assertEquals(parseJoinToken(old.formatJoinToken(token)), token);
   assertEquals(old.parseJoinToken(formatJoinToken({ ...token, id: ID })), token);
-});
+}, { releases: onlyRelease("0.3.0") });
 
 testRelease("0.3.0", "nodes of %s learn a configured id, and keep it", async (release, test) => {
   await using inbox = new Inbox();

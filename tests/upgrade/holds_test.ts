@@ -7,7 +7,7 @@ import type { Json } from "../support/http_client.ts";
 import { eventually } from "../support/process.ts";
 import { Fleet, onEach, outcomesOf, PATIENT } from "./fleet.ts";
 import { CURRENT, testEachRelease } from "./programs.ts";
-import { releasesSince } from "./releases.ts";
+import { inMixedClusters, releasesSince } from "./releases.ts";
 import { assertStillStated, statementsOf } from "./statements.ts";
 import { callHttp, findingsOf, Inbox, silencesAt, Switches } from "./watching.ts";
 
@@ -117,7 +117,7 @@ testEachRelease(
     }
     fleet.assertAllRead();
   },
-  { releases: releasesSince("0.3.0") },
+  { releases: inMixedClusters(releasesSince("0.3.0")) },
 );
 
 async function fill(fleet: Fleet, switches: Switches, inbox: Inbox): Promise<void> {

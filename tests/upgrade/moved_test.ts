@@ -3,10 +3,10 @@ import { assert, assertEquals } from "@std/assert";
 import type { Json } from "../support/http_client.ts";
 import { eventually } from "../support/process.ts";
 import { Fleet } from "./fleet.ts";
-import { CURRENT, testRelease } from "./programs.ts";
+import { CURRENT, testEachRelease } from "./programs.ts";
+import { onlyRelease } from "./releases.ts";
 
-testRelease(
-  "0.2.0",
+testEachRelease(
   "state of %s does not follow a machine into another cluster",
   async (release) => {
     await using staging = await Fleet.create(release);
@@ -27,4 +27,5 @@ testRelease(
     assert(production.node("moved").events.all.some(({ event }) => event === "state_set_aside"));
     assert(!staging.runs("reset").includes("seed"));
   },
+  { releases: onlyRelease("0.2.0") },
 );

@@ -6,7 +6,7 @@ import { join } from "@std/path";
 import { type CommandLine, mustRun, runCommand } from "../support/process.ts";
 import { commandOf, type Program, PROJECT } from "../support/programs.ts";
 import { testCache } from "../support/test_cache.ts";
-import { RELEASES } from "./releases.ts";
+import { inMixedClusters, onlyRelease, RELEASES } from "./releases.ts";
 
 /** Both programs of one version. */
 export interface Programs {
@@ -48,15 +48,14 @@ export function testLastRelease(name: string, test: ReleaseTest, { ignore = fals
   testEachRelease(name, test, { releases: RELEASES.slice(-1), ignore });
 }
 
-/** Registers a test for one release, of what that release lacks. */
+/** Registers a test of what a node of one release lacks, if `inMixedClusters` has that release. */
 export function testRelease(
   version: string,
   name: string,
   test: ReleaseTest,
   { ignore = false } = {},
 ): void {
-  const releases = RELEASES.filter((release) => release.version === version);
-  testEachRelease(name, test, { releases, ignore });
+  testEachRelease(name, test, { releases: inMixedClusters(onlyRelease(version)), ignore });
 }
 
 /** The option `wrap` of a test node that runs these programs in place of the current ones. */

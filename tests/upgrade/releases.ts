@@ -20,7 +20,21 @@ export const RELEASES: readonly Release[] = [
   { version: "0.5.0", commit: "9282bced944549aaa3a10f14875ecce48696ec1d" },
 ];
 
+/**
+ * Those of the releases whose nodes run beside this version: the last one, and all if
+ * `GOSSIPCHECK_OLD_CLUSTERS` is set, as by the task `test:old-clusters`.
+ */
+export function inMixedClusters(releases: readonly Release[]): readonly Release[] {
+  if (Deno.env.has("GOSSIPCHECK_OLD_CLUSTERS")) return releases;
+  return releases.filter((release) => release === RELEASES.at(-1));
+}
+
 /** The releases from this version on. */
 export function releasesSince(first: string): readonly Release[] {
   return RELEASES.slice(RELEASES.findIndex(({ version }) => version === first));
+}
+
+/** The release of this version, as a list. */
+export function onlyRelease(version: string): readonly Release[] {
+  return RELEASES.filter((release) => release.version === version);
 }

@@ -7,7 +7,7 @@ import type { Json } from "../support/http_client.ts";
 import { eventually } from "../support/process.ts";
 import { Fleet } from "./fleet.ts";
 import { CURRENT, type Programs, testEachRelease } from "./programs.ts";
-import { releasesSince } from "./releases.ts";
+import { inMixedClusters, releasesSince } from "./releases.ts";
 import { callHttp, findingsOf, Inbox, Switches } from "./watching.ts";
 
 const ALL = ["new1", "new2", "old1", "old2"];
@@ -16,7 +16,7 @@ const SIDES = [["old1", "new2"], ["new1", "old2"]] as const;
 const FAILING = ["new2 base/on_new fail", "old2 base/on_old fail"];
 /** More than a summary of 0.2.0 lists. */
 const FINDINGS = 300;
-const WITH_SCHEDULES = { releases: releasesSince("0.2.0") };
+const WITH_SCHEDULES = { releases: inMixedClusters(releasesSince("0.2.0")) };
 
 testEachRelease("nodes of %s and of this version watch together", async (release, test) => {
   await using inbox = new Inbox();

@@ -1,6 +1,6 @@
 /**
- * Program of `tests/e2e/checks/host_test.ts`: runs requests against `DenoHost` under the permissions that it
- * was started with. Reads a JSON array of requests on stdin and prints a line of JSON for each.
+ * Program of `tests/e2e/checks/host_long_test.ts`: runs requests against `DenoHost` under the permissions
+ * that it was started with. Reads a JSON array of requests on stdin and prints a line of JSON for each.
  * @module
  */
 import type { FieldValues } from "../../../lib/checks/check_type.ts";
