@@ -6,7 +6,7 @@
 import { checkType } from "../checks/registry.ts";
 import { guardOf, type ReadBody } from "../model/body.ts";
 import type { Check, Probed } from "../model/check.ts";
-import { installsUpdates } from "../checks/repairs/traits.ts";
+import { renewsLists } from "../checks/repairs/traits.ts";
 
 /** The safe methods of HTTP (RFC 9110 section 9.2.1). */
 const SAFE_METHODS: readonly unknown[] = ["GET", "HEAD", "OPTIONS"];
@@ -32,7 +32,7 @@ function effectOfCheck(check: Check, { isDryRun }: { isDryRun: boolean }): strin
   if (ofCondition) return `has an only_if that ${ofCondition}`;
   if (check.action === undefined) return undefined;
   if (!isDryRun) return "has an action";
-  return installsUpdates(check) ? "renews the lists of packages" : undefined;
+  return renewsLists(check) ? "renews the lists of packages" : undefined;
 }
 
 function effectOfProbe({ type, fields }: Probed): string | undefined {

@@ -69,6 +69,8 @@ export interface CheckType {
    * one. Default: no attribute has an effect with `absent`.
    */
   whyIgnored?(field: string, fields: FieldValues): string | undefined;
+  /** What of these fields a member without `member_values` refuses, such as `the field purge`. */
+  findNewField?(fields: FieldValues): string | undefined;
   /** Set if the probe may start processes: its node then needs `--allow-run`. */
   readonly needsProcesses?: true;
   /** The command that a check with these fields runs: it needs the same rights as an action. */

@@ -13,7 +13,7 @@ import type { CheckResult } from "../model/check.ts";
 import { pause } from "../runtime/on_abort.ts";
 import { act, endAction } from "./acting.ts";
 import { judge } from "./judging.ts";
-import { renewLists } from "./package_lists.ts";
+import { renewSharedLists } from "./package_lists.ts";
 import { makePlan } from "./planning.ts";
 import { goesDownWithin, rebootOptions } from "./reboots.ts";
 import { type FailedResult, hasFailed, makeProbe, type Task } from "./task.ts";
@@ -126,9 +126,8 @@ async function fetchContents(
 
 /** A repository that does not answer need not be that of the package, so its failure only explains. */
 async function planWithNewLists(task: Task, probe: Probe, failed: FailedResult): Promise<Prepared> {
-  const renew = () => renewLists(task.pipeline.host, probe);
   probe.slot.release();
-  const failure = await (task.share?.renewOnce(renew) ?? renew());
+  const failure = await renewSharedLists(task, probe);
   await probe.slot.take(task.stopping);
   const reason = task.revealed.reason(`${failed.outcome.reason}; ${failure?.reason}`);
   const found = failure ? { ...failed, outcome: { ...failed.outcome, reason } } : failed;

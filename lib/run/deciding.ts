@@ -7,13 +7,13 @@ import { validateExpressions } from "../checks/comparison.ts";
 import { errorOutcome, refusedAction, withShortReason } from "../checks/outcomes.ts";
 import type { Probe } from "../checks/probe.ts";
 import { findType } from "../checks/registry.ts";
-import { findRepair, followingAction, installsUpdates } from "../checks/repairs/traits.ts";
+import { findRepair, followingAction, renewsLists } from "../checks/repairs/traits.ts";
 import { type CheckResult, type Outcome, resultOf } from "../model/check.ts";
 import { abortReason } from "../runtime/on_abort.ts";
 import { endAction, runDetachedCommand } from "./acting.ts";
 import { actionRefusal, checkProblem } from "./authorize.ts";
 import { change } from "./changing.ts";
-import { renewLists } from "./package_lists.ts";
+import { hasRecentLists, renewSharedLists } from "./package_lists.ts";
 import { makePlan, previewAction } from "./planning.ts";
 import { type Dependencies, unmetCondition } from "./preconditions.ts";
 import type { SharedCalls } from "./shared_calls.ts";
@@ -86,7 +86,7 @@ async function look(task: Task, probe: Probe, mode: Run["mode"]): Promise<Looked
     return { found: await runDetachedCommand(task, probe) };
   }
   if (mode === "repair" && mayAct(task)) claims.watch();
-  if (mode !== "look" && mayAct(task) && installsUpdates(check)) {
+  if (mode !== "look" && mayAct(task) && renewsLists(check) && !hasRecentLists(task, probe)) {
     const failure = await renewListsFirst(task, probe);
     if (failure !== undefined) return ended(failure);
     if (!await probe.slot.take(stopping)) return ended(stopped(task));
@@ -106,7 +106,7 @@ async function renewListsFirst(task: Task, probe: Probe): Promise<Outcome | unde
   const reason = refusal === undefined
     ? await turn.wait()
     : `cannot renew the lists of packages: ${refusal}`;
-  if (reason === undefined) return await renewLists(task.pipeline.host, probe);
+  if (reason === undefined) return await renewSharedLists(task, probe);
   return withShortReason({ status: task.stopping.aborted ? "skipped" : "error", reason });
 }
 

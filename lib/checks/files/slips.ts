@@ -27,6 +27,9 @@ const TASK_FIELDS: Readonly<Record<string, string>> = {
   with_items: LOOP,
   become: "remove it: checks run as the user of the daemon",
   ignore_errors: "write severity: warning",
+  install_recommends: "write recommends",
+  install_weak_deps: "write recommends",
+  update_cache: "remove it: the repair renews the lists of packages when it needs them",
   src: "write source, or template for a file that is filled in",
   dest: "write path",
 };
@@ -35,6 +38,7 @@ const TASK_FIELDS: Readonly<Record<string, string>> = {
 const STATES: Readonly<Record<string, readonly [field: string, value: string]>> = {
   absent: ["absent", "true"],
   removed: ["absent", "true"],
+  latest: ["latest", "true"],
   started: ["running", "true"],
   stopped: ["running", "false"],
   directory: ["filetype", "directory"],

@@ -94,9 +94,10 @@ export const APT_CHANGES: string = `
     [ -z "$automatic" ] || apt-mark auto $automatic >/dev/null
     return $status
   }
-  install() { apt_get --no-remove install "$@"; }
+  install() { apt_get --no-remove \${recommends:+-o APT::Install-Recommends=$recommends} install "$@"; }
   # apt would also remove what depends on them.
   remove() { step dpkg --no-act --remove "$@" && apt_get remove "$@"; }
+  purge() { step dpkg --no-act --purge "$@" && apt_get purge "$@"; }
   autoremove() { keep_needed && apt_get -o APT::Get::AutomaticRemove=true autoremove; }
   installed() {
     dpkg-query -W -f '\${binary:Package} \${Version}(\${db:Status-Status})\\n' |

@@ -58,7 +58,7 @@ const CHANGES = `
       shift
       case $each in *=*) set -- "$@" "\${each%%=*}-\${each#*=}" ;; *) set -- "$@" "$each" ;; esac
     done
-    step dnf -y --setopt=allow_downgrade=0 install "$@"
+    step dnf -y --setopt=allow_downgrade=0 \${recommends:+--setopt=install_weak_deps=$recommends} install "$@"
   }
   remove() {
     step rpm -e --test --allmatches "$@" &&

@@ -6,6 +6,9 @@ import type { ProbeContext } from "../check_type.ts";
 import { nonBlankLines, programError, runScript } from "../probes/programs.ts";
 import type { Repository } from "./manager.ts";
 
+/** An older list does not prove that no update is pending. */
+export const LIST_MAX_AGE_MS = 7 * 86_400_000;
+
 /** A file in which a manager keeps a list of packages. */
 export interface ListFile {
   readonly path: string;

@@ -1,5 +1,5 @@
 /**
- * The versions of one package that the lists of apt, dnf and zypper offer.
+ * The versions of packages that the lists of apt, dnf and zypper offer.
  * @module
  */
 import type { ProbeContext } from "../check_type.ts";
@@ -15,15 +15,15 @@ export interface PackageOffer extends InstalledPackage {
 
 /** How to find a package with one manager, and how to name it to `PACKAGE_SCRIPT`. */
 export interface PackageCatalog {
-  /** The offers for a name, and perhaps others; none without lists. Rejects with `HostError`. */
-  offers(name: string, context: ProbeContext): Promise<readonly PackageOffer[]>;
+  /** The offers for some names, and perhaps others; none without lists. Rejects with `HostError`. */
+  offers(names: readonly string[], context: ProbeContext): Promise<readonly PackageOffer[]>;
   /** The operand for a package, in a version and an architecture if these are given. */
   operand(name: string, only: { version?: string; architecture?: string }): string;
 }
 
-const APT_SCRIPT = 'apt-cache -o APT::Cmd::Pattern-Only=true policy -- "$1"';
+const APT_SCRIPT = 'apt-cache -o APT::Cmd::Pattern-Only=true policy -- "$@"';
 const DNF_SCRIPT = `dnf -q -C --setopt='*.skip_if_unavailable=1' repoquery --available \\
-  --qf '%{name} %{epoch}:%{version}-%{release} %{arch}\\n' "$1"`;
+  --qf '%{name} %{epoch}:%{version}-%{release} %{arch}\\n' "$@"`;
 const ZYPPER_SCRIPT =
   'zypper --xmlout --non-interactive --no-refresh search --details --match-exact -t package "$@"';
 
@@ -33,28 +33,33 @@ const joined = (separator: string, ...parts: (string | undefined)[]) =>
 /** By the name of the manager. */
 export const CATALOGS: Readonly<Record<string, PackageCatalog>> = {
   apt: {
-    async offers(text, context) {
-      const [name = "", architecture = ""] = text.split(":");
-      const policy = await ask("apt", APT_SCRIPT, [text], context);
-      if (!policy.startsWith(`${name}:`)) return [];
-      const candidate = /^ {2}Candidate: (\S+)/m.exec(policy)?.[1];
-      // A negative priority forbids a version, and one without a repository is only in dpkg's status.
-      const entries = policy.matchAll(/^ (?:\*\*\*| {3}) (\S+) \d+\n((?: {6,}.*\n)*)/gm);
-      return [...entries].filter(([, , sources]) => / Packages$/m.test(sources!))
-        .map(([, version = ""]) => ({
-          name,
-          version,
-          architecture,
-          isCandidate: version === candidate,
-        }));
+    async offers(names, context) {
+      const blocks = (await ask("apt", APT_SCRIPT, names, context)).split(/^(?=\S)/m);
+      return names.flatMap((text) => {
+        const [name = "", architecture = ""] = text.split(":");
+        // apt prints the name of a native package without its architecture.
+        const [policy = ""] = [text, name]
+          .flatMap((each) => blocks.filter((block) => block.startsWith(`${each}:\n`)));
+        const candidate = /^ {2}Candidate: (\S+)/m.exec(policy)?.[1];
+        // A negative priority forbids a version, and one without a repository is only in dpkg's status.
+        const entries = policy.matchAll(/^ (?:\*\*\*| {3}) (\S+) \d+\n((?: {6,}.*\n)*)/gm);
+        return [...entries].filter(([, , sources]) => / Packages$/m.test(sources!))
+          .map(([, version = ""]) => ({
+            name,
+            version,
+            architecture,
+            isCandidate: version === candidate,
+          }));
+      });
     },
     operand: (name, { version, architecture }) =>
       joined("=", joined(":", name, architecture), version),
   },
   dnf: {
-    async offers(text, context) {
+    async offers(names, context) {
+      const labels = names.map((name) => name.replace(":", "."));
       // Without lists, dnf fails.
-      const { stdout } = await runScript(DNF_SCRIPT, [text.replace(":", ".")], context);
+      const { stdout } = await runScript(DNF_SCRIPT, labels, context);
       return nonBlankLines(stdout).flatMap((line) => {
         const [, name, version = "", architecture = ""] = /^(\S+) (?:0:)?(\S+) (\S+)$/.exec(line) ??
           [];
@@ -65,8 +70,8 @@ export const CATALOGS: Readonly<Record<string, PackageCatalog>> = {
       joined(".", joined("=", name, version), architecture),
   },
   zypper: {
-    async offers(text, context) {
-      const names = [...new Set([text, text.replace(/[.:]\w+$/, "")])];
+    async offers(texts, context) {
+      const names = [...new Set(texts.flatMap((text) => [text, text.replace(/[.:]\w+$/, "")]))];
       const { stdout } = await runScript(ZYPPER_SCRIPT, names, context);
       const entries = stdout.matchAll(
         /<solvable .*?name="([^"]+)".*? edition="([^"]+)" arch="([^"]+)" repository="(?!\(System)/g,

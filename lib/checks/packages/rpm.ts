@@ -46,6 +46,7 @@ export const REMOVABLE = `
 export const RPM_CHANGES: string = `
   ${REMOVABLE}
   installed() { rpm -qa --qf '%{NAME} %{VERSION}-%{RELEASE}\\n'; }
+  purge() { remove "$@"; }
   autoremove() {
     step unneeded_into "$work/unneeded" && step removable_from "$work/unneeded" || return
     [ ! -s "$work/removable" ] || remove $(cat "$work/removable")

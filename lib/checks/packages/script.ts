@@ -28,6 +28,7 @@ const CHANGING = MANAGERS.filter(({ changes }) => changes !== undefined);
  * - `all` and `security` install these updates. With `--autoremove`, unneeded packages go too.
  * - `install NAME[=VERSION]…` installs or upgrades packages in one transaction, and removes none.
  * - `remove NAME…` removes only these, and fails if another package depends on one.
+ * - `purge NAME…` also removes their configuration.
  *
  * `--exclude=PATTERN` leaves packages as they are. `--skip-unavailable` goes on without the repositories
  * that do not answer `refresh`.
@@ -42,13 +43,14 @@ ${LOCK_HOLDER}
 export LC_ALL=C PATH="$PATH:/usr/sbin:/usr/bin:/sbin:/bin" ZYPP_LOCK_TIMEOUT=-1
 export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none UCF_FORCE_CONFFOLD=1
 umask 022
-operation=$1 exclude= unavailable= skips= removes=
+operation=$1 exclude= unavailable= skips= removes= recommends=
 shift
 while :; do
   case \${1-} in
   --exclude=*) exclude="$exclude \${1#*=}" ;;
   --skip-unavailable) skips=1 ;;
   --autoremove) removes=1 ;;
+  --recommends=*) recommends=\${1#*=} ;;
   *) break ;;
   esac
   shift
@@ -120,7 +122,7 @@ case $operation in
 all) upgrade ;;
 security) upgrade_security $${PACKAGES_VARIABLE} ;;
 # Only restart_required may restart a service, and it knows which ones the role spares.
-install | remove) export NEEDRESTART_MODE=l; $operation "$@" ;;
+install | remove | purge) export NEEDRESTART_MODE=l; $operation "$@" ;;
 esac && { [ -z "$removes" ] || autoremove; }
 result=$?
 installed | sort -u >"$work/after"

@@ -73,7 +73,10 @@ END
       update install --no-force-resolution --type patch "$patch" || [ $status = 4 ] || return $status
     done
   }
-  install() { transaction install --no-force-resolution --auto-agree-with-licenses --name "$@"; }
+  install() {
+    case $recommends in 0) set -- --no-recommends "$@" ;; 1) set -- --recommends "$@" ;; esac
+    transaction install --no-force-resolution --auto-agree-with-licenses --name "$@"
+  }
   remove() { step rpm -e --test --allmatches "$@" && transaction remove --no-clean-deps --name "$@"; }
 `;
 

@@ -100,25 +100,29 @@ export interface InstalledPackages {
   readonly manager: string;
   /** A name is there several times for kernels, and for several architectures. */
   readonly packages: readonly InstalledPackage[];
+  /** The removed packages of dpkg whose configuration is left. */
+  readonly leftovers: readonly InstalledPackage[];
 }
 
 const parseList = keepingLastResult((text): InstalledPackages => {
   const [manager = "", ...lines] = nonBlankLines(text);
+  const leftovers: InstalledPackage[] = [];
   const packages = lines.flatMap((line) => {
     const [name = "", version = "", architecture = "", , flag, state] = line.split(" ");
     const found = { name, version, architecture };
     if (state === undefined) return [found];
+    if (state === "config-files") leftovers.push(found);
     if (REMOVED.includes(state)) return [];
     if (!CONFIGURED.includes(state)) return [{ ...found, unfinished: state }];
     return [flag === "ok" ? found : { ...found, unfinished: "marked for reinstallation" }];
   });
-  return { manager, packages };
+  return { manager, packages, leftovers };
 });
 
 /** Lists the installed packages. Rejects with `HostError`. */
 export async function installedPackages(context: ProbeContext): Promise<InstalledPackages> {
   const output = await runScript(LIST_SCRIPT, [], context);
-  const { manager, packages } = parseList(output.stdout);
+  const { manager, packages, leftovers } = parseList(output.stdout);
   if (output.code === 0 && manager === "") {
     throw new HostError("this host has no package manager; expected dpkg, rpm, apk or pacman");
   }
@@ -127,7 +131,7 @@ export async function installedPackages(context: ProbeContext): Promise<Installe
     throw programError(`${manager || "the host"} cannot list the installed packages`, output);
   }
   if (packages.length === 0) throw new HostError(`the database of ${manager} has no packages`);
-  return { manager, packages };
+  return { manager, packages, leftovers };
 }
 
 /** An installed version, and one of a check to compare it with. */

@@ -4,7 +4,7 @@
  */
 import { UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
-import { type Kind, NAME } from "../kinds.ts";
+import { type Kind, listOf, NAME } from "../kinds.ts";
 import type { InstalledPackage } from "./package_managers.ts";
 
 /** A name of a check file, which may match several packages. */
@@ -30,6 +30,18 @@ export const PACKAGE_NAME: Kind<PackageName> = {
         (manager === "rpm" && isRpmLabel(text, installed)),
     };
   },
+};
+
+const SEVERAL = listOf(PACKAGE_NAME);
+
+/** One such name, or a list without its repetitions. It may be empty, as the variable of a role often is. */
+export const PACKAGE_NAMES: Kind<readonly PackageName[]> = {
+  ...SEVERAL,
+  schema: { anyOf: [PACKAGE_NAME.schema, { type: "array", items: PACKAGE_NAME.schema }] },
+  read: (value) =>
+    Array.isArray(value)
+      ? [...new Set(value)].map((each) => PACKAGE_NAME.read(each))
+      : SEVERAL.read(value),
 };
 
 /** Whether a name has the wildcards of a shell. */

@@ -1,35 +1,40 @@
 /**
- * The repair of `package`: it chooses a version, and `PACKAGE_SCRIPT` installs or removes it.
+ * The repair of `package`: it chooses versions, and `PACKAGE_SCRIPT` installs or removes them.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
-import type { ProbeContext } from "../check_type.ts";
+import type { FieldValue } from "../../model/check.ts";
+import type { FieldValues, ProbeContext } from "../check_type.ts";
+import { findUpdates } from "../packages/latest.ts";
 import { CATALOGS, type PackageOffer } from "../packages/offers.ts";
 import { packageManager } from "../packages/registry.ts";
 import { PACKAGE_SCRIPT } from "../packages/script.ts";
 import { compareVersions, installedPackages } from "../probes/package_managers.ts";
-import { PACKAGE_NAME } from "../probes/package_names.ts";
+import { PACKAGE_NAMES } from "../probes/package_names.ts";
 import { VERSION, withVersion } from "../probes/wanted_version.ts";
 import { type RepairPlan, RepairRefusal, type RepairType } from "./repair.ts";
-import { type Wording, wording } from "./steps.ts";
+import { wording } from "./steps.ts";
 import { OWES_AFTER_CHANGE, textRule, unrepairable, valueProblems } from "./wanted.ts";
 
+/** apt removes a package whose name is followed by a hyphen. */
+const ONE_NAME = /^\w[\w.+-]*(?<!-)(?::[a-z0-9_]+)?$/;
+
 const RULES = {
-  // apt removes a package whose name is followed by a hyphen.
-  name: textRule(
-    'the name of one package, which neither begins nor ends with "-"',
-    /^\w[\w.+-]*(?<!-)(?::[a-z0-9_]+)?$/,
-  ),
+  name: {
+    expected: 'names of packages without wildcards, which neither begin nor end with "-"',
+    accepts: (value: FieldValue) => [value].flat().every((each) => ONE_NAME.test(String(each))),
+  },
   version: textRule('a version such as "1.2" or ">=1.2"', /./),
 };
 
-/** A package as its repair sees it. Only the package manager can compare versions. */
+/** A name of a check as its repair sees it. Only the package manager can compare versions. */
 export interface SeenPackage {
-  /** The name of the package manager. */
-  readonly tool: string;
-  readonly installed: readonly (PackageOffer & { readonly unfinished?: unknown })[];
+  readonly name: string;
+  readonly installed: readonly PackageOffer[];
   /** Those of them with a wanted version. */
   readonly right: readonly PackageOffer[];
+  /** With `purge`: the removed packages whose configuration is left. */
+  readonly leftovers?: readonly PackageOffer[];
   /** Present if a version has to be installed. */
   readonly choice?: {
     readonly offers: readonly PackageOffer[];
@@ -37,25 +42,42 @@ export interface SeenPackage {
     readonly chosen: PackageOffer | undefined;
     readonly present: PackageOffer | undefined;
     readonly isDowngrade: boolean;
-    readonly hasNewLists: boolean;
   };
 }
 
+/** What the repair of `package` sees. */
+export interface SeenPackages {
+  /** The name of the package manager. */
+  readonly tool: string;
+  readonly hasNewLists: boolean;
+  readonly packages: readonly SeenPackage[];
+}
+
+/** What happens to one name. */
+interface PackageStep {
+  readonly verb: "install" | "upgrade" | "finish" | "remove" | "purge";
+  /** Follows the verb, and after the repair `doneObject` if there is one. */
+  readonly object: string;
+  readonly doneObject?: string;
+  readonly operands: readonly string[];
+}
+
 /** The repair of `package`. It never installs an older version. */
-export const PACKAGE_REPAIR: RepairType<SeenPackage> = {
+export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
   defaults: { action_timeout: "1h" },
+  ownFields: ["recommends"],
   detach: "allowed",
   usesPackageManager: true,
+  renewsLists: ({ latest }) => latest === true,
   problems: (
     fields,
     given,
   ) => [...valueProblems(fields, RULES), ...unrepairable(given, ["versions"])],
-  subject: ({ name }) => `package ${name}`,
+  subject: ({ name }) => `package ${[name].flat().join(", ")}`,
   owes: OWES_AFTER_CHANGE,
   async look(fields, context) {
-    const name = PACKAGE_NAME.read(fields.name!);
     const version = fields.version === undefined ? undefined : VERSION.read(fields.version);
-    const [tool, { manager, packages }] = await Promise.all([
+    const [tool, { manager, packages, leftovers }] = await Promise.all([
       packageManager(context),
       installedPackages(context),
     ]);
@@ -65,82 +87,146 @@ export const PACKAGE_REPAIR: RepairType<SeenPackage> = {
     }
     const suitable = async (all: readonly PackageOffer[]): Promise<readonly PackageOffer[]> =>
       version ? await withVersion(all, version, manager, context) : all;
-    const installed = packages.filter((each) => name.matches(each, manager));
-    const seen = { tool: tool.name, installed, right: await suitable(installed) };
-    if (fields.absent === true || seen.right.length > 0) return seen;
-    const offers = (await catalog.offers(name.text, context))
-      .filter((each) => name.matches(each, manager));
-    const fitting = await suitable(offers);
-    const chosen = fitting.find((each) => each.isCandidate) ??
-      await newest(fitting, manager, context);
-    const present = await newest(installed, manager, context);
-    const isDowngrade = !!chosen && !!present &&
-      await newest([chosen, present], manager, context) === present;
-    const { hasNewLists } = context;
-    return { ...seen, choice: { offers, chosen, present, isDowngrade, hasNewLists } };
+    const updates = fields.latest === true ? await findUpdates(context) : undefined;
+    const found = await Promise.all(
+      PACKAGE_NAMES.read(fields.name!).map(async (name) => {
+        const named = (all: readonly PackageOffer[]) =>
+          all.filter((each) => name.matches(each, manager));
+        const installed = named(packages);
+        const next = installed.map((each) => updates?.find(each)).find(Boolean);
+        const right = next ? [] : await suitable(installed);
+        const purged = fields.purge === true && { leftovers: await suitable(named(leftovers)) };
+        return { named, next, seen: { name: name.text, installed, right, ...purged } };
+      }),
+    );
+    const open = found.filter(({ seen }) => fields.absent !== true && seen.right.length === 0);
+    const names = open.map(({ seen }) => seen.name);
+    const offered = names.length === 0 ? [] : await catalog.offers(names, context);
+    const all = await Promise.all(found.map(async (each): Promise<SeenPackage> => {
+      if (!open.includes(each)) return each.seen;
+      const offers = each.named(offered);
+      const fitting = await suitable(offers);
+      const chosen = fitting.find(({ version }) => version === each.next) ??
+        fitting.find(({ isCandidate }) => isCandidate) ?? await newest(fitting, manager, context);
+      const present = await newest(each.seen.installed, manager, context);
+      const isDowngrade = !!chosen && !!present &&
+        await newest([chosen, present], manager, context) === present;
+      return { ...each.seen, choice: { offers, chosen, present, isDowngrade } };
+    }));
+    return { tool: tool.name, hasNewLists: context.hasNewLists, packages: all };
   },
-  plan(fields, { tool, installed, right, choice }) {
-    const name = PACKAGE_NAME.read(fields.name!);
-    const version = fields.version === undefined ? undefined : VERSION.read(fields.version);
-    const operand = (each: PackageOffer, only: { version?: string } = {}) =>
-      CATALOGS[tool]!.operand(each.name, {
-        ...only,
-        ...(name.text !== each.name && { architecture: each.architecture }),
-      });
+  plan(fields, seen) {
+    const { tool, packages, hasNewLists } = seen;
     if (fields.absent === true) {
-      if (right.length === 0) return { operations: [] };
-      if (right.some((each) => each.name === "gossipcheck")) {
-        throw new RepairRefusal("a repair never removes gossipcheck");
-      }
-      if (right.length < installed.length) {
-        throw new RepairRefusal("other versions of it are installed too, which would go with it");
-      }
-      const words = wording(
-        "remove",
-        `${name.text} ${right.map((each) => each.version).join(" and ")}`,
-      );
-      return planOf(words, "remove", right.map((each) => operand(each)));
+      const verb = fields.purge === true ? "purge" : "remove";
+      return planOf([verb], packages.flatMap((each) => planRemoval(each, verb, tool)));
     }
-    const unfinished = installed.find((each) => each.unfinished !== undefined);
-    if (choice === undefined) {
-      if (unfinished === undefined) return { operations: [] };
-      const words = wording("finish", `the installation of ${name.text} ${unfinished.version}`);
-      return planOf(words, "install", [
-        operand(unfinished, version && { version: unfinished.version }),
-      ]);
+    const unknown = packages.filter(({ choice }) => choice && !choice.chosen);
+    if (unknown.length > 0 && hasNewLists) {
+      throw new RepairRefusal(unknown.map((each) => explainUnknown(each, fields)).join("; "));
     }
-
-    const { offers, chosen, present } = choice;
+    const { recommends } = fields;
+    const options = recommends === undefined ? [] : [`--recommends=${Number(recommends)}`];
+    const steps = packages.flatMap((each) => planInstallation(each, fields, tool));
     // By old lists, a repository may no longer have the file.
-    const needsNewLists = !choice.hasNewLists;
-    if (chosen === undefined) {
-      const wanted = version ? `${name.text} ${version.expected}` : name.text;
-      const others = [...new Set(offers.map((each) => each.version))].slice(0, 5).join(", ");
-      if (needsNewLists) {
-        const words = wording("install", `${wanted} (not in the present lists of packages)`);
-        return { ...planOf(words, "install", [name.text]), needsNewLists };
-      }
-      throw new RepairRefusal(`no repository offers ${wanted}${others && `, only ${others}`}`);
-    }
-    if (choice.isDowngrade) {
-      throw new RepairRefusal(`${chosen.version} would be a downgrade, which a repair never makes`);
-    }
-    const words = present
-      ? wording("upgrade", `${name.text} from ${present.version} to ${chosen.version}`)
-      : wording("install", `${name.text} ${chosen.version}`);
-    // Without a version, dnf and zypper choose by the priorities of their repositories.
-    const plan = version || chosen.isCandidate
-      ? planOf(words, "install", [operand(chosen, { version: chosen.version })])
-      : planOf({ ...words, done: wording("install", name.text).done }, "install", [
-        operand(chosen),
-      ]);
-    return { ...plan, needsNewLists };
+    const needsNewLists = !hasNewLists && packages.some(({ choice }) => choice);
+    return { ...planOf(["install", ...options], steps), needsNewLists };
   },
 };
 
-function planOf(words: Wording, operation: string, operands: readonly string[]): RepairPlan {
-  const script = { name: "packages", text: PACKAGE_SCRIPT };
-  return { operations: [{ kind: "packages", ...words, script, command: [operation], operands }] };
+function planRemoval(
+  { name, installed, right, leftovers = [] }: SeenPackage,
+  verb: "remove" | "purge",
+  tool: string,
+): PackageStep[] {
+  const all = [...right, ...leftovers];
+  if (all.length === 0) return [];
+  if (all.some((each) => each.name === "gossipcheck")) {
+    throw new RepairRefusal("a repair never removes gossipcheck");
+  }
+  if (right.length < installed.length) {
+    throw new RepairRefusal(`other versions of ${name} are installed too, which would go with it`);
+  }
+  const hasSeveral = new Set(all.map(({ architecture }) => architecture)).size > 1;
+  const operands = all.map(({ name: own, architecture }) =>
+    CATALOGS[tool]!.operand(own, hasSeveral || name !== own ? { architecture } : {})
+  );
+  const versions = [...new Set(all.map(({ version }) => version))];
+  return [{ verb, object: `${name} ${versions.join(" and ")}`, operands }];
+}
+
+function planInstallation(
+  { name, installed, choice }: SeenPackage,
+  fields: FieldValues,
+  tool: string,
+): PackageStep[] {
+  const operands = (each: PackageOffer, isExact: boolean) => [
+    CATALOGS[tool]!.operand(each.name, {
+      ...isExact && { version: each.version },
+      ...name !== each.name && { architecture: each.architecture },
+    }),
+  ];
+  const hasVersion = fields.version !== undefined;
+  if (choice === undefined) {
+    return installed.filter(({ unfinished }) => unfinished !== undefined).map((each) => ({
+      verb: "finish",
+      object: `the installation of ${name} ${each.version}`,
+      operands: operands(each, hasVersion),
+    }));
+  }
+  const { chosen, present, isDowngrade } = choice;
+  if (chosen === undefined) {
+    const object = `${describeWanted(name, fields)} (not in the present lists of packages)`;
+    return [{ verb: "install", object, operands: [name] }];
+  }
+  if (isDowngrade) {
+    throw new RepairRefusal(
+      `${chosen.version} would be a downgrade of ${name}, which a repair never makes`,
+    );
+  }
+  if (present !== undefined) {
+    const object = `${name} from ${present.version} to ${chosen.version}`;
+    return [{ verb: "upgrade", object, operands: operands(chosen, true) }];
+  }
+  // Without a version, dnf and zypper choose by the priorities of their repositories.
+  const isExact = hasVersion || chosen.isCandidate === true;
+  return [{
+    verb: "install",
+    object: `${name} ${chosen.version}`,
+    ...!isExact && { doneObject: name },
+    operands: operands(chosen, isExact),
+  }];
+}
+
+function describeWanted(name: string, { version }: FieldValues): string {
+  return version === undefined ? name : `${name} ${version}`;
+}
+
+/** Why no version of a package can be installed. */
+function explainUnknown({ name, choice }: SeenPackage, fields: FieldValues): string {
+  const others = [...new Set(choice!.offers.map(({ version }) => version))].slice(0, 5).join(", ");
+  return `no repository offers ${describeWanted(name, fields)}${others && `, only ${others}`}`;
+}
+
+/** One call for all steps, in words such as `install a 1, b 2, upgrade c from 1 to 2`. */
+function planOf(command: readonly string[], steps: readonly PackageStep[]): RepairPlan {
+  if (steps.length === 0) return { operations: [] };
+  const groups = [...Map.groupBy(steps, ({ verb }) => verb)];
+  const say = (when: "words" | "done") =>
+    groups.map(([verb, same]) => {
+      const objects = same.map((each) => when === "done" && each.doneObject || each.object);
+      return wording(verb, objects.join(", "))[when];
+    }).join(", ");
+  return {
+    operations: [{
+      kind: "packages",
+      words: say("words"),
+      done: say("done"),
+      script: { name: "packages", text: PACKAGE_SCRIPT },
+      command,
+      operands: [...new Set(steps.flatMap(({ operands }) => operands))],
+    }],
+  };
 }
 
 /** The first of those with the newest version. */

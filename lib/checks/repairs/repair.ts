@@ -104,6 +104,8 @@ export interface RepairTraits {
   readonly queue?: string;
   /** Whether it waits for the lock of the package manager. */
   readonly usesPackageManager?: boolean;
+  /** Whether the lists of packages are renewed before the check looks; in a schedule, once an hour. */
+  renewsLists?(fields: FieldValues): boolean;
   /** Set for the steps of `gcheck patch`, which may restart the daemon. `install` first renews the lists. */
   readonly upgradeStep?: "install" | "restart";
   /** Whether `-allow-commands` decides about it; default: `-allow-actions`. */

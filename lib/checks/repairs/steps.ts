@@ -17,6 +17,7 @@ const PAST = {
   install: "installed",
   keep: "kept",
   link: "linked",
+  purge: "purged",
   reload: "reloaded",
   remove: "removed",
   set: "set",

@@ -83,6 +83,11 @@ export function installsUpdates(check: Probed): boolean {
   return findRepair(check)?.upgradeStep === "install";
 }
 
+/** Whether the lists of packages are renewed before a check looks, also in a dry run. */
+export function renewsLists(check: Probed): boolean {
+  return installsUpdates(check) || findRepair(check)?.renewsLists?.(check.fields) === true;
+}
+
 /** Whether a check installs updates or restarts the services after them: both may restart the daemon. */
 export function isUpgradeStep(check: Probed): boolean {
   return findRepair(check)?.upgradeStep !== undefined;

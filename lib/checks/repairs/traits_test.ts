@@ -37,6 +37,7 @@ Deno.test("a field that names no single value is refused only with repair, with 
     [{ type: "group", name: "a" }, { members: { not: ["a"] } }],
     [{ type: "package" }, { name: "php*" }],
     [{ type: "package" }, { name: "-y" }],
+    [{ type: "package" }, { name: ["a", "-y"] }],
     [{ type: "package" }, { name: "nginx-" }],
     [{ type: "package", name: "a" }, { version: pattern }],
     [{ type: "service", name: "a" }, { uptime: ">1m" }],

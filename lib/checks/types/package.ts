@@ -1,17 +1,30 @@
 /**
- * Check type `package`: an installed package and its version.
+ * Check type `package`: installed packages and their versions.
  * @module
  */
 import { quote } from "../../base/quote.ts";
 import type { Outcome } from "../../model/check.ts";
-import { AddressError } from "../../base/errors.ts";
-import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
+import { AddressError, HostError } from "../../base/errors.ts";
+import {
+  type CheckType,
+  defineCheckType,
+  optional,
+  type ProbeContext,
+  required,
+  withDefault,
+} from "../check_type.ts";
 import { compare } from "../comparison.ts";
 import { BOOLEAN, MATCHER } from "../kinds.ts";
+import type { Matcher } from "../matcher.ts";
 import { judge } from "../observed.ts";
-import { type InstalledPackage, installedPackages } from "../probes/package_managers.ts";
-import { hasWildcards, PACKAGE_NAME } from "../probes/package_names.ts";
-import { VERSION, withVersion } from "../probes/wanted_version.ts";
+import { findUpdates } from "../packages/latest.ts";
+import {
+  type InstalledPackage,
+  type InstalledPackages,
+  installedPackages,
+} from "../probes/package_managers.ts";
+import { hasWildcards, PACKAGE_NAMES, type PackageName } from "../probes/package_names.ts";
+import { VERSION, type WantedVersion, withVersion } from "../probes/wanted_version.ts";
 import { sameField, shownValue, withCompared } from "../same.ts";
 import { PACKAGE_REPAIR } from "../repairs/package.ts";
 
@@ -23,10 +36,10 @@ export const PACKAGE: CheckType = defineCheckType({
     "not finished installing or removing fails the check, also with `absent`.",
   fields: {
     name: required(
-      PACKAGE_NAME,
-      "Name of the package, not one that it provides. It may have an architecture (`libc6:i386`; " +
-        "with rpm also `glibc.i686`) and wildcards (`php8.*`). Each package that matches must " +
-        "have the version.",
+      PACKAGE_NAMES,
+      "Name of the package, not one that it provides; or a list, of which each must pass. A name " +
+        "may have an architecture (`libc6:i386`; with rpm also `glibc.i686`) and wildcards " +
+        "(`php8.*`). Each package that matches must have the version.",
     ),
     version: optional(
       VERSION,
@@ -35,16 +48,31 @@ export const PACKAGE: CheckType = defineCheckType({
         "text; `semver-constraint` compares the upstream version: 2.4.57 of 1:2.4.57+dfsg-2.",
     ),
     versions: optional(MATCHER, "All its installed versions, as a list."),
+    latest: withDefault(BOOLEAN, {
+      summary: "If true, no update of it may be pending, by the host's lists of packages. With " +
+        "`repair`, they are renewed first; in a schedule, once an hour. A held package passes.",
+      default: false,
+    }),
     same: sameField("installed version"),
     absent: withDefault(BOOLEAN, {
       summary: "If true, the check passes if the package is not installed; with `version` or " +
         "`versions`, if it is not installed in such a version.",
       default: false,
     }),
+    purge: withDefault(BOOLEAN, {
+      summary: "With `absent`: if true, the configuration that dpkg keeps of a removed package " +
+        "must be gone too. Other package managers keep none.",
+      default: false,
+    }),
+    recommends: optional(
+      BOOLEAN,
+      "Whether the repair also installs what a package only recommends. Default: as the package " +
+        "manager is set.",
+    ),
     repair: withDefault(BOOLEAN, {
       default: false,
       summary:
-        "If true, a failure installs it, upgrades it to `version`, or removes it, with apt, " +
+        "If true, a failure installs it, upgrades it to `version` or `latest`, or removes it, with apt, " +
         "dnf or zypper. Then the `action` runs. `action_timeout` is 1h by default.",
     }),
   },
@@ -63,41 +91,102 @@ export const PACKAGE: CheckType = defineCheckType({
   },
   repair: PACKAGE_REPAIR,
   example: { name: "openssl", version: ">=3.0.11" },
+  conflictIn({ latest, purge, absent, version, versions }) {
+    const other = absent === true ? "absent" : (version ?? versions) !== undefined && "a version";
+    if (latest === true && other) {
+      return { field: "latest", message: `cannot be given with ${other}; remove one of them` };
+    }
+    if (purge !== true || absent !== undefined) return undefined;
+    return { field: "purge", message: "needs absent: true" };
+  },
+  findNewField(fields) {
+    if (Array.isArray(fields.name)) return "a list of packages";
+    const field = ["latest", "purge", "recommends"].find((each) => each in fields);
+    return field && `the field ${field}`;
+  },
   // With `absent`, a version says which one must not be installed.
-  whyIgnored: () => undefined,
-  async probe({ name, version, versions, same, absent }, context) {
-    const { manager, packages } = await installedPackages(context);
-    const named = packages.filter((each) => name.matches(each, manager));
-    const wanted = version === undefined
-      ? named
-      : await withVersion(named, version, manager, context);
-    const subject = `package ${quote(name.text)}`;
-    const describe = (some: readonly InstalledPackage[]) => described(some, name.text);
-    const fail = (reason: string): Outcome => ({ status: "fail", reason: `${subject}${reason}` });
-
-    const unfinished = (absent ? wanted : named).find((each) => each.unfinished !== undefined);
-    if (unfinished !== undefined) {
-      return fail(`: ${describe([unfinished])} is ${unfinished.unfinished}; see dpkg --audit`);
+  whyIgnored: (field, { absent }) =>
+    field === "recommends" && absent === true ? 'with "absent"' : undefined,
+  async probe({ name: names, latest, same, ...wanted }, context) {
+    const host = await installedPackages(context);
+    const findNamed = (name: PackageName) =>
+      host.packages.filter((each) => name.matches(each, host.manager));
+    const outcomes = await Promise.all(names.map((name) => judgeName(name, wanted, host, context)));
+    const missing = names.filter((name) => !wanted.absent && findNamed(name).length === 0);
+    const reasons = outcomes.flatMap((outcome, index) =>
+      outcome.status === "pass" || missing.length > 1 && missing.includes(names[index]!)
+        ? []
+        : outcome.reason
+    );
+    if (missing.length > 1) {
+      reasons.unshift(`packages ${missing.map(({ text }) => quote(text)).join(", ")} do not exist`);
     }
-    const all = [...new Set(named.map((each) => each.version))];
-    if (absent) {
-      if (wanted.length === 0) return { status: "pass" };
-      if (versions !== undefined && !await compare(versions, all)) return { status: "pass" };
-      const isPlain = version === undefined && !hasWildcards(name.text);
-      return fail(isPlain ? " exists" : ` exists: ${describe(wanted)}`);
+    if (latest && reasons.length === 0 && names.length > 0) {
+      const { find, doubt } = await findUpdates(context);
+      for (const each of names.flatMap(findNamed)) {
+        const next = find(each);
+        if (next === undefined) continue;
+        const expected = `expected the latest${next && `, ${next}`}`;
+        reasons.push(`package ${quote(each.name)}: version is ${each.version}, ${expected}`);
+      }
+      if (reasons.length === 0 && doubt !== undefined) throw new HostError(doubt);
     }
-    const attributes = [{ name: "versions", expected: versions, read: () => all }];
-    const outcome = await judge({ subject, exists: named.length > 0, attributes });
-    const passed = new Set(wanted.map((each) => each.name));
-    const wrong = named.filter((each) => !passed.has(each.name));
-    if (outcome.status !== "pass" || wrong.length === 0) {
-      const order = (each: InstalledPackage) => `${each.name} ${each.version}`;
-      const sorted = named.toSorted((a, b) => order(a) < order(b) ? -1 : 1);
-      return await withCompared(outcome, same, () => shownValue(describe(sorted)));
-    }
-    return fail(`: version is ${describe(wrong)}, expected ${version?.expected}`);
+    if (reasons.length > 0) return { status: "fail", reason: [...new Set(reasons)].join("; ") };
+    if (wanted.absent) return { status: "pass" };
+    const order = (each: InstalledPackage) => `${each.name} ${each.version}`;
+    const describe = (name: PackageName) =>
+      described(findNamed(name).sort((a, b) => order(a) < order(b) ? -1 : 1), name.text);
+    const value = () => shownValue(names.map(describe).join(", "));
+    return await withCompared({ status: "pass" }, same, value);
   },
 });
+
+/** What a check wants of each of its names. */
+interface WantedPackage {
+  readonly version: WantedVersion | undefined;
+  readonly versions: Matcher | undefined;
+  readonly absent: boolean;
+  readonly purge: boolean;
+}
+
+async function judgeName(
+  name: PackageName,
+  { version, versions, absent, purge }: WantedPackage,
+  { manager, packages, leftovers }: InstalledPackages,
+  context: ProbeContext,
+): Promise<Outcome> {
+  const findNamed = (all: readonly InstalledPackage[]) =>
+    all.filter((each) => name.matches(each, manager));
+  const findWanted = async (all: readonly InstalledPackage[]) =>
+    version === undefined ? all : await withVersion(all, version, manager, context);
+  const named = findNamed(packages);
+  const wanted = await findWanted(named);
+  const subject = `package ${quote(name.text)}`;
+  const describe = (some: readonly InstalledPackage[]) => described(some, name.text);
+  const fail = (reason: string): Outcome => ({ status: "fail", reason: `${subject}${reason}` });
+
+  const unfinished = (absent ? wanted : named).find((each) => each.unfinished !== undefined);
+  if (unfinished !== undefined) {
+    return fail(`: ${describe([unfinished])} is ${unfinished.unfinished}; see dpkg --audit`);
+  }
+  const all = [...new Set(named.map((each) => each.version))];
+  if (absent) {
+    if (wanted.length === 0) {
+      const left = purge ? await findWanted(findNamed(leftovers)) : [];
+      if (left.length === 0) return { status: "pass" };
+      return fail(`: ${describe(left)} is removed, but its configuration is left`);
+    }
+    if (versions !== undefined && !await compare(versions, all)) return { status: "pass" };
+    const isPlain = version === undefined && !hasWildcards(name.text);
+    return fail(isPlain ? " exists" : ` exists: ${describe(wanted)}`);
+  }
+  const attributes = [{ name: "versions", expected: versions, read: () => all }];
+  const outcome = await judge({ subject, exists: named.length > 0, attributes });
+  const passed = new Set(wanted.map((each) => each.name));
+  const wrong = named.filter((each) => !passed.has(each.name));
+  if (outcome.status !== "pass" || wrong.length === 0) return outcome;
+  return fail(`: version is ${describe(wrong)}, expected ${version?.expected}`);
+}
 
 /** The versions of packages for a message; with their names if the check has wildcards. */
 function described(packages: readonly InstalledPackage[], pattern: string): string {

@@ -13,6 +13,7 @@ import {
 } from "../check_type.ts";
 import { BOOLEAN, listOf, quantity } from "../kinds.ts";
 import { type Attribute, judge, measured } from "../observed.ts";
+import { LIST_MAX_AGE_MS } from "../packages/lists.ts";
 import type { PackageManager } from "../packages/manager.ts";
 import { findNotes } from "../packages/notes.ts";
 import { packageManager } from "../packages/registry.ts";
@@ -22,8 +23,6 @@ import { packageLockHolder } from "../probes/package_lock.ts";
 import { formatTimeSpan, type Quantity } from "../quantity.ts";
 import { UPDATE_REPAIR } from "../repairs/updates.ts";
 
-/** Older lists do not show that nothing is pending. */
-const LIST_MAX_AGE_MS = 7 * 86_400_000;
 /** Names of packages that a reason lists. */
 const NAMES_MAX = 10;
 /** Names of packages that the output lists; they fit its limit. */

@@ -5,6 +5,7 @@
 import { firstReleaseWith, supports } from "../../base/features.ts";
 import { quote } from "../../base/quote.ts";
 import { isPackedTemplate, unpackTemplate } from "../../checks/file_templates/packed.ts";
+import { checkType } from "../../checks/registry.ts";
 import type { Check, FieldValue } from "../../model/check.ts";
 import { readTemplateText } from "../../model/content.ts";
 import { listForms } from "../../model/member_values.ts";
@@ -78,6 +79,9 @@ function warnOfOldMembers(checks: readonly Check[], members: readonly MemberInfo
 function findNewFeature(check: Check): string | undefined {
   const { fields, action = null, onlyIf, templates } = check;
   const inner = onlyIf?.type === "check" ? onlyIf.check.fields : null;
+  const [field] = [check, ...onlyIf?.type === "check" ? [onlyIf.check] : []]
+    .flatMap(({ type, fields }) => checkType(type)?.findNewField?.(fields) ?? []);
+  if (field !== undefined) return field;
   const filled: FieldValue = templates ? [fields, action, inner] : [];
   if (!listForms(filled).next().done) return "values by target in a field";
   if (JSON.stringify(filled).includes("| omit}}")) return "an omit that each member decides";

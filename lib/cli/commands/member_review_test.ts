@@ -20,10 +20,14 @@ Deno.test("a member of 0.5.0 is named for each thing that it lacks", async () =>
   const checks = [
     check("x", { fields: { name: '{{vars.a ("default": "b")}}' }, templates: ["name"] }),
     check("y", onlyIf("os_family!=redhat")),
+    check("list", { fields: { name: ["a", "b"] } }),
+    check("new", { fields: { name: "a", latest: true } }),
   ];
   assertEquals(await reviewForMembers(checks, {}, members), [
     'check "x" has values by target in a field, which needs gossipcheckd 0.6.0 or later: upgrade old',
     'check "y" has the fact os_family, which needs gossipcheckd 0.6.0 or later: upgrade old',
+    'check "list" has a list of packages, which needs gossipcheckd 0.6.0 or later: upgrade old',
+    'check "new" has the field latest, which needs gossipcheckd 0.6.0 or later: upgrade old',
   ]);
   assertEquals(await reviewForMembers(checks, { nodes: ["new"] }, members), []);
 });

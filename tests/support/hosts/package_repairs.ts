@@ -14,7 +14,7 @@ const KILL = "[ -e /killed ] || { : >/killed; kill -s KILL 0; }";
 const RPMS = `${USE_RPM} echo '%_pkgverify_level digest' >/etc/rpm/macros.verify
   mkdir -p /repos /etc/yum.repos.d /etc/zypp/repos.d /etc/dnf/vars; cd /repos
   make() {
-    printf '%s\\n' "Name: $1" "Version: $2" 'Release: 1' 'Summary: x' 'License: MIT' \${3:+"Requires: $3"} \\
+    printf '%s\\n' "Name: $1" "Version: $2" 'Release: 1' 'Summary: x' 'License: MIT' \${3:+"$3"} \${4:+"$4"} \\
       %description x %files >/tmp/spec
     rpmbuild -bb --quiet --target noarch --define '_rpmdir /repos' \\
       --define '__spec_install_post %nil' --define '__check_files %nil' /tmp/spec
@@ -30,12 +30,15 @@ const RPMS = `${USE_RPM} echo '%_pkgverify_level digest' >/etc/rpm/macros.verify
 const MANAGERS = {
   "apt-get": `${MAKE_DEBS}
     make() {
-      postinst=$([ $1 != slow ] || echo '${KILL}') make_deb $1 $2-1 \${3:+"Depends: $3"}
+      set -- $1 $2 "$(echo "\${3-}" | sed s/^Requires/Depends/)" "\${4-}"
+      mkdir -p /packages/$1/DEBIAN /packages/$1/etc; echo $2 >/packages/$1/etc/$1.conf
+      echo /etc/$1.conf >/packages/$1/DEBIAN/conffiles
+      postinst=$([ $1 != slow ] || echo '${KILL}') make_deb $1 $2-1 \${3:+"$3"} \${4:+"$4"}
       mv /repository/$name.deb /repository/$name-$2.deb
     }
     install_now() { dpkg -i /repository/$1-1.deb; }
     finish() { publish; echo 'deb [trusted=yes] file:/repository ./' >/etc/apt/sources.list; }`,
-  dnf: `${RPMS} rm /usr/bin/zypper`,
+  dnf: `${RPMS} rm -f /usr/bin/zypper`,
   zypper: RPMS,
 };
 
@@ -49,7 +52,8 @@ export function testPackageRepair(
     await startDaemon(host);
     await host.sh(`${MANAGERS[tool]}
       for name in lib old gone gossipcheck one two.0 slow pinned; do make $name 1; done
-      make app 1 lib; make old 2; make old 10; make pinned 2
+      for name in extra more; do make $name 1; done; make lean 1 'Recommends: extra'
+      make app 1 'Requires: lib'; make old 2; make old 10; make pinned 2
       for name in lib app old gone gossipcheck; do install_now $name; done; finish
       printf '%s\\n' '#!/bin/sh' 'echo "$*" >>/calls' 'exec /usr/bin/${tool} "$@"' | install -D /dev/stdin /usr/local/bin/${tool}`);
     const named = (name: string, fields = {}) => ({ type: "package", name, ...fields });
@@ -71,6 +75,25 @@ export function testPackageRepair(
     await assertRole(host, role, "pass");
     await assertRole(host, { slow: named("slow") }, "would install slow 1-1", ["-dry-run"]);
 
+    await host.sh(`${MANAGERS[tool].replace(USE_RPM, "")}
+      make one 2; finish`);
+    const fields = {
+      list: { type: "package", name: ["lean", "more", "lib"], recommends: false },
+      latest: named("one", { latest: true }),
+      purged: { type: "package", name: ["gone", "pinned"], absent: true, purge: true },
+      none: { type: "package", name: [] },
+      extra: named("extra", { absent: true, depends_on: "list" }),
+    };
+    await assertRole(host, fields, {
+      list: /^repaired: installed lean( 1-1)?, more( 1-1)?$/,
+      latest: "repaired: upgraded one from 1-1 to 2-1",
+      purged: `repaired: purged ${tool === "apt-get" ? "gone 1-1, " : ""}pinned 1-1`,
+      none: "pass",
+      extra: "pass",
+    });
+    await assertRole(host, fields, "pass");
+    await host.sh("[ ! -e /etc/gone.conf ] && [ ! -e /etc/pinned.conf ]");
+
     await assertRole(host, {
       needed: named("lib", { absent: true }),
       unneeded: named("one", { absent: true }),
@@ -80,7 +103,7 @@ export function testPackageRepair(
       older: named("old", { version: "2" }),
     }, {
       needed: /^fail: .*(dependenc|needed by)/i,
-      unneeded: "repaired: removed one 1-1",
+      unneeded: "repaired: removed one 2-1",
       own: "refused: a repair never removes gossipcheck",
       unknown: "refused: no repository offers unknown",
       future: "refused: no repository offers app >=5, only 1-1",

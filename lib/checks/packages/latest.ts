@@ -1,0 +1,42 @@
+/**
+ * Finds the updates of installed packages, for the field `latest` of `package`.
+ * @module
+ */
+import { HostError } from "../../base/errors.ts";
+import type { ProbeContext } from "../check_type.ts";
+import type { InstalledPackage } from "../probes/package_managers.ts";
+import { formatTimeSpan } from "../quantity.ts";
+import { LIST_MAX_AGE_MS } from "./lists.ts";
+import { packageManager } from "./registry.ts";
+
+/** The updates that the lists of a host show. */
+export interface KnownUpdates {
+  /** The version that an upgrade would install; empty if the manager does not name it. */
+  find(installed: InstalledPackage): string | undefined;
+  /** Why the lists may lack an update. */
+  readonly doubt: string | undefined;
+}
+
+/** The pending updates as `updates` counts them, so without held packages. Rejects with `HostError`. */
+export async function findUpdates(context: ProbeContext): Promise<KnownUpdates> {
+  const manager = await packageManager(context);
+  const all = await manager.repositories(context);
+  const repositories = all.filter(({ ageMs }) => ageMs !== undefined);
+  if (repositories.length === 0) {
+    throw new HostError(`${manager.name} has no lists of packages; refresh them`);
+  }
+  const scope = { repositories, unavailable: [], exclude: [] };
+  const versions = await manager.versions?.(scope, context) ??
+    new Map((await manager.pending(scope, context)).map((name) => [name, ""]));
+  const stale = all.find(({ ageMs = Infinity }) => ageMs > LIST_MAX_AGE_MS);
+  return {
+    find: ({ name, architecture }) =>
+      (versions.get(`${name}:${architecture}`) ?? versions.get(name))?.replace(/.*-> /, ""),
+    doubt: stale &&
+      (stale.ageMs === undefined
+        ? `${manager.name} has no list of the repository ${stale.name}; refresh it or remove it`
+        : `${manager.name} last refreshed the repository ${stale.name} ${
+          formatTimeSpan(stale.ageMs)
+        } ago; refresh it`),
+  };
+}
