@@ -7,7 +7,9 @@ import type { Contents } from "../content/contents.ts";
 import type { ReplyOf } from "./protocol.ts";
 
 /** What these requests need; absent without a state directory. */
-export type ContentService = Pick<Contents, "offer" | "upload" | "listPulls"> | undefined;
+export type ContentService =
+  | Pick<Contents, "offer" | "upload" | "listPulls" | "list" | "findCopies">
+  | undefined;
 
 /** The reply of `work`, or the refusal of a store that is missing or full. */
 export async function withContents<R>(

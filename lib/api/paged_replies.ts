@@ -1,11 +1,14 @@
 /**
- * The daemon's answers that come in pages, so that no reply is too long: members, status and history.
+ * The daemon's answers that come in pages, so that no reply is too long: members, status, history
+ * and files.
  * @module
  */
 import type { Members, MembershipPeers } from "../node/membership_peers.ts";
 import type { FleetStatus, History, MemberStatus } from "../status/fleet_model.ts";
 import { type MemberInfo, memberStateName } from "../status/read_model.ts";
 import type { ReplyOf } from "./protocol.ts";
+import type { GatheredFiles } from "../fleet/replaced_files.ts";
+import { PIECE_BYTES } from "../model/content.ts";
 
 /** Members in one reply to `members`: with the longest names and tags it takes about a megabyte. */
 const MEMBERS_PER_REPLY = 1_000;
@@ -13,6 +16,8 @@ const MEMBERS_PER_REPLY = 1_000;
 const ITEMS_PER_REPLY = 200;
 /** A reply with more checks takes no further member. */
 const CHECKS_PER_REPLY = 1_000;
+/** Replaced files in one reply; the largest of them fit in a frame. */
+const FILES_PER_REPLY = 8;
 
 /** The member table in pages. */
 export function memberPages(members: Members, peers: MembershipPeers): ReplyOf<"members">[] {
@@ -47,6 +52,20 @@ export function statusPages(
 export function historyPages({ events, unanswered, more }: History): ReplyOf<"history">[] {
   return pages(events, ITEMS_PER_REPLY).map((events, page) => (
     { type: "history", events, unanswered: page === 0 ? unanswered : [], more }
+  ));
+}
+
+/** Replaced files in at least one page. */
+export function replacedFilePages({ files, ...rest }: GatheredFiles): ReplyOf<"replaced_files">[] {
+  return pages(files, FILES_PER_REPLY).map((files, page) => (
+    { type: "replaced_files", files, ...rest, ...page > 0 && { unanswered: [], tooOld: [] } }
+  ));
+}
+
+/** The encoded list of a content in parts. */
+export function listPages(list: Uint8Array): ReplyOf<"list_part">[] {
+  return Array.from({ length: Math.ceil(list.length / PIECE_BYTES) }, (_, part) => (
+    { type: "list_part", data: list.subarray(part * PIECE_BYTES, (part + 1) * PIECE_BYTES) }
   ));
 }
 

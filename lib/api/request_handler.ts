@@ -12,7 +12,8 @@ import { briefStatus } from "../fleet/brief_status.ts";
 import type { ReceiverTest } from "../notify/notifier.ts";
 import { chooseCollection, SILENCES } from "../silences/entry.ts";
 import type { Silences } from "../silences/silences.ts";
-import type { FleetView } from "../status/fleet_model.ts";
+import type { GatheredFiles } from "../fleet/replaced_files.ts";
+import type { FleetView, HistoryQuery } from "../status/fleet_model.ts";
 import type { ScheduleInfo, ScheduleView, UnmatchedAlerts } from "../status/schedule_model.ts";
 import type { Order } from "../model/order.ts";
 import { mistypedCondition } from "../status/mistyped_condition.ts";
@@ -25,7 +26,13 @@ import { type EntryService, putEntry, readEntry, scheduleEntries } from "./entry
 import { fetchFiles, type FetchService } from "./fetch_requests.ts";
 import { HiddenComparisons } from "./hidden_comparisons.ts";
 import { ReplyFilter } from "./hidden_replies.ts";
-import { historyPages, memberPages, statusPages } from "./paged_replies.ts";
+import {
+  historyPages,
+  listPages,
+  memberPages,
+  replacedFilePages,
+  statusPages,
+} from "./paged_replies.ts";
 import type { Reply, ReplyOf, ReplyTo, Request } from "./protocol.ts";
 import { REQUESTS } from "./requests.ts";
 import type { ClientService } from "./server.ts";
@@ -70,6 +77,7 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
   readonly inputs: Pick<StoredInputs, "put">;
   readonly files: FetchService;
   readonly contents?: ContentService;
+  readonly replacedFiles: (query: HistoryQuery, signal: AbortSignal) => Promise<GatheredFiles>;
 }
 
 /** Answers one type of request: with its only reply or a list of all, or reply by reply. */
@@ -120,6 +128,15 @@ export class RequestHandler implements ClientService {
       type: "pulls",
       members: this.#options.contents?.listPulls(root) ?? [],
     }),
+    content_list: ({ root }, signal) =>
+      withContents(
+        this.#options.contents,
+        async (contents) => [...listPages(await contents.list({ list: root }, signal)), SETTLED],
+      ),
+    content_copies: ({ root }, signal) =>
+      withContents(this.#options.contents, async (contents) => (
+        { type: "content_copies", ...await contents.findCopies(root, signal) } as const
+      )),
     fetch: (request, signal, caller) => {
       const order = withSender(request.order, caller);
       return fetchFiles({ ...request, order }, this.#options.files, signal);
@@ -158,6 +175,9 @@ export class RequestHandler implements ClientService {
     },
     history: async ({ query }, signal) => {
       return [...historyPages(await this.#options.fleet.history(query, signal)), SETTLED];
+    },
+    replaced_files: async ({ query }, signal) => {
+      return [...replacedFilePages(await this.#options.replacedFiles(query, signal)), SETTLED];
     },
     availability: async (query) => {
       return { type: "availability", ...await this.#options.fleet.availability(query) };

@@ -53,6 +53,7 @@ import {
   TOKEN_INFO,
 } from "./message_parts.ts";
 import { MEMBER_PULL, PIECE_BYTES, PIECE_RECORD } from "../model/content.ts";
+import { REPLACED_FILE } from "../model/replaced_file.ts";
 
 /** Names in `entriesOf`: more than a cluster has schedules. */
 export const ENTRY_NAMES_MAX = 256;
@@ -194,6 +195,19 @@ export const REQUESTS = {
     fields: { "0.5.0": { root: text({ min: 64, max: 64 }) } },
     last: "pulls",
   }),
+  /** Reads the list of the files of a content that a schedule names. */
+  content_list: request({
+    role: "admin",
+    fields: { "0.6.0": { root: text({ min: 64, max: 64 }) } },
+    replies: ["list_part"],
+    last: "settled",
+  }),
+  /** Asks which other members hold a content that a schedule names. */
+  content_copies: request({
+    role: "admin",
+    fields: { "0.6.0": { root: text({ min: 64, max: 64 }) } },
+    last: "content_copies",
+  }),
   /** Brings one file of each targeted member. The daemon reads only as fast as the client does. */
   fetch: request({
     role: "admin",
@@ -284,6 +298,13 @@ export const REQUESTS = {
     role: "view",
     fields: { "0.2.0": { query: QUERY } },
     replies: ["history"],
+    last: "settled",
+  }),
+  /** Reads the differences of the files that members have replaced. */
+  replaced_files: request({
+    role: "admin",
+    fields: { "0.6.0": { query: QUERY } },
+    replies: ["replaced_files"],
     last: "settled",
   }),
   /** Reads for how long the schedules were good. */
@@ -461,6 +482,26 @@ export const REPLIES = {
     unanswered: list(NODE_NAME),
     /** Whether older events were left out. */
     more: boolean,
+  },
+  /** One page of the replaced files. */
+  replaced_files: {
+    /** Oldest first. */
+    files: list(REPLACED_FILE),
+    /** On the first page: the selected members that do not answer. */
+    unanswered: list(NODE_NAME),
+    /** On the first page: those whose release keeps no files. */
+    tooOld: list(NODE_NAME),
+    /** Whether older files were left out. */
+    more: boolean,
+  },
+  /** One part of the list of a content. */
+  list_part: { data: bytes({ max: PIECE_BYTES }) },
+  /** Whether a content would survive this daemon. */
+  content_copies: {
+    /** The other members that are to hold it, and are up. */
+    holders: list(NODE_NAME),
+    /** Those of them that have all of it. */
+    complete: list(NODE_NAME),
   },
   /** The availability in a period. */
   availability: {

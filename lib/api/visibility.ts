@@ -54,6 +54,11 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   "file_end reply": { admin: { node: "all", end: "all" } },
   "lacking_pieces reply": { admin: { places: "all", takesMore: "all" } },
   "pulls reply": { admin: { members: "all" } },
+  "list_part reply": { admin: { data: "all" } },
+  "content_copies reply": { admin: { holders: "all", complete: "all" } },
+  "replaced_files reply": {
+    admin: { files: "all", unanswered: "all", tooOld: "all", more: "all" },
+  },
   "settled reply": {},
   "precedence reply": { admin: { precedence: "all" } },
   "batches reply": { open: "more", parts: { batches: "BatchInfo" } },

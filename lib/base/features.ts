@@ -106,6 +106,8 @@ const FEATURES = {
   folder_fetch: { since: "0.5.0" },
   /** Picks values by target in a field, decides `omit`, has the fact `os_family`, and pulls a large template. */
   member_values: { since: "0.6.0" },
+  /** Keeps the files that it replaces, and shows the changed lines in a dry run with `-diff`. */
+  file_differences: { since: "0.6.0" },
 } as const satisfies Record<string, FeatureRow>;
 
 /** The name of a feature that not every release has. */

@@ -59,6 +59,7 @@ export function printReport(
     columns,
     verbose,
     completeHints,
+    showsFiles: settings.showsFiles,
     ...terminal && { nowMs: clock.wallMs() },
     ...shown,
   };

@@ -28,7 +28,7 @@ import {
 } from "../model/content.ts";
 import { onAbort, within } from "../runtime/on_abort.ts";
 import type { Runtime } from "../runtime/runtime.ts";
-import { ASKED_MAX, HOLDS_PIECE, PULL_PIECES, TELL_PROGRESS } from "./methods.ts";
+import { ASKED_MAX, HOLDS_ALL, HOLDS_PIECE, PULL_PIECES, TELL_PROGRESS } from "./methods.ts";
 import { PiecePuller } from "./piece_puller.ts";
 import { servePieces } from "./piece_server.ts";
 import { PieceStore, type PieceStoreOptions } from "./piece_store.ts";
@@ -132,6 +132,12 @@ export class Contents {
       const known = this.#known.get(list);
       return known !== undefined && await this.#obtain(known, piece, false);
     });
+    calls.serve(HOLDS_ALL, (list) => {
+      const known = this.#known.get(list);
+      if (known?.index?.sizes.keys().every((digest) => store.has(digest))) return true;
+      if (known && this.#isHolder(known)) void this.#hold(known);
+      return false;
+    });
     calls.serve(TELL_PROGRESS, ({ list, ...progress }, node) => {
       if (!this.#known.has(list)) return false;
       const pulls = this.#pulls.get(list) ?? new Map<string, MemberPull>();
@@ -185,13 +191,31 @@ export class Contents {
     return [...this.#pulls.get(list)?.values() ?? []];
   }
 
+  /** For a client: the other members that are to hold a schedule's content, and those that have all of it. */
+  async findCopies(
+    list: string,
+    signal: AbortSignal,
+  ): Promise<{ holders: string[]; complete: string[] }> {
+    const { self, calls } = this.#options;
+    const holders = this.#listHolders(this.#use(list)).filter((name) => name !== self);
+    const answers = await Promise.all(holders.map(async (name) => {
+      const answer = await calls.call(name, HOLDS_ALL, list);
+      if (answer.ok || answer.failure !== "unsupported") return answer;
+      // A holder pulls the pieces in their order.
+      const piece = [...(await this.index({ list }, signal)).sizes.keys()].at(-1)!;
+      return await calls.call(name, HOLDS_PIECE, { list, piece });
+    }));
+    const complete = holders.filter((_, index) => answers[index]!.ok && answers[index]!.response);
+    return { holders, complete };
+  }
+
   /** The index of a content. */
-  index({ list }: ContentName, signal: AbortSignal): Promise<ContentIndex> {
+  index({ list }: Pick<ContentName, "list">, signal: AbortSignal): Promise<ContentIndex> {
     return unlessAborted(this.#loadIndex(this.#use(list)), signal);
   }
 
   /** The encoded entries of a content. */
-  async list(content: ContentName, signal: AbortSignal): Promise<Uint8Array> {
+  async list(content: Pick<ContentName, "list">, signal: AbortSignal): Promise<Uint8Array> {
     const { parts } = await this.index(content, signal);
     await this.pull(content, parts.map(({ digest }) => digest), { signal });
     const list = new Uint8Array(parts.reduce((sum, { size }) => sum + size, 0));
@@ -210,7 +234,7 @@ export class Contents {
 
   /** Brings pieces of a content into the store. With `tells`, the origin learns the progress. */
   async pull(
-    content: ContentName,
+    content: Pick<ContentName, "list">,
     digests: readonly string[],
     { signal, tells = false }: { readonly signal: AbortSignal; readonly tells?: boolean },
   ): Promise<void> {

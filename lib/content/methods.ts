@@ -50,6 +50,13 @@ export const HOLDS_PIECE: Method<PieceOfContent, boolean> = {
   response: boolean,
 };
 
+/** Asks a holder whether it has all of a content, by its list. One that has not begins to pull it. */
+export const HOLDS_ALL: Method<string, boolean> = {
+  name: "content.holds_all",
+  request: PIECE_DIGEST,
+  response: boolean,
+};
+
 /** How far the calling member is with the pieces that it needs. */
 export interface PullProgress {
   readonly list: string;

@@ -198,6 +198,7 @@ export class Daemon {
       notifier,
       tokens,
       contents,
+      replaced: running.replaced,
     });
     facts.onChange((changed) => {
       node.updateFacts(changed);

@@ -5,6 +5,7 @@
 import { PARALLEL_PER_CORE } from "../base/limits.ts";
 import type { NodeValues } from "../checks/variables/node.ts";
 import { CheckMemories } from "../run/check_memories.ts";
+import { ReplacedFiles } from "../run/replaced_files.ts";
 import { Runner } from "../run/runner.ts";
 import { shareFiles } from "../runtime/file_shares.ts";
 import { WRITES_DIRECTORY } from "../runtime/folders.ts";
@@ -20,6 +21,7 @@ const UNSIGNED_MEMBERS = "this node has -trusted-keys, and the names and tags of
 export interface Running {
   readonly runner: Runner;
   readonly memories: CheckMemories;
+  readonly replaced: ReplacedFiles;
   /** Undefined without a state directory. */
   readonly spreading: Spreading | undefined;
   /** Undefined without a state directory. */
@@ -39,6 +41,7 @@ export function createRunner(core: Core, stores: Stores): Running {
     if (await boot.isBooting()) await boot.finished;
   };
   const memories = new CheckMemories(common.records("run.check_memories"));
+  const replaced = new ReplacedFiles({ ...common, records: common.records("run.replaced_files") });
   const runner = new Runner({
     host: runtime.host,
     clock: common.clock,
@@ -47,6 +50,7 @@ export function createRunner(core: Core, stores: Stores): Running {
     detached,
     owedActions: common.records("run.owed_actions"),
     memories,
+    replaced,
     contents: spreading?.access,
     writer: {
       command: runtime.writerCommand ?? [],
@@ -73,5 +77,5 @@ export function createRunner(core: Core, stores: Stores): Running {
     const env = runtime.checkVariables ?? new Map();
     return { node: new Map([["name", name], ["address", host]]), tags, facts: facts.facts, env };
   };
-  return { runner, memories, spreading, detached, values };
+  return { runner, memories, replaced, spreading, detached, values };
 }

@@ -18,6 +18,8 @@ import type { Core } from "./core.ts";
 import { findUnreachable } from "./unreachable_node.ts";
 import { startFetching } from "./fetching.ts";
 import type { ContentService } from "../api/content_requests.ts";
+import { serveReplacedFiles } from "../fleet/replaced_files.ts";
+import type { ReplacedFiles } from "../run/replaced_files.ts";
 
 /** The events that open requests wait for. */
 const REQUEST_EVENTS = ["batch_accepted", "batch_not_stored", "progress", "batch_settled"] as const;
@@ -31,6 +33,7 @@ export interface Served {
   readonly notifier: Notifier;
   readonly tokens: Tokens;
   readonly contents: ContentService;
+  readonly replaced: Pick<ReplacedFiles, "list">;
 }
 
 /** Answers `gcheck` and HTTP. */
@@ -56,6 +59,11 @@ export class Serving {
     this.requests = new RequestHandler({
       files: this.files,
       contents: served.contents,
+      replacedFiles: serveReplacedFiles({
+        peers,
+        calls,
+        listOwn: (before) => served.replaced.list(before),
+      }),
       alerts: {
         silences,
         test: (name) => served.notifier.test(name),

@@ -36,7 +36,12 @@ export type BatchBody =
     /** Set by `run -same`. Only the readers of the results use it, and earlier releases skip it. */
     readonly isCompared?: boolean;
   }
-  | { readonly type: "dry_run"; readonly checks: readonly Check[] }
+  | {
+    readonly type: "dry_run";
+    readonly checks: readonly Check[];
+    /** Set by `-diff`. A member without `file_differences` skips it. */
+    readonly showsFiles?: boolean;
+  }
   | { readonly type: "tags"; readonly changes: readonly TagChange[] }
   | { readonly type: "keys"; readonly operation: KeyOperation };
 
@@ -56,7 +61,7 @@ type SentBody =
   | Extract<BatchBody, { readonly type: "keys" | "tags" }>
   | { readonly type: "checks" } & SentChecks
   | { readonly type: "guarded"; readonly guard: Guard } & SentChecks
-  | { readonly type: "dry_run" } & SentChecks;
+  | { readonly type: "dry_run"; readonly showsFiles?: boolean } & SentChecks;
 
 const BESIDE = optional(list(optional(META), CHECKS_MAX));
 const WITH_CHECKS = {
@@ -70,7 +75,7 @@ const BODY: Codec<BatchBody> = mapped<BatchBody, SentBody>(
   taggedRow<SentBody, "type">("type", {
     checks: WITH_CHECKS,
     guarded: { guard: GUARD, ...WITH_CHECKS },
-    dry_run: WITH_CHECKS,
+    dry_run: { ...WITH_CHECKS, showsFiles: optional(boolean) },
     keys: { operation: KEY_OPERATION },
     tags: { changes: TAG_CHANGES },
   }),
@@ -82,11 +87,15 @@ const BODY: Codec<BatchBody> = mapped<BatchBody, SentBody>(
         ...guard ? { type: "guarded", guard } : { type: body.type },
         ...separated(body.checks),
         ...(body.type === "checks" && body.isCompared && { isCompared: true }),
+        ...(body.type === "dry_run" && body.showsFiles && { showsFiles: true }),
       };
     },
     read: (body) => {
       if (!("checks" in body)) return body;
       const checks = joined(body);
+      if (body.type === "dry_run" && body.showsFiles) {
+        return { type: "dry_run", checks, showsFiles: true };
+      }
       const compared = body.isCompared && { isCompared: true };
       return "guard" in body
         ? { type: "checks", checks, guard: body.guard, ...compared }
@@ -95,12 +104,13 @@ const BODY: Codec<BatchBody> = mapped<BatchBody, SentBody>(
   },
 );
 
-/** Leaves out an absent `isCompared`, so that the same checks have the same bytes in all releases. */
+/** Leaves out absent marks at the end, so that the same checks have the same bytes in all releases. */
 const SHORTEST_BODY: Codec<BatchBody> = {
   ...BODY,
   encode(body) {
     const items = BODY.encode(body);
-    return "checks" in body && Array.isArray(items) && !items.at(-1) ? items.slice(0, -1) : items;
+    if (!("checks" in body) || !Array.isArray(items) || items.at(-1)) return items;
+    return items.slice(0, body.type === "dry_run" ? -2 : -1);
   },
 };
 

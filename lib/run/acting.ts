@@ -62,6 +62,7 @@ export async function act(
   const { pipeline, check, revealed, stopping } = task;
   try {
     if (stopping.aborted) return refusedAction(abortReason(stopping));
+    await pipeline.replaced?.keep(task, intent.plan);
     if (check.action !== undefined) await recordStart(task, intent);
     if (stopping.aborted) return refusedAction(abortReason(stopping));
     const message = check.action === undefined ? undefined : intent.found.outcome.reason;

@@ -13,6 +13,7 @@ import { abortReason } from "../runtime/on_abort.ts";
 import { endAction, runDetachedCommand } from "./acting.ts";
 import { actionRefusal, checkProblem } from "./authorize.ts";
 import { change } from "./changing.ts";
+import { withDifferences } from "./file_texts.ts";
 import { hasRecentLists, renewSharedLists } from "./package_lists.ts";
 import { makePlan, previewAction } from "./planning.ts";
 import { type Dependencies, unmetCondition } from "./preconditions.ts";
@@ -136,7 +137,8 @@ async function preview(
     outlook: { ...task.outlook, isOpen: task.outlook.isOpen || !plan || !!followingAction(check) },
     assumed: plan ? before.assumed : [...before.assumed, check.name],
   });
-  return { ...found, action: previewAction(task, plan, before.assumed) };
+  const shown = plan && task.run.showsFiles ? await withDifferences(task, plan) : plan;
+  return { ...found, action: previewAction(task, shown, before.assumed) };
 }
 
 function mayAct({ check }: Task): boolean {

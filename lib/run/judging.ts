@@ -100,7 +100,9 @@ async function lookUntilRepaired(
 }
 
 /** Audits a recheck, and passes a result to the journal and to the caller. Returns it. */
-export function report({ run, check, hasRebooted }: Task, result: CheckResult): CheckResult {
+export function report(task: Task, result: CheckResult): CheckResult {
+  const { pipeline, run, check, hasRebooted } = task;
+  void pipeline.replaced?.settle(task, result);
   if (isRechecked(check, result.action, hasRebooted)) {
     const { status, reason } = result.outcome;
     run.audit?.after({

@@ -148,6 +148,7 @@ export class Runner {
    */
   close(reason: string): void {
     this.#closing.abort(reason);
+    this.#pipeline.replaced?.close();
   }
 
   async #makeTask(

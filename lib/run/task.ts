@@ -28,6 +28,7 @@ import type { DetachedRunner } from "./detached.ts";
 import type { ListMembers } from "./file_templates.ts";
 import type { OwedActions } from "./owed_actions.ts";
 import { type BootView, typeOf } from "./reboots.ts";
+import type { ReplacedFiles } from "./replaced_files.ts";
 import type { CallShare } from "./shared_calls.ts";
 import type { Run, RunContext } from "./types.ts";
 
@@ -40,9 +41,10 @@ export interface RunnerOptions {
   readonly maxParallel: number;
   /** Runs detached actions; without it they are refused. */
   readonly detached?: DetachedActions | undefined;
-  /** Keeps which actions are owed after repairs; absent without a daemon, as are the next three. */
+  /** Keeps which actions are owed after repairs; absent without a daemon, as are the next four. */
   readonly owedActions?: Records;
   readonly memories?: CheckMemories;
+  readonly replaced?: ReplacedFiles;
   readonly boot?: BootView;
   readonly writer?: WriterAccess;
   /** Reads the files of `{{secrets.NAME}}`, and never rejects. Default: there are none. */

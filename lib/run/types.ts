@@ -62,6 +62,8 @@ export interface RunContext {
   readonly sentAtMs?: number | undefined;
   /** Of a batch. Of two batches that write one path, that with the higher rank wins. */
   readonly rank?: number;
+  /** Whether a dry run shows the lines that would change in files. */
+  readonly showsFiles?: boolean | undefined;
   /** All checks of the same file, if the run has only some of them. */
   allChecks?(): readonly Check[];
   /** Why no action and no command of a check may start in this run, whatever the policy allows. */

@@ -21,6 +21,8 @@ export interface ArrivedResults {
 export interface ReportOptions extends TextOptions {
   /** Whether to show passing outcomes too. */
   readonly showPassing?: boolean;
+  /** Whether to show what the repairs of a dry run would change in files. */
+  readonly showsFiles?: boolean | undefined;
   /** Whether the line that names the batch was printed already. */
   readonly batchShown?: boolean;
   /** The command that shows later results; absent if there will be none. */

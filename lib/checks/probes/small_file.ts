@@ -13,7 +13,7 @@ const MIB = 1024 * 1024;
 /** The bytes of a file; none if it does not exist. Rejects with `HostError` above `maxMiB`. */
 export async function smallFile(
   path: string,
-  context: ProbeContext & OpenCall,
+  context: Pick<ProbeContext, "host" | "signal"> & OpenCall,
   maxMiB = 1,
 ): Promise<Uint8Array> {
   const file = await context.host.openFile(path, context);

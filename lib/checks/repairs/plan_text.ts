@@ -102,6 +102,7 @@ export function callWriter({ command, ...folders }: WriterAccess, order: WriterO
 
 function toStep(operation: Operation): OrderStep {
   if (isProgram(operation)) return { kind: "shell", command: programShell(operation) };
-  const { words: _w, done: _d, lacks: _l, provides: _p, pulls: _c, ...step } = operation;
+  const { words: _w, done: _d, lacks: _l, provides: _p, pulls: _c, replaces: _r, ...step } =
+    operation;
   return step;
 }

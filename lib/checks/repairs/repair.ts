@@ -53,6 +53,8 @@ export type Operation = (FileOperation | ProgramOperation) & {
   readonly lacks?: readonly Lack[];
   /** Beside the path of an operation on a file. */
   readonly provides?: readonly Provision[];
+  /** Of a folder: the first of the paths that it overwrites or removes, for the record of replaced files. */
+  readonly replaces?: readonly string[];
   /** The pieces that must be in the store, which are fetched before the member drains. */
   readonly pulls?: ContentPull;
 };

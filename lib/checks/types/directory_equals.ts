@@ -213,6 +213,8 @@ function planFolder({ path, content, owner, group }: Fields, seen: SeenFolder): 
   if (found.obstacle !== undefined) throw new RepairRefusal(found.obstacle);
   if (found.changes === undefined) return { operations: [] };
   const { pieces, similar, ...changes } = found.changes;
+  const replaces = found.lines.filter((line) => line.step !== "add" && !line.path.endsWith("/"))
+    .map((line) => joinEntryPath(realPath, line.path));
   return {
     operations: [{
       kind: "folder",
@@ -225,6 +227,7 @@ function planFolder({ path, content, owner, group }: Fields, seen: SeenFolder): 
       set: { owner, group },
       keepsTop: isSystemFolder(realPath),
       pulls: { content: content!, pieces, similar },
+      ...replaces.length > 0 && { replaces },
     }],
     details: listPaths(found),
   };

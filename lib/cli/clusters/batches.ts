@@ -129,8 +129,9 @@ function printJoined(
   parts: readonly ClusterPart<BatchReport>[],
   elapsedMs: number,
 ): number {
-  const { settings: { output, quiet }, color, terminal, columns, verbose, print } = context;
-  const options = { color, terminal, columns, verbose, batchShown: !quiet };
+  const { settings: { output, quiet, showsFiles }, color, terminal, columns, verbose, print } =
+    context;
+  const options = { color, terminal, columns, verbose, showsFiles, batchShown: !quiet };
   const onScreen = output === "text" && isForScreen(options) &&
     { noun: "member", omitsDown: true, nowMs: context.clock.wallMs() };
   const joined = joinReports(parts, { ...options, elapsedMs, ...onScreen });

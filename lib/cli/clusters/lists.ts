@@ -42,6 +42,7 @@ import {
 import { askDistinct } from "./identity.ts";
 import { indentBelow, joinTexts, passingParts, printClusters } from "./outputs.ts";
 import { withOwnNames } from "./selection.ts";
+import { UsageError } from "../../base/errors.ts";
 
 /** Shows the members of all clusters. Returns the exit status. */
 export async function listClustersMembers(context: CommandContext): Promise<number> {
@@ -132,7 +133,8 @@ function printJoined(
 
 /** Shows the events of all clusters in the order of their times. Returns the exit status. */
 export async function showClustersHistory(context: CommandContext): Promise<number> {
-  const { argument: check } = context.settings;
+  const { argument: check, showsFiles } = context.settings;
+  if (showsFiles) throw new UsageError("history -diff asks one cluster: name it with -cluster");
   const sites = listSites(context);
   const [found, members] = await Promise.all([
     askDistinct(sites, readTimeline),

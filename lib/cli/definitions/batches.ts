@@ -83,8 +83,24 @@ export const BATCH_COMMANDS = {
     argument: "[FILE]",
     completes: "files",
     onClusters: "change",
-    flags: { ...READING, ...shared("strict"), ...SENDING },
-    validate: requireChecks,
+    flags: {
+      ...READING,
+      ...shared("strict"),
+      diff: {
+        field: "showsFiles",
+        on: true,
+        meaning: "With -dry-run: also show the lines that would change in the files of the " +
+          "members, equal ones once, unless they are secret. It needs the role admin.",
+      },
+      ...SENDING,
+    },
+    validate(line) {
+      requireChecks(line);
+      if (!line.settings.showsFiles || line.settings.dryRun) return;
+      throw new UsageError(
+        'flag -diff needs -dry-run: give both; "gcheck history -diff" shows what has changed',
+      );
+    },
   }),
   run: defineCommand({
     brief: "run a command",

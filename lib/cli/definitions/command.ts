@@ -194,3 +194,13 @@ export function refuseReportFlags(
   const flag = quiet ? "-quiet" : `-output ${output}`;
   throw new UsageError(`flag ${flag} needs the results of checks: ${remedy}`);
 }
+
+/** Raises `UsageError` if `-diff` is given with a format that has no place for differences. */
+export function requireTextForDiff(
+  { settings: { showsFiles, output } }: {
+    readonly settings: { readonly output: string; readonly showsFiles?: boolean };
+  },
+): void {
+  if (!showsFiles || output === "text") return;
+  throw new UsageError(`flag -diff does not go with -output ${output}: leave one out`);
+}

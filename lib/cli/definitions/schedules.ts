@@ -8,7 +8,7 @@ import { EVERY_MAX_MS, EVERY_MIN_MS, SCHEDULE_COUNT_MAX } from "../../base/limit
 import { durationBetween, integerBetween, wordList } from "../../config/value_kinds.ts";
 import { AMOUNT_FLAG } from "../flag_values.ts";
 import { DEFAULT_TIME_ZONE } from "../time_zones.ts";
-import { defineCommand } from "./command.ts";
+import { defineCommand, requireTextForDiff } from "./command.ts";
 import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
 /** The values of the flags that are not given. */
@@ -219,8 +219,8 @@ export const SCHEDULE_COMMANDS = {
         field: "showsFiles",
         on: true,
         meaning:
-          "Also show the changed lines of the files of file_equals, unless they are secret. " +
-          "It needs the role admin, and the format text.",
+          "Also show the changed lines of the files of file_equals, unless they are secret, and " +
+          "name the changed files of folders. It needs the role admin, and the format text.",
       },
       strict: {
         ...SHARED_FLAGS.strict,
@@ -230,10 +230,9 @@ export const SCHEDULE_COMMANDS = {
       ...shared("v"),
       ...ASKING,
     },
-    validate({ settings: { strict, dryRun, showsFiles, output } }) {
-      if (showsFiles && output !== "text") {
-        throw new UsageError(`flag -diff does not go with -output ${output}: leave one out`);
-      }
+    validate(line) {
+      const { strict, dryRun } = line.settings;
+      requireTextForDiff(line);
       if (!strict || dryRun) return;
       throw new UsageError("flag -strict needs -dry-run: give both, or leave it out");
     },

@@ -4,7 +4,7 @@
  */
 import { UsageError } from "../../base/errors.ts";
 import { SINCE } from "../flag_values.ts";
-import { defineCommand } from "./command.ts";
+import { defineCommand, requireTextForDiff } from "./command.ts";
 import { SCHEDULE_COMMANDS } from "./schedules.ts";
 import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 import { SILENCE_COMMANDS } from "./silences.ts";
@@ -50,7 +50,7 @@ export const WATCH_COMMANDS = {
     details: "NAME is a check, a schedule, or SCHEDULE/CHECK. Each member keeps its own events " +
       "for 30 days. -v shows the output of repairs. Exit status: 0 the events are shown, 2 bad " +
       "usage, 3 those of a member are missing because it does not answer, 4 no daemon.",
-    examples: ["history -since 7d web"],
+    examples: ["history -since 7d web", "history -diff -nodes web-2"],
     argument: "[NAME]",
     completes: "schedules and checks",
     onClusters: "question",
@@ -69,9 +69,17 @@ export const WATCH_COMMANDS = {
           "List batches and changes of schedules and silences in JSON too, as the text does. " +
           "These events have no check.",
       },
+      diff: {
+        field: "showsFiles",
+        on: true,
+        meaning: "Also show the changed lines of the files that members have replaced, and " +
+          "whether a new version or a drift was the cause. It needs the role admin, and the " +
+          "format text.",
+      },
       ...shared("nodes", "v"),
       ...ASKING,
     },
+    validate: requireTextForDiff,
   }),
   ...SILENCE_COMMANDS,
   notify: defineCommand({

@@ -324,7 +324,8 @@ export class BatchRuns {
       case "dry_run": {
         const checks = this.#filled(body.checks);
         const mode = body.type === "checks" ? "repair" : "dry_run";
-        const run = { ...this.#contextOf(batch, signal), checks, mode } as const;
+        const showsFiles = body.type === "dry_run" && body.showsFiles;
+        const run = { ...this.#contextOf(batch, signal), checks, mode, showsFiles } as const;
         const work = async (hooks?: Pick<Run, "hold">): Promise<Report | undefined> => {
           const results = await runner.run({ ...run, ...hooks });
           return results.length === checks.length ? { type: "checks", results } : undefined;

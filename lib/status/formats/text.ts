@@ -10,6 +10,7 @@ import { actionOutputs, descriptions, validateOutputs } from "../text/action_out
 import { countFindings, findFoldedWarnings } from "../text/audits.ts";
 import { isForScreen, labelledText, type ScreenOptions, wrappedText } from "../text/blocks.ts";
 import { commandOutputs } from "../text/command_output.ts";
+import { plannedDifferences } from "../text/differences.ts";
 import { foldNames } from "../name_list.ts";
 import { memberNoun } from "../text/counts.ts";
 import { proseText } from "../text/wrap.ts";
@@ -48,7 +49,12 @@ function reportText(report: BatchReport, options: ReportOptions): string {
     rows.length === 0 ? "" : table(columns, { ...options, rows }),
     commandOutputs(nodes, { ...options, isCompared: report.isCompared }),
     validateOutputs(nodes),
-    options.verbose === true ? descriptions(nodes) + actionOutputs(nodes) : "",
+    options.verbose ? descriptions(nodes) : "",
+    options.showsFiles
+      ? plannedDifferences(nodes, color)
+      : options.verbose
+      ? actionOutputs(nodes)
+      : "",
     proseText(linesText(noteLines(report, options)), options),
     `${paint(text, { style, color })}  ${summaryText(report, memberNoun(options))}\n`,
     laterLine(options),
@@ -78,6 +84,7 @@ function reportOnScreen(report: BatchReport, options: ReportOptions & ScreenOpti
       : wrappedText(printable(options.completeHints?.(audit) ?? audit), options),
     commandOutputs(nodes, { ...options, isCompared: report.isCompared }),
     validateOutputs(nodes),
+    options.showsFiles ? plannedDifferences(nodes, options.color) : "",
     ...noteLines(report, { ...options, omitsDown: true }).map((line) => wrappedText(line, options)),
     labelledText(
       verdictCell({ verdict: screenVerdict(report) }),

@@ -138,6 +138,7 @@ export const BARE_NODE = {
   entries: { replication: { find: () => undefined } },
   tokens: { list: () => [] },
   links: () => undefined,
+  replacedFiles: () => Promise.resolve({ files: [], unanswered: [], tooOld: [], more: false }),
   connectsBack: () => true,
   audit: () => {},
   inputs: { put: () => {} },

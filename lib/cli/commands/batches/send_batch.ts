@@ -2,7 +2,7 @@
  * Sends the batch of `check`, `run` or `copy`, and shows its results.
  * @module
  */
-import { isOlder } from "../../../base/features.ts";
+import { firstReleaseWith, isOlder, supports } from "../../../base/features.ts";
 import { type BatchBody, encodeBody } from "../../../model/body.ts";
 import type { Check } from "../../../model/check.ts";
 import type { Target } from "../../../model/target.ts";
@@ -17,7 +17,9 @@ import { printable } from "../../../base/printable.ts";
 import { owedNodes } from "../../../status/batch_report.ts";
 import { missingRecords, sentRecord } from "../../../status/records/json_records.ts";
 import { type NodeResults, nodeResults } from "../../../status/node_results.ts";
-import type { BatchState } from "../../../status/read_model.ts";
+import { isTargeted } from "../../../status/member_selection.ts";
+import { foldNames } from "../../../status/name_list.ts";
+import { type BatchState, isUp } from "../../../status/read_model.ts";
 import {
   leftLines,
   missingLines,
@@ -77,7 +79,7 @@ export async function planChecks(
     ? undefined
     : await (await import("../guard.ts")).guardFor(context, checks, chosen.target);
   const body: BatchBody = settings.dryRun
-    ? { type: "dry_run", checks }
+    ? { type: "dry_run", checks, ...settings.showsFiles && { showsFiles: true } }
     : { type: "checks", checks, ...(guard && { guard }), isCompared: settings.comparesOutputs };
   await warnOfExpiry(context, checks, chosen.target);
   const batch = unsignedBatch(context, body, chosen.target);
@@ -104,6 +106,7 @@ export async function planChecks(
       const warned = Promise.allSettled([
         unchecked !== undefined && !isRefusing && checkCondition(context, unchecked),
         needsReview(checks) && review(context, checks, chosen.target),
+        settings.showsFiles && warnOfMissingLines(context, chosen.target),
       ]);
       return await show(isRefusing ? refusingMistyped(context, request, unchecked) : request)
         .finally(() => warned);
@@ -118,6 +121,18 @@ async function review(
 ): Promise<void> {
   const members = await apiOf(context).members();
   for (const warning of await reviewForMembers(checks, target, members)) warn(context, warning);
+}
+
+/** Names the members whose release ignores `-diff`. */
+async function warnOfMissingLines(context: CommandContext, target: Target): Promise<void> {
+  const old = (await apiOf(context).members()).filter((member) =>
+    member.runsGossipcheck && isUp(member) && isTargeted(member, target) &&
+    member.version !== undefined && !supports(member, "file_differences")
+  );
+  if (old.length === 0) return;
+  const names = foldNames(old.map(({ name }) => name)).join(", ");
+  const release = firstReleaseWith("file_differences");
+  warn(context, `-diff needs gossipcheckd ${release} or later, and shows no lines of ${names}`);
 }
 
 /** Refuses a condition of `-target` that is probably mistyped, or warns of it. */

@@ -87,6 +87,9 @@ export async function history(given: CommandContext): Promise<number> {
   const { argument: check, target: { nodes } } = given.settings;
   const context = sendAhead(given, (api) => [nodes && api.members(), check && api.schedules()]);
   const found = await readTimeline(context);
+  const printFiles = context.settings.showsFiles
+    ? await (await import("./replaced_files.ts")).readReplacedFiles(context)
+    : () => EXIT_STATUS.ok;
   const { events, unanswered, more } = found;
   // A member that is no longer known may have events. Edits are listed for any name.
   const isEmpty = events.every(({ type }) => type === "edited");
@@ -101,11 +104,12 @@ export async function history(given: CommandContext): Promise<number> {
       hasNodes: Boolean(nodes),
     });
   printOutput(context, { text, document, lines: document.events });
+  const status = printFiles();
   const older = document.next_until ? `-until ${document.next_until}, ` : "";
   if (more) {
     warn(context, `only the newest events are shown: ${older}-nodes or a check can select others`);
   }
-  if (unanswered.length === 0) return EXIT_STATUS.ok;
+  if (unanswered.length === 0) return status;
   const names = foldNames(unanswered.map(printable)).join(", ");
   warn(context, `the events of members that do not answer are missing: ${names}`);
   return EXIT_STATUS.unanswered;

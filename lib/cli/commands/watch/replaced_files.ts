@@ -1,0 +1,35 @@
+/**
+ * `history -diff`: the differences of the files that members have replaced.
+ * @module
+ */
+import { EXIT_STATUS } from "../../../base/errors.ts";
+import { firstReleaseWith } from "../../../base/features.ts";
+import { foldNames } from "../../../status/name_list.ts";
+import { periodOf } from "../../../status/since.ts";
+import { replacedFilesText } from "../../../status/text/differences.ts";
+import { warn } from "../../slips.ts";
+import type { CommandContext } from "../context.ts";
+import { repliesTo } from "../daemon_replies.ts";
+
+/** Reads the files that the flags select. The function that it returns prints them, and has the exit status. */
+export async function readReplacedFiles(context: CommandContext): Promise<() => number> {
+  const { argument: check, since, until, target: { nodes } } = context.settings;
+  const query = { ...periodOf(context.clock.wallMs(), since, until), nodes, ...check && { check } };
+  const pages = (await repliesTo(context, { type: "replaced_files", query }))
+    .filter((reply) => reply.type === "replaced_files");
+  const { unanswered, tooOld, more } = pages[0]!;
+  return () => {
+    context.print(`\n${replacedFilesText(pages.flatMap(({ files }) => files), context.color)}`);
+    const names = (members: readonly string[]) => foldNames(members).join(", ");
+    if (more) {
+      warn(context, "only the newest files are shown: -until, -nodes or a check can select others");
+    }
+    if (tooOld.length > 0) {
+      const release = firstReleaseWith("file_differences");
+      warn(context, `members older than ${release} keep no replaced files: ${names(tooOld)}`);
+    }
+    if (unanswered.length === 0) return EXIT_STATUS.ok;
+    warn(context, `the files of members that do not answer are missing: ${names(unanswered)}`);
+    return EXIT_STATUS.unanswered;
+  };
+}

@@ -1,0 +1,99 @@
+/**
+ * The texts of the files that a plan changes: for `-dry-run -diff`, and for the record of replaced files.
+ * @module
+ */
+import { HostError } from "../base/errors.ts";
+import { isWithin } from "../base/paths.ts";
+import { decodeText, diffLines } from "../base/text_difference.ts";
+import { smallFile } from "../checks/probes/small_file.ts";
+import type { Operation, RepairPlan } from "../checks/repairs/repair.ts";
+import {
+  KEPT_FILE_MAX_BYTES,
+  WITHHELD_WORDS,
+  type WithheldContent,
+} from "../model/replaced_file.ts";
+import type { Revealed } from "../checks/secrets/secrets.ts";
+import type { Check } from "../model/check.ts";
+import type { Host } from "../runtime/host.ts";
+import type { CheckMemories } from "./check_memories.ts";
+import type { RunContext } from "./types.ts";
+
+/** The head of a key in PEM, as OpenSSL, OpenSSH and GnuPG write it. */
+const PRIVATE_KEY = /-----BEGIN [A-Z0-9 ]*PRIVATE KEY/;
+/** The head of a difference, by which `withoutDifference` keeps it from every role but `admin`. */
+const HEAD = "--- old\n+++ new\n";
+
+/** The part of a `Task` that is needed to read its files. */
+export interface FileTask {
+  readonly pipeline: {
+    readonly host: Host;
+    readonly closing: AbortSignal;
+    readonly memories?: CheckMemories;
+    readonly ownPaths?: (() => readonly string[]) | undefined;
+  };
+  readonly run: Pick<RunContext, "id" | "schedule">;
+  readonly check: Check;
+  readonly revealed: Revealed;
+}
+
+/** The text of a file, or why that is not shown. Neither is set if there is no regular file. */
+export interface FileText {
+  readonly text?: string | undefined;
+  readonly withheld?: WithheldContent | undefined;
+  /** Of a file on the host: it changes when the file is replaced. */
+  readonly stamp?: string | undefined;
+}
+
+/** Whether a check has `secret: true`, or names a secret. */
+export function isSecretCheck({ check, revealed }: FileTask): boolean {
+  return check.fields.secret === true || revealed.real !== check;
+}
+
+/** Reads a file of the host. Never rejects. */
+export async function readFileText(task: FileTask, path: string): Promise<FileText> {
+  const { host, closing: signal } = task.pipeline;
+  try {
+    const status = await host.fileStatus(path, { signal, follow: false });
+    if (status?.type !== "file") return {};
+    const stamp = JSON.stringify([status.sizeBytes, status.modifiedMs]);
+    if (status.sizeBytes > KEPT_FILE_MAX_BYTES) return { stamp, withheld: "large" };
+    return { stamp, ...judgeBytes(task, path, await smallFile(path, { host, signal })) };
+  } catch (error) {
+    if (error instanceof HostError || signal.aborted) return { withheld: "unreadable" };
+    throw error;
+  }
+}
+
+/** The text that an operation is to write; undefined if the operation does not have it whole. */
+export function findWrittenText(task: FileTask, operation: Operation): FileText | undefined {
+  if (operation.kind !== "write" || "added" in operation.content) return undefined;
+  if ("pieces" in operation.content) return { withheld: "large" };
+  return judgeBytes(task, operation.path, Uint8Array.fromBase64(operation.content.base64));
+}
+
+/** A plan whose details show the lines that it would change, unless it has details of its own. */
+export async function withDifferences(task: FileTask, plan: RepairPlan): Promise<RepairPlan> {
+  if (plan.details) return plan;
+  let details = "";
+  for (const operation of plan.operations) {
+    const after = findWrittenText(task, operation);
+    if (after === undefined || operation.kind !== "write") continue;
+    const before = await readFileText(task, operation.path);
+    const withheld = after.withheld ?? before.withheld;
+    const lines = withheld ? [] : diffLines(before.text ?? "", after.text ?? "");
+    if (withheld) details += `no lines are shown: ${WITHHELD_WORDS[withheld]}\n`;
+    else if (lines.length > 0) details += `${HEAD}${lines.join("\n")}\n`;
+  }
+  return details === "" ? plan : { ...plan, details };
+}
+
+/** The daemon's own files hold its keys and tokens. A file may have a secret that its check does not name. */
+function judgeBytes(task: FileTask, path: string, bytes: Uint8Array): FileText {
+  const isOwn = task.pipeline.ownPaths?.().some((own) => isWithin(path, own));
+  if (isOwn || isSecretCheck(task)) return { withheld: "secret" };
+  if (bytes.length > KEPT_FILE_MAX_BYTES) return { withheld: "large" };
+  const text = decodeText(bytes);
+  if (text === undefined) return { withheld: "binary" };
+  const hasSecret = PRIVATE_KEY.test(text) || task.revealed.output(text) !== text;
+  return hasSecret ? { withheld: "secret" } : { text };
+}

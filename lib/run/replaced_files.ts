@@ -1,0 +1,210 @@
+/**
+ * A member's record of the small files that it has replaced or removed, for `gcheck history -diff`.
+ *
+ * A file is recorded before its change starts, so a crash loses no edit by hand. When the check has its
+ * result, the record gets what is there now, or is dropped if the file has stayed or was put back.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { decodeMessage, encodeMessage, optional, row, text } from "../base/msgpack_codec.ts";
+import { diffLines } from "../base/text_difference.ts";
+import type { RepairPlan } from "../checks/repairs/repair.ts";
+import { findKeptPath } from "../checks/repairs/traits.ts";
+import type { CheckResult } from "../model/check.ts";
+import {
+  FILE_REPLACEMENT,
+  type FileReplacement,
+  KEPT_FILE_MAX_BYTES,
+} from "../model/replaced_file.ts";
+import type { Records } from "../runtime/records.ts";
+import type { Clock, Timers } from "../runtime/runtime.ts";
+import {
+  type FileTask,
+  type FileText,
+  findWrittenText,
+  isSecretCheck,
+  readFileText,
+} from "./file_texts.ts";
+
+/** A member keeps this many files, for as long as its events. */
+export const REPLACED_FILES_MAX = 256;
+const KEPT_MS = 30 * 86_400_000;
+/** Of one change of a folder, so that a release does not evict all else. */
+const FILES_PER_CHANGE_MAX = 16;
+/** The interval at which a member with records deletes the old ones. */
+const PRUNE_MS = 86_400_000;
+
+interface StoredFile extends FileReplacement {
+  readonly before?: string | undefined;
+  /** Absent if the file was removed, or the daemon went down before it knew the new text. */
+  readonly after?: string | undefined;
+}
+
+const TEXT = optional(text({ max: KEPT_FILE_MAX_BYTES }));
+const STORED_FILE = row<StoredFile>({ before: TEXT, after: TEXT, ...FILE_REPLACEMENT });
+
+/** What a check of a schedule has wanted when it last passed, or wrote its file. */
+interface Wanted {
+  readonly digest: string;
+  readonly isSecret: boolean;
+}
+
+/** A file whose change has started. */
+interface OpenRecord {
+  readonly key: string;
+  /** With the values of secrets. */
+  readonly path: string;
+  readonly found: FileText;
+  readonly file: StoredFile;
+}
+
+/** A recorded file. */
+export interface RecordedFile {
+  /** Rises with each file. */
+  readonly number: number;
+  readonly replacement: FileReplacement;
+  /** As in `ReplacedFile`. */
+  difference(): string;
+}
+
+/** Options of `ReplacedFiles`. */
+export interface ReplacedFilesOptions {
+  readonly records: Records;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+/** The record of one node. It never fails a change: what cannot be stored is lost. */
+export class ReplacedFiles {
+  readonly #options: ReplacedFilesOptions;
+  /** By run and check. */
+  readonly #open = new Map<string, OpenRecord[]>();
+  #last: number;
+  #cancelPrune: (() => void) | undefined;
+
+  /** Raises `StoreError`. */
+  constructor(options: ReplacedFilesOptions) {
+    this.#options = options;
+    this.#last = Number(options.records.list({ reverse: true, limit: 1 })[0]?.[0] ?? 0);
+    if (this.#last > 0) this.#prune();
+  }
+
+  /** Records the files that a plan is about to replace or remove. */
+  async keep(task: FileTask, plan: RepairPlan | undefined): Promise<void> {
+    const changed = (plan?.operations ?? []).flatMap((operation) => {
+      const paths = operation.kind === "write" || operation.kind === "remove"
+        ? [operation.path]
+        : operation.replaces ?? [];
+      return paths.map((path) => ({ path, written: findWrittenText(task, operation) }));
+    }).slice(0, FILES_PER_CHANGE_MAX);
+    if (changed.length === 0) return;
+    const { run: { schedule }, check, revealed } = task;
+    const last = rememberedOf(task)?.read();
+    const isSame = last?.digest === wantedBy(task).digest;
+    const cause = schedule === undefined ? "batch" : isSame ? "drift" : "new_version";
+    const atMs = Math.floor(this.#options.clock.wallMs());
+    const all = await Promise.all(changed.map(({ path }) => readFileText(task, path)));
+    const open = changed.flatMap(({ path, written = {} }, index): OpenRecord[] => {
+      const found = all[index]!;
+      if (found.stamp === undefined) return [];
+      const old = last?.isSecret ? { withheld: "secret" } as const : found;
+      const facts = {
+        atMs,
+        path: revealed.output(path),
+        schedule,
+        check: check.name,
+        cause,
+      } as const;
+      const file = withText({ ...facts, before: old.text, withheld: old.withheld }, written);
+      return [{ key: keyOf(++this.#last), path, found, file }];
+    });
+    this.#open.set(idOf(task), open);
+    for (const { key, file } of open) this.#put(key, file);
+    if (open.length === 0) return;
+    void this.#options.records.deleteRange({ before: keyOf(this.#last - REPLACED_FILES_MAX + 1) });
+    if (!task.pipeline.closing.aborted) this.#planPrune();
+  }
+
+  /** To be called with the final result of each check. */
+  async settle(task: FileTask, { outcome: { status } }: CheckResult): Promise<void> {
+    const open = this.#open.get(idOf(task)) ?? [];
+    this.#open.delete(idOf(task));
+    const remember = () => void rememberedOf(task)?.write(wantedBy(task));
+    if (status === "pass" || status === "repaired") remember();
+    await Promise.all(open.map(async ({ key, path, found, file }) => {
+      const now = await readFileText(task, path);
+      if (now.withheld === "unreadable") return;
+      const hasStayed = found.withheld ? now.stamp === found.stamp : now.text === found.text;
+      if (hasStayed) return this.#put(key, undefined);
+      remember();
+      if (file.after === undefined) this.#put(key, withText(file, now));
+    }));
+  }
+
+  /** Yields the files below a number, the newest first. Raises `StoreError` and `WireError`. */
+  *list(before = Infinity): Generator<RecordedFile> {
+    const { records, clock } = this.#options;
+    for (let number = Math.min(before, this.#last + 1);;) {
+      const [key, bytes] = records.list({ before: keyOf(number), reverse: true, limit: 1 })[0] ??
+        [];
+      if (bytes === undefined) return;
+      number = Number(key);
+      const { before: from = "", after: to = "", ...replacement } = decodeFile(bytes);
+      if (clock.wallMs() - replacement.atMs >= KEPT_MS) continue;
+      yield { number, replacement, difference: () => diffLines(from, to).join("\n") };
+    }
+  }
+
+  /** Ends its timer. */
+  close(): void {
+    this.#cancelPrune?.();
+  }
+
+  #put(key: string, file: StoredFile | undefined): void {
+    void this.#options.records.put(key, file && encodeMessage(STORED_FILE, file), { lazy: true });
+  }
+
+  #planPrune(): void {
+    this.#cancelPrune ??= this.#options.timers.after(PRUNE_MS, () => this.#prune());
+  }
+
+  #prune(): void {
+    const { records, clock } = this.#options;
+    this.#cancelPrune = undefined;
+    for (let from = "";;) {
+      const [key, bytes] = records.list({ from, limit: 1 })[0] ?? [];
+      if (key === undefined || bytes === undefined) return;
+      if (clock.wallMs() - decodeFile(bytes).atMs < KEPT_MS) return this.#planPrune();
+      this.#put(key, undefined);
+      from = keyOf(Number(key) + 1);
+    }
+  }
+}
+
+/** The old text of a file that has become secret may be so too. That of one that has grown is not. */
+function withText(file: StoredFile, { text: after, withheld }: FileText): StoredFile {
+  if (file.withheld) return file;
+  return { ...file, after, withheld, ...withheld === "secret" && { before: undefined } };
+}
+
+function rememberedOf({ pipeline: { memories }, run, check }: FileTask) {
+  if (run.schedule === undefined || findKeptPath(check) === undefined) return undefined;
+  return memories?.forCheck(run.schedule, check.name).own<Wanted>("wanted");
+}
+
+function wantedBy(task: FileTask): Wanted {
+  const digest = createHash("sha256").update(JSON.stringify(task.check.fields)).digest("hex");
+  return { digest, isSecret: isSecretCheck(task) };
+}
+
+function decodeFile(bytes: Uint8Array): StoredFile {
+  return decodeMessage(bytes, { codec: STORED_FILE, what: "a replaced file" });
+}
+
+function idOf({ run, check }: FileTask): string {
+  return `${run.id} ${check.name}`;
+}
+
+function keyOf(number: number): string {
+  return String(Math.max(0, number)).padStart(16, "0");
+}
