@@ -104,7 +104,7 @@ Deno.test("role check: of the check types only command is forbidden, also in onl
 Deno.test("role check: what changes something, or might on a later release, is forbidden", () => {
   const http = (method: string) => ({ type: "http", fields: { url: "http://a/", method } });
   const items = CHECK_CODEC.encode({ ...FILE, detach: true }) as [];
-  const later = encode(["checks", [[...items, "later setting"]]]);
+  const later = encode(["checks", [[...items, ...Array(9).fill(null), "later setting"]]]);
   const cases: [Request, string][] = [
     [checking({ action: "reboot" }), 'check "b" has an action'],
     [checking({ action: "", skip: true }), "has an action"],
@@ -183,7 +183,10 @@ Deno.test("a check of ssh_keys is confined to the paths of its token, and one of
     const body = encodeBody({ type: "checks", checks });
     return confinedBody(body, ["/srv"]) !== body;
   };
-  assert(isConfined({ ssh_keys: "key" }) && !isConfined({}));
+  for (const field of ["ssh_keys", "locked", "password_hash", "repair"]) {
+    assert(isConfined({ [field]: true }), field);
+  }
+  assert(!isConfined({}));
 });
 
 Deno.test("a revoked token may do nothing", () => {

@@ -77,6 +77,8 @@ export interface CheckType {
   commandOf?(fields: FieldValues): string;
   /** A digest of the environment, directory and user that the check sets for it; undefined if none. */
   setupOf?(fields: FieldValues): string | undefined;
+  /** The user that it runs as; undefined for root, and for the user of the daemon. */
+  userOf?(fields: FieldValues): string | undefined;
   /** The script of such a command, which the audit log records after it. */
   scriptOf?(fields: FieldValues): string | undefined;
   /** Whether that command is meant to change the host, as that of `gcheck run` is. */
@@ -126,6 +128,11 @@ export function withDefault<T>(
   options: { readonly default: FieldValue; readonly summary: string },
 ): FieldDefinition<T> & { default: FieldValue } {
   return { kind, required: false, ...options };
+}
+
+/** The `findNewField` of a type that has gained these fields. */
+export function newFields(...names: readonly string[]): NonNullable<CheckType["findNewField"]> {
+  return (fields) => names.filter((name) => name in fields).map((name) => `the field ${name}`)[0];
 }
 
 /** What the probe of a type with these fields gets. */

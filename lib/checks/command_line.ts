@@ -9,10 +9,10 @@ import { quote, quoteWord } from "../base/quote.ts";
 import type { ShellOptions } from "../runtime/host.ts";
 import { ACTION_TIMEOUT_MAX_MS, COMMAND_OUTPUT_MAX_BYTES } from "../base/limits.ts";
 import { encodeUtf8 } from "../base/utf8.ts";
-import type { ProbeContext } from "./check_type.ts";
+import type { FieldValues, ProbeContext } from "./check_type.ts";
 import { describe } from "./json_values.ts";
 import { COMMAND, type Kind, listOf, mapOf } from "./kinds.ts";
-import { type Input, interpreterOf, readInputBytes } from "./probes/command_input.ts";
+import { type Input, interpreterOf, readInputBytes, sha256Of } from "./probes/command_input.ts";
 
 /** A shell command, or the words of one: a program and its arguments, in which nothing is expanded. */
 export const COMMAND_LINE: Kind<string> = {
@@ -139,6 +139,22 @@ export async function runCommand(
     stderr: allErrors.slice(start + started.length),
     droppedBytes: { stdout: written.droppedBytes, stderr: droppedBytes },
   };
+}
+
+/** Hashes the environment, directory and user of a command; the order of variables has no effect. */
+export function digestSetup(
+  { environment = {}, directory, user }: FieldValues,
+): string | undefined {
+  const variables = Object.entries(VARIABLES.read(environment)).sort(([a], [b]) => a < b ? -1 : 1);
+  if (variables.length === 0 && directory === undefined && user === undefined) return undefined;
+  return sha256Of(JSON.stringify([variables, directory, user]));
+}
+
+/** A shell command that runs another one as a user, and puts it into no command line. */
+export function asUser(command: string, user: string): string {
+  const evaluate = quoteWord('eval "unset GOSSIPCHECK_COMMAND; $GOSSIPCHECK_COMMAND"');
+  return `export GOSSIPCHECK_COMMAND=${quoteWord(command)}; ` +
+    `exec su -s /bin/sh -c ${evaluate} -- ${quoteWord(user)}`;
 }
 
 /** The exit status of a command, with the line that says why. */

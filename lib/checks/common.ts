@@ -18,6 +18,7 @@ export function commonOf(fields: FieldValues): Omit<Check, "name" | "type" | "fi
   const has = (field: string) => Object.hasOwn(fields, field);
   return {
     ...(action !== undefined && { action, recheckMs: read.recheck }),
+    ...(read.action_user !== undefined && { actionUser: read.action_user }),
     actionTimeoutMs: read.action_timeout,
     ...(serial !== undefined && { serial }),
     ...(detach && { detach }),

@@ -60,6 +60,11 @@ const CONDITION: Kind<Condition> = {
 export const COMMON_FIELDS = {
   type: required(TEXT, "The check type's name."),
   action: optional(COMMAND, "Shell command that /bin/sh runs once if the check fails."),
+  action_user: optional(
+    NAME,
+    "Name of the user that the action runs as; the daemon must run as root. Default: the user " +
+      "of the daemon, which also does the steps of a `repair`.",
+  ),
   action_timeout: withDefault(duration({ leastMs: 1 }), {
     summary: "Time after which the action is ended, with all that it started; at most 24h.",
     default: formatDuration(ACTION_TIMEOUT_DEFAULT_MS),

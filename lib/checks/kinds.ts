@@ -70,6 +70,8 @@ export interface Kind<T> {
   read(value: FieldValue): T;
   /** A valid text, number or boolean in the spelling that nodes of the last release read. */
   portable?(value: string | number | boolean): FieldValue;
+  /** Why a check file must not have such a value as it is; a member may still fill it in. */
+  refusal?(value: string | number | boolean): string | undefined;
   /** A warning if such a value is hardly meant so, which follows the name of the field. */
   warning?(value: string | number | boolean, field: string): string | undefined;
 }

@@ -107,6 +107,7 @@ const EXPECTED_TYPE = 'expected a type such as "command"; "gcheck help types" li
 /** The message about a check that two includes of its file make differently. */
 export const DIFFERS_BY_INCLUDE: string = "differs between two includes of its file; put a " +
   "parameter such as {{vars.name}} into its name";
+const ACTION_AS_ROOT = 'runs as root, since "user" applies only to the command; add action_user';
 const TYPE_NAMES = CHECK_TYPES.map((type) => type.name);
 
 /** Gets a warning: something in a file that is accepted, but probably not what its author meant. */
@@ -326,6 +327,9 @@ class CheckFileReader {
     const { onlyIf, ...settings } = commonOf(commonFields);
     const message = COMMON_FIELDS.action.kind.warning?.(settings.action ?? "", "action");
     if (message !== undefined) this.#warnOfField(found, { field: "action", message });
+    if (type.userOf?.(ownFields) && settings.action && !settings.actionUser) {
+      this.#warnOfField(found, { field: "action", message: ACTION_AS_ROOT });
+    }
     return {
       name,
       type: type.name,
@@ -441,9 +445,10 @@ class CheckFileReader {
       if (message !== undefined && field !== "type") this.#addField(found, { field, message });
     }
     this.#checkCondition(found);
-    if (found.fields.has("action")) return;
+    const action = found.fields.get("action")?.value;
+    if (action !== undefined && action !== NO_COMMAND) return;
     const message = "has no effect without an action; add an action or remove it";
-    for (const field of ["recheck", "serial", "detach"]) {
+    for (const field of ["action_user", ...action ? [] : ["recheck", "serial", "detach"]]) {
       if (found.fields.has(field)) this.#addField(found, { field, message });
     }
   }

@@ -87,6 +87,8 @@ export interface Check {
   readonly fields: Readonly<Record<string, FieldValue>>;
   /** Shell command that runs if the check fails. */
   readonly action?: string;
+  /** The name of the user that the action runs as. Default: that of the daemon. */
+  readonly actionUser?: string;
   /** How long the action may run. */
   readonly actionTimeoutMs: number;
   /**
@@ -421,6 +423,7 @@ const CHECK_FIELDS: Fields<SentCheck> = {
   hasSecrets: optional(boolean),
   confinedTo: optional(CONFINED_PATHS),
   detachesCommand: optional(boolean),
+  actionUser: optional(text({ min: 1, max: SERIAL_MAX_BYTES })),
 };
 
 /** The number of items that a check has in release 0.2.0. */

@@ -188,6 +188,7 @@ function mapField(field: string, value: FieldValue, replace: Replace, key = ""):
     return mapValues(value as Probed["fields"], (each, key) => mapField(field, each, replace, key));
   }
   if (field === "password") return replace(String(value), true);
+  if (field === "password_hash" && value !== "*") return replace(String(value), true);
   if (typeof value !== "string") return value;
   const isPassword = (field === "command" ? PASSWORD_FLAG : PASSWORD_NAME).test(key);
   if (field === "environment") return replace(inUrls(value, keeping(replace)), isPassword);

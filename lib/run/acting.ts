@@ -18,6 +18,7 @@ import {
   findRepair,
   followingAction,
   hasSecretCommand,
+  withActionUser,
 } from "../checks/repairs/traits.ts";
 import {
   actionId,
@@ -152,8 +153,8 @@ async function recordStart(task: Task, { found, plan }: Intent): Promise<void> {
 type Start = Intent & { readonly environment: Readonly<Record<string, string>> };
 
 function makeCall(task: Task, plan: RepairPlan | undefined, { hasRun = false } = {}): ShellCall {
-  const { pipeline: { writer = { command: [] } }, run: { sentAtMs }, check, revealed: { real } } =
-    task;
+  const { pipeline: { writer = { command: [] } }, run: { sentAtMs }, check, revealed } = task;
+  const real = withActionUser(revealed.real);
   if (plan === undefined) return { shell: withForcedReboot(check, real.action!) };
   const [after, undoes] = [followingAction(real), findRepair(check)?.undoes];
   return planShell(plan, { after, undoes, hasRun, writer, sentAtMs });

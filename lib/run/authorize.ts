@@ -5,6 +5,7 @@
 import type { Check } from "../model/check.ts";
 import { REASON_MAX_BYTES } from "../base/limits.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
+import { digestSetup } from "../checks/command_line.ts";
 import { fieldProblems } from "../checks/fields.ts";
 import { findRepair, followingAction, repairLines } from "../checks/repairs/traits.ts";
 import type { Revealed } from "../checks/secrets/secrets.ts";
@@ -14,7 +15,7 @@ import { REBOOT_TYPE, typeOf } from "./reboots.ts";
 /** The policy of a node: the check types and actions that may run on it. */
 export interface ActionPolicy {
   /** Why an action is not allowed on this node; `undefined` if it is allowed. */
-  refusal(command: string): string | undefined;
+  refusal(command: string, setup?: string): string | undefined;
   /** Why a command of a check is not allowed on this node; `undefined` if it is allowed. */
   commandRefusal(command: string, setup?: string): string | undefined;
   /** Whether checks of a type are allowed on this node. */
@@ -36,7 +37,8 @@ export function checkProblem(
 /** Why the action of a valid check may not run on this node; `undefined` if it may. */
 export function actionRefusal(check: Check, policy: ActionPolicy | undefined): string | undefined {
   const repair = findRepair(check);
-  if (repair === undefined) return policy?.refusal(check.action ?? "");
+  const setup = check.actionUser && digestSetup({ user: check.actionUser });
+  if (repair === undefined) return policy?.refusal(check.action ?? "", setup);
   if (check.detach && !repair.detach) return `a repair of ${check.type} cannot be detached`;
   const [lines, after] = [repairLines(check), followingAction(check)];
   if (lines === undefined) return `a repair of ${check.type} needs its content`;
@@ -48,7 +50,7 @@ export function actionRefusal(check: Check, policy: ActionPolicy | undefined): s
       !lines[0]!.startsWith(`builtin:${check.type} `);
     return isShown ? refusal : `${refusal}; its line: ${line}`;
   }
-  return after && policy?.refusal(after);
+  return after && policy?.refusal(after, setup);
 }
 
 /** The policy gets the check with the placeholders of its secrets; `fields` have their values. */

@@ -10,7 +10,7 @@ import type { Probe } from "../checks/probe.ts";
 import { foresee, PRESENT } from "../checks/repairs/outlook.ts";
 import { describePlan } from "../checks/repairs/plan_text.ts";
 import { type RepairPlan, RepairRefusal } from "../checks/repairs/repair.ts";
-import { actionText, findRepair, followingAction } from "../checks/repairs/traits.ts";
+import { actionText, findRepair, shownAction } from "../checks/repairs/traits.ts";
 import type { ActionResult, CheckResult } from "../model/check.ts";
 import type { Task } from "./task.ts";
 
@@ -71,7 +71,7 @@ export function previewAction(
   if (plan === undefined && assumed.length === 0) return plannedAction(command);
   const names = assumed.map((name) => JSON.stringify(name)).join(" and ");
   const words =
-    describePlan(plan ?? { operations: [] }, plan ? followingAction(check) : check.action) +
+    describePlan(plan ?? { operations: [] }, plan ? shownAction(check) : actionText(check)) +
     (names &&
       ` (if the ${
         assumed.length === 1 ? `action of ${names} helps` : `actions of ${names} help`

@@ -71,6 +71,8 @@ export function reviewFields(fields: FieldValues, options: ReviewOptions): Field
       return [field, withPatterns(value, { isPatterns: kind.name === "lines", review })] as const;
     }
     if (options.isTemplate(field)) return [field, value] as const;
+    const message = kind.refusal?.(value);
+    if (message !== undefined) options.refuse({ field, message });
     warn((kind.isShell && !kind.warning ? COMMAND : kind).warning?.(value, field));
     return [field, kind.portable?.(value) ?? value] as const;
   });

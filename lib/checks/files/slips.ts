@@ -26,6 +26,7 @@ const TASK_FIELDS: Readonly<Record<string, string>> = {
   loop: LOOP,
   with_items: LOOP,
   become: "remove it: checks run as the user of the daemon",
+  become_user: "write action_user, and user for a command",
   ignore_errors: "write severity: warning",
   install_recommends: "write recommends",
   install_weak_deps: "write recommends",

@@ -19,6 +19,7 @@ export function writtenCheck(check: Check): WrittenCheck {
     type,
     ...check.fields,
     action,
+    action_user: check.actionUser,
     action_timeout: unlessDefault("action_timeout", check.actionTimeoutMs),
     recheck: action && unlessDefault("recheck", check.recheckMs ?? 0),
     serial: check.serial,

@@ -6,6 +6,15 @@ import { HostError } from "../../base/errors.ts";
 import type { User } from "../../runtime/accounts.ts";
 import type { ProbeContext } from "../check_type.ts";
 
+/** The home of accounts that have none. It must never exist. */
+export const NO_HOME = "/nonexistent";
+
+/** Whether a home directory is missing, and may be made. */
+export async function lacksHome(home: string, context: ProbeContext): Promise<boolean> {
+  return home.startsWith("/") && home !== NO_HOME &&
+    await context.host.fileStatus(home, context) === undefined;
+}
+
 /** The names of a user's groups, the primary one first; an id if there is no name. */
 export async function groupsOf(user: User, context: ProbeContext): Promise<string[]> {
   const { accounts } = context.host;

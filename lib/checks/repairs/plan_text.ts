@@ -56,9 +56,10 @@ export function describeCall(operation: Operation): string {
 }
 
 /** The shell command of a program. */
-export function programShell({ script, command, operands = [] }: ProgramOperation): string {
+export function programShell({ script, command, operands = [], input }: ProgramOperation): string {
+  const pipe = input === undefined ? "" : `printf '%s\\n' ${quoteWord(input)} | `;
   const words = [...command, ...operands].map(quoteWord).join(" ");
-  return `(set -- ${words}\n${script?.text ?? `${TOOL_ENVIRONMENT}; exec "$@"`}\n)`;
+  return `${pipe}(set -- ${words}\n${script?.text ?? `${TOOL_ENVIRONMENT}; exec "$@"`}\n)`;
 }
 
 /**

@@ -49,6 +49,9 @@ const status = (type: string, mode = 0o644, more = {}) => ({
 });
 const APP = { name: "app", id: 1500, groupId: 1500, home: "/home/app", shell: "/bin/sh" };
 const NO_KEYS = { missing: [], unwanted: [], unusable: [] };
+const NOTE = "note-owners app /home/app";
+const OPEN = { hash: "$6$a" };
+const LOCKED = { ...OPEN, hasExpired: true, isPasswordLocked: true };
 const HOME = ["directory /home/app", "directory /home/app/.ssh"];
 
 table("user", { name: "app" }, {
@@ -58,10 +61,11 @@ table("user", { name: "app" }, {
   groups: ["app"],
   knownGroups: ["adm"],
 }, [
-  [{}, { user: undefined }, ["useradd -m -p * -U -- app"]],
-  [{}, { user: undefined, knownGroups: ["app"] }, ["useradd -m -p * -g app -- app"]],
+  [{}, { user: undefined }, ["useradd -m -p * -U -- app", NOTE]],
+  [{}, { user: undefined, knownGroups: ["app"] }, ["useradd -m -p * -g app -- app", NOTE]],
   [{ gid: 4, groups: ["ops"] }, { user: undefined }, [
     "useradd -m -p * -g 4 -G ops -- app after group ops",
+    NOTE,
   ]],
   [{ groups: ["app", "adm"] }, {}, ["usermod -a -G adm -- app"]],
   [{ uid: 1500, shell: "/bin/bash" }, {}, ["usermod -s /bin/bash -- app"]],
@@ -69,6 +73,43 @@ table("user", { name: "app" }, {
   [{ absent: true }, {}, ["usermod -e 1 -- app", "userdel -- app"]],
   [{ home: "/nonexistent" }, { user: undefined, home: "/nonexistent" }, [
     "useradd -M -p * -U -d /nonexistent -- app",
+    "note-owners app /nonexistent",
+  ]],
+  [{ system: true, create_home: false, group: "adm", locked: true }, { user: undefined }, [
+    "useradd -M -r -p !* -e 1 -g adm -- app",
+    NOTE,
+  ]],
+  [{ group: "app" }, { user: undefined, formerId: 1200 }, [
+    "useradd -m -p * -U -u 1200 -- app",
+    NOTE,
+  ]],
+  [{ group: "ops" }, { primary: "app" }, ["usermod -g ops -- app after group ops"]],
+  [{ home: "/home/app" }, { lacksHome: true }, ["directory /home/app"]],
+  [{ locked: true, shell: "/bin/false", uid: 9, groups: ["ops"] }, {
+    login: OPEN,
+    otherGroups: ["sudo"],
+  }, [
+    "usermod -L -e 1 -- app",
+    "usermod -s /bin/false -- app",
+    "gpasswd -d app -- sudo",
+    "usermod -u 9 -a -G ops -- app",
+  ]],
+  [{}, { otherGroups: ["sudo"], obstacle: "no" }, [
+    "gpasswd -d app -- sudo",
+    "refuse removed app from group sudo, but no",
+  ]],
+  [{ locked: true }, { login: OPEN, user: { ...APP, id: 0 } }, /never locks root/],
+  [{ locked: true }, { login: OPEN, ownIds: [1500] }, /never locks the daemon's own user/],
+  [{ locked: false }, { login: LOCKED }, ["chpasswd -e", "usermod -e  -- app"]],
+  [{ password_hash: "$6$a" }, { login: LOCKED }, /has expired, so it cannot log in/],
+  [{ absent: true, end_processes: true }, { processes: ["sleep 5"] }, [
+    "usermod -e 1 -- app",
+    "end-processes app 1500",
+    "userdel -- app",
+  ]],
+  [{ absent: true, end_processes: true }, { processes: ["sleep 5"], namesake: "twin" }, [
+    "usermod -e 1 -- app",
+    "userdel -- app",
   ]],
   [{}, { keys: NO_KEYS, home: "/nonexistent" }, /cannot hold keys/],
   [{}, { keys: { ...NO_KEYS, badHome: "it is bert's" } }, /it is bert's; a repair does not change/],
@@ -110,6 +151,11 @@ table("group", { name: "ops" }, {
   unknownUsers: [],
 }, [
   [{ gid: 60 }, { group: undefined }, ["groupadd -g 60 -- ops"]],
+  [{ system: true }, { group: undefined }, ["groupadd -r -- ops"]],
+  [{ members: { "consist-of": ["a", "c"] } }, { unknownUsers: ["c"] }, [
+    "gpasswd -d b -- ops",
+    "gpasswd -a c -- ops",
+  ]],
   [{ gid: 60 }, {}, ["groupmod -g 60 -- ops"]],
   [{ gid: 60 }, { ownIds: [50] }, /never renumbers the daemon's own group/],
   [{ members: ["a", "c"] }, { unknownUsers: ["c"] }, ["gpasswd -a c -- ops after user c"]],

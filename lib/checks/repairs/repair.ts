@@ -36,6 +36,8 @@ export interface ProgramOperation {
   readonly command: readonly string[];
   /** A fixed text for `/bin/sh`, without any value of the check, and its name in the audit log. */
   readonly script?: { readonly name: string; readonly text: string };
+  /** A line for its standard input, which is neither in a command line nor in the audit log. */
+  readonly input?: string;
   /**
    * Further arguments. If this is the only operation of its plan, it shares one call with those of its
    * run that differ only in these.

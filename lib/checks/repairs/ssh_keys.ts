@@ -5,24 +5,36 @@
 import { Buffer } from "node:buffer";
 import { quote } from "../../base/quote.ts";
 import type { KeyDifference } from "../probes/authorized_keys.ts";
-import type { Operation, RepairPlan } from "./repair.ts";
+import type { Operation } from "./repair.ts";
 import { type Wording, wording } from "./steps.ts";
 
 /** The result names this many changes, and counts the others. A dry run names all. */
 const NAMED_MAX = 50;
 
-/** The plan that ends a difference of keys. All other lines stay, and no link in the home is followed. */
+/** A user and its home directory. */
+export interface KeyOwner {
+  readonly name: string;
+  readonly home: string;
+}
+
+/** Makes the home directory, unless it exists. */
+export function makeHome({ name, home }: KeyOwner): Operation {
+  const ifNew = { owner: name, groupOf: name, mode: 0o755 };
+  return { kind: "directory", path: home, follow: true, createsParents: true, ifNew };
+}
+
+/** Ends a difference of keys. All other lines stay, and no link in the home is followed. */
 export function planKeys(
-  { name, home }: { readonly name: string; readonly home: string },
+  { name, home }: KeyOwner,
   { missing, unwanted, unusable }: KeyDifference,
-): RepairPlan {
+): Operation[] {
   const key = (id: string, comment: string) => `key ${id}${comment && ` ${quote(comment)}`}`;
   const changes: Wording[] = [
     ...unwanted.map((each) => wording("remove", `${key(each.name, each.comment)} of ${name}`)),
     ...missing.map((each) => wording("add", `${key(each.fingerprint, each.comment)} for ${name}`)),
     ...unusable.map((each) => wording("set", `owner and mode of ~${name}/${each}`)),
   ];
-  if (changes.length === 0) return { operations: [] };
+  if (changes.length === 0) return [];
   const owned = (mode: number) => ({ owner: name, groupOf: name, mode });
   const inHome = (path: string) => ({ path: `${home}/${path}`, below: home });
   const dropped = unwanted.map(({ line }) => line);
@@ -34,7 +46,7 @@ export function planKeys(
   });
   const others = changes.length > NAMED_MAX ? [`and ${changes.length - NAMED_MAX} more`] : [];
   const operations: Operation[] = [
-    { kind: "directory", path: home, follow: true, createsParents: true, ifNew: owned(0o755) },
+    makeHome({ name, home }),
     { kind: "directory", ...inHome(".ssh"), ifNew: owned(0o700) },
   ];
   if (unusable.includes(".ssh")) {
@@ -48,5 +60,5 @@ export function planKeys(
     words: changes.map(({ words }) => words).join(", "),
     done: [...changes.slice(0, NAMED_MAX).map(({ done }) => done), ...others].join(", "),
   });
-  return { operations };
+  return operations;
 }

@@ -3,6 +3,7 @@
  * @module
  */
 import { type ActionResult, type Check, namesOf, type Probed } from "../../model/check.ts";
+import { asUser } from "../command_line.ts";
 import { fieldProblems } from "../fields.ts";
 import { findType } from "../registry.ts";
 import { type KeptPath, NO_COMMAND, type RepairType } from "./repair.ts";
@@ -27,6 +28,18 @@ export function followingAction({ action }: Check): string | undefined {
   return action === NO_COMMAND ? undefined : action;
 }
 
+/** The check with the action that its shell gets: one with `action_user` changes the user first. */
+export function withActionUser(check: Check): Check {
+  const [action, user] = [followingAction(check), check.actionUser];
+  return action && user ? { ...check, action: asUser(action, user) } : check;
+}
+
+/** The command of a check's own action for people, with its user: `as app: make`. */
+export function shownAction(check: Check): string | undefined {
+  const [action, user] = [followingAction(check), check.actionUser];
+  return action && user ? `as ${user}: ${action}` : action;
+}
+
 /** How a policy and the audit log name the repair of a check; undefined if it has no valid one. */
 export function repairLines(check: Check): readonly string[] | undefined {
   const repair = findRepair(check);
@@ -38,8 +51,8 @@ export function repairLines(check: Check): readonly string[] | undefined {
 
 /** The action of a check as results and the audit log show it; undefined if it has none. */
 export function actionText(check: Check): string | undefined {
-  const [lines, after] = [repairLines(check), followingAction(check)];
-  if (lines === undefined) return check.action;
+  const [lines, after] = [repairLines(check), shownAction(check)];
+  if (lines === undefined) return after ?? check.action;
   return [...lines, ...after === undefined ? [] : [after]].join(" && ");
 }
 

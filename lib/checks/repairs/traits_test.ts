@@ -34,6 +34,9 @@ Deno.test("a field that names no single value is refused only with repair, with 
     [user, { home: "/a:b" }],
     [{ ...user, absent: true }, { name: "root" }],
     [user, { only_these_keys: true }],
+    [user, { group: pattern }],
+    [{ ...user, group: "adm" }, { gid: 4 }],
+    [{ ...user, absent: true }, { locked: true }],
     [{ type: "group", name: "a" }, { members: { not: ["a"] } }],
     [{ type: "package" }, { name: "php*" }],
     [{ type: "package" }, { name: "-y" }],
@@ -72,6 +75,20 @@ Deno.test("ssh_keys refuses an empty list, and any line that sshd would not take
   for (const keys of [...wrong, `no-tty ${KEY}`, `from="a ${KEY}`, `${KEY}\n-----BEGIN`]) {
     assertMatch(problem(user(keys)), /field "ssh_keys"/);
   }
+});
+
+Deno.test("the hash of a password comes from a secret, and no message shows it", () => {
+  const user = (password_hash: string) => ({ type: "user", name: "app", password_hash });
+  parse(user("*"));
+  parse(user("{{secrets.hash}}"));
+  assertMatch(problem(user(`$6$${"hunter2".repeat(9)}`)), /^(?!.*hunter2).*write \{\{secrets/);
+  assertMatch(problem(user("hunter2")), /^(?!.*hunter2).*is no hash/);
+});
+
+Deno.test("action_user needs an action, and is a part of its text", () => {
+  const group = { type: "group", name: "a", repair: true, action_user: "app" };
+  assertMatch(problem(group), /"action_user": has no effect without an action/);
+  assertEquals(actionText(parse({ ...group, action: "id" })), "builtin:group name=a && as app: id");
 });
 
 Deno.test("the line of a repair names all that it may do", () => {

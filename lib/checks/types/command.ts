@@ -19,6 +19,7 @@ import {
 import {
   COMMAND_LINE,
   type CommandEnd,
+  digestSetup,
   runCommand,
   statusText,
   VARIABLES,
@@ -94,7 +95,8 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
   needsProcesses: true,
   commandOf,
   changesHost: ({ output }) => output === true,
-  setupOf,
+  setupOf: digestSetup,
+  userOf: ({ user = "root" }) => user === "root" ? undefined : String(user),
   scriptOf: ({ script }) => script === undefined ? undefined : SCRIPT.read(script),
   addition: { fieldsOf: (command) => ({ command }), observed: ["status"] },
   example: { command: "nginx -t" },
@@ -172,13 +174,6 @@ function commandOf({ command = null, script, stdin }: FieldValues): string {
     ...(stdin === undefined ? [] : [`stdin:${sha256Of(INPUT.read(stdin))}`]),
     COMMAND_LINE.read(command),
   ].join(" ");
-}
-
-/** Hashes the environment, directory and user of a check; the order of variables has no effect. */
-function setupOf({ environment = {}, directory, user }: FieldValues): string | undefined {
-  const variables = Object.entries(VARIABLES.read(environment)).sort(([a], [b]) => a < b ? -1 : 1);
-  if (variables.length === 0 && directory === undefined && user === undefined) return undefined;
-  return sha256Of(JSON.stringify([variables, directory, user]));
 }
 
 /** A decimal number, as programs print it in the C locale. */

@@ -3,10 +3,17 @@
  * @module
  */
 import { quote } from "../../base/quote.ts";
-import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
+import {
+  type CheckType,
+  defineCheckType,
+  newFields,
+  optional,
+  required,
+  withDefault,
+} from "../check_type.ts";
 import { BOOLEAN, LIST_MATCHER, MATCHER, NAME } from "../kinds.ts";
 import { judge } from "../observed.ts";
-import { GROUP_REPAIR } from "../repairs/accounts.ts";
+import { GROUP_REPAIR } from "../repairs/group.ts";
 
 /** The definition of `group`. */
 export const GROUP: CheckType = defineCheckType({
@@ -22,6 +29,10 @@ export const GROUP: CheckType = defineCheckType({
       'Users that the group lists: ["anna"] asks for her among others. Those of whom it is the ' +
         "primary group are not listed: ask for the groups of the user instead.",
     ),
+    system: withDefault(BOOLEAN, {
+      summary: "If true, a group that `repair` creates gets an id from the range for services.",
+      default: false,
+    }),
     absent: withDefault(BOOLEAN, {
       summary: "If true, the check passes if there is no such group.",
       default: false,
@@ -32,6 +43,7 @@ export const GROUP: CheckType = defineCheckType({
         "only adds; `consist-of` also removes the others. Then the `action` runs.",
     }),
   },
+  findNewField: newFields("system"),
   needsProcesses: true,
   addition: {
     fieldsOf: (name) => ({ name }),

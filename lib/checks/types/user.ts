@@ -4,12 +4,28 @@
  */
 import { HostError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
-import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
-import { BOOLEAN, LIST_MATCHER, MATCHER, NAME } from "../kinds.ts";
+import {
+  type CheckType,
+  defineCheckType,
+  newFields,
+  optional,
+  required,
+  withDefault,
+} from "../check_type.ts";
+import { BOOLEAN, type Kind, LIST_MATCHER, MATCHER, NAME } from "../kinds.ts";
+import type { Matcher } from "../matcher.ts";
 import { judge } from "../observed.ts";
 import { compareKeys, describeKeys, SSH_KEYS } from "../probes/authorized_keys.ts";
-import { groupsOf } from "../probes/users.ts";
-import { USER_REPAIR } from "../repairs/accounts.ts";
+import { describeLogin, findLogin, PASSWORD_HASH } from "../probes/logins.ts";
+import { groupsOf, lacksHome } from "../probes/users.ts";
+import { USER_REPAIR } from "../repairs/user.ts";
+import { wantedNames } from "../repairs/wanted.ts";
+
+/** A matcher of groups, with the names that it has if it is a list. */
+const GROUPS: Kind<Matcher & { readonly names: readonly string[] }> = {
+  ...LIST_MATCHER,
+  read: (value) => ({ ...LIST_MATCHER.read(value), names: wantedNames(value) }),
+};
 
 /** The definition of `user`. */
 export const USER: CheckType = defineCheckType({
@@ -22,7 +38,7 @@ export const USER: CheckType = defineCheckType({
     uid: optional(MATCHER, "Its id."),
     gid: optional(MATCHER, "Id of its primary group."),
     groups: optional(
-      LIST_MATCHER,
+      GROUPS,
       'Names of its groups, as a list: ["adm", "docker"] asks for these among others. ' +
         "Spell them as `id` prints them.",
     ),
@@ -37,6 +53,33 @@ export const USER: CheckType = defineCheckType({
       summary: "If true, no key but the `ssh_keys` may be there, or in authorized_keys2.",
       default: false,
     }),
+    group: optional(MATCHER, "Name of its primary group."),
+    only_these_groups: withDefault(BOOLEAN, {
+      summary: "If true, it may be in no group but its primary one and the list of `groups`.",
+      default: false,
+    }),
+    locked: optional(
+      BOOLEAN,
+      "true: the account has expired and its password is locked, so it has no login, also " +
+        "not by a key. false: neither is the case.",
+    ),
+    password_hash: optional(
+      PASSWORD_HASH,
+      'The hash of its password in /etc/shadow, as "{{secrets.NAME}}"; "*" for no password.',
+    ),
+    system: withDefault(BOOLEAN, {
+      summary: "If true, a user that `repair` creates gets ids from the range for services.",
+      default: false,
+    }),
+    create_home: withDefault(BOOLEAN, {
+      summary: "Whether `repair` makes the home directory of a new user, and a missing `home`.",
+      default: true,
+    }),
+    end_processes: withDefault(BOOLEAN, {
+      summary: "If true, `repair` with `absent` ends the processes of the user, which would " +
+        "keep it from being removed.",
+      default: false,
+    }),
     absent: withDefault(BOOLEAN, {
       summary: "If true, the check passes if there is no such user.",
       default: false,
@@ -44,12 +87,28 @@ export const USER: CheckType = defineCheckType({
     repair: withDefault(BOOLEAN, {
       default: false,
       summary:
-        "If true, a failure creates, changes or removes the user. `groups` only adds, and a " +
+        "If true, a failure creates, changes or removes the user. `groups` alone only adds, and a " +
         "home directory is never moved or removed. Then the `action` runs.",
     }),
   },
+  findNewField: newFields(
+    "group",
+    "only_these_groups",
+    "locked",
+    "password_hash",
+    "system",
+    "create_home",
+    "end_processes",
+  ),
   needsProcesses: true,
-  readsFiles: (fields) => "ssh_keys" in fields,
+  conflictIn({ only_these_groups: only, groups }) {
+    const isList = groups !== undefined &&
+      [groups].flat().every((each) => typeof each === "string");
+    const message = 'needs "groups" with a list of names; [] is none';
+    return only === true && !isList ? { field: "only_these_groups", message } : undefined;
+  },
+  readsFiles: (fields) =>
+    ["ssh_keys", "locked", "password_hash", "repair"].some((field) => field in fields),
   addition: {
     fieldsOf: (name) => ({ name }),
     observed: ["uid", "gid", "groups", "home", "shell"],
@@ -61,11 +120,13 @@ export const USER: CheckType = defineCheckType({
   },
   repair: USER_REPAIR,
   example: { name: "deploy", groups: ["docker"], shell: "/bin/bash" },
-  async probe({ name, uid, gid, groups, home, shell, absent, ...fields }, context) {
+  async probe(fields, context) {
+    const { name, uid, gid, group, groups, home, shell, absent } = fields;
     const { ssh_keys: keys, only_these_keys: only } = fields;
     if (only && keys === undefined) throw new HostError("only_these_keys needs ssh_keys");
     const user = await context.host.accounts.user(name, context);
     const subject = `user ${quote(name)}`;
+    const primary = async () => (await groupsOf(user!, context))[0]!;
     const outcome = await judge({
       subject,
       exists: user !== undefined,
@@ -73,15 +134,26 @@ export const USER: CheckType = defineCheckType({
       attributes: user && [
         { name: "uid", expected: uid, read: () => user.id },
         { name: "gid", expected: gid, read: () => user.groupId },
+        { name: "group", expected: group, read: primary },
         { name: "groups", expected: groups, read: () => groupsOf(user, context) },
         { name: "home", expected: home, read: () => user.home },
         { name: "shell", expected: shell, read: () => user.shell },
       ],
     });
-    if (user === undefined || keys === undefined || absent) return outcome;
-    const difference = describeKeys(await compareKeys(user, { keys, only }, context));
-    if (difference === undefined) return outcome;
+    if (user === undefined || absent) return outcome;
+    const others = fields.only_these_groups
+      ? (await groupsOf(user, context)).slice(1).filter((each) => !groups?.names.includes(each))
+      : [];
+    const needsHome = fields.repair && fields.create_home && home !== undefined;
+    const login = await findLogin(fields, context);
+    const differences = [
+      others.length > 0 && `is also in ${others.join(", ")}`,
+      needsHome && await lacksHome(user.home, context) && `its home ${user.home} does not exist`,
+      ...login ? describeLogin(fields, login) : [],
+      keys && describeKeys(await compareKeys(user, { keys, only }, context)),
+    ].filter(Boolean);
+    if (differences.length === 0) return outcome;
     const start = outcome.status === "pass" ? `${subject}:` : `${outcome.reason};`;
-    return { status: "fail", reason: `${start} ${difference}` };
+    return { status: "fail", reason: `${start} ${differences.join("; ")}` };
   },
 });

@@ -82,6 +82,7 @@ function findNewFeature(check: Check): string | undefined {
   const [field] = [check, ...onlyIf?.type === "check" ? [onlyIf.check] : []]
     .flatMap(({ type, fields }) => checkType(type)?.findNewField?.(fields) ?? []);
   if (field !== undefined) return field;
+  if (check.actionUser !== undefined) return "the field action_user";
   const filled: FieldValue = templates ? [fields, action, inner] : [];
   if (!listForms(filled).next().done) return "values by target in a field";
   if (JSON.stringify(filled).includes("| omit}}")) return "an omit that each member decides";

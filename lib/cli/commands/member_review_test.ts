@@ -5,6 +5,20 @@ const member = (name, version, tags = {}) => ({ name, version, tags, runsGossipc
 const check = (name, more) => ({ name, type: "package", fields: { name: "a" }, ...more });
 const onlyIf = (where) => ({ onlyIf: { type: "target", target: { where } } });
 
+Deno.test("a member that lacks a field is named with the release that it needs", async () => {
+  const checks = [
+    { name: "a", type: "user", fields: { name: "a", locked: true } },
+    { name: "b", type: "user", fields: { name: "b" }, action: "true", actionUser: "b" },
+  ];
+  const members = [["old", "0.5.0"], ["new", "0.6.0"]]
+    .map(([name, version]) => ({ name, version, tags: {}, runsGossipcheck: true }));
+  assertEquals(checks.map((check) => needsReview([check])), [true, true]);
+  assertEquals(await reviewForMembers(checks, {}, members), [
+    'check "a" has the field locked, which needs gossipcheckd 0.6.0 or later: upgrade old',
+    'check "b" has the field action_user, which needs gossipcheckd 0.6.0 or later: upgrade old',
+  ]);
+});
+
 Deno.test("a check is named if no targeted member would run it", async () => {
   const members = [member("a", "0.6.0", { role: "web" }), member("b", "0.6.0", { role: "db" })];
   const checks = [check("x", onlyIf("role=db")), check("y", onlyIf("role=db"))];

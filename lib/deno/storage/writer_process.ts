@@ -15,6 +15,8 @@ const PROCESS_NAME = "gcheck-writer";
 const PR_SET_NAME = 15;
 /** Deno starts no program with a variable of the dynamic linker, so the shell sets them itself. */
 const OF_LINKER = /^(LD|DYLD)_\w*$/;
+/** A step may hold a secret, and every user can read a command line. */
+const EVALUATE = 'eval "unset GOSSIPCHECK_STEP; $GOSSIPCHECK_STEP"';
 
 /** Passes stdin to `write`, and exits with the status that it resolves with. */
 export async function runWriterProcess(
@@ -49,7 +51,10 @@ function openSystem(): WriterSystem {
       let isStopped = false;
       const stop = () => void (isStopped = true);
       Deno.addSignalListener("SIGTERM", stop);
-      const { code, signal } = await startShell(command, [], { stdin: "null" }).status;
+      const { code, signal } = await startShell(EVALUATE, [], {
+        stdin: "null",
+        env: { GOSSIPCHECK_STEP: command },
+      }).status;
       // The signal that has ended the command may still be on its way to this process.
       if (signal !== null || code > 128) await new Promise((resolve) => setTimeout(resolve, 200));
       return { status: code, isStopped };
@@ -60,7 +65,7 @@ function openSystem(): WriterSystem {
 function startShell(
   script: string,
   args: readonly string[],
-  streams: Pick<Deno.CommandOptions, "stdin" | "stdout" | "stderr">,
+  { env, ...streams }: Pick<Deno.CommandOptions, "stdin" | "stdout" | "stderr" | "env">,
 ): Deno.ChildProcess {
   const variables = Object.entries(Deno.env.toObject());
   const exports = variables.filter(([name]) => OF_LINKER.test(name))
@@ -68,7 +73,7 @@ function startShell(
   return new Deno.Command("/bin/sh", {
     args: ["-c", exports.join("") + script, "/bin/sh", ...args],
     clearEnv: true,
-    env: Object.fromEntries(variables.filter(([name]) => !OF_LINKER.test(name))),
+    env: { ...Object.fromEntries(variables.filter(([name]) => !OF_LINKER.test(name))), ...env },
     ...streams,
   }).spawn();
 }

@@ -1,0 +1,123 @@
+/**
+ * Whether an account may log in: its password and its expiry in shadow(5).
+ * @module
+ */
+import { HostError, UsageError } from "../../base/errors.ts";
+import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
+import type { ProbeContext } from "../check_type.ts";
+import type { Kind } from "../kinds.ts";
+import { smallFile } from "./small_file.ts";
+
+/** No password has this hash. The default, `!`, means a locked account, whose keys sshd refuses without PAM. */
+export const NO_PASSWORD = "*";
+
+const ACCOUNTS_MAX_MIB = 64;
+const DAY_MS = 86_400_000;
+const HASH = /^(?:\*|\$\w+\$[\w$./=,+-]{20,500})$/;
+
+/** Succeeds if sshd works without PAM. `-T` needs its directory in /run, and `-G` a recent release. */
+const WITHOUT_PAM = `${TOOL_ENVIRONMENT}
+  { sshd -G || sshd -T; } 2>/dev/null | grep -qx 'usepam no'`;
+
+/** A hash as crypt(5) writes it. No message shows the value, which may be a password. */
+export const PASSWORD_HASH: Kind<string> = {
+  name: "text",
+  schema: { type: "string" },
+  read(value) {
+    if (typeof value === "string" && HASH.test(value)) return value;
+    throw new UsageError(
+      'is no hash of a password; expected one as `openssl passwd -6` prints, or "*"',
+    );
+  },
+  refusal: (value) =>
+    value === NO_PASSWORD
+      ? undefined
+      : "has a hash, which every member would get and store; put it " +
+        "into a file in the secrets-dir of the nodes, and write {{secrets.NAME}}",
+};
+
+/** What a check of a user says of its login. */
+export interface WantedLogin {
+  readonly name: string;
+  readonly locked?: boolean | undefined;
+  readonly password_hash?: string | undefined;
+  readonly ssh_keys?: unknown;
+  readonly repair?: boolean | undefined;
+}
+
+/** The login of an account. */
+export interface Login {
+  /** Without the marks of a lock. It is empty if the account has never had a password. */
+  readonly hash: string;
+  readonly isPasswordLocked: boolean;
+  readonly hasExpired: boolean;
+  /** Whether sshd takes no key of the account, because of these two. */
+  readonly refusesKeys: boolean;
+}
+
+/** The text of /etc/passwd or a file like it. Rejects with `HostError`. */
+export async function readAccountFile(path: string, context: ProbeContext): Promise<string> {
+  return new TextDecoder().decode(await smallFile(path, context, ACCOUNTS_MAX_MIB));
+}
+
+/**
+ * Reads the login of a user; undefined if the check does not depend on it. Keys with `repair` do, where it
+ * can be known. Rejects with `HostError`.
+ */
+export async function findLogin(
+  wanted: WantedLogin,
+  context: ProbeContext,
+): Promise<Login | undefined> {
+  const isAsked = wanted.locked !== undefined || wanted.password_hash !== undefined;
+  const hasKeys = wanted.ssh_keys !== undefined && wanted.repair === true && !context.isConfined;
+  if (!isAsked && !hasKeys) return undefined;
+  const text = await readAccountFile("/etc/shadow", context).catch((error) => {
+    if (isAsked || !(error instanceof HostError)) throw error;
+    return "";
+  });
+  const line = text.split("\n").find((each) => each.startsWith(`${wanted.name}:`));
+  if (line === undefined) {
+    if (isAsked) throw new HostError(`user ${wanted.name} is not in /etc/shadow`);
+    return undefined;
+  }
+  const [, password = "", , , , , , expiry = ""] = line.split(":");
+  const hasExpired = /^\d+$/.test(expiry) &&
+    Number(expiry) * DAY_MS <= context.host.services.clock.wallMs();
+  const isPasswordLocked = password.startsWith("!");
+  const lacksPam = async () => (await context.host.inspect(WITHOUT_PAM, context)).code === 0;
+  const refusesKeys = hasKeys && (hasExpired || isPasswordLocked && await lacksPam());
+  return { hash: password.replace(/^!+/, ""), isPasswordLocked, hasExpired, refusesKeys };
+}
+
+/** How a login differs from the wanted one. */
+export function describeLogin(wanted: WantedLogin, login: Login): string[] {
+  const { locked, password_hash: hash = login.hash } = wanted;
+  const { hasExpired, isPasswordLocked } = login;
+  return [
+    locked === true && !hasExpired && "is not locked",
+    locked === true && hasExpired && !isPasswordLocked && "its password is not locked",
+    locked === false && (hasExpired || isPasswordLocked) && describeLock(login),
+    hash !== login.hash && "has another password",
+    findLockInTheWay(wanted, login),
+  ].filter((each) => typeof each === "string");
+}
+
+/** Describes a lock that keeps the wanted keys or password from working, if the check has no `locked`. */
+export function findLockInTheWay(wanted: WantedLogin, login: Login): string | undefined {
+  if (wanted.locked !== undefined) return undefined;
+  const hasPassword = (wanted.password_hash ?? NO_PASSWORD) !== NO_PASSWORD;
+  // A first password takes the place of the `!` that `useradd` writes.
+  const isLocked = login.isPasswordLocked &&
+    (login.hash !== "" || wanted.password_hash === undefined);
+  const blocks = login.hasExpired
+    ? hasPassword || login.refusesKeys
+    : isLocked && (hasPassword || login.refusesKeys);
+  if (!blocks) return undefined;
+  return `${
+    describeLock(login)
+  }, so it cannot log in; add "locked: false" to unlock it, or "locked: true"`;
+}
+
+function describeLock({ hasExpired }: Login): string {
+  return hasExpired ? "the account has expired" : "its password is locked";
+}

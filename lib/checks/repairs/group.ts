@@ -1,0 +1,120 @@
+/**
+ * The repair of `group`, with the tools of shadow-utils.
+ * @module
+ */
+import { quote } from "../../base/quote.ts";
+import type { FieldValue } from "../../model/check.ts";
+import type { Group } from "../../runtime/accounts.ts";
+import type { FieldValues } from "../check_type.ts";
+import { isObject } from "../json_values.ts";
+import {
+  lackAll,
+  leaving,
+  removal,
+  removalProblems,
+  requireLocal,
+  requireOther,
+  revokeFirst,
+} from "./accounts.ts";
+import type { Operation, RepairType } from "./repair.ts";
+import { ownIds, wording } from "./steps.ts";
+import {
+  ACCOUNT_ID,
+  ACCOUNT_NAME,
+  ACCOUNT_NAMES,
+  OWES_AFTER_CHANGE,
+  valueProblems,
+  wantedNames,
+  wantedText,
+} from "./wanted.ts";
+
+/** A group as its repair sees it. */
+export interface SeenGroup {
+  readonly group: Group | undefined;
+  /** The group ids of the daemon. */
+  readonly ownIds: readonly number[];
+  /** The wanted members that the host does not have. */
+  readonly unknownUsers: readonly string[];
+}
+
+/** The repair of `group`. */
+export const GROUP_REPAIR: RepairType<SeenGroup> = {
+  queue: "accounts",
+  ownFields: ["system"],
+  problems: (fields, given) => [
+    ...valueProblems(fields, {
+      name: ACCOUNT_NAME,
+      gid: ACCOUNT_ID,
+      members: {
+        expected: 'a list of names, or "consist-of" with one',
+        accepts: (value) => ACCOUNT_NAMES.accepts(exactMembers(value) ?? value),
+      },
+    }),
+    ...removalProblems(fields, given, ["gid", "members", "system"]),
+  ],
+  subject: ({ name }) => `group ${quote(String(name))}`,
+  owes: OWES_AFTER_CHANGE,
+  async look({ name, members }, context) {
+    const { accounts } = context.host;
+    const group = await accounts.group(String(name), context);
+    if (group !== undefined) await requireLocal("group", String(name), context);
+    const unknownUsers: string[] = [];
+    for (const user of wantedNames(exactMembers(members) ?? members)) {
+      if (await accounts.user(user, context) === undefined) unknownUsers.push(user);
+    }
+    return { group, ownIds: await ownIds("Gid", context), unknownUsers };
+  },
+  plan(fields, seen) {
+    const { group } = seen;
+    if (fields.absent === true) return { operations: group ? [removal("group", group, seen)] : [] };
+    return revokeFirst(planLeaving(fields, seen), () => planGroup(fields, seen));
+  },
+};
+
+function planGroup(fields: FieldValues, seen: SeenGroup): Operation[] {
+  const [name, gid, { group }] = [String(fields.name), wantedText(fields.gid), seen];
+  const operations: Operation[] = [];
+  if (group === undefined) {
+    operations.push({
+      kind: "run",
+      ...wording(
+        "create",
+        `${fields.system === true ? "system " : ""}group ${name}${gid ? ` (gid ${gid})` : ""}`,
+      ),
+      command: [
+        "groupadd",
+        ...fields.system === true ? ["-r"] : [],
+        ...gid ? ["-g", gid] : [],
+        "--",
+        name,
+      ],
+      provides: [{ kind: "group", name }],
+    });
+  } else if (gid !== undefined && gid !== String(group.id)) {
+    requireOther("group", { id: group.id, verb: "renumbers" }, seen);
+    const command = ["groupmod", "-g", gid, "--", name];
+    operations.push({ kind: "run", ...wording("change", `group ${name} (gid ${gid})`), command });
+  }
+  const exact = exactMembers(fields.members);
+  const [wanted, members] = [wantedNames(exact ?? fields.members), group?.members ?? []];
+  for (const user of wanted.filter((each) => !members.includes(each))) {
+    operations.push({
+      kind: "run",
+      ...wording("add", `${user} to group ${name}`),
+      command: ["gpasswd", "-a", user, "--", name],
+      lacks: lackAll("user", seen.unknownUsers.filter((each) => each === user)),
+    });
+  }
+  return operations;
+}
+
+function planLeaving({ name, members }: FieldValues, { group }: SeenGroup): Operation[] {
+  const exact = exactMembers(members);
+  if (exact === undefined || group === undefined) return [];
+  return group.members.filter((user) => !wantedNames(exact).includes(user))
+    .map((user) => leaving(user, String(name)));
+}
+
+function exactMembers(members: FieldValue | undefined): FieldValue | undefined {
+  return members !== undefined && isObject(members) ? members["consist-of"] : undefined;
+}

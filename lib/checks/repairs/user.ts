@@ -1,0 +1,387 @@
+/**
+ * The repair of `user`, with the tools of shadow-utils. What takes access away comes first.
+ * @module
+ */
+import { quote } from "../../base/quote.ts";
+import { parseUsers, type User } from "../../runtime/accounts.ts";
+import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
+import type { FieldProblem, FieldValues, ProbeContext } from "../check_type.ts";
+import { withShortReason } from "../outcomes.ts";
+import { compareKeys, type KeyDifference, SSH_KEYS } from "../probes/authorized_keys.ts";
+import {
+  findLockInTheWay,
+  findLogin,
+  type Login,
+  NO_PASSWORD,
+  readAccountFile,
+  type WantedLogin,
+} from "../probes/logins.ts";
+import { runScript } from "../probes/programs.ts";
+import { groupsOf, lacksHome, NO_HOME } from "../probes/users.ts";
+import {
+  lackAll,
+  leaving,
+  refuseRemote,
+  removalProblems,
+  requireLocal,
+  requireOther,
+  revokeFirst,
+} from "./accounts.ts";
+import { findPlace } from "./places.ts";
+import { type Operation, type Provision, RepairRefusal, type RepairType } from "./repair.ts";
+import { makeHome, planKeys } from "./ssh_keys.ts";
+import { ownIds, wording } from "./steps.ts";
+import { planLock, planPassword, planRemoval, planUnlock, type SeenRemoval } from "./user_login.ts";
+import {
+  ACCOUNT_ID,
+  ACCOUNT_NAME,
+  ACCOUNT_NAMES,
+  OWES_AFTER_CHANGE,
+  textRule,
+  valueProblems,
+  wantedNames,
+  wantedText,
+} from "./wanted.ts";
+
+const ABSOLUTE_PATH = textRule('one absolute path without ":"', /^\/[^\p{Cc}:]*$/u);
+const NO_LOGIN_SHELL = /\/(?:nologin|false)$/;
+/** `UID_MIN` of the common distributions. */
+const FIRST_PERSON_ID = 1000;
+
+/** The attributes that `useradd` and `usermod` set with the same option. */
+const OPTIONS = { uid: "-u", gid: "-g", group: "-g", home: "-d", shell: "-s" } as const;
+const ATTRIBUTES = Object.keys(OPTIONS) as (keyof typeof OPTIONS)[];
+
+const NEW_LOGIN: Login = {
+  hash: NO_PASSWORD,
+  isPasswordLocked: false,
+  hasExpired: false,
+  refusesKeys: false,
+};
+
+/** Arguments: the name of a new user, and its home. Only `useradd` knows which id it will give. */
+const NOTE_OWNERS = {
+  name: "note-owners",
+  text: `${TOOL_ENVIRONMENT}
+id=$(id -u -- "$1") || exit
+find /home/ "\${2%/*}/" -mindepth 1 -maxdepth 1 -type d -user "$id" 2>/dev/null | sort -u | head -n 5 |
+  while IFS= read -r each; do
+    [ "$each" -ef "$2" ] || printf 'note: its new id %s also owns %s\\n' "$id" "$each"
+  done
+owner=$(stat -L -c '%u %U' -- "$2" 2>/dev/null) || exit 0
+case \${owner% *} in 0 | "$id") ;; *) printf 'note: its home %s belongs to %s (%s)\\n' "$2" "\${owner#* }" "\${owner% *}" ;; esac`,
+};
+
+/** A user as its repair sees it. */
+export interface SeenUser extends SeenRemoval {
+  readonly user: User | undefined;
+  /** The home directory that it will have. */
+  readonly home: string;
+  /** Whether that is missing, and the check names it. */
+  readonly lacksHome?: boolean;
+  /** For a new user: the id that owns its home, if no account has it. */
+  readonly formerId?: number | undefined;
+  /** The name of its present primary group. */
+  readonly primary?: string | undefined;
+  /** The groups that it would be in without `groups`, the primary one first. */
+  readonly groups: readonly string[];
+  /** Of its own name and the wanted ones, the groups that the host has. */
+  readonly knownGroups: readonly string[];
+  /** The local groups that it must leave. */
+  readonly otherGroups?: readonly string[];
+  /** Absent without `ssh_keys`. */
+  readonly keys?: KeyDifference | undefined;
+  readonly login?: Login | undefined;
+  /** Why the repair can only take access away. */
+  readonly obstacle?: string | undefined;
+}
+
+/** The repair of `user`. */
+export const USER_REPAIR: RepairType<SeenUser> = {
+  queue: "accounts",
+  ownFields: ["system", "create_home", "end_processes"],
+  problems: (fields, given) => [
+    ...valueProblems(fields, {
+      name: ACCOUNT_NAME,
+      uid: ACCOUNT_ID,
+      gid: ACCOUNT_ID,
+      group: ACCOUNT_NAME,
+      groups: ACCOUNT_NAMES,
+      home: ABSOLUTE_PATH,
+      shell: ABSOLUTE_PATH,
+    }),
+    ...listContradictions(fields, given),
+    ...removalProblems(fields, given, [
+      ...ATTRIBUTES,
+      "groups",
+      "ssh_keys",
+      "locked",
+      "password_hash",
+      "system",
+    ]),
+  ],
+  subject: ({ name }) => `user ${quote(String(name))}`,
+  owes: OWES_AFTER_CHANGE,
+  look: lookAtUser,
+  plan(fields, seen) {
+    const { user } = seen;
+    if (fields.absent === true) {
+      return { operations: user ? planRemoval(user, seen, fields.end_processes === true) : [] };
+    }
+    return revokeFirst(user ? planRevoking(fields, user, seen) : [], () => planRest(fields, seen));
+  },
+  explain(result, written) {
+    const { outcome } = result;
+    const notes = written.match(/(?<=^note: )its (?:new id|home) .*/gm);
+    if (notes === null || outcome.status === "pass") return result;
+    const reason = [outcome.reason, ...notes].join("; ");
+    return { ...result, outcome: withShortReason({ ...outcome, reason }) };
+  },
+};
+
+function listContradictions(fields: FieldValues, given: ReadonlySet<string>): FieldProblem[] {
+  const rows = [
+    [
+      "only_these_keys",
+      fields.only_these_keys === true && !given.has("ssh_keys"),
+      'needs "ssh_keys" with at least one key',
+    ],
+    ["gid", given.has("gid") && given.has("group"), 'cannot be given with "group" and "repair"'],
+    [
+      "end_processes",
+      fields.end_processes === true && !given.has("absent"),
+      'has no effect without "absent"',
+    ],
+  ] as const;
+  return rows.flatMap(([field, isWrong, message]) => isWrong ? { field, message } : []);
+}
+
+function readLogin(fields: FieldValues): WantedLogin {
+  return { ...fields, name: String(fields.name) };
+}
+
+async function lookAtUser(fields: FieldValues, context: ProbeContext): Promise<SeenUser> {
+  const name = String(fields.name);
+  const user = await context.host.accounts.user(name, context);
+  if (user !== undefined) await requireLocal("user", name, context);
+  const common = { user, ownIds: await ownIds("Uid", context) };
+  if (fields.absent === true) {
+    const busy = user && await lookAtProcesses(user, context);
+    return { ...common, ...busy, home: "", groups: [], knownGroups: [] };
+  }
+  const home = wantedText(fields.home) ?? user?.home ?? await defaultHome(name, context);
+  const groups = await lookAtGroups(fields, user, context);
+  let { obstacle } = groups;
+  const isMissing = "home" in fields && fields.create_home !== false &&
+    await lacksHome(home, context);
+  // useradd fills the home directory, and usermod gives its files the new ids.
+  const changed = listChanged(fields, { user, ...groups });
+  if (!user || isMissing || changed.some((field) => ["uid", "gid", "group"].includes(field))) {
+    await findPlace(home, context, { follow: true }).catch((error) => {
+      if (!(error instanceof RepairRefusal)) throw error;
+      obstacle ??= error.message;
+    });
+  }
+  const wanted = fields.ssh_keys &&
+    { keys: SSH_KEYS.read(fields.ssh_keys), only: fields.only_these_keys === true };
+  if (wanted && fields.create_home === false && await lacksHome(home, context)) {
+    obstacle ??= `the keys need the home ${home}, which "create_home: false" does not make`;
+  }
+  return {
+    ...common,
+    ...groups,
+    home,
+    obstacle,
+    lacksHome: isMissing,
+    formerId: user || "uid" in fields ? undefined : await findFormerId(home, fields, context),
+    keys: wanted ? await compareKeys({ ...user, home }, wanted, context) : undefined,
+    login: user && await findLogin(readLogin(fields), context),
+  };
+}
+
+async function lookAtProcesses({ name, id }: User, context: ProbeContext) {
+  const { processes } = await context.host.processes(context);
+  const passwd = await readAccountFile("/etc/passwd", {
+    ...context,
+    host: context.wholeHost ?? context.host,
+  });
+  return {
+    processes: processes.filter(({ userId, inContainer }) => userId === id && !inContainer)
+      .map(({ name, pid }) => `${name} ${pid}`),
+    namesake: parseUsers(passwd).find((other) => other.id === id && other.name !== name)?.name,
+  };
+}
+
+async function lookAtGroups(fields: FieldValues, user: User | undefined, context: ProbeContext) {
+  const [name, { accounts }] = [String(fields.name), context.host];
+  const [primary, ...listed] = user ? await groupsOf(user, context) : [];
+  const first = wantedText(fields.group) ??
+    ("gid" in fields
+      ? (await accounts.group(Number(fields.gid), context))?.name ?? ""
+      : primary ?? name);
+  // A primary group may list its user too, who then stays in it.
+  if (primary && (await accounts.group(primary, context))?.members.includes(name)) {
+    listed.push(primary);
+  }
+  const [groups, wanted] = [[...new Set([first, ...listed])], wantedNames(fields.groups)];
+  const missing = wanted.filter((group) => !groups.includes(group));
+  const others = fields.only_these_groups === true
+    ? groups.slice(1).filter((group) => !wanted.includes(group))
+    : [];
+  const [knownGroups, otherGroups]: [string[], string[]] = [[], []];
+  let obstacle: string | undefined;
+  for (const group of new Set([name, first, ...missing, ...others].filter(Boolean))) {
+    if (await accounts.group(group, context) === undefined) continue;
+    knownGroups.push(group);
+    if (!missing.includes(group) && !others.includes(group)) continue;
+    const refusal = await refuseRemote("group", group, context);
+    obstacle ??= refusal;
+    if (refusal === undefined && others.includes(group)) otherGroups.push(group);
+  }
+  return { primary, groups, knownGroups, otherGroups, obstacle };
+}
+
+/** A user that was removed and is created again gets back the id of the home that it has left. */
+async function findFormerId(
+  home: string,
+  fields: FieldValues,
+  context: ProbeContext,
+): Promise<number | undefined> {
+  const id = (await context.host.fileStatus(home, context))?.userId;
+  const isOwn = home.endsWith(`/${fields.name}`);
+  if (id === undefined || !isOwn || id < FIRST_PERSON_ID !== (fields.system === true)) {
+    return undefined;
+  }
+  return await context.host.accounts.user(id, context) ? undefined : id;
+}
+
+async function defaultHome(name: string, context: ProbeContext): Promise<string> {
+  const { stdout } = await runScript(`${TOOL_ENVIRONMENT}; useradd -D`, [], context);
+  return `${/^HOME=(.*)/m.exec(stdout)?.[1] ?? "/home"}/${name}`;
+}
+
+function listChanged(
+  fields: FieldValues,
+  { user, primary }: Pick<SeenUser, "user" | "primary">,
+): (keyof typeof OPTIONS)[] {
+  const found = user &&
+    { uid: user.id, gid: user.groupId, group: primary, home: user.home, shell: user.shell };
+  return ATTRIBUTES
+    .filter((field) => field in fields && String(fields[field]) !== wantedText(found?.[field]));
+}
+
+function takesShell(fields: FieldValues, user: User | undefined): boolean {
+  return user !== undefined && fields.shell !== user.shell &&
+    NO_LOGIN_SHELL.test(`${fields.shell}`);
+}
+
+/** Each of these steps works also while the user has processes. */
+function planRevoking(fields: FieldValues, user: User, seen: SeenUser): Operation[] {
+  const [{ name }, { login, keys, home, otherGroups = [] }] = [user, seen];
+  const shell: Operation = {
+    kind: "run",
+    ...wording("change", `user ${name} (shell ${fields.shell})`),
+    command: ["usermod", "-s", String(fields.shell), "--", name],
+  };
+  return [
+    ...login && fields.locked === true ? planLock(user, login, seen) : [],
+    ...login ? planPassword(readLogin(fields), login) : [],
+    ...takesShell(fields, user) ? [shell] : [],
+    ...otherGroups.map((group) => leaving(name, group)),
+    // One write replaces the keys, so the user is never without any.
+    ...keys?.unwanted.length ? planKeys({ name, home }, keys) : [],
+  ];
+}
+
+function planRest(fields: FieldValues, seen: SeenUser): Operation[] {
+  const [wanted, { user, home, keys, login, obstacle }] = [readLogin(fields), seen];
+  if (obstacle !== undefined) throw new RepairRefusal(obstacle);
+  if (keys && home === NO_HOME) throw new RepairRefusal(`the home ${home} cannot hold keys`);
+  if (keys?.badHome) throw new RepairRefusal(`${keys.badHome}; a repair does not change that`);
+  const lock = login && findLockInTheWay(wanted, login);
+  if (lock) throw new RepairRefusal(lock);
+  const owner = { name: wanted.name, home };
+  return [
+    ...planAccount(fields, seen),
+    ...user ? [] : planPassword(wanted, NEW_LOGIN),
+    ...user && seen.lacksHome
+      ? [{ ...makeHome(owner), ...wording("create", `the home ${home}`) }]
+      : [],
+    ...keys && !(user && keys.unwanted.length) ? planKeys(owner, keys) : [],
+    ...login && wanted.locked === false ? planUnlock(wanted, login) : [],
+  ];
+}
+
+function planAccount(fields: FieldValues, seen: SeenUser): Operation[] {
+  const [name, { user, knownGroups }] = [String(fields.name), seen];
+  const changed = listChanged(fields, seen)
+    .filter((field) => field !== "shell" || !takesShell(fields, user));
+  const groups = wantedNames(fields.groups).filter((group) => !seen.groups.includes(group));
+  // useradd makes the group of the user's own name.
+  const makesGroup = !user && !("gid" in fields) && (fields.group ?? name) === name &&
+    !knownGroups.includes(name);
+  const set = changed.filter((field) => field !== "group" || !makesGroup);
+  const options = [
+    ...set.flatMap((field) => [OPTIONS[field], String(fields[field])]),
+    ...groups.length === 0 ? [] : [...user ? ["-a"] : [], "-G", groups.join()],
+  ];
+  const attributes = [
+    ...changed.map((field) => `${field} ${fields[field]}`),
+    ...user && changed.includes("uid") ? [`files outside its home keep the id ${user.id}`] : [],
+    ...groups.map((group) => `in group ${group}`),
+  ];
+  const needed = [...set.includes("group") ? [String(fields.group)] : [], ...groups];
+  const lacks = lackAll("group", needed.filter((group) => !knownGroups.includes(group)));
+  if (user === undefined) {
+    return planCreation(fields, seen, { options, attributes, lacks, makesGroup });
+  }
+  if (changed.includes("uid")) requireOther("user", { id: user.id, verb: "renumbers" }, seen);
+  if (options.length === 0) return [];
+  const words = wording("change", `user ${name} (${attributes.join(", ")})`);
+  return [{ kind: "run", ...words, command: ["usermod", ...options, "--", name], lacks }];
+}
+
+function planCreation(
+  fields: FieldValues,
+  { home, formerId }: SeenUser,
+  account: {
+    readonly options: readonly string[];
+    readonly attributes: readonly string[];
+    readonly lacks: NonNullable<Operation["lacks"]>;
+    readonly makesGroup: boolean;
+  },
+): Operation[] {
+  const [name, { options, lacks, makesGroup }] = [String(fields.name), account];
+  const [isSystem, isLocked] = [fields.system === true, fields.locked === true];
+  const hasHome = home !== NO_HOME && fields.create_home !== false;
+  const command = [
+    "useradd",
+    hasHome ? "-m" : "-M",
+    ...isSystem ? ["-r"] : [],
+    ...isLocked ? ["-p", `!${NO_PASSWORD}`, "-e", "1"] : ["-p", NO_PASSWORD],
+    ...makesGroup ? ["-U"] : options.includes("-g") ? [] : ["-g", name],
+    ...formerId === undefined ? [] : ["-u", String(formerId)],
+    ...options,
+    "--",
+    name,
+  ];
+  const attributes = [
+    ...formerId === undefined ? [] : [`uid ${formerId}, which owns its home`],
+    ...account.attributes,
+    ...isLocked ? ["locked"] : [],
+  ];
+  const object = `${isSystem ? "system " : ""}user ${name}` +
+    (attributes.length > 0 ? ` (${attributes.join(", ")})` : "");
+  const provides: Provision[] = [{ kind: "user", name }];
+  if (hasHome) provides.push({ kind: "tree", name: home });
+  if (makesGroup) provides.push({ kind: "group", name });
+  return [
+    { kind: "run", words: wording("create", object).words, command, lacks, provides },
+    {
+      kind: "run",
+      done: wording("create", object).done,
+      script: NOTE_OWNERS,
+      command: [name, home],
+    },
+  ];
+}

@@ -1,0 +1,106 @@
+/**
+ * The operations of the repair of `user` that lock it, set its password, and end it.
+ * @module
+ */
+import type { User } from "../../runtime/accounts.ts";
+import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
+import { type Login, NO_PASSWORD, type WantedLogin } from "../probes/logins.ts";
+import { type OwnIds, removal, requireOther } from "./accounts.ts";
+import { type Operation, RepairRefusal } from "./repair.ts";
+import { wording } from "./steps.ts";
+
+/** The words of a step name this many processes. */
+const NAMED_MAX = 5;
+
+/**
+ * Arguments: the name and the id of a user. The processes of a container may have the same id, and stay.
+ * systemd would start the user's own manager again.
+ */
+const END_PROCESSES = {
+  name: "end-processes",
+  text: `${TOOL_ENVIRONMENT}
+list() {
+  for file in $(grep -ls "^Uid:[[:space:]]*$1[[:space:]]" /proc/[0-9]*/status); do
+    each=\${file%/status}
+    if [ -e "$each/root" ] && [ "$each/ns/pid" -ef /proc/self/ns/pid ]; then echo "\${each#/proc/}"; fi
+  done
+}
+timeout 10 loginctl terminate-user -- "$1" 2>/dev/null
+for signal in TERM 0 0 0 0 KILL KILL KILL; do
+  left=$(list "$2")
+  [ -n "$left" ] || exit 0
+  kill -s $signal $left 2>/dev/null
+  sleep 1
+done`,
+};
+
+/** What the removal of a user depends on. */
+export interface SeenRemoval extends OwnIds {
+  /** Its processes, each as a name and a pid. */
+  readonly processes?: readonly string[];
+  /** Another user with the same id. */
+  readonly namesake?: string | undefined;
+}
+
+/** `userdel` refuses while a process of the user runs. An expired account has neither a login nor sudo. */
+export function planRemoval(user: User, seen: SeenRemoval, endsProcesses: boolean): Operation[] {
+  const [{ name, id }, { processes = [], namesake }] = [user, seen];
+  const remove = removal("user", user, seen);
+  const shut = wording("shut", `the account ${name}`);
+  const first = {
+    kind: "run",
+    words: shut.words,
+    command: ["usermod", "-e", "1", "--", name],
+  } as const;
+  if (processes.length === 0) return [first, remove];
+  const more = processes.length > NAMED_MAX ? ` and ${processes.length - NAMED_MAX} more` : "";
+  const named = processes.slice(0, NAMED_MAX).join(", ") + more;
+  if (!endsProcesses || namesake !== undefined) {
+    const hint = endsProcesses
+      ? `they may be those of ${namesake}`
+      : "end_processes would end them";
+    const words = `${remove.words} (which fails while these run: ${named}; ${hint})`;
+    return [{ ...first, ...shut }, { ...remove, words }];
+  }
+  const end = wording("end", `its processes (${named})`);
+  const command = [name, String(id)];
+  return [{ ...first, ...shut }, { kind: "run", ...end, script: END_PROCESSES, command }, remove];
+}
+
+/** Locks an account, unless it is locked. Raises `RepairRefusal` for root and the daemon's user. */
+export function planLock({ name, id }: User, login: Login, seen: OwnIds): Operation[] {
+  if (login.hasExpired && login.isPasswordLocked) return [];
+  if (id === 0) {
+    throw new RepairRefusal(
+      'a repair never locks root; password_hash: "*" takes only its password',
+    );
+  }
+  requireOther("user", { id, verb: "locks" }, seen);
+  const command = ["usermod", "-L", "-e", "1", "--", name];
+  return [{ kind: "run", ...wording("lock", `the account ${name}`), command }];
+}
+
+/** Sets the wanted password. A lock stays, other than the `!` of an account that has never had a password. */
+export function planPassword(wanted: WantedLogin, login: Login): Operation[] {
+  const { name, password_hash: hash = login.hash, locked } = wanted;
+  if (hash === login.hash) return [];
+  const isLocked = locked === true || login.isPasswordLocked && login.hash !== "";
+  const words = wording(hash === NO_PASSWORD ? "remove" : "set", `the password of ${name}`);
+  return [{ ...setPassword(name, `${isLocked ? "!" : ""}${hash}`), ...words }];
+}
+
+/** Unlocks an account, unless it is open. It never leaves an empty password, which would let anybody in. */
+export function planUnlock({ name, password_hash: hash }: WantedLogin, login: Login): Operation[] {
+  const steps: Operation[] = [
+    ...login.isPasswordLocked ? [setPassword(name, hash ?? (login.hash || NO_PASSWORD))] : [],
+    ...login.hasExpired
+      ? [{ kind: "run", command: ["usermod", "-e", "", "--", name] } as const]
+      : [],
+  ];
+  const last = steps.pop();
+  return last ? [...steps, { ...last, ...wording("unlock", `the account ${name}`) }] : [];
+}
+
+function setPassword(name: string, hash: string): Operation {
+  return { kind: "run", command: ["chpasswd", "-e"], input: `${name}:${hash}` };
+}
