@@ -67,6 +67,8 @@ import { openPieceFiles } from "./lib/deno/storage/piece_files.ts";
 import { PIECE_DIRECTORY } from "./lib/runtime/folders.ts";
 import { READ_FILES, WRITE_FILES, WRITE_FOLDER } from "./lib/base/called_program.ts";
 import { ownCommand } from "./lib/deno/startup/own_program.ts";
+import { openSecretStore } from "./lib/deno/storage/secret_store.ts";
+import { SECRET_STORE_DIRECTORY } from "./lib/runtime/secret_store.ts";
 
 /** How the program says why it ends. */
 interface FailOptions {
@@ -200,6 +202,10 @@ function runtimeOf(
     checkVariables: readVariables(settings.checkVariables),
     secretDirectories: secrets,
     readSecrets: secretsReader(secrets),
+    secretStore: ({ name }) =>
+      root === undefined
+        ? undefined
+        : openSecretStore(join(nodeDirectory({ root, name }), SECRET_STORE_DIRECTORY)),
     hostname: Deno.hostname(),
     cores: navigator.hardwareConcurrency,
     openFilesMax,

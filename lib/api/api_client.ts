@@ -15,6 +15,7 @@ import type { BatchInfo, MemberInfo } from "../status/read_model.ts";
 import type { ScheduleInfo } from "../status/schedule_model.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
 import type { LastReply, Reply, ReplyOf, Request } from "./protocol.ts";
+import type { SecretInfo } from "../status/secret_model.ts";
 
 /** Sends a request and returns all its replies. Raises an `error` reply, and if the last is missing. */
 export type RequestSender = (request: Request) => Promise<readonly Reply[]>;
@@ -47,6 +48,11 @@ export class ApiClient {
   /** The silences that have not ended, in the order of their ends. */
   async silences(): Promise<SilenceInfo[]> {
     return silencesIn(await this.replies({ type: "silences", allKinds: true }));
+  }
+
+  /** All secrets in the order of their names; or the one with a name, also if it is removed. */
+  async secrets(name?: string): Promise<SecretInfo[]> {
+    return ofType(await this.replies({ type: "secrets", name }), "secret").map((it) => it.secret);
   }
 
   /** The status of the members of a target; by default, of all. */
@@ -99,7 +105,7 @@ export class ApiClient {
 /** The status in the replies to the request `status`. */
 export function statusIn(replies: readonly Reply[]): FleetStatus {
   const pages = ofType(replies, "status");
-  const { collectors = [], unjoinedPeers } = pages[0] ?? {};
+  const { collectors = [], unjoinedPeers, secretGaps } = pages[0] ?? {};
   const silences = silencesIn(replies);
   const counts = pages.flatMap(({ passing }) => passing ?? []);
   const sum = (name: keyof PassingMembers) => counts.reduce((sum, each) => sum + each[name], 0);
@@ -109,6 +115,7 @@ export function statusIn(replies: readonly Reply[]): FleetStatus {
     schedules: schedulesIn(replies),
     collectors,
     ...(unjoinedPeers && { unjoinedPeers }),
+    ...(secretGaps && { secretGaps }),
     ...(silences.length > 0 && { silences }),
     ...(counts.length > 0 && { passing }),
   };

@@ -81,6 +81,7 @@ import type {
 import { RECEIVER_KINDS, type ReceiverKind } from "../status/receiver_model.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
 import type { Same } from "../model/same.ts";
+import { SECRET_STATES, type SecretInfo, type SecretMember } from "../status/secret_model.ts";
 
 /** The name of a member or of the daemon's own node. */
 export const NODE_NAME: Codec<string> = text({ min: 1, max: NAME_MAX_BYTES });
@@ -335,6 +336,25 @@ export const RECEIPT = record<MemberReceipt>({
   node: ENTRY_NAME,
   state: oneOf(["held", "replaced", "refused", "unreached", "too_old"]),
   reason: optional(text({ max: REASON_MAX_BYTES })),
+});
+
+/** A secret, and what the members have of it. */
+export const SECRET_INFO = record<SecretInfo>({
+  name: ENTRY_NAME,
+  version: count(),
+  target: optional(TARGET),
+  fleetFile: optional(FREE_TEXT),
+  origin: ENTRY_NAME,
+  isSigned: boolean,
+  signer: optional(FREE_TEXT),
+  author: optional(AUTHOR),
+  members: list(record<SecretMember>({
+    node: ENTRY_NAME,
+    state: oneOf(SECRET_STATES),
+    version: optional(count()),
+    reason: optional(text({ max: REASON_MAX_BYTES })),
+    untilMs: optional(count(8.64e15)),
+  })),
 });
 
 /** Why a daemon cannot answer a request; stable, for programs. */

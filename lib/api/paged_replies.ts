@@ -27,7 +27,7 @@ export function memberPages(members: Members, peers: MembershipPeers): ReplyOf<"
 
 /** The members of a status in at least one page. */
 export function statusPages(
-  { members, collectors, unjoinedPeers, passing }: FleetStatus,
+  { members, collectors, unjoinedPeers, passing, secretGaps = [] }: FleetStatus,
 ): ReplyOf<"status">[] {
   const all: MemberStatus[][] = [[]];
   let checks = 0;
@@ -45,6 +45,7 @@ export function statusPages(
     collectors,
     unjoinedPeers,
     ...(passing && page === 0 && { passing }),
+    ...(secretGaps.length > 0 && page === 0 && { secretGaps }),
   }));
 }
 

@@ -40,6 +40,7 @@ import { silenceWarnings } from "../silences/batch_warnings.ts";
 import type { Steering } from "./steering.ts";
 import type { StoredInputs } from "./stored_inputs.ts";
 import { type ContentService, withContents } from "./content_requests.ts";
+import { putSecret, type SecretService } from "./secret_requests.ts";
 
 /** A link that logs in to the daemon's page once. */
 export type LoginLink = Omit<ReplyOf<"login_link">, "type">;
@@ -78,6 +79,7 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
   readonly files: FetchService;
   readonly contents?: ContentService;
   readonly replacedFiles: (query: HistoryQuery, signal: AbortSignal) => Promise<GatheredFiles>;
+  readonly secrets: SecretService;
 }
 
 /** Answers one type of request: with its only reply or a list of all, or reply by reply. */
@@ -154,7 +156,9 @@ export class RequestHandler implements ClientService {
     status: async ({ allKinds, target, brief, name }) => {
       const { fleet } = this.#options;
       const silences = this.#silences(allKinds);
-      const status = await fleet.detailed(await fleet.status(target));
+      const gaps = this.#options.secrets.survey.findGaps(target);
+      const found = await fleet.detailed(await fleet.status(target));
+      const status = { ...found, secretGaps: await gaps };
       return [
         ...silences,
         ...this.#scheduleReplies(status.schedules),
@@ -192,6 +196,15 @@ export class RequestHandler implements ClientService {
     put_entry: (request, signal, caller) =>
       putEntry(request, this.#options.entries, signal, caller),
     compare_hidden: (request, signal) => this.#comparisons.compare(request, signal),
+    secrets: async ({ name }) => {
+      await this.#options.entries.replication.sync();
+      const secrets = await this.#options.secrets.survey.list(name);
+      return [...secrets.map((secret) => ({ type: "secret" as const, secret })), SETTLED];
+    },
+    put_secret: (request, signal, caller) => putSecret(request, this.#options, signal, caller),
+    compare_secret: async ({ comparison }) => (
+      { type: "secret_compared", isSame: await this.#options.secrets.survey.compare(comparison) }
+    ),
     tokens: () => ({ type: "tokens", tokens: this.#options.tokens.list() }),
     identity: (_request, _signal, { token, role }) => {
       const { members, peers } = this.#options;

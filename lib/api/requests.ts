@@ -49,11 +49,13 @@ import {
   ROLE,
   ROLLOUT,
   SCHEDULE_INFO,
+  SECRET_INFO,
   SILENCE_INFO,
   TOKEN_INFO,
 } from "./message_parts.ts";
 import { MEMBER_PULL, PIECE_BYTES, PIECE_RECORD } from "../model/content.ts";
 import { REPLACED_FILE } from "../model/replaced_file.ts";
+import { SALTED_VALUE, SIGNED_COMPARISON } from "../secrets/entry.ts";
 
 /** Names in `entriesOf`: more than a cluster has schedules. */
 export const ENTRY_NAMES_MAX = 256;
@@ -380,6 +382,43 @@ export const REQUESTS = {
     fields: { "0.4.0": { schedule: ENTRY_NAME, checks: list(CHECK, CHECKS_MAX) } },
     last: "hidden_differences",
   }),
+  /** Lists the secrets, after it has asked the members which versions they have. */
+  secrets: request({
+    role: "view",
+    fields: {
+      "0.6.0": {
+        /** Only this one, also if it is removed. */
+        name: optional(ENTRY_NAME),
+      },
+    },
+    replies: ["secret"],
+    last: "settled",
+  }),
+  /** Writes the next version of a secret, and gives its value to the members of its target. */
+  put_secret: request({
+    role: "admin",
+    fields: {
+      "0.6.0": {
+        /** Of the map `secrets`. Its value is an array of the target, the commitment and the fleet file. */
+        entry: ENTRY,
+        /** An array of the salt and the text. The commitment is the HMAC-SHA-256 of the text by the salt. */
+        value: SALTED_VALUE,
+      },
+    },
+    last: "secret",
+    changes: ({ entry }) => `${entry.collection}/${entry.key}`,
+  }),
+  /** Asks a member that has a secret whether its value is the client's. */
+  compare_secret: request({
+    role: "admin",
+    fields: {
+      "0.6.0": {
+        /** An array of its content and its signature. The content has the name, a new salt and a commitment. */
+        comparison: SIGNED_COMPARISON,
+      },
+    },
+    last: "secret_compared",
+  }),
   /** Lists the named tokens. */
   tokens: request({ role: "admin", fields: { "0.2.0": {} }, last: "tokens" }),
   /** Asks for a link that logs in to the daemon's page, with the role of the client's token. */
@@ -471,6 +510,8 @@ export const REPLIES = {
     unjoinedPeers: optional(list(FREE_TEXT)),
     /** With `brief`: the members that are only counted, and their checks. The pages add up. */
     passing: optional(PASSING_MEMBERS),
+    /** On the first page: a line for the members that lack a secret for the same reason. */
+    secretGaps: optional(list(FREE_TEXT)),
   },
   /** The state of one schedule on a member. */
   run: { run: RUN_STATE },
@@ -542,6 +583,13 @@ export const REPLIES = {
   hidden_differences: {
     /** The hidden fields that differ, each an array of the names of its check and of itself. */
     fields: list(FIELD_NAME),
+  },
+  /** One secret, without its value. */
+  secret: { secret: SECRET_INFO },
+  /** The result of `compare_secret`. */
+  secret_compared: {
+    /** Absent if no member has compared the value. */
+    isSame: optional(boolean),
   },
   /** The tokens that are not revoked, in the order of their names. */
   tokens: { tokens: list(TOKEN_INFO) },

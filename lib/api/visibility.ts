@@ -65,7 +65,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   "members reply": { parts: { members: "MemberInfo" } },
   "schedule reply": { parts: { schedule: "ScheduleInfo" } },
   "status reply": {
-    open: "collectors unjoinedPeers",
+    open: "collectors unjoinedPeers secretGaps",
     parts: { members: "MemberStatus", passing: "PassingMembers" },
   },
   "run reply": { parts: { run: "RunState" } },
@@ -76,6 +76,8 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   "entry reply": { open: "node mayOverrule hidden token", admin: { entry: "definition" } },
   "entry_put reply": { parts: { receipts: "Receipt" } },
   "hidden_differences reply": { parts: { fields: "FieldName" } },
+  "secret reply": { parts: { secret: "Secret" } },
+  "secret_compared reply": { admin: { isSame: "all" } },
   "tokens reply": { admin: { tokens: "all" } },
   "login_link reply": { open: "url expiresAtMs" },
   "identity reply": { open: "sessions token role" },
@@ -193,6 +195,11 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   Stage: { open: "nodes", parts: { checks: "ScheduledCheck" } },
   FieldName: { open: "check name" },
   Receipt: { open: "node state reason" },
+  Secret: {
+    open: "name version fleetFile origin isSigned signer",
+    parts: { target: "Target", author: "Author", members: "SecretMember" },
+  },
+  SecretMember: { open: "node state version reason untilMs" },
   Silence: {
     open: "id nodes schedule check createdAtMs endsAtMs author comment kind hold target " +
       "startsAtMs matched nextAtMs untilMs",

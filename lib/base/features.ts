@@ -108,6 +108,8 @@ const FEATURES = {
   member_values: { since: "0.6.0" },
   /** Keeps the files that it replaces, and shows the changed lines in a dry run with `-diff`. */
   file_differences: { since: "0.6.0" },
+  /** Holds the secrets of `gcheck secret set`. An older member answers their calls as `unsupported`. */
+  secrets: { since: "0.6.0", isAssumed: true },
 } as const satisfies Record<string, FeatureRow>;
 
 /** The name of a feature that not every release has. */

@@ -55,6 +55,7 @@ const CODE: Readonly<Record<string, Run>> = {
   "join-token": async (context) => (await import("./commands/members/setup.ts")).joinToken(context),
   join: async (context) => (await import("./commands/members/setup.ts")).join(context),
   leave: async (context) => (await import("./commands/members/leave.ts")).leave(context),
+  secret: async (context) => (await import("./commands/secrets/secret.ts")).secret(context),
   token: async (context) => (await import("./commands/token.ts")).token(context),
   keys: async (context) => (await import("./commands/keys.ts")).keys(context),
   keygen: async (context) => (await import("./commands/keygen.ts")).keygen(context),

@@ -1,5 +1,5 @@
 /**
- * Reads `fleet.yaml`: schedules by name, whose keys are the flags of `schedule add`.
+ * Reads `fleet.yaml`: schedules by name, whose keys are the flags of `schedule add`, and secrets.
  * @module
  */
 import { UsageError } from "../base/errors.ts";
@@ -15,6 +15,9 @@ import { nameProblem } from "../model/schedule_codec.ts";
 import { CLIENT_FLAGS, type ClientSettings } from "./client_flags.ts";
 import { checkScheduleFlags, SCHEDULE_FLAGS } from "./definitions/schedules.ts";
 import { failureCount, rolloutOptions } from "./flag_values.ts";
+import { mustCompile, type Target } from "../model/target.ts";
+import { isSecretName, SECRET_NAME_RULE, SECRETS_MAX } from "../secrets/entry.ts";
+import { FILE } from "../config/value_kinds.ts";
 
 /** One schedule of the file. */
 export interface ListedSchedule {
@@ -23,6 +26,25 @@ export interface ListedSchedule {
   readonly place: string;
   /** What its keys would set as flags. */
   readonly settings: Partial<ClientSettings>;
+}
+
+/** One secret of the file. It has `file` or `env`. */
+export interface ListedSecret {
+  readonly name: string;
+  /** For messages: `fleet.yaml:3: secret db`. */
+  readonly place: string;
+  readonly target: Target;
+  /** The path of the file with its value. */
+  readonly file?: string | undefined;
+  /** The name of the environment variable with its value. */
+  readonly env?: string | undefined;
+}
+
+/** The secrets of the file. */
+export interface ListedSecrets {
+  readonly secrets: readonly ListedSecret[];
+  /** Whether the file lacks the key `schedules`, and so says nothing about them. */
+  readonly areAlone: boolean;
 }
 
 function writtenAs<F extends { readonly value: ValueKind<unknown> }>(
@@ -41,14 +63,40 @@ const FLEET_KEYS = {
   ...SCHEDULE_FLAGS,
 } as const;
 
-const EXAMPLE = "{ file: checks/web.yaml, every: 1m }";
+const VARIABLE_NAME: ValueKind<string> = {
+  placeholder: "NAME",
+  isSecret: true,
+  parse(text) {
+    if (/^[A-Za-z_]\w*$/.test(text)) return text;
+    throw new UsageError("expected the name of an environment variable, without $");
+  },
+};
 
-/** Parses a file. Rejects with `UsageError` that names the file and the line. */
-export async function parseFleetFile(
-  path: string,
-  source: SourceText,
-  warn: (message: string) => void,
-): Promise<ListedSchedule[]> {
+const SECRET_KEYS = {
+  target: SCHEDULE_FLAGS.target,
+  nodes: SCHEDULE_FLAGS.nodes,
+  file: writtenAs(
+    "path",
+    {
+      field: "file",
+      value: FILE,
+      unset: "none",
+      meaning: "File with the value. It may be a FIFO.",
+    } as const,
+  ),
+  env: {
+    field: "env",
+    value: VARIABLE_NAME,
+    unset: "none",
+    meaning: "Environment variable of gcheck with the value.",
+  },
+} as const;
+
+const EXAMPLE = "{ file: checks/web.yaml, every: 1m }";
+const SECRET_EXAMPLE = "{ target: role=web, env: DB_PASSWORD }";
+
+/** The values under the keys of the file, and the means to read them. Rejects with `UsageError`. */
+async function readSections(path: string, source: SourceText) {
   const root = await parseDocument(path, source);
   const at = ({ offset }: SourceNode) => `${path}:${source.line(offset)}`;
   const entriesOf = (node: SourceNode, expected: string) => {
@@ -65,12 +113,66 @@ export async function parseFleetFile(
   };
   const top = entriesOf(root, 'the key "schedules"');
   for (const [name, { key }] of top) {
-    if (["schedules", "$schema"].includes(name)) continue;
+    if (["schedules", "secrets", "$schema"].includes(name)) continue;
+    if (nearWord(name.toLowerCase(), ["secrets"])) {
+      throw new UsageError(`${at(key)}: unknown key ${quote(name)}; expected "secrets"`);
+    }
     const hint = nearWord(name.toLowerCase(), ["schedules"]) ? "" : ", with the schedules under it";
     throw new UsageError(`${at(key)}: unknown key ${quote(name)}; expected "schedules"${hint}`);
   }
-  const list = top.get("schedules")?.value;
-  if (list === undefined) throw new UsageError(`${path}: expected the key "schedules"`);
+  if (!top.has("schedules") && !top.has("secrets")) {
+    throw new UsageError(`${path}: expected the key "schedules"`);
+  }
+  return { at, entriesOf, list: top.get("schedules")?.value, secrets: top.get("secrets")?.value };
+}
+
+/** Parses the secrets of a file; undefined if it lacks that key. Rejects as `parseFleetFile` does. */
+export async function parseFleetSecrets(
+  path: string,
+  source: SourceText,
+  warn: (message: string) => void,
+): Promise<ListedSecrets | undefined> {
+  const { at, entriesOf, list, secrets: section } = await readSections(path, source);
+  if (section === undefined) return undefined;
+  const all = entriesOf(
+    section,
+    `secrets by name, such as "db: ${SECRET_EXAMPLE}", or {} for none`,
+  );
+  if (all.size > SECRETS_MAX) {
+    throw new UsageError(`${path} has ${all.size} secrets; maximum ${SECRETS_MAX}`);
+  }
+  const secrets = Array.from(all, ([name, { key, value }]): ListedSecret => {
+    if (!isSecretName(name)) {
+      throw new UsageError(`${at(key)}: bad name of a secret: expected ${SECRET_NAME_RULE}`);
+    }
+    const place = `${at(key)}: secret ${name}`;
+    if (value.type !== "object") {
+      throw new UsageError(`${place}: expected keys and never the value, as in ${SECRET_EXAMPLE}`);
+    }
+    const given = settingsIn(value, { path, source, table: SECRET_KEYS, warn, areFlags: true });
+    const texts = new Map(given.map(({ name, texts }) => [name, texts]));
+    const sourceOf = (flag: string) => given.find(({ name }) => name === flag)?.source ?? place;
+    const { where, targetNodes, file, env } = resolveSettings(SECRET_KEYS, texts, sourceOf);
+    if (!where && !targetNodes || (file === undefined) === (env === undefined)) {
+      throw new UsageError(
+        `${place}: expected target or nodes, and either file or env, as in ${SECRET_EXAMPLE}`,
+      );
+    }
+    const target = { ...(where && { where }), ...(targetNodes && { nodes: targetNodes }) };
+    withSource(place, () => mustCompile(target));
+    return { name, place, target, file, env };
+  });
+  return { secrets, areAlone: list === undefined };
+}
+
+/** Parses the schedules of a file. Rejects with `UsageError` that names the file and the line. */
+export async function parseFleetFile(
+  path: string,
+  source: SourceText,
+  warn: (message: string) => void,
+): Promise<ListedSchedule[]> {
+  const { at, entriesOf, list } = await readSections(path, source);
+  if (list === undefined) return [];
   const schedules = entriesOf(list, `schedules by name, such as "web: ${EXAMPLE}", or {} for none`);
   if (schedules.size > SCHEDULES_MAX) {
     throw new UsageError(`${path} has ${schedules.size} schedules; maximum ${SCHEDULES_MAX}`);
@@ -113,15 +215,23 @@ export function fleetSchema(): Record<string, unknown> {
     oneOf: [{ required: ["every"] }, { required: ["cron"] }],
     additionalProperties: false,
   };
+  const secret = {
+    type: "object",
+    properties: schemaOfTable(SECRET_KEYS),
+    anyOf: [{ required: ["target"] }, { required: ["nodes"] }],
+    oneOf: [{ required: ["file"] }, { required: ["env"] }],
+    additionalProperties: false,
+  };
   return {
     $schema: "http://json-schema.org/draft-07/schema#",
-    title: "Schedules for gcheck apply",
+    title: "Schedules and secrets for gcheck apply",
     type: "object",
     properties: {
       $schema: { type: "string" },
       schedules: { type: "object", maxProperties: SCHEDULES_MAX, additionalProperties: schedule },
+      secrets: { type: "object", maxProperties: SECRETS_MAX, additionalProperties: secret },
     },
-    required: ["schedules"],
+    anyOf: [{ required: ["schedules"] }, { required: ["secrets"] }],
     additionalProperties: false,
   };
 }

@@ -283,6 +283,7 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
     createFolder,
     openDownloadFolder: async (path) =>
       (await import("../deno/storage/downloads.ts")).openDownloadFolder(path),
+    variable: (name) => Object.hasOwn(environment, name) ? environment[name] : undefined,
     user: () => localUser(environment),
     random,
   };

@@ -32,9 +32,14 @@ import {
 import type { EntryStatus, FolderReader } from "../runtime/folders.ts";
 import { useOnce } from "../base/disposal.ts";
 import { type FingerprintOptions, Fingerprints } from "./fingerprints.ts";
+import { hasPrivateKey } from "../model/private_keys.ts";
 
 /** The mean number of files in a pack, and of entries in a part of the list. */
 const [PACK_FILES, PART_ENTRIES] = [16, 128];
+
+/** The names under which private keys are usually kept. Other files are not searched, since most are never read. */
+const KEY_NAME = /(?:\.(?:key|pem|ppk|asc)|[_.-]key|(?:^|\/)id_\w+)$/i;
+const KEY_MAX_BYTES = 64 * 1024;
 
 /** What to read. */
 export interface SourceOptions {
@@ -82,6 +87,8 @@ export class SourceListing {
   readonly list: Uint8Array;
   /** What was listed. Names that are not UTF-8 are missing from the content. */
   readonly tree: ListedTree;
+  /** The paths of the files in a folder that can be seen to be private keys. */
+  readonly privateKeys: readonly string[];
 
   /** Reads all files whose digests it does not know. Raises `UsageError`. */
   constructor(reader: FolderReader, path: string, options: SourceOptions & FingerprintOptions) {
@@ -104,6 +111,10 @@ export class SourceListing {
       const known = new Fingerprints(this.#top, options);
       const entries = this.#readEntries(found, options, known);
       known.save();
+      this.privateKeys = found.filter(({ path, status: { type, sizeBytes: length } }) =>
+        type === "file" && length <= KEY_MAX_BYTES && KEY_NAME.test(path) &&
+        hasPrivateKey(this.#readRange({ path, offset: 0, length }, new Uint8Array(length)))
+      ).map(({ path }) => joinEntryPath(this.#top, path));
       const data = this.pieces;
       const groups = splitAfter(entries, ({ path }) => weightOf("part", path) < 1 / PART_ENTRIES);
       const parts = groups.flatMap((group) => cutIntoPieces(encodeListEntries(group)));

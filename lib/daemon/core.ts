@@ -65,6 +65,7 @@ export interface Common extends Runtime {
 /** The node of a daemon, and what all parts share. It sends nothing before the node runs. */
 export class Core {
   readonly #missed: MissedForgetting;
+  readonly #envelope: ReturnType<typeof clusterEnvelope>;
   #isStopping = false;
 
   readonly resources: Resources;
@@ -86,7 +87,7 @@ export class Core {
     this.resources = resources;
     this.forgetAfterMs = settings.forgetAfterMs ?? LAN_SETTINGS.failedKeptMs;
 
-    const envelope = clusterEnvelope(settings, runtime);
+    const envelope = this.#envelope = clusterEnvelope(settings, runtime);
     const former = {
       members: known?.formerOrRemoved() ?? [],
       upCount: known?.lastAlive().length ?? 0,
@@ -185,6 +186,11 @@ export class Core {
   /** Whether `close` was called. */
   get isStopping(): boolean {
     return this.#isStopping;
+  }
+
+  /** Whether this node sends and accepts only traffic that is encrypted with a cluster key. */
+  get isEncrypted(): boolean {
+    return !readKeysAndLabel(this.#envelope).keys.includes("");
   }
 
   /** Publishes the tags in effect, to the other members and as an event. */

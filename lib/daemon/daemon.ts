@@ -199,9 +199,11 @@ export class Daemon {
       tokens,
       contents,
       replaced: running.replaced,
+      secrets: stores.secrets,
     });
     facts.onChange((changed) => {
       node.updateFacts(changed);
+      stores.secrets.keeper.review();
       schedules.refresh();
     });
 
@@ -272,6 +274,7 @@ export class Daemon {
     await trust.reload();
     this.replication.reconsider();
     this.tokens.reconsider();
+    this.#stores.secrets.keeper.review();
     this.schedules.refresh();
     await Promise.all([access.reload(), http?.reload()]);
   }

@@ -15,6 +15,8 @@ export const MAP_ORDER: readonly string[] = [
   "notify_senders",
   "notify_matches",
   "tokens",
+  // A node knows of a secret before it has the checks that name it, which then wait for the value.
+  "secrets",
   // A new member gets a request to run before the schedule, and so does not follow it.
   "schedule_runs",
   // A node knows of a member's return before `forgotten` makes it remove the member.

@@ -58,7 +58,7 @@ export function createRunner(core: Core, stores: Stores): Running {
       records: runtime.stateFile({ name, file: WRITES_DIRECTORY }),
     },
     boot: { id: runtime.machine?.bootId, finished },
-    readSecrets: runtime.readSecrets,
+    readSecrets: (names) => stores.secrets.keeper.read(names),
     ownPaths: runtime.ownPaths,
     policy: trust.policy,
     self: common.members.asTarget,

@@ -20,6 +20,7 @@ import { startFetching } from "./fetching.ts";
 import type { ContentService } from "../api/content_requests.ts";
 import { serveReplacedFiles } from "../fleet/replaced_files.ts";
 import type { ReplacedFiles } from "../run/replaced_files.ts";
+import type { SecretService } from "../api/secret_requests.ts";
 
 /** The events that open requests wait for. */
 const REQUEST_EVENTS = ["batch_accepted", "batch_not_stored", "progress", "batch_settled"] as const;
@@ -34,6 +35,7 @@ export interface Served {
   readonly tokens: Tokens;
   readonly contents: ContentService;
   readonly replaced: Pick<ReplacedFiles, "list">;
+  readonly secrets: SecretService;
 }
 
 /** Answers `gcheck` and HTTP. */
@@ -64,6 +66,7 @@ export class Serving {
         calls,
         listOwn: (before) => served.replaced.list(before),
       }),
+      secrets: served.secrets,
       alerts: {
         silences,
         test: (name) => served.notifier.test(name),

@@ -15,6 +15,7 @@ import type { PageFiles } from "../runtime/page.ts";
 import { needsProcesses as needsProcessesFor } from "../trust/node_policy.ts";
 import type { TrustRuntime } from "../trust/trust.ts";
 import type { FolderThread, PieceFiles, ReadSmallFiles } from "../runtime/folders.ts";
+import type { SecretStore } from "../runtime/secret_store.ts";
 
 /** The settings of one daemon, without those that `main.ts` turns into its runtime. */
 export type DaemonOptions = Omit<
@@ -45,6 +46,8 @@ export interface DaemonRuntime extends NodeRuntime, TrustRuntime, StateRuntime {
   readonly secretDirectories?: readonly string[];
   /** Reads them. Never rejects. */
   readonly readSecrets?: ReadSecrets;
+  /** The values of `gcheck secret set` on the node `name`; undefined without a state directory. */
+  readonly secretStore?: (options: { name: string }) => SecretStore | undefined;
   /** The absolute paths of its keys, tokens, configuration, secrets and state. */
   readonly ownPaths?: () => readonly string[];
   /** For `-token-group`. */

@@ -15,6 +15,7 @@ import { isDrainEnd } from "../status/silence_model.ts";
 import { describeSilencedMembers, silenceText } from "../status/text/silences.ts";
 import { isoSeconds } from "../status/text/times.ts";
 import type { Core } from "./core.ts";
+import { type DaemonSecrets, openSecrets } from "./secrets.ts";
 
 /** The edit of a silence with more names is listed in the history of every member. */
 const EDIT_NODES_MAX = 100;
@@ -26,6 +27,7 @@ export class Stores {
   readonly silences: Silences;
   readonly drains: Drains;
   readonly tokens: Tokens;
+  readonly secrets: DaemonSecrets;
   /** The definitions and controls of the schedules. */
   readonly catalog: Catalog;
   /** Whether the machine has finished booting. */
@@ -41,6 +43,7 @@ export class Stores {
     });
     this.drains.onChange((member) => member === name && events.publish({ type: "holds_changed" }));
     this.tokens = openTokens(core);
+    this.secrets = openSecrets(core);
     this.catalog = new Catalog({ ...common, self: name });
     const timers = this.#bootTimers = new TimerSet(common.timers);
     this.boot = new Boot(
@@ -52,6 +55,7 @@ export class Stores {
   /** Ends the timers of the stores. They can still be read. */
   close(): void {
     this.silences.close();
+    this.secrets.keeper.close();
     this.#bootTimers.close();
   }
 }

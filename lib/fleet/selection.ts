@@ -45,6 +45,7 @@ export function statusOfSchedule(status: FleetStatus, name: string): FleetStatus
   return {
     ...status,
     schedules: [schedule],
+    secretGaps: undefined,
     members: status.members.map((member) => narrowed(member, schedule)).filter(isWatched),
     silences: status.silences?.filter((silence) => matchesPattern(silence.schedule ?? "*", name)),
   };

@@ -158,6 +158,18 @@ export class ForgottenMembers {
       decodeValue(this.#forgotten.get(name), FORGET_RECORD)?.leaving === true;
   }
 
+  /** Whether this node has asked to be forgotten since its start, and has not returned. */
+  get isLeaving(): boolean {
+    return this.#isLeaving && this.hasRetired(this.#options.membership.self().name);
+  }
+
+  /** Calls back when `isLeaving` may have changed. */
+  onLeavingChange(listener: () => void): void {
+    for (const map of [this.#forgotten, this.#returned]) {
+      map.onChange(({ key }) => key === this.#options.membership.self().name && listener());
+    }
+  }
+
   /** Removes no more members. */
   close(): void {
     this.#timers.close();

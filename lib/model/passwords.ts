@@ -81,8 +81,8 @@ export function listPrivateValues(check: Check, findPrivate: FindPrivateFields):
 export function passwordWarnings(
   checks: readonly Check[],
 ): { check: string; field?: string; message: string }[] {
-  const message = "has a password, which every member would get and store; put it into a file " +
-    "in the secrets-dir of the nodes, and write {{secrets.NAME}}";
+  const message = "has a password, which every member would get and store; send it with " +
+    '"gcheck secret set" or put it into a file in the secrets-dir of the nodes, and write {{secrets.NAME}}';
   return checks.flatMap((check) => {
     const passwords = listPrivateValues(check, () => []).filter(({ isPassword }) => isPassword);
     const name = hiddenName(check.name, passwords);

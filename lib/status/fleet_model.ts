@@ -215,6 +215,8 @@ export interface FleetStatus {
   readonly collectors: readonly string[];
   /** The peers of `-peers` that the node has not reached, if it is not in its cluster. */
   readonly unjoinedPeers?: readonly string[];
+  /** Lines about the members that lack a secret; the API adds them if there are any. */
+  readonly secretGaps?: readonly string[] | undefined;
 }
 
 /** What may happen to a member. It records `started` and `stopped` itself; collectors record the rest. */

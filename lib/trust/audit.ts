@@ -49,6 +49,30 @@ export interface AuditedToken extends Pick<AuditedBatch, "origin" | "signer"> {
   readonly role?: string;
 }
 
+/** A `gcheck secret set` or `secret remove` that this node has accepted, in the target or not. */
+export interface AuditedSecret extends Pick<AuditedBatch, "origin" | "signer"> {
+  readonly change: "set" | "removed";
+  /** Its name. */
+  readonly secret: string;
+  readonly version: number;
+  /** As the flags of the command. */
+  readonly target?: string;
+  readonly author?: AuthorRecord;
+}
+
+/** The value of a secret, which this node is about to store or to give to a member. */
+export type AuditedSecretMove =
+  & Pick<AuditedSecret, "secret" | "version">
+  & (
+    | { readonly event: "secret_received"; readonly from: string }
+    | { readonly event: "secret_given"; readonly to: string }
+  );
+
+/** The value of a secret that this node has deleted. */
+export interface AuditedSecretDeletion extends Pick<AuditedSecret, "secret" | "version"> {
+  readonly reason: string;
+}
+
 /** A `gcheck forget` that this node has accepted. */
 export interface AuditedForgetting extends Pick<AuditedBatch, "origin" | "signer"> {
   readonly member: string;
@@ -125,6 +149,9 @@ export type AuditRecord =
   | AuditedSchedule & { readonly event: "schedule_changed" }
   | AuditedSilence & { readonly event: "silence_changed" }
   | AuditedToken & { readonly event: "token_changed" }
+  | AuditedSecret & { readonly event: "secret_changed" }
+  | AuditedSecretMove
+  | AuditedSecretDeletion & { readonly event: "secret_deleted" }
   | AuditedForgetting & { readonly event: "member_forgotten" }
   | AuditedBatch & {
     /** A batch changes the tags of this node. */

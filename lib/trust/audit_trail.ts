@@ -16,6 +16,9 @@ import type {
   AuditedForgetting,
   AuditedRequest,
   AuditedSchedule,
+  AuditedSecret,
+  AuditedSecretDeletion,
+  AuditedSecretMove,
   AuditedSilence,
   AuditedToken,
   AuditLog,
@@ -141,6 +144,21 @@ export class AuditTrail {
   /** Records a change of a token. If that fails it is logged. */
   tokenChanged(change: AuditedToken): void {
     this.#try({ event: "token_changed", ...change });
+  }
+
+  /** Records a change of a secret. If that fails it is logged. */
+  secretChanged(change: AuditedSecret): void {
+    this.#try({ event: "secret_changed", ...change });
+  }
+
+  /** Records that a value is about to be stored or given. Raises `HostError`. */
+  secretMoving(move: AuditedSecretMove): void {
+    this.#options.file?.record(move);
+  }
+
+  /** Records that a value was deleted. If that fails it is logged. */
+  secretDeleted(deletion: AuditedSecretDeletion): void {
+    this.#try({ event: "secret_deleted", ...deletion });
   }
 
   /** Records that an operator has forgotten a member. If that fails it is logged. */

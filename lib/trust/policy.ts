@@ -68,6 +68,22 @@ export class Policy {
       : `${refusal}; the line that allows it: ${line}`;
   }
 
+  /** Whether the operator has restricted anything. */
+  get isRestrictive(): boolean {
+    const { noActionsBecause, allowedActions, allowedCommands, allowedCheckTypes } = this.#options;
+    return (noActionsBecause ?? allowedActions ?? allowedCommands ?? allowedCheckTypes) !==
+      undefined;
+  }
+
+  /** Why a secret may not be set here; `undefined` if it may. That counts as an action. */
+  secretRefusal(name: string): string | undefined {
+    const line = `gcheck secret set ${name}`;
+    const refusal = this.refusal(line);
+    return refusal === undefined || refusal === this.#options.noActionsBecause
+      ? refusal
+      : `${refusal}; the line that allows it: ${line}`;
+  }
+
   /** Why the tags may not be changed, which decide what runs here; `undefined` if they may. */
   tagsRefusal(): string | undefined {
     const { noActionsBecause, allowedActions } = this.#options;

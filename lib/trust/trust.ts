@@ -15,6 +15,9 @@ import {
   type AuditedBatch,
   type AuditedRequest,
   type AuditedSchedule,
+  type AuditedSecret,
+  type AuditedSecretDeletion,
+  type AuditedSecretMove,
   type AuditedSilence,
   type AuditedToken,
   AuditLog,
@@ -215,6 +218,34 @@ export class Trust {
   /** Records that a token was created or revoked. */
   tokenChanged(change: AuditedToken): void {
     this.#trail.tokenChanged(change);
+  }
+
+  /** Why this node accepts no value of a secret. */
+  secretRefusal(name: string): string | undefined {
+    return this.policy.secretRefusal(name);
+  }
+
+  /**
+   * Whether this node gives its secrets to members that ask. Tags are not signed, so whoever has the
+   * cluster key can join a target. Without trusted keys and a policy, they could run any command anyway.
+   */
+  get handsOnSecrets(): boolean {
+    return this.#gate.size === undefined && !this.policy.isRestrictive;
+  }
+
+  /** Records that a secret was set or removed. */
+  secretChanged(change: AuditedSecret): void {
+    this.#trail.secretChanged(change);
+  }
+
+  /** Records that a value is about to be stored or given. Raises `HostError`; it must not be then. */
+  secretMoving(move: AuditedSecretMove): void {
+    this.#trail.secretMoving(move);
+  }
+
+  /** Records that a value was deleted. */
+  secretDeleted(deletion: AuditedSecretDeletion): void {
+    this.#trail.secretDeleted(deletion);
   }
 
   /** Records an entry of `gcheck forget`, whose key is the member. */

@@ -30,6 +30,7 @@ import { findUnfilledName, namesTemplate, unfilledWarning, withTemplates } from 
 import { asWritten, type SourceNode, type Written } from "./source.ts";
 import type { Translator } from "./translator.ts";
 import { writtenCheck } from "./written.ts";
+import { privateKeyWarnings } from "../../model/private_keys.ts";
 
 /** What to load. */
 export interface LoadOptions extends VariableSources {
@@ -223,6 +224,7 @@ class Loader {
     if (this.#problems.length === 0) {
       const { forBatch, warn } = this.#options;
       for (const warning of forBatch ? passwordWarnings(checks) : []) warn?.(warning);
+      for (const warning of forBatch ? privateKeyWarnings(checks) : []) warn?.(warning);
       const message = forBatch ? batchProblem(checks) : undefined;
       if (message === undefined) return checks;
       this.refuse({ message });

@@ -43,7 +43,7 @@ export async function findFleet(
 ): Promise<SourceText | undefined> {
   const [path, other] = context.settings.files ?? [];
   if (other !== undefined || path === "-") return undefined;
-  if (!problems.some(({ check }) => check === "schedules")) return undefined;
+  if (!problems.some(({ check }) => check === "schedules" || check === "secrets")) return undefined;
   return await (await import("./fleet_source.ts")).readIfFleet(context, path!);
 }
 

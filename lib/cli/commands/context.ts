@@ -149,6 +149,8 @@ export interface CommandContext {
   readonly createFolder: (path: string) => void;
   /** Opens the folder of `fetch`, and creates it if need be. Rejects with `UsageError`. */
   readonly openDownloadFolder: (path: string) => Promise<DownloadFolder>;
+  /** Reads a variable of the environment of `gcheck`. */
+  readonly variable?: (name: string) => string | undefined;
   /** The name of the local user, for the sender of a batch. */
   readonly user: () => string;
   /** For keys and batch ids. */

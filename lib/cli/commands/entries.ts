@@ -10,12 +10,16 @@ import { readBatchSignature } from "../../trust/batch_signature.ts";
 import type { Signer } from "../signed_submission.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
+import type { Author } from "../../model/sender.ts";
 
 /** A writer that names the local user and `-comment`, and signs if there is a signer. */
 export function writerOf(context: CommandContext, signer: Signer | undefined): EntryWriter {
-  const { clock, user, settings: { comment } } = context;
-  const author = () => ({ user: user(), atMs: Math.floor(clock.wallMs()), comment });
-  return new EntryWriter(apiOf(context), author, signer?.key);
+  return new EntryWriter(apiOf(context), () => authorOf(context), signer?.key);
+}
+
+/** The local user with `-comment`, as the author of a change that is made now. */
+export function authorOf({ clock, user, settings: { comment } }: CommandContext): Author {
+  return { user: user(), atMs: Math.floor(clock.wallMs()), comment };
 }
 
 /** Removes an entry. To remove it again shows which members know of the removal. */

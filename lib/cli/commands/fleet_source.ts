@@ -8,8 +8,8 @@ import { parseDocument } from "../../config/config_file.ts";
 import type { CommandContext } from "./context.ts";
 
 /**
- * The text of a file whose key `schedules` has schedules under it; undefined for any other file. A
- * check of that name has a `type`, or at least no map with the keys of a schedule.
+ * The text of a file whose key `schedules` or `secrets` has such entries under it; undefined for any other
+ * file. A check of that name has a `type`, or at least no map with their keys.
  */
 export async function readIfFleet(
   context: CommandContext,
@@ -19,11 +19,12 @@ export async function readIfFleet(
     const content = await context.checkFile.read(path);
     if (content === undefined) return undefined;
     const source = SourceText.decode(content);
-    const list = valuesByKey(await parseDocument(path, source)).get("schedules");
+    const top = valuesByKey(await parseDocument(path, source));
+    const list = top.get("schedules") ?? top.get("secrets");
     const entries = valuesByKey(list);
     if (list?.type !== "object" || entries.get("type")?.type === "string") return undefined;
     const isSchedule = (node: SourceNode | undefined) =>
-      ["file", "every", "cron"].some((key) => valuesByKey(node).has(key));
+      ["file", "every", "cron", "env", "target"].some((key) => valuesByKey(node).has(key));
     return entries.size === 0 || entries.values().some(isSchedule) ? source : undefined;
   } catch (error) {
     if (!(error instanceof UsageError || error instanceof CheckFileError)) throw error;

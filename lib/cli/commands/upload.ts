@@ -17,6 +17,7 @@ import { pause } from "../../runtime/on_abort.ts";
 import { RedrawnLines } from "../redrawn_lines.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
+import { warn } from "../slips.ts";
 
 /** Requests with pieces that are on their way to the daemon at once. */
 const PARALLEL_REQUESTS = 8;
@@ -31,7 +32,19 @@ export async function uploadContents(
   context.onSourcesRead?.();
   for (const list of new Set(listContents(checks).map(({ list }) => list))) {
     const listing = (await context.sourceFiles()).find(list);
-    if (listing !== undefined) await upload(context, listing);
+    if (listing === undefined) continue;
+    const [key, ...more] = listing.privateKeys;
+    if (key !== undefined) {
+      warn(
+        context,
+        `${key}${
+          more.length > 0 ? ` and ${more.length} more are private keys` : " is a private key"
+        }, ` +
+          "which members outside the target can get too; exclude it, and send it with " +
+          '"gcheck secret set NAME -target CONDITIONS"',
+      );
+    }
+    await upload(context, listing);
   }
 }
 

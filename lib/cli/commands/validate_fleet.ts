@@ -7,7 +7,7 @@ import { withSource } from "../../base/flag_errors.ts";
 import { shownPath } from "../../base/paths.ts";
 import type { SourceText } from "../../checks/files/source.ts";
 import { mustCompile } from "../../model/target.ts";
-import { parseFleetFile } from "../fleet_file.ts";
+import { parseFleetFile, parseFleetSecrets } from "../fleet_file.ts";
 import { sharedPathWarnings } from "../kept_files.ts";
 import { warn } from "../slips.ts";
 import { readCheckFiles } from "./check_file.ts";
@@ -41,6 +41,7 @@ export async function validateFleet(
     return [];
   };
   const listed = await parseFleetFile(file, source, (text) => warn(context, text)).catch(note);
+  await parseFleetSecrets(file, source, (text) => warn(context, text)).catch(note);
   const drafts: Draft[] = [];
   for (const { name, place, settings } of listed) {
     const own = deriveContext(context, {

@@ -27,6 +27,7 @@ const REQUESTS: Readonly<Record<NameKind, Request>> = {
   "schedules and checks": { type: "schedules" },
   silences: { type: "silences", allKinds: true },
   tokens: { type: "tokens" },
+  secrets: { type: "secrets" },
 };
 
 /** The names that arrive within `-timeout`, each once. Raises the errors of the client. */
@@ -57,6 +58,8 @@ function namesIn(reply: Reply, kind: NameKind): Candidate[] {
     }
     case "silence":
       return [{ word: reply.silence.id, about: reply.silence.comment }];
+    case "secret":
+      return [{ word: reply.secret.name }];
     case "tokens":
       return reply.tokens.map(({ name, role }) => ({ word: name, about: role }));
     default:

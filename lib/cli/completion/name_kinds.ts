@@ -6,6 +6,7 @@
 /** A kind of name that the daemon knows. */
 export type NameKind =
   | "tokens"
+  | "secrets"
   | "members"
   | "absent members"
   | "conditions"

@@ -199,7 +199,8 @@ export const SCHEDULE_COMMANDS = {
     brief: "set schedules by a file",
     summary: "make the schedules those of a file: show the difference, and change only that",
     details: "FILE has the schedules by name under the key schedules. Their keys are the flags " +
-      "of schedule add, and paths start at the file. Nothing is sent unless all of it is valid. " +
+      "of schedule add, and paths start at the file. Under the key secrets, each secret has a " +
+      "target, and a file or an env with its value. Nothing is sent unless all of it is valid. " +
       "With -batch-size each changed schedule is tried on a few members first; if one fails, it " +
       "is taken back and the later ones stay as they are. Repeat an interrupted command to go " +
       "on. Exit status: as for schedule; with -dry-run -strict, 1 if anything would change.",
@@ -211,7 +212,8 @@ export const SCHEDULE_COMMANDS = {
       prune: {
         field: "prunes",
         on: true,
-        meaning: "For apply: also remove the schedules that the file lacks.",
+        meaning: "For apply: also remove the schedules that the file lacks. If it has the key " +
+          "secrets, likewise the secrets that apply has set.",
       },
       ...STAGES,
       ...DRY_RUN,

@@ -7,15 +7,12 @@
 import { concat } from "@std/bytes";
 import { join, resolve } from "@std/path";
 import { errorText, HostError } from "../../base/errors.ts";
-import { decodeText, wideEncodingOf } from "../../base/text_encoding.ts";
-import { decodeUtf8 } from "../../base/utf8.ts";
+import { decodeSecret, SECRET_MAX_BYTES } from "../../base/secret_text.ts";
 import type { OpenFile, ReadSecrets, SecretFiles } from "../../runtime/host.ts";
 import { within } from "../../runtime/on_abort.ts";
 import { HostFiles } from "../host/files.ts";
 import { DenoTimers } from "../runtime.ts";
 
-/** Maximum size of a secret. */
-const SECRET_MAX_BYTES = 64 * 1024;
 /** How long a check waits for a file that it does not name; once, until that file answers again. */
 const UNNAMED_WAIT_MS = 3_000;
 
@@ -86,7 +83,7 @@ class SecretsReader {
     const status = await this.#files.status(path, {});
     const file = status?.type === "file" ? await this.#files.open(path, {}) : undefined;
     if (file === undefined) return undefined;
-    const value = secretIn(await contentOf(file), path);
+    const value = decodeSecret(await contentOf(file), path);
     this.#known.set(path, { version, value });
     return value;
   }
@@ -107,16 +104,4 @@ async function contentOf(file: OpenFile): Promise<Uint8Array> {
   } finally {
     file.close();
   }
-}
-
-/** The text of a file without what editors add: a byte order mark and a last line end. */
-function secretIn(bytes: Uint8Array, path: string): string {
-  if (bytes.length > SECRET_MAX_BYTES) {
-    throw new HostError(`${path} is over ${SECRET_MAX_BYTES} bytes long, the maximum of a secret`);
-  }
-  const text = wideEncodingOf(bytes) === undefined ? decodeUtf8(bytes) : decodeText(bytes).text;
-  if (text === undefined || text.includes("\0")) {
-    throw new HostError(`${path} is not text in UTF-8`);
-  }
-  return text.replace(/^\ufeff+/, "").replace(/\r?\n$|\r$/, "");
 }

@@ -268,7 +268,8 @@ function sum(runs: readonly RunState[], status: keyof RunState["counts"]): numbe
 }
 
 /** Why the status as a whole is incomplete. */
-function problemsOf({ members, schedules, unjoinedPeers }: FleetStatus): string[] {
+function problemsOf(status: FleetStatus): string[] {
+  const { members, schedules, unjoinedPeers, secretGaps = [] } = status;
   const nothing = schedules.length === 0
     ? 'there is no schedule: "gcheck schedule add" makes one'
     : members.length === 0
@@ -280,6 +281,7 @@ function problemsOf({ members, schedules, unjoinedPeers }: FleetStatus): string[
   return [
     ...unjoinedLines(unjoinedPeers),
     ...drained,
+    ...secretGaps,
     ...(members.some(isWatched) ? [] : [nothing]),
   ];
 }

@@ -10,6 +10,7 @@ import { withOldNames } from "./old_names.ts";
 import { lacksMajority, type ScheduledCheck, type ScheduleInfo } from "../schedule_model.ts";
 import { describeSettings } from "../../model/schedule_settings.ts";
 import { isoTime } from "../text/times.ts";
+import type { SecretChangeRecord } from "./secret_records.ts";
 
 /** One schedule. It has `every_ms`, or `cron` and `time_zone`. */
 export interface ScheduleRecord {
@@ -144,6 +145,8 @@ export interface ApplyRecord {
   readonly skipped: readonly string[];
   /** The schedules that the file lacks, and that stay for lack of `-prune`. */
   readonly unlisted: readonly string[];
+  /** Present if the file has the key `secrets`. */
+  readonly secrets?: readonly SecretChangeRecord[];
 }
 
 /** What `gcheck schedule export` has written. */

@@ -22,6 +22,12 @@ import type { PlannedChange } from "../planned_change.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { planChecks } from "./send_batch.ts";
 import { sendAhead } from "../send_ahead.ts";
+import {
+  hasPrivateKey,
+  PRIVATE_KEY_WARNING,
+  privateKeyWarnings,
+} from "../../../model/private_keys.ts";
+import { shownPath } from "../../../base/paths.ts";
 
 /** With `-timeout`, the command is killed this long before it, so that its nodes can report. */
 const REPORT_MS = 2_000;
@@ -94,6 +100,13 @@ export async function planCommand(
   input: Uint8Array | undefined,
 ): Promise<PlannedChange> {
   const fields: Record<string, FieldValue> = { ...check.fields, output: true };
+  const hasKey = input !== undefined && hasPrivateKey(input) ||
+    privateKeyWarnings([{ name: "", type: "command", fields, actionTimeoutMs: 0 }]).length > 0;
+  if (hasKey) {
+    const { command, argument } = context.settings;
+    const what = command === "copy" ? shownPath(argument!) : "the command or its input";
+    warn(context, `${what} ${PRIVATE_KEY_WARNING}`);
+  }
   const isLarge = input !== undefined && input.length > INPUT_IN_BATCH_MAX_BYTES;
   const sha256 = isLarge ? createHash("sha256").update(input).digest("hex") : "";
   if (input !== undefined) {

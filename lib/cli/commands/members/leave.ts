@@ -27,6 +27,10 @@ import {
   requireSystemd,
 } from "./host_service.ts";
 import { handOverSeats } from "./seat_handover.ts";
+import { removeSecretStore } from "../../../deno/storage/secret_store.ts";
+import { defaultStateDirectory, nodeDirectory } from "../../../deno/storage/state_directory.ts";
+import { SECRET_STORE_DIRECTORY } from "../../../runtime/secret_store.ts";
+import { join } from "@std/path";
 
 /** Returns the exit status: 3 if no other member was told. Raises `UsageError` and `HostError`. */
 export async function leave(context: CommandContext): Promise<number> {
@@ -56,6 +60,7 @@ export async function leave(context: CommandContext): Promise<number> {
   const isTold = state === "active" && await announce(context);
   if (await unitProperty("LoadState") === "loaded") await systemctl("disable", "--now");
   for (const path of files) SETUP_MACHINE.remove(path);
+  await removeSecrets(name);
   const removed = files.length === 0 ? "" : `; removed ${files.join(" and ")}`;
   context.print(`stopped and disabled the service${removed}\n`);
   const source = await configuration().then(clusterSource, () => undefined);
@@ -66,6 +71,17 @@ export async function leave(context: CommandContext): Promise<number> {
   const why = state === "active" ? "no other member has the change" : "the daemon did not run";
   warn(context, `${why}: run "gcheck forget ${printable(name)}" on another member`);
   return EXIT_STATUS.unanswered;
+}
+
+/** Removes the values of `gcheck secret set`, which a daemon that did not run has kept. */
+async function removeSecrets(name: string): Promise<void> {
+  const given = await configuration().then(
+    ({ settings }) => settings.stateDirectory,
+    () => undefined,
+  );
+  if (given === "none") return;
+  const root = given ?? defaultStateDirectory({ uid: 0, variable: () => undefined });
+  removeSecretStore(join(nodeDirectory({ root, name }), SECRET_STORE_DIRECTORY));
 }
 
 /** Tells the members to forget this node. Resolves with whether one has that, or none needs it. */

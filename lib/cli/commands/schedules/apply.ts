@@ -1,5 +1,5 @@
 /**
- * The command `apply`: makes the schedules of the cluster those of a file.
+ * The command `apply`: makes the schedules and secrets of the cluster those of a file.
  * @module
  */
 import { CheckFileError, EXIT_STATUS, UsageError } from "../../../base/errors.ts";
@@ -9,7 +9,7 @@ import { SourceText } from "../../../checks/files/source.ts";
 import { matchesPattern } from "../../../model/node_patterns.ts";
 import { SCHEDULES_MAX } from "../../../schedules/definition.ts";
 import type { ApplyRecord } from "../../../status/records/schedule_records.ts";
-import { parseFleetFile } from "../../fleet_file.ts";
+import { parseFleetFile, parseFleetSecrets } from "../../fleet_file.ts";
 import { fileDifferences, hasFileContent, sharedPathWarnings } from "../../kept_files.ts";
 import { printOutput } from "../../output.ts";
 import {
@@ -43,6 +43,7 @@ import { Interrupted } from "../interrupted.ts";
 import { type PlannedChange, planNothing } from "../planned_change.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { uploadContents } from "../upload.ts";
+import { type FleetSecrets, planFleetSecrets, readFleetSecrets } from "../secrets/fleet_secrets.ts";
 
 /** A schedule of a fleet file, with its checks. */
 export interface Wanted {
@@ -62,9 +63,13 @@ interface Step {
 
 /** Plans to apply the file that the argument names. */
 export async function planApply(context: CommandContext): Promise<PlannedChange> {
-  const { argument = "", prunes, dryRun, showsFiles } = context.settings;
-  const wanted = await readFleet(context, argument, await readSource(context, argument));
+  const { argument = "", dryRun, showsFiles } = context.settings;
+  const source = await readSource(context, argument);
+  const wanted = await readFleet(context, argument, source);
   if (wanted === undefined) return planNothing(invalidChecks(context));
+  const listed = await parseFleetSecrets(shownPath(argument), source, (it) => warn(context, it));
+  const values = listed && await readFleetSecrets(context, listed.secrets);
+  const prunes = context.settings.prunes && !listed?.areAlone;
   const names = wanted.map(({ draft }) => draft.name);
   const cluster = await readCluster(context, { names, all: true });
   const kept = prunes ? [] : cluster.schedules;
@@ -74,6 +79,7 @@ export async function planApply(context: CommandContext): Promise<PlannedChange>
   }
   const plans = await planSchedules(context, wanted, cluster);
   const signer = await signerOf(context);
+  const secrets = values && await planFleetSecrets(context, values, { ...cluster, signer });
   const writes = plans.map((plan): Step => {
     // Several operators may apply one file, each with a key that the cluster trusts.
     const isTrusted = cluster.schedules.some(({ name, signer }) => name === plan.name && signer);
@@ -98,7 +104,7 @@ export async function planApply(context: CommandContext): Promise<PlannedChange>
   const staged = steps.filter(({ members }) => members.length > 0);
   return {
     needs: dryRun ? undefined : "admin",
-    isUnchanged: steps.every(isUnchanged),
+    isUnchanged: steps.every(isUnchanged) && secrets?.isUnchanged !== false,
     stageDelayMs: Math.max(
       0,
       ...staged.map(({ plan }) => plan.context.settings.rollout?.delayMs ?? 0),
@@ -106,8 +112,12 @@ export async function planApply(context: CommandContext): Promise<PlannedChange>
     async send() {
       // Also for an unchanged schedule: the members may have lost its content.
       if (!dryRun) await uploadContents(context, wanted.flatMap(({ draft }) => draft.checks));
+      await secrets?.set();
       const changes = await sendSteps(context, steps, signer);
-      return printResult(context, { steps, changes, unlisted: staying.map(({ name }) => name) });
+      // A schedule that was taken back may still name them.
+      if (!changes.some(({ failures }) => failures)) await secrets?.prune();
+      const unlisted = listed?.areAlone ? [] : staying.map(({ name }) => name);
+      return printResult(context, { steps, changes, unlisted, secrets });
     },
   };
 }
@@ -237,10 +247,11 @@ async function printHeading(context: CommandContext, { name, plan }: Step): Prom
 /** Prints the record, and the schedules that were left alone. Returns the exit status. */
 function printResult(
   context: CommandContext,
-  { steps, changes, unlisted }: {
+  { steps, changes, unlisted, secrets }: {
     readonly steps: readonly Step[];
     readonly changes: readonly ScheduleChange[];
     readonly unlisted: readonly string[];
+    readonly secrets: FleetSecrets | undefined;
   },
 ): number {
   const { strict } = context.settings;
@@ -249,10 +260,13 @@ function printResult(
     skipped: steps.slice(changes.length).filter((step) => !isUnchanged(step))
       .map(({ name }) => name),
     unlisted,
+    ...(secrets && { secrets: secrets.records }),
   };
   printOutput(context, { text: () => notesOf(record), document: record });
-  const hasDrift = changes.some(({ change }) => change !== "unchanged");
+  const hasDrift = changes.some(({ change }) => change !== "unchanged") ||
+    secrets?.isUnchanged === false;
   const statuses = [
+    ...secrets?.statuses ?? [],
     ...changes.map(changeStatus),
     strict && hasDrift && EXIT_STATUS.failed,
     strict && steps.some(({ plan }) => plan.isUnsure) && EXIT_STATUS.unanswered,

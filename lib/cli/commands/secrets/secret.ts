@@ -1,0 +1,81 @@
+/**
+ * The command `secret`: sets, lists and removes the secrets of the cluster.
+ * @module
+ */
+import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { SECRET_MAX_BYTES } from "../../../base/secret_text.ts";
+import { isSecretName, SECRET_NAME_RULE, SECRETS } from "../../../secrets/entry.ts";
+import { printOutput } from "../../output.ts";
+import { signerOf } from "../../signed_submission.ts";
+import { mistypedCondition } from "../../slips.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { requireKnownNames } from "../members/list_members.ts";
+import { sendAhead } from "../send_ahead.ts";
+import {
+  secretChangeRecord,
+  secretChangeStatus,
+  secretChangeText,
+  secretsOutput,
+} from "./secret_output.ts";
+import {
+  planSecret,
+  planSecretRemoval,
+  readValue,
+  type SecretPlan,
+  selectMembers,
+} from "./secret_plan.ts";
+
+/** Carries out the step that the argument names. Returns the exit status. */
+export async function secret(context: CommandContext): Promise<number> {
+  const { argument: step, secondArgument: name = "", dryRun } = context.settings;
+  if (step === "list") {
+    printOutput(context, secretsOutput(await apiOf(context).secrets()));
+    return EXIT_STATUS.ok;
+  }
+  // The argument may be a value that was typed in the wrong place.
+  if (!isSecretName(name)) {
+    throw new UsageError(`bad name of a secret: expected ${SECRET_NAME_RULE}`);
+  }
+  const plan = await (step === "set" ? planSet : planRemove)(context, name);
+  const shown = dryRun ? { ...plan, dryRun } : await plan.send();
+  printOutput(context, {
+    text: (options) => secretChangeText(shown, options),
+    document: secretChangeRecord(shown),
+  });
+  return secretChangeStatus(shown);
+}
+
+async function planSet(given: CommandContext, name: string): Promise<SecretPlan> {
+  const { target, files: [path = "-"] = [] } = given.settings;
+  if (path === "-" && given.interactive) {
+    throw new UsageError(
+      "secret set reads the value from stdin, and a terminal would show it: pipe it in, or give " +
+        "-file FILE",
+    );
+  }
+  const { bytes } = await given.readInput(path, SECRET_MAX_BYTES);
+  given.onSourcesRead?.();
+  const value = readValue(bytes, path === "-" ? "stdin" : path);
+  const signer = await signerOf(given);
+  const context = sendAhead(given, (api) => [api.members(), api.entry(SECRETS, name)]);
+  const api = apiOf(context);
+  // First, since it says so if the daemon is too old.
+  const [known] = await api.secrets(name);
+  const [members, current] = [await api.members(), await api.entry(SECRETS, name)];
+  requireKnownNames(target, members);
+  const mistyped = target.where && mistypedCondition(target.where, members);
+  if (mistyped || selectMembers(members, target).length === 0) {
+    const why = mistyped || 'the target selects no member: "gcheck list-members" shows all';
+    throw new UsageError(`${why}; nothing was sent`);
+  }
+  const facts = { members, current, present: known?.target && known };
+  return await planSecret(context, { name, target, value }, facts, signer);
+}
+
+async function planRemove(context: CommandContext, name: string): Promise<SecretPlan> {
+  const signer = await signerOf(context);
+  const [known] = await apiOf(context).secrets(name);
+  if (known !== undefined) return planSecretRemoval(context, known, signer);
+  throw new UsageError(`there is no secret "${name}": "gcheck secret list" shows all`);
+}

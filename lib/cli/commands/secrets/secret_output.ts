@@ -1,0 +1,132 @@
+/**
+ * What `gcheck secret` and `apply` print about secrets, and their exit statuses.
+ * @module
+ */
+import { formatDuration } from "../../../base/duration.ts";
+import { EXIT_STATUS } from "../../../base/errors.ts";
+import { printable } from "../../../base/printable.ts";
+import { describeNames } from "../../../status/name_list.ts";
+import {
+  type SecretChangeRecord,
+  secretMemberRecord,
+  secretRecord,
+} from "../../../status/records/secret_records.ts";
+import {
+  describeSecretMembers,
+  OUTSIDE_MS,
+  type SecretInfo,
+  type SecretMember,
+} from "../../../status/secret_model.ts";
+import { plural } from "../../../status/text/counts.ts";
+import { table, type TextOptions } from "../../../status/text/table.ts";
+import { proseText } from "../../../status/text/wrap.ts";
+import type { Output } from "../../output.ts";
+import type { SecretChange } from "./secret_plan.ts";
+
+/** A change, and whether it was only planned. */
+export interface ShownChange extends SecretChange {
+  readonly dryRun?: boolean;
+}
+
+/** The output of `secret list`. */
+export function secretsOutput(secrets: readonly SecretInfo[]): Output {
+  const lines = secrets.map(secretRecord);
+  const none = 'no secrets: add one with "gcheck secret set NAME -target CONDITIONS"\n';
+  const text = (options: TextOptions) => {
+    const rows = secrets.map(({ name, version, target = {}, members }) => {
+      const holders = members.filter(({ state }) => state === "held").map(({ node }) => node);
+      return [
+        name,
+        String(version),
+        [target.where, target.nodes?.join(",")].filter(Boolean).join("; "),
+        `${holders.length} of ${members.filter(isCounted).length}`,
+        formatNames(holders, options),
+      ].map((text) => ({ text: printable(text) }));
+    });
+    const notes = secrets.flatMap((secret) =>
+      describeSecretMembers(secret, (names) => `${secret.name} on ${formatNames(names, options)}`)
+    );
+    return table(["NAME", "VERSION", "TARGET", "HELD", "BY"], { ...options, rows }) +
+      linesText(notes, options);
+  };
+  return {
+    text: (options) => secrets.length === 0 ? proseText(none, options) : text(options),
+    document: { secrets: lines },
+    lines,
+  };
+}
+
+/** A change for people. */
+export function secretChangeText(shown: ShownChange, options: TextOptions): string {
+  const { secret, change, dryRun, losing = [] } = shown;
+  const isShown = ({ node, state }: SecretMember) =>
+    !losing.includes(node) && !(change === "skipped" && state === "unreached");
+  const members = dryRun && change !== "skipped" && change !== "resent" ? [] : secret.members;
+  const details = describeSecretMembers(
+    { ...secret, members: members.filter(isShown) },
+    (names) => formatNames(names, options),
+  );
+  if (losing.length > 0) {
+    details.push(
+      `${formatNames(losing, options)}: no longer in the target; ${dryRun ? "would" : "will"} ` +
+        `lose the secret after ${formatDuration(OUTSIDE_MS)}`,
+    );
+  }
+  const head = `secret ${secret.name} ${summarize(shown, options)}`;
+  return linesText([head, ...details.map((line) => `  ${line}`)], options);
+}
+
+/** The record of a change. */
+export function secretChangeRecord(shown: ShownChange): SecretChangeRecord {
+  const { secret: { name, version, members }, change, dryRun, uncompared, targeted, losing } =
+    shown;
+  const isAhead = dryRun && change !== "unchanged" && change !== "skipped";
+  return {
+    secret: name,
+    version: isAhead ? version + 1 : version,
+    change,
+    dry_run: dryRun || undefined,
+    uncompared,
+    targeted,
+    losing,
+    members: dryRun ? undefined : members.map(secretMemberRecord),
+  };
+}
+
+/** 1 if a member refuses a change or cannot store it, else 3 if one lacks it. */
+export function secretChangeStatus({ secret: { members }, change, dryRun }: ShownChange): number {
+  if (change === "skipped") return EXIT_STATUS.unanswered;
+  const has = (...states: SecretMember["state"][]) =>
+    !dryRun && members.some(({ state }) => states.includes(state));
+  if (has("refused", "replaced", "lacking")) return EXIT_STATUS.failed;
+  return has("unreached", "too_old") ? EXIT_STATUS.unanswered : EXIT_STATUS.ok;
+}
+
+function summarize(shown: ShownChange, options: TextOptions): string {
+  const { secret: { version, members }, change, dryRun, uncompared, targeted = [] } = shown;
+  if (change === "skipped") return "was not sent: no member of its target is up and can take it";
+  const done = change === "resent" ? "sent again" : change;
+  if (dryRun) {
+    const to = targeted.length > 0 ? `, for ${formatNames(targeted, options)}` : "";
+    const effect = change === "unchanged" ? "is unchanged" : `would be ${done}${to}`;
+    return `${effect}${uncompared ? "; its value was not compared" : ""}; nothing was sent`;
+  }
+  const reached = members.filter(({ state }) => ["held", "own_file", "removed"].includes(state));
+  const what = change === "removed" ? done : `${done}, version ${version}`;
+  return `${what}: on ${reached.length} of ${plural(members.filter(isCounted).length, "member")}`;
+}
+
+/** Whether a member should have the secret, or its removal, now. */
+function isCounted({ state }: SecretMember): boolean {
+  return state !== "outside" && state !== "left";
+}
+
+function formatNames(names: readonly string[], options: TextOptions): string {
+  const { columns, terminal, verbose } = options;
+  const isCut = !verbose && columns !== undefined;
+  return describeNames(names, { terminal, ...(isCut && { maxColumns: columns / 2 }) });
+}
+
+function linesText(lines: readonly string[], options: TextOptions): string {
+  return proseText(lines.map((line) => `${printable(line)}\n`).join(""), options);
+}

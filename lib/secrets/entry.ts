@@ -1,0 +1,123 @@
+/**
+ * A secret as an entry of a replicated map, which every member holds. The key is its name. The entry
+ * has the target and a commitment to the value: an HMAC whose key, the salt, travels and is stored only
+ * with the value. So a member can verify a value against the signed entry, and one without the value
+ * cannot test guesses.
+ * @module
+ */
+import { createHmac, timingSafeEqual } from "node:crypto";
+import { PATH_MAX_BYTES } from "../base/limits.ts";
+import {
+  bytes,
+  type Codec,
+  encodeMessage,
+  oneOf,
+  optional,
+  row,
+  text,
+  tryDecode,
+} from "../base/msgpack_codec.ts";
+import { SECRET_MAX_BYTES } from "../base/secret_text.ts";
+import { type Entry, ENTRY_NAME } from "../cluster/replication/entry.ts";
+import { TARGET, type Target } from "../model/target.ts";
+
+/** The collection of secrets. */
+export const SECRETS = "secrets";
+/** Maximum number of secrets. */
+export const SECRETS_MAX = 256;
+/** Maximum number of names, those of removed secrets included. */
+export const SECRET_NAMES_MAX = 1_000;
+/** Length of a salt, and of a commitment. */
+export const SALT_BYTES = 32;
+/** What `isSecretName` accepts, for messages. */
+export const SECRET_NAME_RULE = "up to 64 letters, digits, _, . and -, without . or - at the start";
+
+/** Keeps the signature of a comparison from being valid for anything else. */
+const COMPARISON_CONTEXT = "gossipcheck secret comparison 1";
+
+/** The value of an entry. */
+export interface SecretDefinition {
+  readonly target: Target;
+  /** As `commitTo` makes it. */
+  readonly commitment: Uint8Array;
+  /** The argument of the `gcheck apply` that has set it; absent after `gcheck secret set`. */
+  readonly fleetFile?: string | undefined;
+}
+
+/** A secret's value with the key of its commitment. */
+export interface SaltedValue {
+  readonly salt: Uint8Array;
+  readonly value: string;
+}
+
+/** Asks a member whether its value of a secret has this commitment with this salt. */
+export interface SecretComparison {
+  readonly name: string;
+  readonly salt: Uint8Array;
+  readonly commitment: Uint8Array;
+}
+
+/** An encoded `SecretComparison`, and its signature, which is empty if it is not signed. */
+export type SignedComparison = Pick<Entry, "content" | "signature">;
+
+const DIGEST = bytes({ min: SALT_BYTES, max: SALT_BYTES });
+
+const DEFINITION = row<SecretDefinition>({
+  target: TARGET,
+  commitment: DIGEST,
+  fleetFile: optional(text({ max: PATH_MAX_BYTES })),
+});
+
+const COMPARISON = row<SecretComparison & { readonly context: typeof COMPARISON_CONTEXT }>({
+  context: oneOf([COMPARISON_CONTEXT]),
+  name: ENTRY_NAME,
+  salt: DIGEST,
+  commitment: DIGEST,
+});
+
+/** A value in a request and in a call. Its errors do not quote it. */
+export const SALTED_VALUE: Codec<SaltedValue> = row<SaltedValue>({
+  salt: DIGEST,
+  value: text({ min: 1, max: SECRET_MAX_BYTES }),
+});
+
+/** A comparison in a request and in a call. */
+export const SIGNED_COMPARISON: Codec<SignedComparison> = row<SignedComparison>({
+  content: bytes({ max: 1_024 }),
+  signature: bytes({ max: 256 }),
+});
+
+/** Whether a text can be the name of a secret: of its file, and in `{{secrets.NAME}}`. */
+export function isSecretName(name: string): boolean {
+  return /^\w[\w.-]{0,63}$/.test(name);
+}
+
+/** The commitment to a value: HMAC-SHA-256 with the salt as its key. */
+export function commitTo({ salt, value }: SaltedValue): Uint8Array {
+  return new Uint8Array(createHmac("sha256", salt).update(value).digest());
+}
+
+/** Whether a commitment is that of a value. */
+export function matchesCommitment(salted: SaltedValue, commitment: Uint8Array): boolean {
+  return timingSafeEqual(commitTo(salted), commitment);
+}
+
+/** Encodes the value of an entry. */
+export function encodeSecretDefinition(definition: SecretDefinition): Uint8Array {
+  return encodeMessage(DEFINITION, definition);
+}
+
+/** The definition in an entry; undefined for no entry, a removal, or a malformed value. */
+export function readSecretDefinition(entry: Entry | undefined): SecretDefinition | undefined {
+  return entry?.value && tryDecode(DEFINITION, entry.value);
+}
+
+/** Encodes a comparison: these bytes are signed. */
+export function encodeComparison(comparison: SecretComparison): Uint8Array {
+  return encodeMessage(COMPARISON, { context: COMPARISON_CONTEXT, ...comparison });
+}
+
+/** Decodes a comparison; undefined if it is malformed. */
+export function readComparison({ content }: SignedComparison): SecretComparison | undefined {
+  return tryDecode(COMPARISON, content);
+}

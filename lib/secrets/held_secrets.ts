@@ -1,0 +1,107 @@
+/**
+ * The values that one node holds: in memory, and each in a file of its own, never in the journal. A file
+ * has a line of JSON with the version and the salt, and then the value.
+ * @module
+ */
+import { HostError } from "../base/errors.ts";
+import type { Version } from "../cluster/replication/entry.ts";
+import type { Log } from "../runtime/runtime.ts";
+import type { SecretStore } from "../runtime/secret_store.ts";
+import type { SaltedValue } from "./entry.ts";
+
+/** A value with the version of its entry. */
+export interface HeldSecret extends Version, SaltedValue {}
+
+/** Reads and changes the values. Changes reach the disk in the order of the calls. */
+export class HeldSecrets {
+  readonly #store: SecretStore | undefined;
+  readonly #log: Log;
+  readonly #held = new Map<string, HeldSecret>();
+  /** By name: why the file of a deleted value is still there. */
+  readonly #undeleted = new Map<string, string>();
+  #lastChange: Promise<unknown> = Promise.resolve();
+
+  /** Reads the files, and removes damaged ones. Without a store, a restart loses the values. */
+  constructor(store: SecretStore | undefined, log: Log) {
+    this.#store = store;
+    this.#log = log;
+    try {
+      for (const [name, text] of store?.readAll() ?? []) {
+        const secret = parseFile(name, text);
+        if (secret !== undefined) this.#held.set(name, secret);
+        else this.delete(name);
+      }
+    } catch (error) {
+      this.#logFailure(error);
+    }
+  }
+
+  /** By name: why the file of a deleted value is still there. */
+  get undeleted(): ReadonlyMap<string, string> {
+    return this.#undeleted;
+  }
+
+  /** Resolves when the changes so far have reached the disk, or have failed. */
+  get settled(): Promise<unknown> {
+    return this.#lastChange;
+  }
+
+  get(name: string): HeldSecret | undefined {
+    return this.#held.get(name);
+  }
+
+  all(): HeldSecret[] {
+    return [...this.#held.values()];
+  }
+
+  /** Stores a value, which counts once it is on the disk. Rejects with `HostError`. */
+  put(secret: HeldSecret): Promise<void> {
+    const { key, removals, counter, hash, salt, value } = secret;
+    const head = JSON.stringify({ removals, counter, hash, salt: salt.toBase64() });
+    return this.#inTurn(async () => {
+      await this.#store?.write(key, `${head}\n${value}`);
+      this.#held.set(key, { key, removals, counter, hash, salt, value });
+      this.#undeleted.delete(key);
+    });
+  }
+
+  /** Deletes a value at once, and then its file. */
+  delete(name: string): void {
+    this.#held.delete(name);
+    void this.#inTurn(async () => {
+      try {
+        // A write that was under way has replaced the file.
+        if (!this.#held.has(name)) await this.#store?.remove(name);
+        this.#undeleted.delete(name);
+      } catch (error) {
+        this.#undeleted.set(name, this.#logFailure(error));
+      }
+    });
+  }
+
+  #logFailure(error: unknown): string {
+    if (!(error instanceof HostError)) throw error;
+    this.#log.write("error", "secret_store_failed", error.message);
+    return error.message;
+  }
+
+  #inTurn(change: () => Promise<void>): Promise<void> {
+    const result = this.#lastChange.then(change);
+    this.#lastChange = result.catch(() => {});
+    return result;
+  }
+}
+
+/** Undefined if the file is damaged. */
+function parseFile(key: string, text: string): HeldSecret | undefined {
+  const end = text.indexOf("\n");
+  try {
+    const { removals, counter, hash, salt } = JSON.parse(text.slice(0, Math.max(end, 0)));
+    if (![removals, counter].every(Number.isSafeInteger) || typeof hash !== "string") return;
+    const value = text.slice(end + 1);
+    return { key, removals, counter, hash, salt: Uint8Array.fromBase64(salt), value };
+  } catch {
+    // The message of the parser could quote the value.
+    return undefined;
+  }
+}

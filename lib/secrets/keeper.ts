@@ -1,0 +1,310 @@
+/**
+ * The secrets of one member: which values it accepts, hands on and deletes.
+ *
+ * A member accepts a value only if it is in the target of the entry that it holds, and the value matches
+ * the entry's commitment. It gets the value from the origin of `gcheck secret set`, or else pulls it from
+ * another member. Until then its checks use the version before. It deletes a value when the secret is
+ * removed, when it leaves the cluster, and after `OUTSIDE_MS` outside the target, so that a slip in a
+ * tag or a target can be taken back without harm.
+ * @module
+ */
+import { HostError } from "../base/errors.ts";
+import { REASON_MAX_BYTES } from "../base/limits.ts";
+import { count, encodeMessage, tryDecode } from "../base/msgpack_codec.ts";
+import { truncateUtf8 } from "../base/utf8.ts";
+import type { Entry, Version } from "../cluster/replication/entry.ts";
+import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
+import type { Replication } from "../cluster/replication/replication.ts";
+import { serveAsDelegate } from "../cluster/transport/delegated_calls.ts";
+import { matchesTarget, type TargetedMember } from "../model/target.ts";
+import type { ReadSecrets, SecretFiles } from "../runtime/host.ts";
+import { within } from "../runtime/on_abort.ts";
+import type { OpenRecords, Records } from "../runtime/records.ts";
+import type { Runtime } from "../runtime/runtime.ts";
+import type { SecretStore } from "../runtime/secret_store.ts";
+import { TimerSet } from "../runtime/timer_set.ts";
+import { OUTSIDE_MS } from "../status/secret_model.ts";
+import type { Trust } from "../trust/trust.ts";
+import {
+  matchesCommitment,
+  readComparison,
+  readSecretDefinition,
+  type SaltedValue,
+  type SignedComparison,
+} from "./entry.ts";
+import { type HeldSecret, HeldSecrets } from "./held_secrets.ts";
+import { COMPARE_VALUE, GIVE, type Holding, HOLDINGS, PULL } from "./methods.ts";
+import { type PullerOptions, SecretPuller } from "./puller.ts";
+
+/** How often the wall clock is read while a value is outside its target, or its file cannot be removed. */
+const REVIEW_MS = 60_000;
+/** How long a check waits for a value that this node has no version of. */
+const FIRST_VALUE_MS = 3_000;
+
+/** Why a node without encryption takes no part. */
+export const NEEDS_CLUSTER_KEY =
+  "secrets need a cluster key: give every member -keyring-file, without -plaintext";
+
+/** Options of a `SecretKeeper`. */
+export interface KeeperOptions extends Runtime, Pick<PullerOptions, "calls"> {
+  readonly map: ReplicatedMap;
+  readonly replication: Pick<Replication, "synced">;
+  readonly members: PullerOptions["members"] & { readonly asTarget: () => TargetedMember };
+  readonly records: OpenRecords;
+  /** Undefined without a state directory. */
+  readonly store: SecretStore | undefined;
+  /** Reads the files that an operator has put on this node. */
+  readonly readOwnFiles: ReadSecrets | undefined;
+  readonly trust: Pick<
+    Trust,
+    "secretRefusal" | "handsOnSecrets" | "judgeEntry" | "secretMoving" | "secretDeleted"
+  >;
+  /** Whether this node sends and accepts only encrypted traffic. */
+  readonly isEncrypted: () => boolean;
+  /** Whether this node has run `gcheck leave`. */
+  readonly isLeaving: () => boolean;
+  /** Whether the stored values are of a cluster that this node was taken out of. */
+  readonly wasMoved: boolean;
+}
+
+/** Keeps the values of one node as the replicated map wants them. */
+export class SecretKeeper {
+  readonly #options: KeeperOptions;
+  readonly #timers: TimerSet;
+  readonly #held: HeldSecrets;
+  readonly #puller: SecretPuller;
+  readonly #records: Records;
+  /** By name: since when a value is outside its target, in Unix milliseconds. Also in `#records`. */
+  readonly #outsideSinceMs = new Map<string, number>();
+  /** By name: why the last value could not be stored. */
+  readonly #failures = new Map<string, string>();
+  #cancelReview = () => {};
+
+  /** Reads the stored values. Raises `StoreError`. */
+  constructor(options: KeeperOptions) {
+    const { calls, map, log } = options;
+    this.#options = options;
+    const timers = this.#timers = new TimerSet(options.timers);
+    this.#held = new HeldSecrets(options.store, log);
+    this.#records = options.records("secrets.outside");
+    for (const [name, since] of this.#records.list()) {
+      this.#outsideSinceMs.set(name, tryDecode(count(), since) ?? Infinity);
+    }
+    this.#puller = new SecretPuller({
+      ...options,
+      timers,
+      lacking: () => map.entries().filter((entry) => this.#isLacking(entry)),
+      accept: (entry, salted, from) => this.#accept(entry, salted, from),
+    });
+    calls.serve(HOLDINGS, (versions) => this.#holdings(versions));
+    serveAsDelegate(calls, HOLDINGS);
+    calls.serve(GIVE, async ({ version, salted }, from) => {
+      await this.#accept(version, salted, from);
+      return (await this.#holdings([version]))[0]!;
+    });
+    calls.serve(PULL, (version, from) => this.#handOn(version, from));
+    calls.serve(COMPARE_VALUE, (comparison) => this.#compare(comparison));
+    map.onChange(() => this.review());
+    for (const secret of this.#held.all()) {
+      if (options.wasMoved) this.#delete(secret, "this node was moved to another cluster");
+      else if (isAltered(secret, map.get(secret.key))) this.#delete(secret, "its file was altered");
+    }
+    this.review();
+  }
+
+  /** Deletes and pulls what is due. Call it after a change of this node's tags, facts or policy. */
+  review(): void {
+    if (this.#timers.closed) return;
+    for (const name of this.#held.undeleted.keys()) this.#held.delete(name);
+    for (const secret of this.#held.all()) {
+      const reason = this.#whyDelete(secret);
+      if (reason !== undefined) this.#delete(secret, reason);
+    }
+    this.#puller.start();
+    void this.#held.settled.then(() => {
+      this.#cancelReview();
+      if (this.#outsideSinceMs.size + this.#held.undeleted.size === 0) return;
+      this.#cancelReview = this.#timers.after(REVIEW_MS, () => this.review());
+    });
+  }
+
+  /** Implements `ReadSecrets`: the files of the operator, and for other names the values of the cluster. */
+  async read(names: readonly string[]): Promise<SecretFiles> {
+    const { map, readOwnFiles, timers } = this.#options;
+    const own = await readOwnFiles?.(names) ?? { directories: [], files: new Map() };
+    const listMissing = () =>
+      names.filter((name) => !own.files.has(name) && this.#held.get(name) === undefined)
+        .flatMap((name) => map.get(name) ?? []).filter((entry) => this.#isTargeted(entry));
+    if (listMissing().some((entry) => this.#isLacking(entry))) {
+      await within(this.#puller.pullNow(), FIRST_VALUE_MS, timers);
+    }
+    // An error, so that a default does not take the place of a secret that is only late.
+    const errors = listMissing().map((entry) => {
+      const why = this.#refusal(entry) ?? this.#failures.get(entry.key) ??
+        'this member has not got it yet; see "gcheck secret list"';
+      return [entry.key, new HostError(why)] as const;
+    });
+    const values = this.#held.all().map(({ key, value }) => [key, value] as const);
+    return { ...own, files: new Map([...errors, ...values, ...own.files]) };
+  }
+
+  /** Ends its timers. The values stay. */
+  close(): void {
+    this.#timers.close();
+  }
+
+  #isTargeted(entry: Entry | undefined): boolean {
+    const { members, isLeaving } = this.#options;
+    const target = readSecretDefinition(entry)?.target;
+    return target !== undefined && !isLeaving() && matchesTarget(target, members.asTarget());
+  }
+
+  #isLacking(entry: Entry): boolean {
+    return this.#held.get(entry.key)?.hash !== entry.hash && this.#isTargeted(entry) &&
+      this.#refusal(entry) === undefined;
+  }
+
+  /** Why this node accepts no value for an entry that it holds. */
+  #refusal(entry: Entry): string | undefined {
+    const { trust, map, isEncrypted } = this.#options;
+    if (!isEncrypted()) return NEEDS_CLUSTER_KEY;
+    return map.trusts(entry)
+      ? trust.secretRefusal(entry.key)
+      : trust.judgeEntry(entry).refusal?.toOrigin ?? "its signature is not valid";
+  }
+
+  /** Stores a value if this node lacks it. Resolves with false if it is not the value of that version. */
+  async #accept(version: Version, salted: SaltedValue, from: string): Promise<boolean> {
+    const { map, trust, log } = this.#options;
+    const entry = map.get(version.key);
+    if (entry?.hash !== version.hash || !this.#isLacking(entry) || this.#timers.closed) return true;
+    const { key: secret, counter } = entry;
+    const fields = { secret, version: counter, from };
+    if (!matchesCommitment(salted, readSecretDefinition(entry)!.commitment)) {
+      log.write(
+        "warn",
+        "secret_mismatch",
+        "dropped a value that is not that of its secret",
+        fields,
+      );
+      return false;
+    }
+    try {
+      trust.secretMoving({ event: "secret_received", ...fields });
+      await this.#held.put({ ...entry, ...salted });
+      this.#failures.delete(secret);
+      log.write("info", "secret_received", "stored the value of a secret", fields);
+      this.review();
+    } catch (error) {
+      if (!(error instanceof HostError)) throw error;
+      this.#failures.set(secret, error.message);
+      log.write("error", "secret_store_failed", error.message, fields);
+    }
+    return true;
+  }
+
+  /** The value of the newest version, for a member of its target. */
+  #handOn({ key, hash }: Version, to: string): SaltedValue | undefined {
+    const { map, trust, members, replication, isEncrypted, log } = this.#options;
+    // A node that has just started may have missed a narrower target.
+    if (!trust.handsOnSecrets || !isEncrypted() || !replication.synced) return undefined;
+    const [entry, held, member] = [map.get(key), this.#held.get(key), members.member(to)];
+    const target = readSecretDefinition(entry)?.target;
+    if (entry?.hash !== hash || held?.hash !== hash || !target || !member) return undefined;
+    if (!matchesTarget(target, member)) return undefined;
+    try {
+      trust.secretMoving({ event: "secret_given", secret: key, version: held.counter, to });
+      return { salt: held.salt, value: held.value };
+    } catch (error) {
+      if (!(error instanceof HostError)) throw error;
+      log.write("error", "audit_failed", error.message);
+      return undefined;
+    }
+  }
+
+  /** Each answer tests a guess, so a comparison needs all that a new value needs. */
+  #compare(signed: SignedComparison): boolean | undefined {
+    const { map, trust } = this.#options;
+    const comparison = readComparison(signed);
+    if (comparison === undefined || trust.judgeEntry(signed).refusal) return undefined;
+    const { name, salt, commitment } = comparison;
+    const [entry, held] = [map.get(name), this.#held.get(name)];
+    if (!entry || held?.hash !== entry.hash || this.#refusal(entry)) return undefined;
+    return matchesCommitment({ salt, value: held.value }, commitment);
+  }
+
+  async #holdings(versions: readonly Version[]): Promise<Holding[]> {
+    const { map, readOwnFiles } = this.#options;
+    const targeted = versions.filter(({ key }) => this.#isTargeted(map.get(key)));
+    const own = targeted.length > 0 ? await readOwnFiles?.([]) : undefined;
+    await this.#held.settled;
+    return versions.map((version) => {
+      const { reason, ...holding } = this.#holding(version);
+      return {
+        ...holding,
+        version: this.#held.get(version.key)?.counter,
+        reason: reason && truncateUtf8(reason, REASON_MAX_BYTES).text,
+        hasOwnFile: targeted.includes(version) && own?.files.has(version.key) || undefined,
+        isUndeleted: this.#held.undeleted.has(version.key) || undefined,
+      };
+    });
+  }
+
+  #holding(version: Version): Holding {
+    const { map } = this.#options;
+    const { state, reason } = map.receipt(version);
+    if (state !== "held") return { state: state === "missing" ? "behind" : state, reason };
+    const { key } = version;
+    const [entry, held] = [map.get(key)!, this.#held.get(key)];
+    const targeted = this.#isTargeted(entry);
+    if (targeted && held?.hash === entry.hash) return { state: "held" };
+    const refusal = targeted ? this.#refusal(entry) : this.#held.undeleted.get(key);
+    if (refusal !== undefined) return { state: "refused", reason: refusal };
+    if (targeted) return { state: "lacking", reason: this.#failures.get(key) };
+    const sinceMs = this.#outsideSinceMs.get(key);
+    return held
+      ? { state: "outside", untilMs: sinceMs && sinceMs + OUTSIDE_MS }
+      : { state: "none" };
+  }
+
+  /** Why a value must go now. Notes since when it is outside its target. */
+  #whyDelete({ key, removals }: HeldSecret): string | undefined {
+    const { map, clock, isLeaving } = this.#options;
+    const entry = map.get(key);
+    if (isLeaving()) return "this node leaves the cluster";
+    // The secret may have been set again since.
+    if (entry !== undefined && entry.removals > removals) return "it was removed";
+    const nowMs = Math.floor(clock.wallMs());
+    const sinceMs = this.#isTargeted(entry)
+      ? undefined
+      : Math.min(this.#outsideSinceMs.get(key) ?? nowMs, nowMs);
+    this.#noteOutside(key, sinceMs);
+    return nowMs - (sinceMs ?? nowMs) >= OUTSIDE_MS
+      ? "this node has been outside its target for a day"
+      : undefined;
+  }
+
+  #noteOutside(name: string, sinceMs: number | undefined): void {
+    if (this.#outsideSinceMs.get(name) === sinceMs) return;
+    if (sinceMs === undefined) this.#outsideSinceMs.delete(name);
+    else this.#outsideSinceMs.set(name, sinceMs);
+    void this.#records.put(
+      name,
+      sinceMs === undefined ? undefined : encodeMessage(count(), sinceMs),
+    );
+  }
+
+  #delete({ key: secret, counter: version }: HeldSecret, reason: string): void {
+    const { trust, log } = this.#options;
+    this.#held.delete(secret);
+    this.#noteOutside(secret, undefined);
+    trust.secretDeleted({ secret, version, reason });
+    log.write("info", "secret_deleted", `deleted a secret: ${reason}`, { secret, version });
+  }
+}
+
+/** Whether a stored value is not that of the entry which its file names. */
+function isAltered(secret: HeldSecret, entry: Entry | undefined): boolean {
+  const definition = entry?.hash === secret.hash ? readSecretDefinition(entry) : undefined;
+  return definition !== undefined && !matchesCommitment(secret, definition.commitment);
+}

@@ -1,0 +1,95 @@
+/**
+ * Pulls the values that a member lacks from other members, since it was down, is new, or has got a tag.
+ * Nobody knows who has a value, so each round asks a few at random.
+ * @module
+ */
+import { supports } from "../base/features.ts";
+import { sample } from "../batches/sample.ts";
+import type { Entry } from "../cluster/replication/entry.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import { matchesTarget, type TargetedMember } from "../model/target.ts";
+import { withJitter } from "../runtime/backoff.ts";
+import type { Random, Timers } from "../runtime/runtime.ts";
+import { readSecretDefinition, type SaltedValue } from "./entry.ts";
+import { PULL } from "./methods.ts";
+
+/** The pause before the first round, in which the origin usually gives the value. It then doubles. */
+const FIRST_PAUSE_MS = 500;
+const PAUSE_MAX_MS = 15_000;
+const CALL_TIMEOUT_MS = 2_000;
+/** Members that a round asks: of the target, and others, which keep a value for a day. */
+const [ASKED_INSIDE, ASKED_OUTSIDE] = [4, 2];
+
+/** Options of a `SecretPuller`. */
+export interface PullerOptions {
+  /** The entries whose values this node wants now. */
+  readonly lacking: () => readonly Entry[];
+  /** Takes a value. Resolves with false if it is a wrong one. */
+  readonly accept: (entry: Entry, salted: SaltedValue, from: string) => Promise<boolean>;
+  readonly members: {
+    readonly alive: () => readonly string[];
+    readonly member: (name: string) => TargetedMember & { readonly version?: string } | undefined;
+  };
+  readonly calls: PeerCalls;
+  readonly timers: Timers;
+  readonly random: Random;
+}
+
+/** Pulls in rounds until nothing is lacking. */
+export class SecretPuller {
+  readonly #options: PullerOptions;
+  /** The hashes of the entries that were lacking at the last `start`. */
+  #known: readonly string[] = [];
+  #pauseMs = FIRST_PAUSE_MS;
+  #cancel = () => {};
+  #round: Promise<void> | undefined;
+
+  constructor(options: PullerOptions) {
+    this.#options = options;
+  }
+
+  /** Starts the rounds anew if a further value is lacking. */
+  start(): void {
+    const before = this.#known;
+    this.#known = this.#options.lacking().map(({ hash }) => hash);
+    if (this.#known.every((hash) => before.includes(hash))) return;
+    this.#pauseMs = FIRST_PAUSE_MS;
+    this.#pause();
+  }
+
+  /** Starts a round, unless one is under way. Resolves at its end. */
+  pullNow(): Promise<void> {
+    const { lacking } = this.#options;
+    return this.#round ??= Promise.all(lacking().map((entry) => this.#pull(entry))).then(() => {
+      this.#round = undefined;
+      if (lacking().length > 0) this.#pause();
+    });
+  }
+
+  #pause(): void {
+    const { timers, random } = this.#options;
+    this.#cancel();
+    this.#cancel = timers.after(withJitter(this.#pauseMs, random), () => {
+      this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MAX_MS);
+      void this.pullNow();
+    });
+  }
+
+  async #pull(entry: Entry): Promise<void> {
+    const { members, calls, random, accept } = this.#options;
+    const { target } = readSecretDefinition(entry)!;
+    const { inside = [], outside = [] } = Object.groupBy(
+      members.alive().flatMap((name) => members.member(name) ?? [])
+        .filter((member) => calls.supports(member.name) && supports(member, "secrets")),
+      (member) => matchesTarget(target, member) ? "inside" : "outside",
+    );
+    const asked = [
+      ...sample(inside, ASKED_INSIDE, random),
+      ...sample(outside, ASKED_OUTSIDE, random),
+    ];
+    for (const { name } of asked) {
+      const pulled = await calls.call(name, PULL, entry, CALL_TIMEOUT_MS);
+      if (pulled.ok && pulled.response && await accept(entry, pulled.response, name)) return;
+    }
+  }
+}

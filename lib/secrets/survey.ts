@@ -1,0 +1,247 @@
+/**
+ * The side of the node that `gcheck` asks: it finds out which members have which secrets, and gives a
+ * new value to those that lack it. The value stays in its memory only for that time, and goes only to a
+ * member that is in the target by this node's view, and has said that it would accept the value.
+ * @module
+ */
+import { HostError } from "../base/errors.ts";
+import { supports } from "../base/features.ts";
+import type { Peer, PeerView } from "../batches/types.ts";
+import type { Entry } from "../cluster/replication/entry.ts";
+import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
+import type { Replication } from "../cluster/replication/replication.ts";
+import { askThroughDelegates } from "../cluster/transport/delegated_calls.ts";
+import { askEach } from "../cluster/transport/parallel_calls.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import { matchesTarget, type Target, type TargetedMember } from "../model/target.ts";
+import { within } from "../runtime/on_abort.ts";
+import type { Timers } from "../runtime/runtime.ts";
+import { compareNames } from "../status/name_list.ts";
+import { describeGaps, type SecretInfo, type SecretMember } from "../status/secret_model.ts";
+import type { Trust } from "../trust/trust.ts";
+import {
+  readComparison,
+  readSecretDefinition,
+  type SaltedValue,
+  type SignedComparison,
+} from "./entry.ts";
+import { COMPARE_VALUE, GIVE, type Holding, HOLDINGS } from "./methods.ts";
+
+/** The longest time that a status waits for the members. */
+const STATUS_WAIT_MS = 1_000;
+/** Members that are asked in turn to compare a value. */
+const COMPARERS_MAX = 5;
+
+/** The states in which a member needs nothing. */
+const COMPLETE: readonly Holding["state"][] = ["held", "outside", "none"];
+
+/** Options of a `SecretSurvey`. */
+export interface SurveyOptions {
+  readonly map: ReplicatedMap;
+  readonly replication: Pick<Replication, "confirm">;
+  readonly peers: PeerView;
+  readonly members: { readonly asTarget: () => TargetedMember };
+  readonly calls: PeerCalls;
+  readonly trust: Pick<Trust, "secretMoving" | "signerOf">;
+  readonly timers: Timers;
+}
+
+/** A member's holdings in the order of the entries, or why there are none. */
+type Answer = readonly Holding[] | "unreached" | "too_old" | "left";
+
+/** What to ask, and of whom. */
+interface Question {
+  readonly entries: readonly Entry[];
+  readonly members: readonly Peer[];
+  /** Gets each answer as it comes. */
+  readonly answers: Map<string, Answer>;
+}
+
+/** Asks the members about secrets. */
+export class SecretSurvey {
+  readonly #options: SurveyOptions;
+  /** The members that have had all their secrets since the last change of them or of the map. */
+  #complete = new Set<string>();
+
+  constructor(options: SurveyOptions) {
+    this.#options = options;
+    options.map.onChange(() => this.#complete = new Set());
+  }
+
+  /** To be called when a member, which may be this node, has changed in any way. */
+  memberChanged(name: string): void {
+    this.#complete.delete(name);
+  }
+
+  /** All secrets in the order of their names; or the one with a name, also if it is removed. */
+  async list(name?: string): Promise<SecretInfo[]> {
+    const entries = name === undefined
+      ? this.#present()
+      : [this.#options.map.get(name) ?? []].flat();
+    if (entries.length === 0) return [];
+    const question = { entries, members: this.#members(), answers: new Map() };
+    await this.#ask(question);
+    return this.#describe(question);
+  }
+
+  /** Gives the value of a stored entry to the members of its target. */
+  async deliver(entry: Entry, salted: SaltedValue): Promise<SecretInfo> {
+    const { target } = readSecretDefinition(entry)!;
+    const question = { entries: [entry], members: this.#members(), answers: new Map() };
+    await this.#ask(question, async (member, holdings) => {
+      const isDue = holdings[0]!.state === "lacking" && matchesTarget(target, member);
+      return isDue ? await this.#give(member.name, entry, salted) : holdings;
+    });
+    return this.#describe(question)[0]!;
+  }
+
+  /** Whether the members have the value of a comparison; undefined if none of them says. */
+  async compare(comparison: SignedComparison): Promise<boolean | undefined> {
+    const { map, calls } = this.#options;
+    const entry = map.get(readComparison(comparison)?.name ?? "");
+    const target = readSecretDefinition(entry)?.target;
+    if (entry === undefined || target === undefined) return undefined;
+    const members = this.#members().filter((member) => matchesTarget(target, member));
+    const answers = new Map<string, Answer>();
+    await this.#ask({ entries: [entry], members, answers });
+    const holders = [...answers].filter(([, it]) =>
+      typeof it !== "string" && it[0]!.state === "held"
+    );
+    for (const [name] of holders.slice(0, COMPARERS_MAX)) {
+      const compared = await calls.call(name, COMPARE_VALUE, comparison);
+      if (compared.ok && compared.response !== undefined) return compared.response;
+    }
+    return undefined;
+  }
+
+  /**
+   * The lines of a status about the members of a target that lack a secret. While nothing changes and
+   * nobody lacks one, it asks nobody. It leaves out a member that is down or slow, which the status shows.
+   */
+  async findGaps(selection: Target = {}): Promise<string[]> {
+    const [entries, complete] = [this.#present(), this.#complete];
+    if (entries.length === 0) return [];
+    const targets = entries.map((entry) => readSecretDefinition(entry)!.target);
+    const members = this.#members().filter((member) =>
+      member.state === "alive" && !complete.has(member.name) && matchesTarget(selection, member) &&
+      targets.some((target) => matchesTarget(target, member))
+    );
+    const question = { entries, members, answers: new Map<string, Answer>() };
+    const asking = this.#ask(question, ({ name }, holdings) => {
+      if (holdings.every(({ state }) => COMPLETE.includes(state))) complete.add(name);
+      return holdings;
+    });
+    await within(asking, STATUS_WAIT_MS, this.#options.timers);
+    return this.#describe(question).flatMap(describeGaps);
+  }
+
+  #present(): Entry[] {
+    return this.#options.map.entries().filter(({ value }) => value !== undefined)
+      .sort((a, b) => compareNames(a.key, b.key));
+  }
+
+  #members(): Peer[] {
+    const { peers, members } = this.#options;
+    const self = { ...peers.self, ...members.asTarget() };
+    return [self, ...peers.peers()].filter((member) => member === self || member.runsGossipcheck);
+  }
+
+  /** `next` gets the holdings of each member, and gives its answer. */
+  async #ask(
+    { entries, members, answers }: Question,
+    next?: (member: Peer, holdings: readonly Holding[]) => Answer | Promise<Answer>,
+  ): Promise<void> {
+    const { calls, peers } = this.#options;
+    const asked = members.filter((member) => {
+      const { name, state } = member;
+      const isOld = name !== peers.self.name &&
+        !(calls.supports(name) && supports(member, "secrets"));
+      if (state === "dead" || state === "left") {
+        answers.set(name, state === "left" ? "left" : "unreached");
+      } else if (isOld) answers.set(name, "too_old");
+      return !answers.has(name);
+    });
+    const early = new Map<string, readonly Holding[]>();
+    await askThroughDelegates(asked.map(({ name }) => name), {
+      calls,
+      method: HOLDINGS,
+      request: () => entries,
+      onResponse: (name, holdings) => early.set(name, holdings),
+    });
+    await askEach(asked, async (member) => {
+      const answer = await this.#askOne(member.name, entries, early.get(member.name));
+      const isLast = next === undefined || typeof answer === "string";
+      answers.set(member.name, isLast ? answer : await next(member, answer));
+    });
+  }
+
+  /** A member is sent the entries that it has not got, and is then asked again. */
+  async #askOne(name: string, entries: readonly Entry[], early?: Answer): Promise<Answer> {
+    const { calls, replication } = this.#options;
+    const call = async (): Promise<Answer> => {
+      const result = await calls.call(name, HOLDINGS, entries);
+      if (!result.ok) return result.failure === "unsupported" ? "too_old" : "unreached";
+      return result.response.length === entries.length ? result.response : "unreached";
+    };
+    const answer = early?.length === entries.length ? early : await call();
+    if (typeof answer === "string") return answer;
+    const missed = entries.filter((_, index) => answer[index]!.state === "behind");
+    for (const entry of missed) if (!await replication.confirm(name, entry)) return "unreached";
+    return missed.length === 0 ? answer : await call();
+  }
+
+  async #give(to: string, entry: Entry, salted: SaltedValue): Promise<Answer> {
+    const { calls, trust } = this.#options;
+    try {
+      trust.secretMoving({ event: "secret_given", secret: entry.key, version: entry.counter, to });
+    } catch (error) {
+      if (!(error instanceof HostError)) throw error;
+      return [{ state: "lacking", reason: "the origin cannot write its audit log" }];
+    }
+    const given = await calls.call(to, GIVE, { version: entry, salted });
+    return given.ok ? [given.response] : "unreached";
+  }
+
+  #describe({ entries, members, answers }: Question): SecretInfo[] {
+    return entries.map((entry, index) => {
+      const { target, fleetFile } = readSecretDefinition(entry) ?? {};
+      const described = members.flatMap((member) => {
+        const answer = answers.get(member.name) ?? "unreached";
+        const holding = typeof answer === "string" ? { state: answer } : answer[index]!;
+        return describeMember(member, holding, target) ?? [];
+      });
+      return {
+        name: entry.key,
+        version: entry.counter,
+        target,
+        fleetFile,
+        origin: entry.writer,
+        isSigned: entry.signature.length > 0,
+        signer: this.#options.trust.signerOf(entry),
+        author: entry.author,
+        members: described.sort((a, b) => compareNames(a.node, b.node)),
+      };
+    });
+  }
+}
+
+/** Undefined if a member has nothing to do with a secret. One that is removed has no target, and concerns all. */
+function describeMember(
+  member: Peer,
+  holding: Omit<Holding, "state"> & { readonly state: Holding["state"] | Extract<Answer, string> },
+  target: Target | undefined,
+): SecretMember | undefined {
+  const { state, version, reason, untilMs, hasOwnFile } = holding;
+  const node = member.name;
+  if (target === undefined) {
+    // A member that refuses the removal, or is too old, may never have had the value.
+    const hasNone = ["none", "too_old"].includes(state) ||
+      state === "refused" && version === undefined && !holding.isUndeleted;
+    if (hasNone) return { node, state: "removed" };
+  }
+  const isConcerned = target === undefined || matchesTarget(target, member) ||
+    version !== undefined || holding.isUndeleted;
+  if (state === "none" || !isConcerned) return undefined;
+  if (hasOwnFile) return { node, state: "own_file", version };
+  return { node, state: state === "behind" ? "unreached" : state, version, reason, untilMs };
+}

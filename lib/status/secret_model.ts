@@ -1,0 +1,128 @@
+/**
+ * A secret of `gcheck secret set` as clients see it: its target, and which members have which version.
+ * @module
+ */
+import { firstReleaseWith } from "../base/features.ts";
+import { quoteWord } from "../base/quote.ts";
+import type { Author } from "../model/sender.ts";
+import type { Target } from "../model/target.ts";
+import { describeNames } from "./name_list.ts";
+import { timeText } from "./text/times.ts";
+
+/** How long a member keeps a value after it has dropped out of the target. */
+export const OUTSIDE_MS: number = 24 * 3_600_000;
+
+/** The width at which a line of the status cuts its names. */
+const NAMES_MAX_COLUMNS = 1_000;
+
+/** What a member can have of a secret; `SecretMemberRecord` explains them. */
+export const SECRET_STATES = [
+  "held",
+  "own_file",
+  "lacking",
+  "refused",
+  "outside",
+  "removed",
+  "replaced",
+  "unreached",
+  "left",
+  "too_old",
+] as const;
+
+/** A member that is in the target of a secret, or still has its value. */
+export interface SecretMember {
+  readonly node: string;
+  readonly state: typeof SECRET_STATES[number];
+  /** The version of the value that it has. */
+  readonly version?: number | undefined;
+  readonly reason?: string | undefined;
+  /** For `outside`: when it will delete the value, in Unix milliseconds. */
+  readonly untilMs?: number | undefined;
+}
+
+/** A secret, without its value. */
+export interface SecretInfo {
+  readonly name: string;
+  readonly version: number;
+  /** Absent if the secret is removed. */
+  readonly target?: Target | undefined;
+  /** The argument of the `gcheck apply` that has set it. */
+  readonly fleetFile?: string | undefined;
+  /** The node through which it was set. */
+  readonly origin: string;
+  readonly isSigned: boolean;
+  /** The name of the trusted key that signed it. */
+  readonly signer?: string | undefined;
+  readonly author?: Author | undefined;
+  /** In the order of their names. */
+  readonly members: readonly SecretMember[];
+}
+
+/** A target as the flags of a command. */
+export function formatTargetFlags({ where, nodes }: Target): string {
+  return [where && `-target ${quoteWord(where)}`, nodes && `-nodes ${quoteWord(nodes.join(","))}`]
+    .filter(Boolean).join(" ");
+}
+
+/** The command that sends a secret again. */
+export function formatRepeatCommand(secret: SecretInfo): string {
+  const { name, target = {}, fleetFile, isSigned } = secret;
+  const step = fleetFile === undefined
+    ? `secret set ${name} ${formatTargetFlags(target)}`
+    : `apply ${quoteWord(fleetFile)}`;
+  return `gcheck ${step}${isSigned ? " -sign KEYFILE" : ""}`;
+}
+
+/** What is to say about a member, after its name; undefined if all is well. */
+export function describeSecretMember(
+  { state, version, reason, untilMs }: SecretMember,
+  secret: SecretInfo,
+): string | undefined {
+  const uses = version === undefined ? "" : `; still has version ${version}`;
+  switch (state) {
+    case "held":
+    case "removed":
+      return undefined;
+    case "own_file":
+      return `uses its own file ${secret.name} in secrets-dir instead`;
+    case "lacking":
+      return `lacks version ${secret.version}${reason ? `: ${reason}` : ""}${uses}; ` +
+        `to send it, repeat "${formatRepeatCommand(secret)}"`;
+    case "refused":
+      return `refused: ${reason}${uses}`;
+    case "outside":
+      return `outside the target; keeps version ${version}` +
+        (untilMs ? ` until ${timeText(untilMs)}` : "");
+    case "replaced":
+      return "a newer change replaces it";
+    case "unreached":
+    case "left":
+      return `${state === "left" ? "stopped" : state}; when it returns, it ` +
+        (secret.target ? "asks the others for it" : "deletes its value");
+    case "too_old":
+      return `too old for secrets; upgrade it to ${firstReleaseWith("secrets")} or later`;
+  }
+}
+
+/** Lines such as `web-3: lacks version 2`, one for all members of which the same is to say. */
+export function describeSecretMembers(
+  secret: SecretInfo,
+  formatNames: (names: readonly string[]) => string,
+): string[] {
+  const groups = Map.groupBy(secret.members, (member) => describeSecretMember(member, secret));
+  return [...groups].flatMap(([text, members]) =>
+    text === undefined ? [] : `${formatNames(members.map(({ node }) => node))}: ${text}`
+  );
+}
+
+/** The lines of a status about the members that are up, and lack the newest version of a secret. */
+export function describeGaps(secret: SecretInfo): string[] {
+  const members = secret.members.filter(({ state }) =>
+    state === "lacking" || state === "refused" || state === "too_old"
+  );
+  return describeSecretMembers(
+    { ...secret, members },
+    (names) =>
+      `secret ${secret.name} on ${describeNames(names, { maxColumns: NAMES_MAX_COLUMNS })}`,
+  );
+}
