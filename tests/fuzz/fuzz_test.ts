@@ -18,6 +18,7 @@ import { msgpackMutations } from "./msgpack_mutations.ts";
 import { BLIND, type Mutation, noise } from "./mutations.ts";
 import type { Subject } from "./subject.ts";
 import { TEXT_MUTATIONS } from "./text_mutations.ts";
+import { SECRET_CALL_DECODERS } from "./decoders/secret_calls.ts";
 
 /** How many inputs each decoder gets, and where chance begins: another seed gives others. */
 const CASES = Number(Deno.env.get("GOSSIPCHECK_FUZZ_CASES") ?? 100_000);
@@ -33,6 +34,7 @@ const SUBJECTS: readonly Subject[] = [
   ...CHECK_DECODERS,
   ...SCHEDULE_DECODERS,
   ...FETCH_DECODERS,
+  ...SECRET_CALL_DECODERS,
   ...CONTENT_DECODERS,
   ...HTTP_DECODERS,
   ...MEMBER_DECODERS,

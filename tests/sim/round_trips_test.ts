@@ -210,6 +210,12 @@ Deno.test("a question takes at most 4 round trips, and a change 6, on one connec
     ["keys use -key-file key", CHANGE],
     ["keys remove -key-file key", CHANGE, 1],
   ], { readSecret: () => Promise.resolve(new Uint8Array(32).fill(7).toBase64()) });
+  await run([
+    ["secret set db -nodes n1", CHANGE],
+    ["secret set db -nodes n1", CHANGE],
+    ["secret list", QUESTION],
+    ["secret remove db", CHANGE],
+  ]);
   n2.kill();
   await world.pass(60_000);
   await run([["forget n2", CHANGE]]);

@@ -6,14 +6,13 @@ import { type AuthorRecord, authorRecord } from "../author.ts";
 import type { SecretInfo, SecretMember } from "../secret_model.ts";
 import { isoTime } from "../text/times.ts";
 import type { Integer, Time } from "./json_types.ts";
-import type { ScheduleTargetRecord } from "./schedule_records.ts";
 
 /** One secret of `gcheck secret list`. */
 export interface SecretRecord {
   readonly name: string;
   /** Rises each time that it is sent or removed. */
   readonly version: Integer;
-  readonly target: ScheduleTargetRecord;
+  readonly target: SecretTargetRecord;
   /** The fleet file that has set it, as `gcheck apply` named it. */
   readonly fleet_file?: string;
   /** The node through which this version was set. */
@@ -23,6 +22,14 @@ export interface SecretRecord {
   readonly author?: AuthorRecord;
   /** The members of its target, and others that still have a value. */
   readonly members: readonly SecretMemberRecord[];
+}
+
+/** The members that a secret is for. It has at least one field. */
+export interface SecretTargetRecord {
+  /** The conditions, as in `-target`. */
+  readonly where?: string;
+  /** The names and patterns, as in `-nodes`. */
+  readonly nodes?: readonly string[];
 }
 
 /** What one member has of a secret. */

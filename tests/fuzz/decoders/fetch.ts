@@ -11,7 +11,8 @@ import { ArchiveDecoder, encodeArchiveRecord } from "../../../lib/model/fetch_ar
 const common = { form: "msgpack" as const, errors: [WireError], costly: MSGPACK_COSTLY };
 const transfer = new Uint8Array(16);
 
-function messages<T>(name: string, codec: Codec<T>, samples: readonly T[]): Subject {
+/** The subject for messages of a codec. */
+export function messages<T>(name: string, codec: Codec<T>, samples: readonly T[]): Subject {
   return subject({
     ...common,
     name,

@@ -152,6 +152,9 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   "status": (operator) => operator.gcheck("status"),
   "history": (operator) => operator.gcheck("history"),
   "notify test": (operator) => operator.gcheck("notify test"),
+  "secret set": ({ secrets }) => secrets.set("set"),
+  "secret list": ({ secrets }) => secrets.list(),
+  "secret remove": ({ secrets }) => secrets.remove(),
 };
 
 /** The commands that neither change nor read schedules and holds in a way of their own. */

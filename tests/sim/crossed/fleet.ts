@@ -13,6 +13,9 @@ import { Trial } from "../trial.ts";
 const MEMBERS = 7;
 const BOOT_MS = 5_000;
 
+/** Each seed that is a multiple of this has a cluster key, and so secrets. */
+const KEYED_SEED = 3;
+
 /** Checks with long names: together their failures do not fit into a small packet. */
 export const WORDY = ["a", "b", "c"].map((letter) => "mount_".padEnd(60, letter));
 
@@ -48,7 +51,13 @@ export class Fleet extends Trial {
       notifyWaitMs,
       alertLeftAfterMs: 20_000,
       tags: new Map([["role", "web"]]),
+      ...(seed % KEYED_SEED === 0 && { encryptionKey: new Uint8Array(32).fill(1).toBase64() }),
     });
+  }
+
+  /** Whether the members have a cluster key. */
+  get isKeyed(): boolean {
+    return this.world.settings.encryptionKey !== undefined;
   }
 
   /** Starts the members. */

@@ -1,6 +1,6 @@
 /**
- * The crossed simulation: an operator uses all commands that touch schedules and holds, while several
- * members have different faults. As a program it tries the seeds from the first argument to the second
+ * The crossed simulation: an operator uses all commands that touch schedules, holds and secrets, while
+ * several members have different faults. As a program it tries the seeds from the first argument to the second
  * (default: 1 to 500), and prints the pairs of command and fault that they cover; of a single seed it
  * also prints what happened.
  * @module
@@ -23,6 +23,7 @@ const ROUND_MS = 40_000;
 const PATIENCE_MS = 180_000;
 /** Each seed that is a multiple of this waits for the end of its flapping alerts. */
 const WAITING_SEED = 5;
+const SECRETS_WEIGHT = 4;
 
 /** Options of `crossed`. */
 export interface CrossedOptions {
@@ -62,6 +63,7 @@ class Rounds {
     const [fleet, { world }] = [this.#fleet, this.#fleet];
     await fleet.form();
     await addSchedules(this.#operator);
+    if (fleet.isKeyed) await this.#operator.secrets.set("apply");
     this.#backUp();
     this.#changeChecks();
     await this.#calm(false);
@@ -148,11 +150,21 @@ class Rounds {
     // There is seldom a member to forget.
     const hasDown = [...this.#fleet.members].some((each) => this.#fleet.isDown(each));
     const forgets = hasDown && operator.random.chance(0.1);
-    const name = forgets ? "forget" : operator.random.pick(Object.keys(COMMANDS));
+    const name = forgets ? "forget" : operator.random.pick(this.#listCommands());
     operator.onCommand = (words) => {
       if (name.split(" ").every((word) => words.includes(word))) this.#coverage.add(name, faults);
     };
     await COMMANDS[name]!(operator);
+  }
+
+  /** A cluster with a key gets the commands on secrets more often than others, and any other none. */
+  #listCommands(): string[] {
+    const { ofSecrets = [], others = [] } = Object.groupBy(
+      Object.keys(COMMANDS),
+      (name) => name.startsWith("secret ") ? "ofSecrets" : "others",
+    );
+    if (!this.#fleet.isKeyed) return others;
+    return [...others, ...Array(SECRETS_WEIGHT).fill([...ofSecrets, "secret set"]).flat()];
   }
 
   /** Most changes are of a check that fails somewhere, so that members share its alert. */
@@ -171,6 +183,7 @@ class Rounds {
     const { holds } = this.#operator;
     await this.#fleet.calm((statuses) => (holds.review(statuses), []), PATIENCE_MS);
     holds.reopen({ hasLastingFault });
+    if (this.#fleet.isKeyed) this.#operator.secrets.judge();
   }
 }
 

@@ -9,6 +9,7 @@ import type { CommandParts, CommandResult } from "../simulator/gcheck.ts";
 import type { SeededRandom } from "../simulator/time.ts";
 import type { Fleet } from "./fleet.ts";
 import { Holds } from "./holds.ts";
+import { MarkedSecrets } from "./secrets.ts";
 
 /** Of a command: longer than a daemon waits for the receipts of the members. */
 const TIMEOUT_MS = 12_000;
@@ -33,6 +34,7 @@ export class Operator {
   readonly fleet: Fleet;
   readonly random: SeededRandom;
   readonly holds: Holds;
+  readonly secrets: MarkedSecrets = new MarkedSecrets(this);
   /** Is called with the words of each command that a daemon has taken. */
   onCommand: (words: readonly string[]) => void = () => {};
   #serial = 0;
@@ -56,7 +58,9 @@ export class Operator {
   /** Runs a command, by default against any daemon that runs. */
   async gcheck(
     line: string,
-    { at, ...files }: Partial<Pick<CommandParts, "file" | "input">> & { at?: WorldDaemon } = {},
+    { at, ...files }: Partial<Pick<CommandParts, "file" | "input" | "context">> & {
+      at?: WorldDaemon;
+    } = {},
   ): Promise<CommandResult> {
     const { fleet } = this;
     await fleet.world.passUntil(() => fleet.world.running.length > 0, 60_000);

@@ -16,7 +16,7 @@ import type { Reply } from "../../../lib/api/protocol.ts";
 import type { Daemon } from "../../../lib/daemon/daemon.ts";
 import { Service } from "../../../lib/daemon/service.ts";
 import type { DaemonOptions, DaemonRuntime } from "../../../lib/daemon/settings.ts";
-import { UsageError } from "../../../lib/base/errors.ts";
+import { HostError, UsageError } from "../../../lib/base/errors.ts";
 import { parseReceivers } from "../../../lib/notify/receiver_settings.ts";
 import type { DetachedActions, Host } from "../../../lib/runtime/host.ts";
 import type { Clock, LogFields, Timers } from "../../../lib/runtime/runtime.ts";
@@ -204,6 +204,10 @@ export class WorldDaemon {
   readonly #world: DaemonWorld;
   /** Its secret files by their paths, such as a keyring. */
   readonly files = new Map<string, string>();
+  /** The files in which it keeps the values of `gcheck secret set`, by name. */
+  readonly secretFiles = new Map<string, string>();
+  /** The files of its `-secrets-dir`, by name. */
+  readonly ownSecrets = new Map<string, string>();
   #daemon: Service | undefined;
   #starts = 0;
   #commands = 0;
@@ -236,6 +240,15 @@ export class WorldDaemon {
         `WHERE collection LIKE '${prefix}%'`,
     );
     return { records: Number(sums!.records), bytes: Number(sums!.bytes) };
+  }
+
+  /** Its journal, its log and its audit log as one text, to search for what must not be there. */
+  dumpState(): string {
+    const cells = this.disk.query("SELECT name FROM sqlite_schema WHERE type = 'table'")
+      .flatMap(({ name }) => this.disk.query(`SELECT * FROM ${name}`)).flatMap(Object.values);
+    const decoder = new TextDecoder();
+    return cells.map((cell) => cell instanceof Uint8Array ? decoder.decode(cell) : cell).join() +
+      JSON.stringify([this.logged, this.audit]);
   }
 
   /** This daemon as an item of `peers`. */
@@ -304,14 +317,17 @@ export class WorldDaemon {
     this.kill();
     this.disk.wipe();
     this.files.clear();
+    this.secretFiles.clear();
   }
 
   /** Copies its state. Returns the function that kills it and puts the copy back. */
   backUp(): () => void {
-    const restore = this.disk.backUp();
+    const [restore, secrets] = [this.disk.backUp(), [...this.secretFiles]];
     return () => {
       this.kill();
       restore();
+      this.secretFiles.clear();
+      for (const [name, text] of secrets) this.secretFiles.set(name, text);
     };
   }
 
@@ -514,7 +530,16 @@ export class WorldDaemon {
         return Promise.resolve();
       },
       removeUnfinishedSecretFile() {},
-      readRulesFile: absent,
+      readRulesFile: (path) => files.get(path) ?? absent(),
+      readSecrets: () => Promise.resolve({ directories: [], files: new Map(this.ownSecrets) }),
+      secretStore: () => ({
+        readAll: () => new Map(this.secretFiles),
+        write: (name, text) =>
+          this.disk.isFull
+            ? Promise.reject(new HostError("no space left on device"))
+            : Promise.resolve(void this.secretFiles.set(name, text)),
+        remove: (name) => Promise.resolve(void this.secretFiles.delete(name)),
+      }),
       untilAnswered: () => Promise.resolve(),
       stateFile: ({ file }) => file,
       openAppendFile: () => ({

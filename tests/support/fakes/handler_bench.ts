@@ -135,8 +135,12 @@ export const BARE_NODE = {
     availability: () => ({ fromMs: 0, rows: [], unanswered: [] }),
   },
   alerts: { silences: { list: () => [] }, test: () => [] },
-  entries: { replication: { find: () => undefined } },
+  entries: { replication: { find: () => undefined, sync: () => false } },
   tokens: { list: () => [] },
+  secrets: {
+    survey: { list: () => [], findGaps: () => [], compare: () => undefined },
+    isEncrypted: () => false,
+  },
   links: () => undefined,
   replacedFiles: () => Promise.resolve({ files: [], unanswered: [], tooOld: [], more: false }),
   connectsBack: () => true,

@@ -73,8 +73,9 @@ async function planSet(given: CommandContext, name: string): Promise<SecretPlan>
   return await planSecret(context, { name, target, value }, facts, signer);
 }
 
-async function planRemove(context: CommandContext, name: string): Promise<SecretPlan> {
-  const signer = await signerOf(context);
+async function planRemove(given: CommandContext, name: string): Promise<SecretPlan> {
+  const signer = await signerOf(given);
+  const context = sendAhead(given, (api) => api.entry(SECRETS, name));
   const [known] = await apiOf(context).secrets(name);
   if (known !== undefined) return planSecretRemoval(context, known, signer);
   throw new UsageError(`there is no secret "${name}": "gcheck secret list" shows all`);
