@@ -25,6 +25,7 @@ const READS = [
   "compare_hidden",
   "schedules",
   "silences",
+  "secrets",
   "entry",
   "login_link",
   "identity",
