@@ -1,6 +1,9 @@
 /**
  * The arbiter's side of repair leases (`lease_calls.ts`): it leases slots and counts failed repairs.
  *
+ * An arbiter may miss a release, and the holder may go down before it has repeated it. So if the holder of a
+ * lease is down, the arbiter asks the others whether one of them has had the release.
+ *
  * An arbiter that has an expired lease reads the lease tables of the other arbiters:
  *
  * - If a majority lacks the lease, this arbiter has only missed the release, and drops the lease.
@@ -13,7 +16,6 @@
  * counts as a failed repair.
  * @module
  */
-import { BoundedMap } from "../base/bounded_map.ts";
 import { REASON_MAX_BYTES, SCHEDULE_COUNT_MAX } from "../base/limits.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
@@ -21,8 +23,10 @@ import { boolean, decodeMessage, encodeMessage, row } from "../base/msgpack_code
 import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
 import {
+  ASKED_LEASES_MAX,
   callAll,
   callScope,
+  FIND_RELEASED,
   INSPECT,
   leaseKey,
   type LeaseTable,
@@ -45,6 +49,7 @@ import {
 } from "./lease_calls.ts";
 import { quorumSize, type Rosters } from "./rosters.ts";
 import type { Seats } from "./seats.ts";
+import { ReleasedLeases } from "./released_leases.ts";
 
 /** A lease lasts this much longer here than at its holder, whose clock may be slower. */
 const CLOCK_RATE_MARGIN = 1.1;
@@ -108,8 +113,10 @@ export class Arbiter {
   readonly #leases = new Map<string, HeldLease>();
   /** The reported failures, by schedule and member. */
   readonly #failures = new Map<string, Failure>();
-  /** Recently released leases: a request may arrive after the release of its lease. */
-  readonly #released = new BoundedMap<string, true>({ max: 1_000 });
+  /** A request may arrive after the release of its lease, and another arbiter may have missed that. */
+  readonly #released: ReleasedLeases;
+  /** The schedules for which `#dropReleased` runs. */
+  readonly #asking = new Set<string>();
   /** The schedules for which `#review` runs. */
   readonly #reviewed = new Set<string>();
 
@@ -121,6 +128,7 @@ export class Arbiter {
     this.#options = options;
     this.#leaseRecords = options.records("schedules.granted");
     this.#failureRecords = options.records("schedules.failures");
+    this.#released = new ReleasedLeases(options.records("schedules.released"));
     for (const [key, bytes] of this.#leaseRecords.list()) {
       this.#track(key, decodeMessage(bytes, { codec: STORED_LEASE, what: "a stored lease" }));
     }
@@ -135,6 +143,11 @@ export class Arbiter {
       const schedule = release.roster && catalog.get(release.schedule);
       return { failed, changing: !!schedule && this.#isChanging(schedule, release.roster) };
     });
+    calls.serve(FIND_RELEASED, ({ leases, ...scope }) =>
+      seats.matchingSchedule(scope) && {
+        released: leases.filter((lease) => this.#released.has(lease)),
+        failed: this.#reportedFailures(scope),
+      });
     calls.serve(INSPECT, (scope) => {
       const schedule = seats.matchingSchedule(scope);
       return schedule && seats.isVoter(schedule) ? this.leaseTable(schedule) : undefined;
@@ -174,7 +187,7 @@ export class Arbiter {
   async adopt(schedule: Schedule, table: LeaseTable): Promise<boolean> {
     if (this.#leases.size + table.leases.length > 2 * LEASES_MAX) return false;
     const learned = this.#applyMergedTable(schedule, table, this.#listExpired(schedule.name));
-    const stored = table.leases.filter((lease) => !this.#released.get(leaseKey(lease)))
+    const stored = table.leases.filter((lease) => !this.#released.has(lease))
       .map(({ holder, expired, ...lease }) => {
         const request = { ...lease, schedule: schedule.name, version: schedule.entry.hash };
         const held = this.#leases.get(leaseKey({ holder, id: lease.id }));
@@ -194,6 +207,7 @@ export class Arbiter {
     if (this.#isChanging(schedule, request.roster)) return { ...refusal, changing: true };
     if (!seats.isVoter(schedule)) return refusal;
     this.#expireForgotten(schedule.name);
+    void this.#dropReleased(schedule);
     const all = this.#listLeases(schedule.name).filter((lease) => lease.key !== key);
     const others = all.filter(({ expired }) => !expired);
     const late = all.filter((lease) => lease.expired && this.#keepsSlot(lease));
@@ -210,7 +224,7 @@ export class Arbiter {
     };
     const mayGrant = known.failed.length < maxFailures &&
       this.#isSlotFree(schedule, request.slot, slots) &&
-      this.#released.get(key) === undefined && this.#leases.size < LEASES_MAX;
+      !this.#released.has({ holder, id: request.id }) && this.#leases.size < LEASES_MAX;
     if (!mayGrant) return known;
     const error = await this.#store({ request, holder, expired: false });
     if (error === undefined) return { ...known, granted: true };
@@ -242,12 +256,16 @@ export class Arbiter {
   }
 
   async #release(release: Release, member: string): Promise<readonly string[]> {
-    const key = leaseKey({ holder: member, id: release.id });
-    this.#released.set(key, true);
+    const name = { holder: member, id: release.id };
+    const key = leaseKey(name);
+    this.#released.add(name);
     // If the failure is not stored, the lease stays, and counts as a failure when it expires.
     const error = release.failed && this.#countsFailures(release) &&
       await this.#recordFailure(release, member);
-    if (!error && this.#leases.has(key)) await this.#drop(key);
+    if (!error && this.#leases.has(key)) {
+      this.#released.store(name);
+      await this.#drop(key);
+    }
     return this.#reportedFailures(release);
   }
 
@@ -299,6 +317,29 @@ export class Arbiter {
     lease.isDisowned = answer.ok ? !answer.response : answer.failure === "unsupported";
     if (!this.#mattersAfterExpiry(lease) && this.#leases.get(lease.key) === lease) {
       await this.#drop(lease.key);
+    }
+  }
+
+  /** Drops the leases of holders that are down, if another arbiter has had their release. */
+  async #dropReleased(schedule: Schedule | undefined): Promise<void> {
+    const { calls, isUp, rosters } = this.#options;
+    if (schedule === undefined || this.#asking.has(schedule.name)) return;
+    const doubted = this.#listLeases(schedule.name).filter(({ holder }) => !isUp(holder))
+      .slice(0, ASKED_LEASES_MAX);
+    if (doubted.length === 0) return;
+    const roster = rosters.current(schedule);
+    const asked = roster.seats.map(({ name }) => name).filter(isUp);
+    const leases = doubted.map(({ holder, request: { id } }) => ({ holder, id }));
+    this.#asking.add(schedule.name);
+    const answers = await callAll(calls, asked, FIND_RELEASED, {
+      ...callScope(schedule, roster),
+      leases,
+    });
+    this.#asking.delete(schedule.name);
+    for (const { released, failed } of answers.values()) {
+      const keys = new Set(released.map(leaseKey));
+      const ended = doubted.filter(({ key }) => keys.has(key));
+      if (ended.length > 0) await this.#applyMergedTable(schedule, { leases: [], failed }, ended);
     }
   }
 
@@ -355,6 +396,7 @@ export class Arbiter {
     const { calls, catalog, isUp, rosters, seats, timers } = this.#options;
     this.#expireForgotten(name);
     await Promise.all(this.#listExpired(name).map((lease) => this.#askHolder(lease)));
+    await this.#dropReleased(catalog.get(name));
     const [schedule, expired] = [catalog.get(name), this.#listExpired(name)];
     if (schedule === undefined || expired.length === 0) return void this.#reviewed.delete(name);
     if (schedule.haltedBy === undefined && seats.isVoter(schedule)) {

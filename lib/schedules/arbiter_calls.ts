@@ -97,6 +97,24 @@ export const INSPECT: Method<CallScope, LeaseTable | undefined> = {
   response: optional(LEASE_TABLE),
 };
 
+/** The most leases that one call asks about. */
+export const ASKED_LEASES_MAX = 256;
+
+/** Identifies a lease among those of all members. */
+export type LeaseName = Pick<LeaseTableEntry, "holder" | "id">;
+
+const LEASE_NAMES = list(row<LeaseName>({ holder: MEMBER, id: TOKEN }), ASKED_LEASES_MAX);
+
+/** Asks an arbiter which of some leases their holders have released, and for the reported failures. */
+export const FIND_RELEASED: Method<
+  CallScope & { readonly leases: readonly LeaseName[] },
+  { readonly released: readonly LeaseName[]; readonly failed: readonly string[] } | undefined
+> = {
+  name: "arbiters.released",
+  request: row({ ...SCOPE, leases: LEASE_NAMES }),
+  response: optional(row({ released: LEASE_NAMES, failed: list(MEMBER, SCHEDULE_COUNT_MAX) })),
+};
+
 /** Seals an arbiter: the first phase of Paxos. */
 export const SEAL: Method<SealRequest, SealResponse | undefined> = {
   name: "arbiters.seal",
@@ -151,7 +169,7 @@ export async function callAll<Request, Response>(
 }
 
 /** The key of a lease among those of all members. */
-export function leaseKey({ holder, id }: Pick<LeaseTableEntry, "holder" | "id">): string {
+export function leaseKey({ holder, id }: LeaseName): string {
   return `${holder}/${id}`;
 }
 

@@ -291,3 +291,20 @@ Deno.test("a member with a full disk gets no seat, and an arbiter with one says 
   await world.pass(30_000);
   assertMatch((await worker.gcheck("status")).stdout, /grants a lease; n\d cannot store it: /);
 });
+
+Deno.test("an arbiter that has missed a release learns of it from another, if the holder is down", async () => {
+  using world = await worldWith(3, ONE_AT_A_TIME, repaired("motd", { action_timeout: "1h" }));
+  const [n0, n1, n2] = world.daemons;
+  n2.machine.repairMs = () => 10_000;
+  n2.break("motd");
+  await world.passUntil(() => world.repairs.length > 0, MINUTE);
+  await world.pass(2_000);
+  n1.kill();
+  await world.pass(20_000);
+  await n0.start();
+  await world.pass(10_000);
+  n2.cutPower();
+  await n1.start();
+  await assertRepairs(world, n0);
+  assertEquals(mostAtOnce(world.repairs), 1);
+});

@@ -28,7 +28,13 @@ import {
 } from "../../../lib/schedules/definition.ts";
 import { decodeRunRequest, encodeRunRequest } from "../../../lib/schedules/run_request.ts";
 import { AGES } from "../../../lib/silences/ages.ts";
-import { ACCEPT, COPY, INSPECT, SEAL } from "../../../lib/schedules/arbiter_calls.ts";
+import {
+  ACCEPT,
+  COPY,
+  FIND_RELEASED,
+  INSPECT,
+  SEAL,
+} from "../../../lib/schedules/arbiter_calls.ts";
 import { END, HAS_LEASE, LEASE, RELEASE } from "../../../lib/schedules/lease_calls.ts";
 import { STORED_ROSTER } from "../../../lib/schedules/rosters.ts";
 import { makeTimetable } from "../../../lib/schedules/timing.ts";
@@ -40,6 +46,7 @@ import {
   RUN_SAMPLE,
 } from "../../support/samples/fleet_samples.ts";
 import { type Subject, subject } from "../subject.ts";
+import { REPLACED_FILES } from "../../../lib/fleet/replaced_files.ts";
 
 function values<T>(
   name: string,
@@ -132,6 +139,14 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
   }),
   call(END, { ...scope, ...lease, failed: true }, { failed: ["a"], changing: false }),
   call(INSPECT, scope, table),
+  call(FIND_RELEASED, { ...scope, leases: table.leases }, {
+    released: table.leases,
+    failed: ["b"],
+  }),
+  call(REPLACED_FILES, { query: QUERY_SAMPLE, before: 9 }, {
+    files: [{ node: "a", atMs: 5, path: "/a", check: "a", cause: "drift", difference: "-a" }],
+    next: 7,
+  }),
   call(SEAL, { ...scope, ballot: 2, attempt: "1f" }, { ballot: 2, table, accepted: proposal }),
   call(COPY, { ...scope, table }, "1f"),
   call(ACCEPT, { ...scope, proposal }, true),
