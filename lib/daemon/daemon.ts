@@ -176,7 +176,13 @@ export class Daemon {
       if (!silences.matches({ node: name }, "drain")) guarded.endFailed();
     });
     const batches = this.#batches = new Batches(core, { ...running, silences, guarded });
-    serveHealth({ ...common, schedules, isDrained, isChanging: () => service.isChanging });
+    serveHealth({
+      ...common,
+      schedules,
+      isDrained,
+      isChanging: () => service.isChanging,
+      isAsking: () => service.isAsking,
+    });
     guardStages({
       ...common,
       onStageDue: (listener) => events.on("stage_due", listener),

@@ -15,6 +15,8 @@ import { isUnderWay } from "./states.ts";
 export interface Health {
   /** Set if a roll-out or a schedule is changing it; it then has not run the schedule. */
   readonly isChanging?: boolean;
+  /** With `isChanging`: set if it is still asking whether it may, and so may give way. */
+  readonly isAsking?: boolean;
   readonly isDrained?: boolean;
   /** Why it does not pass the schedule. */
   readonly problem?: string;
@@ -31,6 +33,7 @@ export const HEALTH: Method<string, Health> = {
   request: GUARD_SCHEDULE,
   response: record<Health>({
     isChanging: optional(boolean),
+    isAsking: optional(boolean),
     isDrained: optional(boolean),
     problem: optional(text({ max: REASON_MAX_BYTES })),
   }),
@@ -58,15 +61,17 @@ export interface ServeHealthOptions {
   readonly calls: PeerCalls;
   readonly schedules: { checkHealth(schedule: string): Promise<string | undefined> };
   readonly isChanging: () => boolean;
+  readonly isAsking?: () => boolean;
   readonly isDrained: () => boolean;
 }
 
 /** Answers the questions of other members. */
-export function serveHealth({ calls, schedules, isChanging, isDrained }: ServeHealthOptions): void {
+export function serveHealth(options: ServeHealthOptions): void {
+  const { calls, schedules, isChanging, isAsking, isDrained } = options;
   const health = async (schedule: string): Promise<Health> => {
     const problem = isChanging() ? undefined : await schedules.checkHealth(schedule);
     // Also a change that has begun during the run.
-    if (isChanging()) return { isChanging: true };
+    if (isChanging()) return { isChanging: true, ...isAsking?.() && { isAsking: true } };
     return {
       isDrained: isDrained(),
       ...(problem !== undefined && { problem: truncateUtf8(problem, REASON_MAX_BYTES).text }),

@@ -2,8 +2,9 @@
  * Lets one guarded change at a time take this member out of service, and only while another one serves.
  *
  * A member first counts as changing, and then asks the others. So of two members that begin together at
- * least one sees the other, whichever roll-outs or schedules they belong to. It steps back, and tries
- * again after a random time.
+ * least one sees the other, whichever roll-outs or schedules they belong to. If both are still asking, the
+ * one with the lower name goes on asking, and the other steps back. A member that has stepped back counts as
+ * changing again only when it has found another one that serves, so it does not disturb the first.
  * @module
  */
 import { GossipcheckError } from "../base/errors.ts";
@@ -20,6 +21,8 @@ import type { StoredDrain } from "./states.ts";
 
 /** The most members that are asked at once. */
 const PARALLEL = 16;
+/** How often, and after what pause, a member asks again while another one is to give way. */
+const [CONTEST_ROUNDS, CONTEST_PAUSE_MS] = [10, 250];
 
 /** The schedule that says whether a member serves. */
 export interface HealthSource {
@@ -37,6 +40,8 @@ export interface Objection {
   readonly reason: string;
   /** Whether the end of another change may lift it. */
   readonly isTemporary: boolean;
+  /** Whether a member with a higher name is asking too, and so is about to step back. */
+  readonly isContested?: boolean;
 }
 
 /** The right to take this member out of service. One roll-out or schedule holds it at a time. */
@@ -70,6 +75,7 @@ export class ServiceGuard implements ServiceLock {
   #holder: string | undefined;
   #released = new AbortController();
   #isChanging = false;
+  #isAsking = false;
 
   constructor(options: ServiceGuardOptions) {
     this.#options = options;
@@ -78,6 +84,11 @@ export class ServiceGuard implements ServiceLock {
   /** Whether this member is out of service for a change, is about to be, or has just returned. */
   get isChanging(): boolean {
     return this.#isChanging;
+  }
+
+  /** Whether it counts as changing only because it is asking the others. */
+  get isAsking(): boolean {
+    return this.#isAsking;
   }
 
   get holder(): string | undefined {
@@ -129,8 +140,13 @@ export class ServiceGuard implements ServiceLock {
 
   async takeOut(target: Target, health: HealthSource): Promise<Objection | undefined> {
     if (this.#isChanging) return undefined;
-    this.#isChanging = true;
-    const objection = await this.objection(target, health);
+    this.#isChanging = this.#isAsking = true;
+    let objection = await this.objection(target, health);
+    for (let round = 0; objection?.isContested && round < CONTEST_ROUNDS; round++) {
+      await new Promise<void>((resolve) => this.#options.timers.after(CONTEST_PAUSE_MS, resolve));
+      objection = await this.objection(target, health);
+    }
+    this.#isAsking = false;
     this.#isChanging = objection === undefined;
     return objection;
   }
@@ -144,7 +160,8 @@ export class ServiceGuard implements ServiceLock {
     const { clock, random, timers } = this.#options;
     const untilMs = clock.nowMs() + CHANGE_WAIT_MS;
     for (let attempt = 0;; attempt++) {
-      const objection = await this.takeOut(target, health);
+      const standing = attempt === 0 ? undefined : await this.objection(target, health);
+      const objection = standing ?? await this.takeOut(target, health);
       if (!objection?.isTemporary || clock.nowMs() >= untilMs) return objection?.reason;
       const delayMs = backoffMs({ attempt, firstMs: 1_000, maxMs: 10_000, random });
       if (!signal.aborted) await pause(delayMs, timers, signal);
@@ -176,6 +193,7 @@ export class ServiceGuard implements ServiceLock {
     if (members.length === 0 || isDrained()) return undefined;
     const queue = sample(members, members.length, random);
     let changing: Peer | undefined;
+    let isContested = false;
     // The first answer usually decides.
     for (let size = 1; queue.length > 0; size = Math.min(PARALLEL, 2 * size)) {
       const asked = queue.splice(0, size);
@@ -184,13 +202,18 @@ export class ServiceGuard implements ServiceLock {
       );
       if (answers.some(mayServe)) return undefined;
       changing ??= asked.find((_, index) => answers[index]!.isChanging);
+      isContested ||= asked.some(({ name }, at) => answers[at]!.isAsking && name > peers.self.name);
     }
     if (changing === undefined && targeted.length === 0) return undefined;
     // A member that is not healthy takes nothing down.
     if (await health.check() !== undefined) return undefined;
     const reason = `no other member of the target is healthy by schedule ${health.schedule}`;
     if (changing === undefined) return { reason, isTemporary: false };
-    return { reason: `${reason} while ${changing.name} is being changed`, isTemporary: true };
+    return {
+      reason: `${reason} while ${changing.name} is being changed`,
+      isTemporary: true,
+      isContested,
+    };
   }
 }
 

@@ -266,3 +266,24 @@ Deno.test("the roll-out of a forgotten origin ends its running action, and start
   assertStringIncludes((await n0.gcheck(`results ${id}`)).stdout, "cancelled");
   assertEquals((await n0.gcheck(line, { file: repaired("new") })).status, 0);
 });
+
+Deno.test("of two members that want to drain at once, the one with the lower name goes first", async () => {
+  for (const seed of [1, 2, 3, 4]) {
+    using world = await fleet(2, seed);
+    const balancer = balance(world);
+    for (const { machine } of world.daemons) {
+      // Each test of health ends on a full five seconds, and so on both members together.
+      const look = machine.fileStatus.bind(machine);
+      machine.fileStatus = async (path, call) => {
+        const slowMs = path.endsWith("nginx") ? 5_000 - world.nowMs % 5_000 : 0;
+        await new Promise((resolve) => world.network.schedule.after(slowMs, resolve));
+        return look(path, call);
+      };
+    }
+    await Promise.all(
+      world.daemons.map((each) => send(each, `${GUARD} -nodes ${each.name} -file c.json check`)),
+    );
+    await world.passUntil(() => world.repairs.length === 2, 2 * MINUTE, 1_000);
+    assertEquals([changed(world), balancer], [["n0", "n1"], { lost: 0, fewest: 1 }], `${seed}`);
+  }
+});
