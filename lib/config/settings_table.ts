@@ -244,7 +244,8 @@ export const DAEMON_SETTINGS = {
     value: integerBetween({ least: 1, most: 10_000 }),
     unset: `${PARALLEL_PER_CORE} per processor`,
     meaning: "Maximum number of checks that run at once, and of actions; the others wait in a " +
-      "queue. An action that hangs holds up no checks.",
+      "queue. An action that hangs holds up no checks. Each schedule, and all batches together, " +
+      "may run one check beyond that number, so checks that hang starve no other schedule.",
     tradeOff: "A higher value finishes large batches sooner, for more load on this host.",
   },
   "max-store-size": {

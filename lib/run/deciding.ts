@@ -37,7 +37,7 @@ export async function decide(task: Task, parts: SharedByRun): Promise<CheckResul
   const shares = mode === "repair" && findRepair(check)?.usesPackageManager && !check.detach &&
     check.serial === undefined;
   task.share = shares ? calls.enter() : undefined;
-  using slot = task.pipeline.checkSlots.slot();
+  using slot = task.pipeline.checkSlots.slot(task.run.schedule);
   const probe = makeProbe(task, slot);
   const { found, hasLooked } = await look(task, probe, mode);
   slot.release();
@@ -137,8 +137,9 @@ async function preview(
     outlook: { ...task.outlook, isOpen: task.outlook.isOpen || !plan || !!followingAction(check) },
     assumed: plan ? before.assumed : [...before.assumed, check.name],
   });
-  const shown = plan && task.run.showsFiles ? await withDifferences(task, plan) : plan;
-  return { ...found, action: previewAction(task, shown, before.assumed) };
+  const action = previewAction(task, plan, before.assumed);
+  if (!plan || !task.run.showsFiles) return { ...found, action };
+  return { ...found, action: await withDifferences(task, plan, action) };
 }
 
 function mayAct({ check }: Task): boolean {

@@ -3,6 +3,8 @@
  * @module
  */
 import { HostError } from "../base/errors.ts";
+import { ACTION_OUTPUT_MAX_BYTES } from "../base/limits.ts";
+import { truncateUtf8 } from "../base/utf8.ts";
 import { isWithin } from "../base/paths.ts";
 import { decodeText, diffLines } from "../base/text_difference.ts";
 import { smallFile } from "../checks/probes/small_file.ts";
@@ -13,7 +15,7 @@ import {
   type WithheldContent,
 } from "../model/replaced_file.ts";
 import type { Revealed } from "../checks/secrets/secrets.ts";
-import type { Check } from "../model/check.ts";
+import type { ActionResult, Check } from "../model/check.ts";
 import type { Host } from "../runtime/host.ts";
 import type { CheckMemories } from "./check_memories.ts";
 import type { RunContext } from "./types.ts";
@@ -44,9 +46,9 @@ export interface FileText {
   readonly stamp?: string | undefined;
 }
 
-/** Whether a check has `secret: true`, or names a secret. */
+/** Whether a check has `secret: true`, or names a secret or a variable of the daemon. */
 export function isSecretCheck({ check, revealed }: FileTask): boolean {
-  return check.fields.secret === true || revealed.real !== check;
+  return check.fields.secret === true || revealed.real !== check || check.source !== undefined;
 }
 
 /** Reads a file of the host. Never rejects. */
@@ -71,9 +73,13 @@ export function findWrittenText(task: FileTask, operation: Operation): FileText 
   return judgeBytes(task, operation.path, Uint8Array.fromBase64(operation.content.base64));
 }
 
-/** A plan whose details show the lines that it would change, unless it has details of its own. */
-export async function withDifferences(task: FileTask, plan: RepairPlan): Promise<RepairPlan> {
-  if (plan.details) return plan;
+/** What a dry run reports of a plan, with the lines that it would change unless it has details of its own. */
+export async function withDifferences(
+  task: FileTask,
+  plan: RepairPlan,
+  action: ActionResult,
+): Promise<ActionResult> {
+  if (plan.details) return action;
   let details = "";
   for (const operation of plan.operations) {
     const after = findWrittenText(task, operation);
@@ -84,7 +90,8 @@ export async function withDifferences(task: FileTask, plan: RepairPlan): Promise
     if (withheld) details += `no lines are shown: ${WITHHELD_WORDS[withheld]}\n`;
     else if (lines.length > 0) details += `${HEAD}${lines.join("\n")}\n`;
   }
-  return details === "" ? plan : { ...plan, details };
+  const { text: output, droppedBytes } = truncateUtf8(details, ACTION_OUTPUT_MAX_BYTES);
+  return details === "" ? action : { ...action, output, droppedBytes };
 }
 
 /** The daemon's own files hold its keys and tokens. A file may have a secret that its check does not name. */

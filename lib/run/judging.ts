@@ -80,7 +80,7 @@ async function lookUntilRepaired(
   const found = await lookOnce(probe.slot, true);
   probe.slot.release();
   const look = async () => {
-    using slot = task.pipeline.checkSlots.slot();
+    using slot = task.pipeline.checkSlots.slot(run.schedule);
     return await slot.take(cancelled) ? await lookOnce(slot) : undefined;
   };
   const periodMs = check.recheckMs ?? 0;

@@ -32,8 +32,11 @@ export class Dependencies {
   readonly #forecasts = new Map<string, Forecast>();
   /** The checks that do not pass now, and might after these changes. */
   readonly #hopeful = new Set<string>();
+  readonly #isAccepted: ((check: string) => boolean) | undefined;
 
-  constructor(checks: readonly Check[]) {
+  /** A check for which `isAccepted` holds counts as passed if it fails. */
+  constructor(checks: readonly Check[], isAccepted?: (check: string) => boolean) {
+    this.#isAccepted = isAccepted;
     this.#decided = new Map(
       checks.map(({ name }) => [name, Promise.withResolvers<Outcome | undefined>()]),
     );
@@ -70,6 +73,7 @@ export class Dependencies {
     for (const name of dependsOn) {
       const outcome = await this.#decided.get(name)?.promise;
       if (outcome !== undefined && outcome.status !== "skipped" && isSettled(outcome)) continue;
+      if (outcome && outcome.status !== "skipped" && this.#isAccepted?.(name)) continue;
       const how = outcome === undefined ? "is not decided" : ENDED[outcome.status];
       const reason = `it depends on ${JSON.stringify(name)}, which ${how}`;
       const planned = outcome !== undefined && isSuccess(outcome);

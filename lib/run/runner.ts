@@ -61,7 +61,7 @@ export class Runner {
   async run(run: Run): Promise<readonly CheckResult[]> {
     using stop = new LinkedAbort([this.#closing.signal, run.signal]);
     const { checks, mode } = run;
-    const dependencies = new Dependencies(checks);
+    const dependencies = new Dependencies(checks, run.isAccepted);
     const parts = { mode, dependencies, calls: new SharedCalls(this.#pipeline.timers) };
     const keptPaths = () => listKeptPaths(run.allChecks?.() ?? checks);
     const decided = new Map(run.decided?.map((result) => [result.check, result]));
@@ -125,7 +125,7 @@ export class Runner {
     const acted = found.action ? found : endAction(task, found, action);
     await this.#booted(stop.signal);
     if (isClosed(task)) return undefined;
-    using slot = checkSlots.slot();
+    using slot = checkSlots.slot(run.schedule);
     const isRunnable = checkProblem(revealed, policy) === undefined;
     const result = isRunnable ? await judge(task, makeProbe(task, slot), acted) : acted;
     return result && report(task, result);

@@ -94,6 +94,8 @@ export interface Run extends RunContext {
   readonly mode: "look" | "dry_run" | "repair";
   /** The results of an earlier session. Their checks do not run again. */
   readonly decided?: readonly CheckResult[];
+  /** Whether an operator has accepted the failure of a check: those that depend on it then run. */
+  isAccepted?(check: string): boolean;
   /** Called with what a check has found if its action is to run, before it waits for its turn. */
   onRepair?(found: CheckResult): void;
   /**

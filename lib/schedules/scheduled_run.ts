@@ -52,6 +52,8 @@ export interface RunHost {
   readonly createContext: (run: RunSubject) => RunContext;
   /** Returns a hold that is not one of the brakes: a silence, or a schedule that may be outdated. */
   readonly externalHold: (schedule: Schedule, check: string) => RepairHold | undefined;
+  /** Whether an operator has accepted the failure of a check on this node. */
+  readonly isAccepted?: ((schedule: string, check: string) => boolean) | undefined;
   /** Passes an event to the subscribers of the daemon. */
   readonly publish: (event: ScheduleEvent) => void;
   readonly clock: Clock;
@@ -134,6 +136,7 @@ export class ScheduledRun {
         onRepair(found);
       },
       onWait: (_, what, found) => what !== undefined && onWait(found),
+      isAccepted: (check) => this.#isAccepted(check),
       hold: (check) => this.#hold(check),
       journal: {
         actionStarting: (check, found) => this.#starting(check, found),
@@ -161,7 +164,8 @@ export class ScheduledRun {
     }
     const broken = check.dependsOn?.find((name) => !this.#plan.hasSucceeded(name));
     if (broken !== undefined) {
-      return heldReason(`it depends on ${JSON.stringify(broken)}, which has failed meanwhile`);
+      const how = this.#isAccepted(broken) ? "fails and is accepted" : "has failed meanwhile";
+      return heldReason(`it depends on ${JSON.stringify(broken)}, which ${how}`);
     }
     const sent = this.#schedule.definition.checks.find(({ name }) => name === check.name);
     if (sent && templateField(sent) === "content") {
@@ -174,6 +178,10 @@ export class ScheduledRun {
     if (hold === undefined) return undefined;
     this.#held.set(check.name, hold.why);
     return heldReason(hold.reason);
+  }
+
+  #isAccepted(check: string): boolean {
+    return this.#host.isAccepted?.(this.#schedule.name, check) ?? false;
   }
 
   /** Whether the schedule was replaced, removed, paused or resumed since the run began. */

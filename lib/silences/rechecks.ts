@@ -38,6 +38,8 @@ export class Rechecks {
   readonly #rechecking = new Set<{ readonly id: string }>();
   /** By schedule whose last results wait for a repair: resolves with results that do not. */
   readonly #repairing = new Map<string, PromiseWithResolvers<void>>();
+  /** The schedules whose last results have a check that was skipped for a failure of another one. */
+  readonly #skipping = new Set<string>();
 
   constructor(options: RechecksOptions) {
     this.#options = options;
@@ -60,16 +62,31 @@ export class Rechecks {
       ...own.filter((each) => coversMember(each, self)).map((each) => [each.id, each] as const),
     ]);
     for (const [id, scope] of before) if (!this.#holding.has(id)) void this.#recheck(id, scope);
+    // The checks that depend on an accepted one were skipped until now.
+    for (const each of silences.own("accept")) {
+      if (!before.has(each.id)) this.#watchDependents(each);
+    }
   }
 
   /** To be called with all results of the schedules. */
-  scheduleRan({ schedule, pending }: ScheduleRan): void {
+  scheduleRan({ schedule, pending, results }: ScheduleRan): void {
+    const skips = results.some(({ outcome }) => outcome.status === "skipped" && !outcome.planned);
+    if (skips) this.#skipping.add(schedule);
+    else this.#skipping.delete(schedule);
     const repairs = this.#repairing.get(schedule);
     if (pending?.size) {
       return void this.#repairing.set(schedule, repairs ?? Promise.withResolvers());
     }
     repairs?.resolve();
     this.#repairing.delete(schedule);
+  }
+
+  #watchDependents(scope: SilenceScope): void {
+    const { schedules } = this.#options;
+    if (this.#skipping.size === 0) return;
+    for (const { name, timing } of schedulesIn(scope, schedules.list())) {
+      if (timing.type === "every" && this.#skipping.has(name)) void schedules.checkHealth(name);
+    }
   }
 
   async #recheck(id: string, scope: SilenceScope): Promise<void> {
