@@ -101,7 +101,8 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
   }],
   [["history", "-until=1h"], { command: "history", until: { ageMs: 3_600_000 } }],
   [["history", "-timeline"], { command: "history", timeline: true }],
-  [["apply", "fleet.yaml", "-prune", "-diff"], {
+  [["apply", "fleet.yaml", "-prune", "-diff", "-wait"], {
+    awaitsResults: true,
     command: "apply",
     argument: "fleet.yaml",
     prunes: true,

@@ -5,7 +5,7 @@
  */
 import { printable } from "../base/printable.ts";
 import { quote } from "../base/quote.ts";
-import { decodeUtf8 } from "../base/utf8.ts";
+import { decodeText, diffLines } from "../base/text_difference.ts";
 import { isPackedTemplate, unpackTemplate } from "../checks/file_templates/packed.ts";
 import { keptInPrunedFolder, keptTwice } from "../checks/files/kept_twice.ts";
 import { checkType } from "../checks/registry.ts";
@@ -14,14 +14,11 @@ import type { Check } from "../model/check.ts";
 import type { Target } from "../model/target.ts";
 import { isTargeted } from "../status/member_selection.ts";
 import type { MemberInfo } from "../status/read_model.ts";
-import { blockOf } from "../status/text/action_output.ts";
-import { paint, type Style } from "../status/text/table.ts";
+import { differenceBlock } from "../status/text/differences.ts";
 import { listContents } from "../model/content.ts";
 
 /** A difference with more changed lines takes long to find, and nobody reads it. */
 const CHANGED_LINES_MAX = 5_000;
-
-const SIGN_STYLES: Readonly<Record<string, Style>> = { "+": "green", "-": "red" };
 
 /** A schedule as it will be. */
 interface KeepingSchedule {
@@ -63,12 +60,11 @@ export function hasFileContent({ type }: Check): boolean {
 }
 
 /** The changed lines of each file of `file_equals`, from one version of a schedule to the next. */
-export async function fileDifferences(
+export function fileDifferences(
   before: readonly Check[] = [],
   after: readonly Check[] = [],
   color = false,
-): Promise<string> {
-  const { structuredPatch } = await import("../std/diff.ts");
+): string {
   return after.filter(hasFileContent).map((check) => {
     const old = before.find(({ name, type }) => name === check.name && type === check.type);
     if (JSON.stringify(old?.fields.content) === JSON.stringify(check.fields.content)) return "";
@@ -79,16 +75,11 @@ export async function fileDifferences(
     }
     const [from, to] = [old === undefined ? "" : textOf(old), textOf(check)];
     if (from === undefined || to === undefined) return `${head} it is not text\n`;
-    const options = { context: 3, maxEditLength: CHANGED_LINES_MAX };
-    const hunks = structuredPatch("", "", from, to, undefined, undefined, options)?.hunks;
-    if (hunks === undefined) return `${head} over ${CHANGED_LINES_MAX} lines differ\n`;
-    const lines = hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => [
-      `@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`,
-      ...lines.map((line) =>
-        paint(printable(line), { style: SIGN_STYLES[line[0]!] ?? "plain", color })
-      ),
-    ]);
-    return blockOf(head, lines);
+    const lines = diffLines(from, to, CHANGED_LINES_MAX);
+    if (lines.filter((line) => /^[+-]/.test(line)).length > CHANGED_LINES_MAX) {
+      return `${head} over ${CHANGED_LINES_MAX} lines differ\n`;
+    }
+    return differenceBlock(head, lines, color);
   }).join("");
 }
 
@@ -102,5 +93,5 @@ function textOf({ fields: { content = "" } }: Check): string | undefined {
       values.map(([name, value]) => `vars.${name} = ${JSON.stringify(value)}\n`).join("");
   }
   const bytes = INPUT.read(content);
-  return bytes instanceof Uint8Array && !bytes.includes(0) ? decodeUtf8(bytes) : undefined;
+  return bytes instanceof Uint8Array ? decodeText(bytes) : undefined;
 }

@@ -21,6 +21,7 @@ import { withOldNames } from "../status/records/old_names.ts";
 import { lacksMajority, type ScheduleInfo } from "../status/schedule_model.ts";
 import {
   blockedText,
+  type FirstResultsRecord,
   type ScheduleChangeRecord,
   scheduleDetailRecord,
   type ScheduleRecord,
@@ -49,6 +50,8 @@ export interface ScheduleChange {
   readonly dryRun?: true;
   /** Absent in a dry run. */
   readonly receipts?: readonly MemberReceipt[];
+  /** With `-wait`. */
+  readonly results?: FirstResultsRecord;
 }
 
 const STATE_STYLES: Readonly<Record<ScheduleRecord["state"], Style>> = {
@@ -174,8 +177,31 @@ export function printLine(context: CommandContext, line: string): void {
 
 /** A change for people. */
 export function changeText(change: ScheduleChange, options: TextOptions): string {
+  return shownDifference(change, options) + failuresText(change.failures ?? [], options) +
+    summaryText(change, options);
+}
+
+/** The results of `-wait` for people. */
+export function resultsText(
+  schedule: string,
+  { passed, failures, unanswered }: FirstResultsRecord,
+  options: TextOptions,
+): string {
+  const failed = new Set(failures.map(({ node }) => node));
+  const lines = [
+    `schedule ${schedule} passes on ${plural(passed.length, "member")}` +
+    (failed.size > 0 ? `, and fails on ${failed.size}` : ""),
+    ...unanswered.length > 0
+      ? [`  ${describeNames(unanswered, { terminal: options.terminal })}: no result`]
+      : [],
+  ];
+  return failuresText(failures, options) +
+    proseText(lines.map((line) => `${printable(line)}\n`).join(""), options);
+}
+
+function failuresText(all: readonly StageFailureRecord[], options: TextOptions): string {
   const failures = Map.groupBy(
-    change.failures ?? [],
+    all,
     ({ check, reason }) => check === undefined ? reason : `check ${check}: ${reason}`,
   );
   const lines = Array.from(failures, ([text, all]) => {
@@ -184,7 +210,7 @@ export function changeText(change: ScheduleChange, options: TextOptions): string
     }: ${text}`;
     return `${paint(printable(line), { style: "red", color: options.color })}\n`;
   });
-  return shownDifference(change, options) + lines.join("") + summaryText(change, options);
+  return lines.join("");
 }
 
 /** The record of a change. */
@@ -197,9 +223,11 @@ export function changeRecord(change: ScheduleChange): ScheduleChangeRecord {
   });
 }
 
-/** 1 if a stage has failed or a member refuses the change, else 3 if one lacks it. */
-export function changeStatus({ failures, receipts = [] }: ScheduleChange): number {
-  return failures ? EXIT_STATUS.failed : receiptsStatus(receipts);
+/** 1 if a stage or a result has failed or a member refuses the change, else 3 if one lacks it or a result. */
+export function changeStatus({ failures, receipts = [], results }: ScheduleChange): number {
+  if (failures || results?.failures.length) return EXIT_STATUS.failed;
+  return receiptsStatus(receipts) ||
+    (results?.unanswered.length ? EXIT_STATUS.unanswered : EXIT_STATUS.ok);
 }
 
 /** The exit status after a replicated change. */

@@ -58,7 +58,8 @@ export const FILE_EQUALS: CheckType = defineRepairedType({
     ),
     secret: withDefault(BOOLEAN, {
       default: false,
-      summary: "If true, neither `apply -diff` nor the words of `validate` show the content.",
+      summary: "If true, neither `-diff` nor the words of `validate` show the content, and the " +
+        "member keeps no replaced version.",
     }),
   },
   atLeastOneOf: ["source", "content", "template"],

@@ -98,6 +98,7 @@ const USUAL: Readonly<Record<string, string>> = {
   "file-mode": "permissions of the files of a folder",
   "directory-mode": "permissions of the directories of a folder",
   "validate": "test the new file before it is in place",
+  "wait": "wait for the results of the members",
   "var": "set a variable",
   "vars": "read variables from a file",
   "vars-inline": "set variables in JSON or YAML",

@@ -123,6 +123,14 @@ export const SCHEDULE_FLAGS = {
 const DRY_RUN = {
   "dry-run": { ...SHARED_FLAGS["dry-run"], meaning: "Only show the difference." },
 } as const;
+const WAITING = {
+  wait: {
+    field: "awaitsResults",
+    on: true,
+    meaning: "Wait until each targeted member has run the checks and their repairs. Exit with " +
+      "status 1 if a check then fails, and with 3 if a member has no result.",
+  },
+} as const;
 const CHANGING = shared("comment", "sign");
 const RUNNING = {
   retry: {
@@ -168,13 +176,14 @@ export const SCHEDULE_COMMANDS = {
       "schedule run web -retry -nodes web-2",
       "schedule remove web",
       "schedule rollback web -dry-run",
+      "schedule rollback web -batch-size 1",
       "schedule export backup",
     ],
     argument: "[NAME]",
     steps: {
       add: {
         ...OF_SCHEDULE,
-        flags: { ...READING, ...SCHEDULE_FLAGS, ...DRY_RUN, ...CHANGING },
+        flags: { ...READING, ...SCHEDULE_FLAGS, ...DRY_RUN, ...WAITING, ...CHANGING },
       },
       list: { instead: "schedule show NAME", onClusters: "question" },
       show: OF_SCHEDULE,
@@ -182,7 +191,7 @@ export const SCHEDULE_COMMANDS = {
       resume: CHANGES_SCHEDULE,
       run: { ...OF_SCHEDULE, flags: { ...RUNNING, ...CHANGING } },
       remove: CHANGES_SCHEDULE,
-      rollback: { ...OF_SCHEDULE, flags: { ...DRY_RUN, ...CHANGING } },
+      rollback: { ...OF_SCHEDULE, flags: { ...STAGES, ...DRY_RUN, ...CHANGING } },
       export: { needs: "a DIRECTORY for fleet.yaml and the check files" },
     },
     permissions: { files: true },
@@ -190,6 +199,7 @@ export const SCHEDULE_COMMANDS = {
     flags: { ...shared("v"), ...ASKING },
     validate({ args: [step], given }) {
       if (step === "add") checkScheduleFlags(given);
+      checkWait(given);
       if (given.has("retry") && given.has("no-repairs")) {
         throw new UsageError("flags -retry and -no-repairs exclude each other: leave one out");
       }
@@ -217,6 +227,7 @@ export const SCHEDULE_COMMANDS = {
       },
       ...STAGES,
       ...DRY_RUN,
+      ...WAITING,
       diff: {
         field: "showsFiles",
         on: true,
@@ -235,6 +246,7 @@ export const SCHEDULE_COMMANDS = {
     validate(line) {
       const { strict, dryRun } = line.settings;
       requireTextForDiff(line);
+      checkWait(line.given);
       if (!strict || dryRun) return;
       throw new UsageError("flag -strict needs -dry-run: give both, or leave it out");
     },
@@ -263,4 +275,9 @@ export function checkScheduleFlags(given: Pick<ReadonlySet<string>, "has">): voi
   if (given.has("arbiters") && !hasBrake) {
     throw new UsageError("flag -arbiters needs -max-repairing or -max-failures");
   }
+}
+
+function checkWait(given: Pick<ReadonlySet<string>, "has">): void {
+  if (!given.has("wait") || !given.has("dry-run")) return;
+  throw new UsageError("flags -wait and -dry-run exclude each other: leave one out");
 }

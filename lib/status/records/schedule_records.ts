@@ -127,9 +127,21 @@ export interface ScheduleChangeRecord {
   readonly dry_run?: true;
   /** Absent only after a dry run. */
   readonly members?: readonly ReceiptRecord[];
+  /** With `-wait`. */
+  readonly results?: FirstResultsRecord;
 }
 
-/** What has failed on a member of a stage. */
+/** The results of the members after their first run of a version, with its repairs. */
+export interface FirstResultsRecord {
+  /** The members on which no check fails. */
+  readonly passed: readonly string[];
+  /** Without those that `-fail-when` tolerates. */
+  readonly failures: readonly StageFailureRecord[];
+  /** The targeted members that have no result. */
+  readonly unanswered: readonly string[];
+}
+
+/** What has failed on a member of a stage, or with `-wait`. */
 export interface StageFailureRecord {
   readonly node: string;
   /** Absent if the member has no results. */

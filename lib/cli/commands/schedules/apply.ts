@@ -44,6 +44,9 @@ import { type PlannedChange, planNothing } from "../planned_change.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { uploadContents } from "../upload.ts";
 import { type FleetSecrets, planFleetSecrets, readFleetSecrets } from "../secrets/fleet_secrets.ts";
+import { awaitCopies } from "./content_copies.ts";
+import { withFirstResults } from "./first_results.ts";
+import { folderDifferences } from "./folder_differences.ts";
 
 /** A schedule of a fleet file, with its checks. */
 export interface Wanted {
@@ -91,12 +94,15 @@ export async function planApply(context: CommandContext): Promise<PlannedChange>
     if (!names.includes(name)) unlisted.push(await readStored(context, name, cluster));
   }
   const removals = prunes ? unlisted.map((stored) => planRemoval(context, stored)) : [];
-  const steps = withinLimit(writes, removals, cluster);
   const staying = prunes ? [] : unlisted;
   const remaining = [
     ...plans.map(({ name, next }) => ({ name, ...next.present! })),
     ...staying.flatMap(({ name, versions: { present } }) => present ? { name, ...present } : []),
   ];
+  const steps = withinLimit(writes, removals, cluster).map((step): Step => {
+    const others = remaining.filter(({ name }) => name !== step.name);
+    return { ...step, plan: { ...step.plan, otherChecks: others.flatMap(({ checks }) => checks) } };
+  });
   for (const warning of sharedPathWarnings(remaining, cluster.members)) warn(context, warning);
   if (showsFiles && plans.some(({ current }) => current.hidden)) {
     throw new UsageError("flag -diff needs a token of the role admin: leave it out");
@@ -116,6 +122,11 @@ export async function planApply(context: CommandContext): Promise<PlannedChange>
       const changes = await sendSteps(context, steps, signer);
       // A schedule that was taken back may still name them.
       if (!changes.some(({ failures }) => failures)) await secrets?.prune();
+      // Only now, since the checks of one schedule may need the repairs of a later one.
+      await Promise.all(changes.map((change, index) => awaitCopies(steps[index]!.plan, change)));
+      for (const [index, change] of changes.entries()) {
+        changes[index] = await withFirstResults(steps[index]!.plan, change);
+      }
       const unlisted = listed?.areAlone ? [] : staying.map(({ name }) => name);
       return printResult(context, { steps, changes, unlisted, secrets });
     },
@@ -234,13 +245,9 @@ async function printHeading(context: CommandContext, { name, plan }: Step): Prom
     printLine(context, `schedule ${name}`);
   }
   if (showsFiles && differences.length > 0) {
-    context.print(
-      await fileDifferences(
-        plan.versions.present?.checks,
-        plan.next.present?.checks,
-        context.color,
-      ),
-    );
+    const [before, after] = [plan.versions.present?.checks, plan.next.present?.checks];
+    context.print(fileDifferences(before, after, context.color));
+    context.print(await folderDifferences(context, before, after));
   }
 }
 

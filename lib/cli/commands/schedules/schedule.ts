@@ -4,11 +4,11 @@
  * @module
  */
 import { STEP_DONE } from "../../../api/entry_changes.ts";
-import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { EXIT_STATUS, GossipcheckError, UsageError } from "../../../base/errors.ts";
 import { nameProblem } from "../../../model/schedule_codec.ts";
 import type { ControlStep } from "../../../schedules/definition.ts";
 import { pauseWarning } from "../../../status/records/schedule_records.ts";
-import { decodeVersions } from "../../../schedules/versions.ts";
+import { decodeVersions, type DefinitionVersions } from "../../../schedules/versions.ts";
 import { printOutput } from "../../output.ts";
 import { listOutput, printChange, showOutput } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
@@ -18,7 +18,7 @@ import { apiOf } from "../daemon_replies.ts";
 import { removeEntry, writerOf } from "../entries.ts";
 import { unknownSchedule } from "../../../fleet/selection.ts";
 import { addSchedule } from "./schedule_add.ts";
-import { readSchedules } from "./schedule_plan.ts";
+import { readSchedules, warnOfDropped } from "./schedule_plan.ts";
 import { rollBack } from "./schedule_rollback.ts";
 import { runSchedule } from "./schedule_run.ts";
 
@@ -40,6 +40,7 @@ export async function schedule(context: CommandContext): Promise<number> {
   if (step === "remove" && entry !== undefined) {
     const removed = await removeEntry(context, { ...current, entry }, await signerOf(context));
     const { receipts, entry: { counter: version } } = removed;
+    warnOfDropped({ context, name, versions: readVersions(entry.value), next: {} });
     return printChange(context, { schedule: name, version, change: "removed", receipts });
   }
   const info = schedules.find((each) => each.name === name);
@@ -62,4 +63,14 @@ async function list(context: CommandContext): Promise<number> {
   const schedules = await apiOf(context).schedules();
   printOutput(context, listOutput(schedules));
   return EXIT_STATUS.ok;
+}
+
+/** None for an entry that this release cannot read, which must still be removable. */
+function readVersions(value: Uint8Array | undefined): DefinitionVersions {
+  try {
+    return value ? decodeVersions(value) : {};
+  } catch (error) {
+    if (error instanceof GossipcheckError) return {};
+    throw error;
+  }
 }

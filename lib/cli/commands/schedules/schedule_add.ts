@@ -15,7 +15,7 @@ import type { MemberInfo } from "../../../status/read_model.ts";
 import type { ScheduleSettings } from "../../../model/schedule_settings.ts";
 import { countsLines, type Timing } from "../../../status/schedule_model.ts";
 import { SCHEDULE_DEFAULTS } from "../../definitions/schedules.ts";
-import { printChange } from "../../schedule_output.ts";
+import { changeStatus, printChange } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import { mistypedCondition, refuseOrWarn, warn } from "../../slips.ts";
 import { timeZoneWarning } from "../../time_zones.ts";
@@ -27,6 +27,8 @@ import { type Draft, planChange, readFacts, withSignature } from "./schedule_pla
 import { carryOut, stagedMembers } from "./schedule_rollout.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
 import { uploadContents } from "../upload.ts";
+import { awaitCopies } from "./content_copies.ts";
+import { withFirstResults } from "./first_results.ts";
 
 /** Adds the schedule `name`. Returns the exit status. */
 export async function addSchedule(context: CommandContext, name: string): Promise<number> {
@@ -41,7 +43,12 @@ export async function addSchedule(context: CommandContext, name: string): Promis
   const plan = withSignature(await planChange(context, draft, facts), signer);
   const members = stagedMembers(plan, facts);
   await uploadContents(context, draft.checks);
-  return printChange(context, await carryOut(plan, { members, signer }));
+  const change = await carryOut(plan, { members, signer });
+  // The text is shown before the waits, and a record has their results.
+  if (context.settings.output === "text") printChange(context, change);
+  await awaitCopies(plan, change);
+  const awaited = await withFirstResults(plan, change);
+  return context.settings.output === "text" ? changeStatus(awaited) : printChange(context, awaited);
 }
 
 /** The schedule of the flags; undefined after its check files had errors. Raises `UsageError`. */

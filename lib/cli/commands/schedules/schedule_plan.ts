@@ -31,6 +31,7 @@ import type { CommandContext } from "../context.ts";
 import { apiOf, repliesIfKnown } from "../daemon_replies.ts";
 import { needsSignature, writerOf } from "../entries.ts";
 import { arbitersOf } from "./schedule_arbiters.ts";
+import { describeLeftBehind } from "../../left_behind.ts";
 
 /** A schedule as an operator wants it; its arbiters are not chosen yet. */
 export interface Draft extends ScheduleSettings {
@@ -73,6 +74,8 @@ export interface Plan extends Stored {
   readonly next: DefinitionVersions;
   /** Whether values that are hidden from the token may differ too: the daemon cannot compare them. */
   readonly isUnsure?: boolean | undefined;
+  /** The checks of the other schedules afterwards, if they are known: a check may have moved there. */
+  readonly otherChecks?: readonly Check[] | undefined;
 }
 
 /** Reads the members, and the schedules as `readSchedules` does, in one round trip. */
@@ -228,6 +231,7 @@ export function withSignature(plan: Plan, signer: Signer | undefined): Plan {
 /** Writes a change for all members at once. To send an unchanged entry shows which members hold it. */
 export async function writePlan(plan: Plan, signer: Signer | undefined): Promise<ScheduleChange> {
   const { context, name, current, change, next } = plan;
+  warnOfDropped(plan);
   if (context.settings.dryRun) return { ...change, dryRun: true };
   const writer = writerOf(context, signer);
   const value = next.present && encodeVersions(next);
@@ -238,6 +242,19 @@ export async function writePlan(plan: Plan, signer: Signer | undefined): Promise
     warn(context, `schedule ${name} is too large to keep the version before for a rollback`);
   }
   return { ...change, receipts };
+}
+
+/** Names what the present version or a stage has repaired, and the next version does not keep. */
+export function warnOfDropped(
+  plan: Pick<Plan, "context" | "name" | "versions" | "next" | "otherChecks">,
+): void {
+  const { context, name, versions: { present, stage }, next, otherChecks = [] } = plan;
+  const warning = describeLeftBehind(name, {
+    before: [...present?.checks ?? [], ...stage?.definition.checks ?? []],
+    after: [...next.present?.checks ?? [], ...otherChecks],
+    verbose: context.verbose,
+  });
+  if (warning !== undefined) warn(context, warning);
 }
 
 /** Warns if the key of `-sign` is to sign a stored version that only the daemon vouches for. */

@@ -1,5 +1,6 @@
 /**
- * The command `schedule rollback`: ends an unfinished roll-out, or else restores the version before.
+ * The command `schedule rollback`: ends an unfinished roll-out, or else restores the version before,
+ * with `-batch-size` in stages.
  * @module
  */
 import { UsageError } from "../../../base/errors.ts";
@@ -17,16 +18,36 @@ import {
   readFacts,
   type Stored,
   warnOfForeignVersion,
-  writePlan,
 } from "./schedule_plan.ts";
+import { carryOut, stagedMembers } from "./schedule_rollout.ts";
+import { diffDefinitions } from "../../../schedules/difference.ts";
+import { warn } from "../../slips.ts";
 
 /** Rolls the schedule `name` back. Returns the exit status. */
 export async function rollBack(context: CommandContext, name: string): Promise<number> {
   const signer = await signerOf(context);
   const facts = await readFacts(context, name);
-  const plan = facts.versions.stage ? planToEndStage(context, facts) : restoring(context, facts);
-  warnOfForeignVersion(plan, signer);
-  return printChange(context, await writePlan(plan, signer));
+  const { rollout } = context.settings;
+  const endsStage = facts.versions.stage && !(rollout && isStagedRollback(facts));
+  if (endsStage && rollout) {
+    warn(context, `the roll-out of ${name} has not ended, so its members go back at once`);
+  }
+  const plan = endsStage ? planToEndStage(context, facts) : restoring(context, facts);
+  const members = stagedMembers(plan, facts);
+  // A roll-out warns by itself.
+  if (members.length === 0 || context.settings.dryRun) warnOfForeignVersion(plan, signer);
+  const change = await carryOut(plan, { members, signer });
+  if (change.failures) {
+    warn(context, `the version before has failed, so all members keep the present one of ${name}`);
+  }
+  return printChange(context, change);
+}
+
+/** Whether the unfinished roll-out is that of an interrupted `schedule rollback -batch-size`. */
+function isStagedRollback({ versions: { stage, previous } }: Stored): boolean {
+  if (stage === undefined || previous === undefined) return false;
+  return diffDefinitions(decodeDefinition(previous), stage.definition)
+    .every(({ check, name }) => check === undefined && name === "arbiters");
 }
 
 /** The arbiters that were chosen for the version before may have been replaced since. */

@@ -40,8 +40,9 @@ const NAMES = { maxColumns: 60 };
  * `-batch-size` is given and the change cannot be tried.
  */
 export function stagedMembers(plan: Plan, { members, schedules }: ClusterFacts): string[] {
-  const { context, name, change, versions, next: { present: definition, isRollback } } = plan;
-  const isNew = definition && !isRollback && change.differences?.length;
+  const { context, name, change, versions, next: { present: definition } } = plan;
+  // The end of a stage keeps the present version.
+  const isNew = definition && definition !== versions.present && change.differences?.length;
   if (context.settings.rollout === undefined || !isNew) return [];
   const targeted = members.filter((each) =>
     each.runsGossipcheck && each.state !== "left" && isTargeted(each, definition.target)
@@ -148,7 +149,7 @@ async function rollOut(
       );
     }
   }
-  const last = failures.length > 0 ? planToEndStage(context, stored) : { ...plan, ...stored };
+  const last = { ...plan, ...failures.length > 0 ? planToEndStage(context, stored) : stored };
   const version = stored.current.entry!.counter + 1;
   const { change, receipts } = await writePlan(last, signer);
   const result = { ...plan.change, change, version, receipts, isDifferenceShown: true } as const;

@@ -8,7 +8,12 @@ import { type CheckResult, endText, isAtMostWarning, isSuccess } from "../../../
 import { pause } from "../../../runtime/on_abort.ts";
 import type { Definition } from "../../../schedules/definition.ts";
 import { runMs } from "../../../schedules/timing.ts";
-import type { FleetStatus, MemberStatus, RunState } from "../../../status/fleet_model.ts";
+import type {
+  CheckState,
+  FleetStatus,
+  MemberStatus,
+  RunState,
+} from "../../../status/fleet_model.ts";
 import { type CheckVerdict, judgeFleet } from "../../../status/fleet/fleet_verdict.ts";
 import { isUp } from "../../../status/read_model.ts";
 import { type ScheduleVersion, stagedVersion } from "../../../status/schedule_model.ts";
@@ -23,17 +28,23 @@ const POLL_MS_PER_MEMBER = 2;
 /** The last lines of a failed action that a failure quotes. */
 const ACTION_LINES = 3;
 
-/** A stage that was written. */
-export interface WrittenStage {
+/** A version that members are to run. */
+export interface WrittenVersion {
   readonly name: string;
   readonly definition: Definition;
+  /** As the runs of that version state it. */
+  readonly hash: string;
+  /** All members that are to get it, over which `-fail-when` counts. */
+  readonly members: readonly string[];
+  /** Whether a check is unchanged, and did not pass on that member before. Default: none is. */
+  isKnownFailure?(node: string, check: string): boolean;
+}
+
+/** A stage that was written. */
+export interface WrittenStage extends Omit<WrittenVersion, "hash"> {
   /** Of the entry. */
   readonly version: ScheduleVersion;
   readonly nodes: readonly string[];
-  /** The members of all stages, over which `-fail-when` counts. */
-  readonly members: readonly string[];
-  /** Whether a check is unchanged, and did not pass on that member before. */
-  isKnownFailure(node: string, check: string): boolean;
 }
 
 /**
@@ -47,6 +58,7 @@ export async function judgeStage(
 ): Promise<StageFailureRecord[]> {
   const { clock, timers, interrupted, settings } = context;
   const patienceMs = settings.timeoutMs + runMs(stage.definition.checks);
+  const written = { ...stage, hash: stagedVersion(stage.version).hash };
   const open = new Set(stage.nodes);
   const failures: StageFailureRecord[] = [];
   for (let deadlineMs = clock.nowMs() + patienceMs;;) {
@@ -56,34 +68,52 @@ export async function judgeStage(
     if (info?.version.hash !== stage.version.hash) return [];
     const byName = new Map(members.map((member) => [member.name, member]));
     for (const node of open) {
-      const found = await judgeMember(context, stage, { node, member: byName.get(node) });
+      const member = byName.get(node);
+      const found = member && isUp(member)
+        ? await judgeMember(context, written, member)
+        : [{ node, reason: member?.why ?? "it is no member any more" }];
       if (found === undefined) continue;
       failures.push(...found);
       open.delete(node);
       deadlineMs = clock.nowMs() + patienceMs;
     }
-    const checks = judgeVersion(stage, { ...status, schedules: [info] }, open);
-    const counting = failures.filter(({ check = "" }) => {
-      const { tolerated, lowered } = checks.get(check) ?? {};
-      return !tolerated && !lowered;
-    });
+    const counting = countingFailures(failures, written, { ...status, schedules: [info] }, open);
     if (counting.length > 0 || open.size === 0) return counting;
     if (clock.nowMs() >= deadlineMs) {
       const reason = `no result of the new version within ${formatDuration(patienceMs)}`;
       return Array.from(open, (node) => ({ node, reason }));
     }
-    await pause(POLL_MS + POLL_MS_PER_MEMBER * members.length, timers, interrupted);
+    await pause(pollMs(status), timers, interrupted);
   }
+}
+
+/** The pause between two readings of the status. */
+export function pollMs({ members }: FleetStatus): number {
+  return POLL_MS + POLL_MS_PER_MEMBER * members.length;
+}
+
+/** The failures that `-fail-when` does not tolerate. The members in `open` have no results yet. */
+export function countingFailures(
+  failures: readonly StageFailureRecord[],
+  written: WrittenVersion,
+  status: FleetStatus,
+  open: ReadonlySet<string>,
+): StageFailureRecord[] {
+  const checks = judgeVersion(written, status, open);
+  return failures.filter(({ check = "" }) => {
+    const { tolerated, lowered } = checks.get(check) ?? {};
+    return !tolerated && !lowered;
+  });
 }
 
 /** The verdict on the new version alone. A member that is `open`, or in a later stage, has not run it. */
 function judgeVersion(
-  { name, definition: { failWhen }, version, members: names }: WrittenStage,
+  { name, definition: { failWhen }, hash, members: names }: WrittenVersion,
   status: FleetStatus,
   open: ReadonlySet<string>,
 ): ReadonlyMap<string, CheckVerdict> {
   if (failWhen === undefined) return new Map();
-  const [isTried, { hash }] = [new Set(names), stagedVersion(version)];
+  const isTried = new Set(names);
   const members = status.members.filter((each) => isTried.has(each.name)).map((member) => ({
     ...member,
     schedules: [name],
@@ -93,16 +123,13 @@ function judgeVersion(
   return judgeFleet({ ...status, members, schedules }, status.silences ?? []).checks(name);
 }
 
-/** Undefined while the member has not run the version after its repairs, or a repair may still help. */
-async function judgeMember(
+/** Undefined while a member that is up has not run the version after its repairs, or a repair may still help. */
+export async function judgeMember(
   context: CommandContext,
-  stage: WrittenStage,
-  { node, member }: { readonly node: string; readonly member: MemberStatus | undefined },
+  stage: WrittenVersion,
+  member: MemberStatus,
 ): Promise<StageFailureRecord[] | undefined> {
-  if (member === undefined || !isUp(member)) {
-    return [{ node, reason: member?.why ?? "it is no member any more" }];
-  }
-  const { hash } = stagedVersion(stage.version);
+  const [{ name: node }, { hash }] = [member, stage];
   const runOf = ({ stale, runs }: MemberStatus) =>
     runs.find((run) => !stale && run.schedule === stage.name && run.version.hash === hash);
   const isRepairing = member.repairing.some(({ schedule }) => schedule === stage.name);
@@ -111,9 +138,13 @@ async function judgeMember(
     : runOf(member);
   if (run === undefined || run.provisional || isRepairing) return undefined;
   const failing = run.checks.filter(({ result }) =>
-    stopsRollout(result) && !stage.isKnownFailure(node, result.check)
+    stopsRollout(result) && !stage.isKnownFailure?.(node, result.check)
   );
   if (failing.length > 0 && awaitsRepair(run, stage.definition)) return undefined;
+  // A check that has waited for a repair is shown as skipped, without a run, until it has looked.
+  const isPending = ({ result, runs }: CheckState) =>
+    result.outcome.status === "skipped" && runs === 0;
+  if (failing.length > 0 && failing.every(isPending)) return undefined;
   const isRetried = failing.some(({ held }) => held === "back_off" || held === "max_repairs");
   const sinceMs = Math.max(0, run.atMs - runMs(stage.definition.checks));
   const query = { sinceMs, nodes: [node], check: stage.name };

@@ -32,6 +32,7 @@ import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import { sendAhead } from "../send_ahead.ts";
+import { warnOfUnwatched } from "./unwatched_checks.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -117,7 +118,17 @@ async function planOrder(
   if (slip) refuseOrWarn(context, slip);
   const changes = await changesOf(context, (problem) => refuseOrWarn(context, problem));
   const add = await changes.plan(order, id);
-  return { needs: "operator", send: async () => printChange(context, await add()) };
+  return {
+    needs: "operator",
+    async send() {
+      const done = await add();
+      const status = printChange(context, done);
+      if (given.kind === "silence" && hold !== "repairs" && given.check !== undefined) {
+        await warnOfUnwatched(context, done.silence);
+      }
+      return status;
+    },
+  };
 }
 
 /** The output of `silence list`. Silences of several clusters have a column for theirs. */

@@ -27,6 +27,7 @@ import { apiOf } from "../daemon_replies.ts";
 import { requireKnownNames } from "../members/list_members.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { readStatus, suggestNodesFlag } from "./read_status.ts";
+import { readReplacedFiles } from "./replaced_files.ts";
 
 /** The pause between two requests of `-watch`. */
 const WATCH_MS = 1_000;
@@ -88,7 +89,7 @@ export async function history(given: CommandContext): Promise<number> {
   const context = sendAhead(given, (api) => [nodes && api.members(), check && api.schedules()]);
   const found = await readTimeline(context);
   const printFiles = context.settings.showsFiles
-    ? await (await import("./replaced_files.ts")).readReplacedFiles(context)
+    ? await readReplacedFiles(context)
     : () => EXIT_STATUS.ok;
   const { events, unanswered, more } = found;
   // A member that is no longer known may have events. Edits are listed for any name.

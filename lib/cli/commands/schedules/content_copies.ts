@@ -1,0 +1,54 @@
+/**
+ * Waits until the contents of schedules would survive the daemon to which they were sent.
+ * @module
+ */
+import { formatDuration } from "../../../base/duration.ts";
+import { listContents } from "../../../model/content.ts";
+import { pause } from "../../../runtime/on_abort.ts";
+import type { ScheduleChange } from "../../schedule_output.ts";
+import { warn } from "../../slips.ts";
+import { repliesIfKnown } from "../daemon_replies.ts";
+import { ifInterrupted } from "../interrupted.ts";
+import type { Plan } from "./schedule_plan.ts";
+
+/** The pauses between two questions grow from the first to the second. */
+const [POLL_FIRST_MS, POLL_MAX_MS] = [20, 500];
+
+/** Waits, up to `-timeout`, until another member has all contents of a written change. Warns if none has. */
+export async function awaitCopies(plan: Plan, change: ScheduleChange): Promise<void> {
+  const { context, name, next: { present } } = plan;
+  const { receipts = [], failures } = change;
+  // A cluster of one member has no other place for them.
+  if (present === undefined || failures || receipts.length < 2) return;
+  const deadlineMs = context.clock.nowMs() + context.settings.timeoutMs;
+  for (const root of new Set(listContents(present.checks).map(({ list }) => list))) {
+    const problem = await ifInterrupted(
+      findProblem(plan, root, deadlineMs),
+      `interrupted; schedule ${name} is sent, but only its daemon may have its files yet`,
+    );
+    if (problem === undefined) continue;
+    return warn(
+      context,
+      `only this daemon has all files of schedule ${name}, since ${problem}: keep it up; ` +
+        "repeat the command to wait again",
+    );
+  }
+}
+
+async function findProblem(
+  { context }: Plan,
+  root: string,
+  deadlineMs: number,
+): Promise<string | undefined> {
+  const { clock, timers, interrupted, settings } = context;
+  for (let pollMs = POLL_FIRST_MS;; pollMs = Math.min(2 * pollMs, POLL_MAX_MS)) {
+    const [reply] = await repliesIfKnown(context, { type: "content_copies", root }) ?? [];
+    if (reply?.type !== "content_copies" || reply.complete.length > 0) return undefined;
+    if (reply.holders.length === 0) return "no other member that can hold them is up";
+    if (clock.nowMs() >= deadlineMs) {
+      const within = formatDuration(settings.timeoutMs);
+      return `${reply.holders.join(", ")} did not get them within -timeout ${within}`;
+    }
+    await pause(pollMs, timers, interrupted);
+  }
+}

@@ -1,0 +1,82 @@
+/**
+ * `-wait` of `schedule add` and `apply`: waits until the members have run a version with its repairs.
+ * @module
+ */
+import { pause } from "../../../runtime/on_abort.ts";
+import { changeMs, guardMs, runMs } from "../../../schedules/timing.ts";
+import { sortNames } from "../../../status/name_list.ts";
+import { isUp } from "../../../status/read_model.ts";
+import type {
+  FirstResultsRecord,
+  StageFailureRecord,
+} from "../../../status/records/schedule_records.ts";
+import { resultsText, type ScheduleChange } from "../../schedule_output.ts";
+import { warn } from "../../slips.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { ifInterrupted } from "../interrupted.ts";
+import type { Plan } from "./schedule_plan.ts";
+import { countingFailures, judgeMember, pollMs, type WrittenVersion } from "./stage_verdict.ts";
+
+/** With `-wait`: adds the results of the members to a change that was written, and prints them as text. */
+export async function withFirstResults(
+  plan: Plan,
+  change: ScheduleChange,
+): Promise<ScheduleChange> {
+  const { context, name, next: { present } } = plan;
+  if (!context.settings.awaitsResults || present === undefined || change.failures) return change;
+  const results = await ifInterrupted(
+    awaitResults(plan, change),
+    `interrupted; schedule ${name} is sent, and "gcheck status ${name}" shows its results`,
+  );
+  if (context.settings.output === "text") context.print(resultsText(name, results, context));
+  return { ...change, results };
+}
+
+/** Gives up if no member is decided within `-timeout` plus the time that its repairs may take. */
+async function awaitResults(
+  { context, name, next }: Plan,
+  { version, receipts = [] }: ScheduleChange,
+): Promise<FirstResultsRecord> {
+  const { clock, timers, interrupted, settings } = context;
+  const definition = next.present!;
+  const { checks, guard } = definition;
+  const patienceMs = settings.timeoutMs + Math.max(runMs(checks), changeMs(checks)) +
+    guardMs(guard);
+  let status = await apiOf(context).status();
+  const nodes = status.members.filter((each) => each.schedules.includes(name))
+    .map((each) => each.name);
+  const holders = new Set(receipts.filter(({ state }) => state === "held").map(({ node }) => node));
+  const [open, decided] = [new Set(nodes).intersection(holders), new Set<string>()];
+  const found: StageFailureRecord[] = [];
+  let failures: StageFailureRecord[] = [];
+  for (let deadlineMs = clock.nowMs() + patienceMs; open.size > 0 && clock.nowMs() < deadlineMs;) {
+    const info = status.schedules.find((each) => each.name === name);
+    if (info?.version.counter !== version || info.paused) {
+      const why = info?.paused ? "is paused" : "was changed meanwhile";
+      warn(context, `schedule ${name} ${why}, so its results are not awaited`);
+      break;
+    }
+    const { hash } = info.version;
+    const written: WrittenVersion = { name, definition, hash, members: nodes };
+    for (const member of status.members.filter((each) => open.has(each.name))) {
+      // A member that is down may be in a reboot that its repair has asked for.
+      if (member.drain?.isChanging || !isUp(member) && member.repairing.length > 0) continue;
+      const own = isUp(member) ? await judgeMember(context, written, member) : [];
+      if (own === undefined) continue;
+      found.push(...own);
+      open.delete(member.name);
+      if (isUp(member)) decided.add(member.name);
+      deadlineMs = clock.nowMs() + patienceMs;
+    }
+    failures = countingFailures(found, written, { ...status, schedules: [info] }, open);
+    if (open.size === 0) break;
+    await pause(pollMs(status), timers, interrupted);
+    status = await apiOf(context).status();
+  }
+  const failed = new Set(found.map(({ node }) => node));
+  return {
+    passed: sortNames(decided.difference(failed)),
+    failures,
+    unanswered: sortNames(new Set(nodes).difference(decided)),
+  };
+}

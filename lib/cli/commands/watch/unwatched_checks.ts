@@ -1,0 +1,51 @@
+/**
+ * The warning about a silence that leaves other checks unwatched: while a silenced check fails, those that
+ * depend on it are skipped, and a skipped check alerts nobody.
+ * @module
+ */
+import { matchesPattern } from "../../../model/node_patterns.ts";
+import type { Check } from "../../../model/check.ts";
+import { sharedDefinition } from "../../../schedules/versions.ts";
+import type { SilenceScope } from "../../../status/silence_model.ts";
+import { warn } from "../../slips.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { readStored } from "../schedules/schedule_plan.ts";
+
+/** A warning names this many checks. */
+const NAMED_MAX = 5;
+
+/** Warns of the checks that depend on those of a silence, and that it does not name. */
+export async function warnOfUnwatched(context: CommandContext, scope: SilenceScope): Promise<void> {
+  const { schedule = "*", check: pattern } = scope;
+  if (pattern === undefined) return;
+  const isSilenced = (name: string) => matchesPattern(pattern, name);
+  const covered = (await apiOf(context).schedules()).filter(({ name, checks }) =>
+    matchesPattern(schedule, name) && checks.some((each) => isSilenced(each.name)) &&
+    checks.some((each) => !isSilenced(each.name))
+  );
+  for (
+    const { name, versions } of await Promise.all(
+      covered.map((each) => readStored(context, each.name)),
+    )
+  ) {
+    if (!versions.present && !versions.stage) continue;
+    const names = listDependents(sharedDefinition(versions).checks, isSilenced);
+    if (names.length === 0) continue;
+    const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
+    warn(
+      context,
+      `while ${name}/${pattern} fails, nothing watches the checks that depend on it: ` +
+        `${names.slice(0, NAMED_MAX).join(", ")}${more}; "gcheck accept" keeps them watched`,
+    );
+  }
+}
+
+/** The checks that a failure of some others skips, also through further ones. */
+function listDependents(checks: readonly Check[], isFailing: (name: string) => boolean): string[] {
+  const skipped = new Set(checks.map(({ name }) => name).filter(isFailing));
+  for (const name of skipped) {
+    for (const each of checks) if (each.dependsOn?.includes(name)) skipped.add(each.name);
+  }
+  return [...skipped].filter((name) => !isFailing(name));
+}
