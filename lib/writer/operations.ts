@@ -104,8 +104,15 @@ export type FileOperation =
 export type OrderStep =
   | FileOperation
   | { readonly kind: "print"; readonly line: string }
-  /** With `undoes`, a failure puts back the files that the order has replaced or created by `write`. */
-  | { readonly kind: "shell"; readonly command: string; readonly undoes?: boolean }
+  /** With `undoes`, a failure puts back what the order has changed, and then runs `afterUndo`. */
+  | {
+    readonly kind: "shell";
+    readonly command: string;
+    readonly undoes?: boolean;
+    readonly afterUndo?: string | undefined;
+  }
+  /** Puts back, or removes, all that the orders of a `change` have kept. */
+  | { readonly kind: "restore" | "discard" }
   /** Removes what writers that were killed have left behind. */
   | { readonly kind: "sweep" };
 
@@ -120,6 +127,8 @@ export interface WriterFolders {
 /** All that one process of the writer does. */
 export interface WriterOrder extends WriterFolders {
   readonly steps: readonly OrderStep[];
+  /** The id of a change that may be undone: what the steps replace is kept beyond this order. */
+  readonly change?: string | undefined;
   /** When the change was sent, in Unix milliseconds: the time of the written files. Default: now. */
   readonly sentAtMs?: number | undefined;
 }

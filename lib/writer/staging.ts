@@ -5,7 +5,7 @@
  */
 import { useOnce } from "../base/disposal.ts";
 import { HostError } from "../base/errors.ts";
-import { joinEntryPath } from "../model/content.ts";
+import { joinEntryPath, PIECE_BYTES } from "../model/content.ts";
 import type { OpenEntry, Ownership } from "../runtime/folders.ts";
 import { copyExtended, LABEL } from "./extended_attributes.ts";
 import { STAGED_PREFIX } from "./operations.ts";
@@ -80,6 +80,12 @@ export function adopt(entry: OpenEntry, { owner, old, label }: Omit<EntryToStage
   const { userId = old?.status.userId, groupId = old?.status.groupId } = owner;
   entry.setOwner({ userId, groupId });
   if (label !== undefined) entry.setExtended(LABEL, label);
+}
+
+/** Reads a regular file. Each chunk is valid until the next. Raises `HostError`. */
+export function* readChunks(file: OpenEntry): Generator<Uint8Array> {
+  const buffer = new Uint8Array(PIECE_BYTES);
+  for (let at = 0, part; (part = file.readAt(at, buffer)).length > 0; at += part.length) yield part;
 }
 
 /** Runs a change of a path, whose errors get that path. Raises `HostError`. */

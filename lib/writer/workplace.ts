@@ -71,6 +71,16 @@ export class Workplace {
     return { ...place, name: place.name || ".", directory: { path: above, entry: entry! } };
   }
 
+  /** The path of a destination without its links, after those of its parents that are missing. */
+  async listNewPaths({ path, follow, below }: OperationPath): Promise<string[]> {
+    const place = await walkPath(path, this.#walker, { follow, below });
+    const paths = [place.path];
+    for (let above = place.parent; above && !above.entry; above = above.parent) {
+      paths.unshift(above.path);
+    }
+    return paths;
+  }
+
   /** Opens a directory; undefined if it does not exist and is not to be created. */
   async openDirectory(path: string, { creates = false } = {}): Promise<Directory | undefined> {
     const place = await walkPath(path, this.#walker, { follow: true });

@@ -7,15 +7,17 @@ import { createHash } from "node:crypto";
 import { useOnce } from "../base/disposal.ts";
 import { HostError } from "../base/errors.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
-import { digestOfPiece, joinEntryPath, PIECE_BYTES } from "../model/content.ts";
+import { digestOfPiece, joinEntryPath } from "../model/content.ts";
 import type { OpenEntry } from "../runtime/folders.ts";
 import { describeLoss } from "./extended_attributes.ts";
+import type { KeptEntries } from "./kept_entries.ts";
 import { type Leftovers, removeWithFiles } from "./leftovers.ts";
-import { NEW_FILE_MODE, NOT_VALID, STAGED_PREFIX, type WriteOperation } from "./operations.ts";
+import { NEW_FILE_MODE, NOT_VALID, type WriteOperation } from "./operations.ts";
 import {
   changing,
   type FileToStage,
   openStage,
+  readChunks,
   stageFile,
   stageName,
   stagePath,
@@ -34,8 +36,8 @@ const VALIDATE = 'cd / && GOSSIPCHECK_FILE=$1 exec /bin/sh -c "$2" </dev/null 2>
 export interface WriteContext {
   readonly place: Workplace;
   readonly leftovers: Leftovers;
-  /** If present, the write adds a function that undoes it. */
-  readonly undoSteps?: (() => void)[] | undefined;
+  /** Present if the order may be undone. */
+  readonly kept?: KeptEntries | undefined;
 }
 
 /** Writes a file. Resolves with what it has lost, if anything. Rejects with `HostError`. */
@@ -43,7 +45,7 @@ export async function writeFile(
   operation: WriteOperation,
   context: WriteContext,
 ): Promise<string | undefined> {
-  const { place, leftovers, undoSteps } = context;
+  const { place, leftovers, kept } = context;
   const slot = await place.reach(operation);
   const { directory, name, path, entry: old } = slot;
   const staged = await describeStaged(operation, slot, place);
@@ -59,7 +61,7 @@ export async function writeFile(
     throw new HostError(`not written: another program has changed ${path} meanwhile; try again`);
   }
   const loss = old && describeLoss(path, old.readExtended());
-  if (undoSteps) undoSteps.push(await keepOld({ ...slot, entry: present }, context));
+  await kept?.keep([path]);
   changing(path, () => {
     stage.rename(name, directory.entry, name);
     if (stage.names().length === 0) directory.entry.remove(stageName(place), true);
@@ -158,37 +160,10 @@ async function validate(
   }
 }
 
-/**
- * Keeps what is in a slot, and returns the function that puts it back. It is kept in the daemon's state if
- * that is on the same file system, so that a service which reads a whole directory does not find it.
- */
-async function keepOld(
-  { directory, name, path, entry }: ReachedName,
-  { place, leftovers, undoSteps }: WriteContext,
-): Promise<() => void> {
-  if (entry === undefined) return () => changing(path, () => directory.entry.remove(name, false));
-  const kept = `${STAGED_PREFIX}${place.system.token}.${undoSteps!.length}`;
-  const { directory: state } = leftovers;
-  if (state) await leftovers.add([joinEntryPath(state.path, kept)]);
-  const keeper = changing(path, () => {
-    if (state && directory.entry.addName(name, state.entry, kept)) return state.entry;
-    const stage = openStage(directory, place);
-    if (!directory.entry.addName(name, stage, kept)) directory.entry.rename(name, stage, kept);
-    return stage;
-  });
-  return () =>
-    changing(path, () => {
-      keeper.rename(kept, directory.entry, name);
-      directory.entry.sync();
-    });
-}
-
 /** The SHA-256 of a regular file; empty for anything else. */
 function digestOfFile(file: OpenEntry | undefined): string {
   if (file?.status.type !== "file") return "";
-  const [hash, buffer] = [createHash("sha256"), new Uint8Array(PIECE_BYTES)];
-  for (let at = 0, part; (part = file.readAt(at, buffer)).length > 0; at += part.length) {
-    hash.update(part);
-  }
+  const hash = createHash("sha256");
+  for (const chunk of readChunks(file)) hash.update(chunk);
   return hash.digest("hex");
 }

@@ -41,7 +41,7 @@ const OWNER_ACCESS = 0o700;
 /** Writes a folder. Resolves with what its files have lost. Rejects with `HostError`. */
 export async function writeFolder(
   operation: FolderOperation,
-  { place, leftovers }: WriteContext,
+  { place, leftovers, kept }: WriteContext,
 ): Promise<string[]> {
   const top = await place.reach(operation);
   if (top.path !== operation.realPath) {
@@ -65,6 +65,8 @@ export async function writeFolder(
   const leaves = entries.filter(({ type }) => type !== "directory");
   const folders = [...new Set(leaves.map(({ path }) => splitEntryPath(path).folder))];
   await leftovers.add(folders.map((each) => stagePath(joinEntryPath(top.path, each), place)));
+  const changed = [...entries, ...operation.inTheWay, ...operation.extra];
+  await kept?.keep(changed.map(({ path }) => joinEntryPath(top.path, path)), { top: top.path });
   const parts = { operation, top, place, leftovers, readPiece, owner, labels };
   return new FolderWriter(parts).write(entries);
 }

@@ -9,6 +9,7 @@ import { HostError } from "../base/errors.ts";
 import { printable } from "../base/printable.ts";
 import type { WriterSystem } from "../runtime/folders.ts";
 import { describeLoss } from "./extended_attributes.ts";
+import { KeptEntries } from "./kept_entries.ts";
 import { Leftovers, sweep } from "./leftovers.ts";
 import type { FileOperation, OrderStep, WriterOrder } from "./operations.ts";
 import { adopt, changing, openStage, stageLink, stagePath } from "./staging.ts";
@@ -24,8 +25,10 @@ type Of<Kind> = Extract<FileOperation, { readonly kind: Kind }>;
 /** Carries out an order, and resolves with the exit status. Rejects with `HostError`. */
 export async function carryOut(order: WriterOrder, system: WriterSystem): Promise<number> {
   const place = new Workplace(system, order);
-  const mayUndo = order.steps.some((step) => step.kind === "shell" && step.undoes);
-  const context = { place, leftovers: new Leftovers(place), undoSteps: mayUndo ? [] : undefined };
+  const mayUndo = order.change !== undefined ||
+    order.steps.some((step) => step.kind === "shell" && step.undoes);
+  const leftovers = new Leftovers(place);
+  const context = { place, leftovers, kept: mayUndo ? new KeptEntries(place, leftovers) : undefined };
   try {
     for (const step of order.steps) {
       const status = await takeStep(step, context);
@@ -33,13 +36,14 @@ export async function carryOut(order: WriterOrder, system: WriterSystem): Promis
     }
     return 0;
   } finally {
-    await context.leftovers.clear();
+    await leftovers.clear();
   }
 }
 
 /** Resolves with the exit status of a shell command. */
 async function takeStep(step: OrderStep, context: WriteContext): Promise<number | void> {
-  const { place } = context;
+  const { place, kept } = context;
+  if (kept && "path" in step) await keepDestination(step, place, kept);
   const report = (line: string | undefined, losses: readonly (string | undefined)[]) => {
     const lost = losses.filter((each) => each !== undefined).map(printable);
     const more = lost.length > LOSSES_MAX && `${lost.length - LOSSES_MAX} more have lost theirs`;
@@ -63,6 +67,10 @@ async function takeStep(step: OrderStep, context: WriteContext): Promise<number 
       return place.system.print(step.line);
     case "shell":
       return await runShell(step, context);
+    case "restore":
+      return await kept!.restore();
+    case "discard":
+      return await kept!.discard();
     case "sweep":
       return await sweep(place);
     default:
@@ -70,14 +78,26 @@ async function takeStep(step: OrderStep, context: WriteContext): Promise<number 
   }
 }
 
+/** A file and a folder are kept later, when it is known that they will be written. */
+async function keepDestination(
+  operation: FileOperation,
+  place: Workplace,
+  kept: KeptEntries,
+): Promise<void> {
+  const paths = await place.listNewPaths(operation);
+  if (operation.kind === "write" || operation.kind === "folder") paths.pop();
+  await kept.keep(paths, { isInPlace: operation.kind === "attributes" });
+}
+
 async function runShell(
-  { command, undoes }: Extract<OrderStep, { readonly kind: "shell" }>,
-  { place: { system }, undoSteps = [] }: WriteContext,
+  { command, undoes, afterUndo }: Extract<OrderStep, { readonly kind: "shell" }>,
+  { place: { system }, kept }: WriteContext,
 ): Promise<number> {
   const { status, isStopped } = await system.run(command);
   // An action that was cut short has not refused the file. It stays owed.
   if (status === 0 || !undoes || isStopped) return status;
-  for (const undo of undoSteps.toReversed()) undo();
+  await kept!.restore();
+  if (afterUndo !== undefined) await system.run(afterUndo);
   system.print("the action has failed, so the write was undone");
   return status;
 }
