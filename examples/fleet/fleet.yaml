@@ -6,13 +6,15 @@ schedules:
     file: checks/base.yaml
     vars: values.yaml
     every: 5m
-  # The load balancer asks each web server for the result of this schedule.
+  # The load balancer asks each web server for the result of this schedule. One server at a time leaves
+  # it for a change.
   web:
     file: checks/web.yaml
     vars: values.yaml
     every: 30s
     target: role=web
-    max-failures: 2
+    max-repairing: 1
+    drain: 10s
   lb:
     file: checks/lb.yaml
     vars: values.yaml

@@ -5,7 +5,7 @@
 import { quote } from "../base/quote.ts";
 import type { Check, FieldValue } from "../model/check.ts";
 import { isPattern, matchesPattern } from "../model/node_patterns.ts";
-import { dependencyOrder, type Dependent, unknownDependencies } from "../model/dependencies.ts";
+import { dependencyOrder, type Dependent } from "../model/dependencies.ts";
 import { CHECK_NAME_MAX_BYTES, CHECK_PROBLEMS_MAX } from "../base/limits.ts";
 import { nearWord } from "../base/near_word.ts";
 import { type FieldValues, readFields } from "./check_type.ts";
@@ -30,50 +30,66 @@ export function commonOf(fields: FieldValues): Omit<Check, "name" | "type" | "fi
     ...(title !== undefined && { title }),
     ...(description !== undefined && { description }),
     ...(read.depends_on !== undefined && { dependsOn: read.depends_on }),
+    ...(read.after !== undefined && { after: read.after }),
   };
 }
 
-/** An error in the `depends_on` of the check with this number. */
+/** The fields that name the checks which run before one. */
+const ORDER_FIELDS = ["depends_on", "after"] as const;
+
+/** An error in the `depends_on` or `after` of the check with this number. */
 export interface DependencyProblem {
   readonly index: number;
+  readonly field: typeof ORDER_FIELDS[number];
   /** To follow the name of the field. */
   readonly message: string;
 }
 
-/** The errors of all checks of a file that depend on no check, or on each other in a circle. */
+/** The errors of all checks of a file that wait for no check, or for each other in a circle. */
 export function dependencyProblems<T extends { readonly name: string }>(
   checks: readonly T[],
-  valueOf: (check: T) => FieldValue | undefined,
+  valueOf: (check: T, field: string) => FieldValue | undefined,
   unmade: readonly string[],
 ): readonly DependencyProblem[] {
   const names = checks.map(({ name }) => name);
   const known = new Set(names);
-  const { kind } = COMMON_FIELDS.depends_on;
-  const dependents = checks.map((check) => {
-    const value = valueOf(check);
+  const read = (check: T, field: DependencyProblem["field"]) => {
+    const [{ kind }, value] = [COMMON_FIELDS[field], valueOf(check, field)];
     const isValid = value !== undefined && valueProblem(kind, value) === undefined;
     const given = { name: check.name, dependsOn: isValid ? kind.read(value) : [] };
-    return { ...given, dependsOn: expandDependencies(given, names, unmade) };
-  });
+    return expandDependencies(given, names, unmade);
+  };
+  const dependents = checks.map((check) => ({
+    name: check.name,
+    dependsOn: read(check, "depends_on"),
+    after: read(check, "after"),
+  }));
   const unknown = dependents
-    .flatMap((check, index) => unknownDependencies(check, known).map((name) => ({ index, name })))
+    .flatMap(({ dependsOn, after }, index) =>
+      ORDER_FIELDS.flatMap((field) =>
+        (field === "after" ? after : dependsOn).filter((name) => !known.has(name))
+          .map((name) => ({ index, field, name }))
+      )
+    )
     // The search for a similar name is slow, and no more problems are listed.
     .slice(0, CHECK_PROBLEMS_MAX + 1)
-    .map(({ index, name }) => {
+    .map(({ index, field, name }) => {
       if (isPattern(name)) {
-        return { index, message: `has the pattern ${quote(name)}, which matches no other check` };
+        const message = `has the pattern ${quote(name)}, which matches no other check`;
+        return { index, field, message };
       }
       const nearest = nearWord(name, names);
       const hint = nearest === undefined
         ? "expected the name of another check"
         : `the nearest is ${quote(nearest)}`;
-      return { index, message: `names ${quote(name)}, which no check has; ${hint}` };
+      return { index, field, message: `names ${quote(name)}, which no check has; ${hint}` };
     });
   const { cycle } = dependencyOrder(dependents);
   if (cycle === undefined) return unknown;
   const index = names.indexOf(cycle[0] ?? "");
   const message = `makes a circle: ${cycle.map(quote).join(" depends on ")}; remove one of them`;
-  return [...unknown, { index, message }];
+  const field = dependents[index]!.dependsOn.includes(cycle[1]!) ? "depends_on" : "after";
+  return [...unknown, { index, field, message }];
 }
 
 /**
@@ -96,7 +112,7 @@ export function expandDependencies(
 }
 
 /** Whether a pattern matches a name for some values of the expressions in that name. */
-function canMatch(pattern: string, name: string): boolean {
+export function canMatch(pattern: string, name: string): boolean {
   const other = name.replace(/\{\{[^{}]*\}\}/g, "*").slice(0, CHECK_NAME_MAX_BYTES);
   // Whether the beginning of the pattern so far and each beginning of the other have a name in common.
   let row: boolean[] = [];

@@ -109,6 +109,11 @@ export const COMMON_FIELDS = {
     "Names of checks of the same batch that run before this one and must pass, or be repaired; " +
       "otherwise it is skipped. In a name that no check has, * and ? are wildcards.",
   ),
+  after: optional(
+    listOf(NAME),
+    "Names or patterns of checks that run before this one, as in depends_on; it then runs whatever " +
+      "their outcomes are.",
+  ),
   for: optional(
     ITEMS,
     "A list: the check is there once for each item, which {{item}} stands for in its name and " +

@@ -37,6 +37,7 @@ import {
 import { NAME, TEXT } from "./kinds.ts";
 import { CHECK_TYPES, checkType } from "./registry.ts";
 import { NO_COMMAND } from "./repairs/repair.ts";
+import { findFollowingProblems, markFollowed } from "./files/followed.ts";
 import { Expansion, type Items } from "./variables/expansion.ts";
 import { fillFields } from "./variables/fields.ts";
 import { fillIn, hasBraces, type Names } from "./variables/fill.ts";
@@ -176,8 +177,12 @@ class CheckFileReader {
     this.#checkDependencies(unmade);
     if (this.#problems.length > 0) throw this.#refusal();
     const names = [...places.keys()];
-    const checks = Array.from(read.values(), ({ check: given, instances }) => {
-      const check = withDependencies(given, names, unmade);
+    const marked = markFollowed(
+      Array.from(read.values(), ({ check }) => withDependencies(check, names, unmade)),
+    );
+    this.#checkFollowing(marked, unmade);
+    const checks = Array.from(read.values(), ({ instances }, index) => {
+      const check = marked[index]!;
       for (const { source, item } of instances) source.onCheck?.(check, item);
       return instances[0]!.source.amend?.(check) ?? check;
     });
@@ -223,13 +228,22 @@ class CheckFileReader {
   }
 
   #checkDependencies(unmade: readonly string[]): void {
-    const values = (found: FoundCheck) => found.fields.get("depends_on")?.value;
-    for (const { index, message } of dependencyProblems(this.#found, values, unmade)) {
+    const values = (found: FoundCheck, field: string) => found.fields.get(field)?.value;
+    for (const { index, ...problem } of dependencyProblems(this.#found, values, unmade)) {
       const found = this.#found[index];
       if (found === undefined) continue;
       this.#source = found.source;
-      this.#addField(found, { field: "depends_on", message });
+      this.#addField(found, problem);
     }
+  }
+
+  #checkFollowing(checks: readonly Check[], unmade: readonly string[]): void {
+    for (const { check, ...problem } of findFollowingProblems(checks, unmade)) {
+      const found = this.#found.find(({ name }) => name === check)!;
+      this.#source = found.source;
+      this.#addField(found, problem);
+    }
+    if (this.#problems.length > 0) throw this.#refusal();
   }
 
   #warnOfSharedPaths(checks: readonly Check[]): void {
@@ -566,16 +580,18 @@ class CheckFileReader {
   }
 }
 
-/** The check with the names that its patterns in `depends_on` stand for. */
+/** The check with the names that its patterns in `depends_on` and `after` stand for. */
 function withDependencies(
   check: Check,
   names: readonly string[],
   unmade: readonly string[],
 ): Check {
-  if (!check.dependsOn?.some(isPattern)) return check;
-  const { dependsOn: _, ...independent } = check;
-  const dependsOn = expandDependencies(check, names, unmade);
-  return dependsOn.length === 0 ? independent : { ...check, dependsOn };
+  return (["dependsOn", "after"] as const).reduce((given, key) => {
+    if (!given[key]?.some(isPattern)) return given;
+    const { [key]: dependsOn, ...without } = given;
+    const expanded = expandDependencies({ name: given.name, dependsOn }, names, unmade);
+    return expanded.length === 0 ? without : { ...given, [key]: expanded };
+  }, check);
 }
 
 function instancesOf({ source, property, items }: Definition): readonly Instance[] {

@@ -23,8 +23,9 @@ export const MAP_ORDER: readonly string[] = [
   "returned",
   // A node without state has the arbiters before the definition, or it would vote in generation 0.
   "schedule_arbiters",
-  // A node knows of a halt or a pause before it has the checks.
+  // A node knows of a halt, an undone change or a pause before it has the checks.
   "schedule_halts",
+  "schedule_undone",
   "schedule_ranked_controls",
   "schedule_controls",
   "schedules",

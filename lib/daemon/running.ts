@@ -4,6 +4,7 @@
  */
 import { PARALLEL_PER_CORE } from "../base/limits.ts";
 import type { NodeValues } from "../checks/variables/node.ts";
+import { connectsBack, serveConnectBack } from "../members/connect_back.ts";
 import { CheckMemories } from "../run/check_memories.ts";
 import { ReplacedFiles } from "../run/replaced_files.ts";
 import { Runner } from "../run/runner.ts";
@@ -42,6 +43,7 @@ export function createRunner(core: Core, stores: Stores): Running {
   };
   const memories = new CheckMemories(common.records("run.check_memories"));
   const replaced = new ReplacedFiles({ ...common, records: common.records("run.replaced_files") });
+  serveConnectBack(common.calls, node.membership);
   const runner = new Runner({
     host: runtime.host,
     clock: common.clock,
@@ -49,6 +51,13 @@ export function createRunner(core: Core, stores: Stores): Running {
     maxParallel: settings.maxParallel ?? Math.min(PARALLEL_PER_CORE * runtime.cores, checks),
     detached,
     owedActions: common.records("run.owed_actions"),
+    serviceChanges: common.records("run.service_changes"),
+    endActions: runtime.endActions,
+    peers: {
+      listAlive: () =>
+        node.peers.peers().flatMap(({ name, state }) => state === "alive" ? name : []),
+      connectsBack: (member) => connectsBack(common.calls, member),
+    },
     memories,
     replaced,
     contents: spreading?.access,

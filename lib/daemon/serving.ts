@@ -9,7 +9,7 @@ import { ClientServer } from "../api/server.ts";
 import { Steering } from "../api/steering.ts";
 import type { Fleet } from "../fleet/fleet.ts";
 import { judgedView } from "../fleet/judged_view.ts";
-import { serveConnectBack } from "../members/connect_back.ts";
+import { connectsBack } from "../members/connect_back.ts";
 import type { Notifier } from "../notify/notifier.ts";
 import type { Silences } from "../silences/silences.ts";
 import type { Schedules } from "../schedules/schedules.ts";
@@ -78,7 +78,7 @@ export class Serving {
       fleet: judgedView(fleet, schedules, silences),
       schedules,
       members: node.membership,
-      connectsBack: serveConnectBack(calls, node.membership),
+      connectsBack: (member) => connectsBack(calls, member),
       findObstacle: (request, signal) => findUnreachable(core, request, signal),
       peers,
       batches: dissemination,

@@ -12,7 +12,7 @@ export function isRunCommand(check: Check): boolean {
 
 /** Whether the host may differ after a check with this result. */
 export function hasChangedHost(check: Check, result: CheckResult): boolean {
-  if (isRefusedFile(result)) return false;
+  if (isRefusedFile(result) || result.isUndone) return false;
   const { action, outcome } = result;
   return action
     ? action.end.type !== "refused"

@@ -244,8 +244,9 @@ export class OwnChecks {
         ? dueResult(found)
         : found;
       const isFirst = before === undefined || this.#beforeFirstRun.has(before);
-      if (pending?.has(check)) {
-        const shown = pendingState(before, result, atMs);
+      if (pending?.has(check) || event.awaited?.has(check)) {
+        const held = !pending?.has(check) && holds.get(check);
+        const shown = { ...pendingState(before, result, atMs), ...(held && { held }) };
         if (isFirst) this.#beforeFirstRun.add(shown);
         return shown;
       }
@@ -253,7 +254,8 @@ export class OwnChecks {
       if (before && this.#showsNewLines(schedule, before, found, atMs)) return before;
       const run = { atMs, held: holds.get(check), repairs: repairs.get(check) ?? [] };
       const past = countsAnew || isFirst ? undefined : before;
-      const counted = this.#isAboutLines(schedule, result)
+      // An undone change is an event too: a second run would add nothing.
+      const counted = this.#isAboutLines(schedule, result) || result.isUndone
         ? countLines(past, result, this.#runsOfLines(schedule))
         : countRun(past, result);
       const state = { ...nextState(before, result, run), ...counted };

@@ -1,5 +1,6 @@
 /**
- * Finds out whether a member can open a TCP connection to this node, for `gcheck join`. An answer over
+ * Finds out whether a member can open a TCP connection to this node, for `gcheck join` and after
+ * the change of a service. An answer over
  * UDP does not show that: NAT and stateful firewalls let it in for a while after this node has sent.
  * @module
  */
@@ -14,17 +15,16 @@ export const CONNECT_BACK: Method<boolean, boolean> = {
   response: boolean,
 };
 
-/**
- * Serves the call, and returns the function that makes it. A member also counts as connected if it
- * answers that it lacks the method.
- */
+/** Serves the call. */
 export function serveConnectBack(
   calls: PeerCalls,
   membership: Pick<Membership, "pingStream">,
-): (member: string) => Promise<boolean> {
+): void {
   calls.serve(CONNECT_BACK, (_, from) => new Promise((done) => membership.pingStream(from, done)));
-  return async (member) => {
-    const result = await calls.call(member, CONNECT_BACK, true);
-    return result.ok ? result.response : result.failure === "unsupported";
-  };
+}
+
+/** Makes the call. A member also counts as connected if it answers that it lacks the method. */
+export async function connectsBack(calls: PeerCalls, member: string): Promise<boolean> {
+  const result = await calls.call(member, CONNECT_BACK, true);
+  return result.ok ? result.response : result.failure === "unsupported";
 }

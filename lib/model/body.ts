@@ -17,6 +17,7 @@ import {
   taggedRow,
 } from "../base/msgpack_codec.ts";
 import { CHECK, type Check, META, type Meta } from "./check.ts";
+import { findGroupCycle } from "./change_groups.ts";
 import { dependencyOrder, unknownDependencies } from "./dependencies.ts";
 import { GUARD, type Guard } from "./guard.ts";
 import { KEY_OPERATION, type KeyOperation } from "./key_operation.ts";
@@ -217,7 +218,7 @@ function withValidNames(checks: readonly Check[], at: string): readonly Check[] 
     names.add(name);
   }
   const [unknown] = checks.flatMap((check) => unknownDependencies(check, names));
-  const { cycle } = dependencyOrder(checks);
+  const { cycle = findGroupCycle(checks) } = dependencyOrder(checks);
   if (unknown === undefined && cycle === undefined) return checks;
   const problem = unknown === undefined
     ? "depend on each other in a circle"

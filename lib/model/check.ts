@@ -118,6 +118,10 @@ export interface Check {
   readonly meta?: Meta;
   /** Names of the checks of the batch that must pass before this one runs. */
   readonly dependsOn?: readonly string[];
+  /** Names of further checks that run before this one, whatever their outcomes. */
+  readonly after?: readonly string[] | undefined;
+  /** Whether a service names it in `reload_after` or `restart_after`. Older members then refuse it. */
+  readonly isFollowed?: boolean;
   /**
    * The fields whose texts have names such as `{{tags.role}}`, which each node fills in: `action`, those
    * of the type, and `only_if.path` for the field `path` of the check of `only_if`.
@@ -250,6 +254,8 @@ export interface CheckResult {
   readonly compared?: string;
   /** Present if `validate` has refused its file: what that command wrote, which may quote the file. */
   readonly validateOutput?: string;
+  /** Set if it fails because the change of its service was undone, in this run or before. */
+  readonly isUndone?: boolean;
 }
 
 /** What the command of a check wrote. */
@@ -424,6 +430,8 @@ const CHECK_FIELDS: Fields<SentCheck> = {
   confinedTo: optional(CONFINED_PATHS),
   detachesCommand: optional(boolean),
   actionUser: optional(text({ min: 1, max: SERIAL_MAX_BYTES })),
+  after: optional(list(checkName, CHECKS_MAX)),
+  isFollowed: optional(boolean),
 };
 
 /** The number of items that a check has in release 0.2.0. */
@@ -525,4 +533,5 @@ export const CHECK_RESULT: Codec<CheckResult> = row<Omit<CheckResult, "compared"
   })),
   meta: optional(META),
   validateOutput: optional(text({ max: VALIDATE_OUTPUT_MAX_BYTES })),
+  isUndone: optional(boolean),
 });

@@ -6,7 +6,7 @@
 import type { Check } from "./check.ts";
 
 /** What of a check its dependencies are read from. */
-export type Dependent = Pick<Check, "name" | "dependsOn">;
+export type Dependent = Pick<Check, "name" | "dependsOn" | "after">;
 
 /** Checks in the order in which they can run. */
 export interface DependencyOrder {
@@ -16,12 +16,17 @@ export interface DependencyOrder {
   readonly cycle?: readonly string[];
 }
 
-/** The names that a check depends on and that no check of the batch has. */
+/** The names of the checks that run before one. */
+export function listAwaited({ dependsOn = [], after = [] }: Dependent): readonly string[] {
+  return after.length === 0 ? dependsOn : [...dependsOn, ...after];
+}
+
+/** The names that a check waits for and that no check of the batch has. */
 export function unknownDependencies(
-  { dependsOn = [] }: Dependent,
+  check: Dependent,
   names: ReadonlySet<string>,
 ): readonly string[] {
-  return dependsOn.filter((name) => !names.has(name));
+  return listAwaited(check).filter((name) => !names.has(name));
 }
 
 /** Sorts checks so that each comes after those that it depends on; unknown names are passed over. */
@@ -32,7 +37,7 @@ export function dependencyOrder(checks: readonly Dependent[]): DependencyOrder {
   const path = new Map<number, Iterator<string>>();
   const steps: number[] = [];
   const enter = (index: number) => {
-    path.set(index, (checks[index]?.dependsOn ?? [])[Symbol.iterator]());
+    path.set(index, listAwaited(checks[index]!)[Symbol.iterator]());
     steps.push(index);
   };
   for (const start of checks.keys()) {

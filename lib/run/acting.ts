@@ -31,9 +31,9 @@ import {
 import type { ShellResult } from "../runtime/host.ts";
 import { abortReason } from "../runtime/on_abort.ts";
 import { commandResult, prepareCommand } from "./detached_command.ts";
-import { type EndedAction, resultOfAction } from "./ended_action.ts";
+import { type EndedAction, hasSucceeded, resultOfAction } from "./ended_action.ts";
 import { withForcedReboot } from "./reboots.ts";
-import { type FailedResult, hasSucceeded, type RunnerParts, type Task } from "./task.ts";
+import type { FailedResult, RunnerParts, Task } from "./task.ts";
 
 /** An action that ran when its node went down. */
 export const INTERRUPTED: ActionResult = {
@@ -140,19 +140,27 @@ export async function runDetachedCommand(
 }
 
 /** Operations that the line of the repair does not name follow it in the audit log, one a line. */
-async function recordStart(task: Task, { found, plan }: Intent): Promise<void> {
-  const { pipeline: { owed }, run, check, revealed } = task;
+export function auditStart({ run, check, revealed }: Task, plan: RepairPlan | undefined): void {
   const operations = findRepair(check)?.lines ? [] : plan?.operations ?? [];
   const calls = operations.map((operation) => revealed.output(describeCall(operation)));
   const command = [actionText(check), ...calls].join("\n");
   run.audit?.before({ event: "action_started", check: check.name, command });
-  await run.journal?.actionStarting(check, found);
-  await owed.starting(check);
+}
+
+async function recordStart(task: Task, { found, plan }: Intent): Promise<void> {
+  auditStart(task, plan);
+  await task.run.journal?.actionStarting(task.check, found);
+  await task.pipeline.owed.starting(task.check);
 }
 
 type Start = Intent & { readonly environment: Readonly<Record<string, string>> };
 
-function makeCall(task: Task, plan: RepairPlan | undefined, { hasRun = false } = {}): ShellCall {
+/** The shell command of a plan and its action; without a plan, of the action alone. */
+export function makeCall(
+  task: Task,
+  plan: RepairPlan | undefined,
+  { hasRun = false } = {},
+): ShellCall {
   const { pipeline: { writer = { command: [] } }, run: { sentAtMs }, check, revealed } = task;
   const real = withActionUser(revealed.real);
   if (plan === undefined) return { shell: withForcedReboot(check, real.action!) };

@@ -24,13 +24,13 @@ const START_POLL_MS = 1_000;
 const PLAN_MAX_AGE_MS = 5_000;
 
 /** What is to be done about a failure, or the result of a check that has nothing to do. */
-type Prepared =
+export type Prepared =
   | {
     readonly found: FailedResult;
     readonly plan?: RepairPlan | undefined;
     readonly result?: undefined;
   }
-  | { readonly result: CheckResult };
+  | { readonly found?: undefined; readonly plan?: undefined; readonly result: CheckResult };
 
 /** Resolves with the result; with `undefined` if that is left to the next session. Never rejects. */
 export async function change(task: Task, first: FailedResult): Promise<CheckResult | undefined> {
@@ -68,6 +68,26 @@ export async function change(task: Task, first: FailedResult): Promise<CheckResu
   return action && await judge(task, probe, endAction(task, prepared.found, action));
 }
 
+/** For a part of a service's change, before its turn: plans, and fetches what the plan needs. */
+export async function planAhead(task: Task, found: FailedResult): Promise<Prepared> {
+  using slot = task.claims.slot;
+  await slot.take(task.stopping);
+  return await prepare(task, makeProbe(task, slot), found, false);
+}
+
+/** For a part of a service's change, in its turn: looks again, and plans. */
+export async function planAgain(task: Task): Promise<Prepared> {
+  using slot = task.claims.slot;
+  await slot.take(task.stopping);
+  const probe = makeProbe(task, slot);
+  const found = await lookAfterStart(task, probe);
+  if (!hasFailed(found)) return { result: found };
+  const blocked = await task.claims.awaitHost(found);
+  if (blocked !== undefined) return { result: endHeld(task, found, blocked) };
+  const prepared = await prepare(task, probe, found, false);
+  return prepared.plan?.needsNewLists ? await planWithNewLists(task, probe, found) : prepared;
+}
+
 /** Looks again if that is asked for, plans, and fetches what the plan needs. */
 async function prepare(
   task: Task,
@@ -89,6 +109,7 @@ async function prepare(
   const why = await fetchContents(task, prepared.plan);
   if (stopping.aborted) return stopped();
   if (why === undefined) return prepared;
+  task.run.onUnfetched?.(task.check);
   const reason = task.revealed.reason(
     task.check.action === undefined
       ? `not started: ${why}`

@@ -7,6 +7,8 @@
  * 4. its path (`path_locks.ts`);
  * 5. the queue of its repair, such as that of the accounts;
  * 6. a slot for actions.
+ *
+ * The checks of a service's change take the node's one turn for such changes, and then 2, 4 and 5 together.
  * @module
  */
 import { refusedAction, withShortReason } from "../checks/outcomes.ts";
@@ -26,6 +28,9 @@ import { rebootOptions } from "./reboots.ts";
 import { type RepairClaim, RepairLocks } from "./repair_locks.ts";
 import { type SerialPlace, SerialQueues } from "./serial.ts";
 import type { RunContext } from "./types.ts";
+
+/** The queue of the changes of services. */
+const SERVICE_CHANGES = "service changes";
 
 /** The locks of one node. */
 export class NodeLocks {
@@ -72,7 +77,7 @@ export class TaskClaims implements Disposable {
   #check: Check;
   #repair: RepairClaim | undefined;
   #turn: HostTurn | undefined;
-  #inQueue: Slot | undefined;
+  #inQueues: readonly Slot[] = [];
   #hasWaited = false;
   #wasQueued = false;
 
@@ -107,7 +112,7 @@ export class TaskClaims implements Disposable {
 
   /** Notices from now on if the same repair ends. To be called just before it looks. */
   watch(): void {
-    this.#repair = this.#locks.repairs.claim(this.#check, this.#run);
+    this.#repair ??= this.#locks.repairs.claim(this.#check, this.#run);
   }
 
   /** Takes all claims for a check that has found this. Resolves with why its action is refused, if it is. */
@@ -125,16 +130,38 @@ export class TaskClaims implements Disposable {
     const blocked = await turn.wait();
     if (blocked !== undefined) return blocked;
     const queue = findRepair(check)?.queue;
-    this.#inQueue = queue === undefined ? undefined : locks.queue(queue).slot();
     // An earlier reboot holds the claim for as long as it waits for the shutdown.
     const isTaken = (rebootOptions(check)?.force || await this.#repair!.acquire(stopping)) &&
       await this.#path?.acquire(stopping) !== false &&
-      await this.#inQueue?.take(stopping) !== false;
+      await this.#takeQueues([queue]);
     if (!isTaken) return this.notStarted();
     this.#hasWaited = this.#wasQueued || turn.hasWaited || this.#repair!.isStale ||
       !!this.#path?.isStale || queue !== undefined || !locks.actionSlots.free;
     if (!await this.slot.take(stopping)) return this.notStarted();
     return undefined;
+  }
+
+  /** As `take`, for a service's change. They last until this check is decided. */
+  async takeTogether(
+    others: readonly TaskClaims[],
+    found: CheckResult,
+  ): Promise<string | undefined> {
+    const [all, stopping] = [[this, ...others], this.#stopping];
+    const isFirst = this.#locks.queue(SERVICE_CHANGES).free;
+    if (!await this.#takeQueues([SERVICE_CHANGES])) return this.notStarted();
+    const turn = this.#turn = this.newTurn(found);
+    const blocked = await turn.wait();
+    if (blocked !== undefined) return blocked;
+    const paths = await Promise.all(all.map((each) => each.#path?.acquire(stopping, this)));
+    const queues = all.map((each) => findRepair(each.#check)?.queue);
+    if (paths.includes(false) || !await this.#takeQueues(queues)) return this.notStarted();
+    this.#hasWaited = !isFirst || turn.hasWaited || all.some((each) => each.#path?.isStale);
+    return undefined;
+  }
+
+  /** Within a service's change: waits for the package manager, if its repair needs that. */
+  awaitHost(found: CheckResult): Promise<string | undefined> {
+    return this.newTurn(found).wait();
   }
 
   /** Why its change must not start although it has its claims: a later batch has set its path. */
@@ -159,7 +186,7 @@ export class TaskClaims implements Disposable {
 
   /** Lets the next action of its `serial` and of its queue start. */
   endAction(): void {
-    this.#inQueue?.release();
+    for (const slot of this.#inQueues) slot.release();
     this.#place?.leave();
   }
 
@@ -190,6 +217,15 @@ export class TaskClaims implements Disposable {
     this.releaseHost();
     this.#repair?.[Symbol.dispose]();
     this.#path?.[Symbol.dispose]();
+  }
+
+  async #takeQueues(names: readonly (string | undefined)[]): Promise<boolean> {
+    for (const name of new Set(names.filter((each) => each !== undefined).sort())) {
+      const slot = this.#locks.queue(name).slot();
+      this.#inQueues = [...this.#inQueues, slot];
+      if (!await slot.take(this.#stopping)) return false;
+    }
+    return true;
   }
 
   #change(found: CheckResult | undefined): HostChange {

@@ -8,7 +8,7 @@ import { errorOutcome, refusedAction, withShortReason } from "../checks/outcomes
 import type { Probe } from "../checks/probe.ts";
 import { findType } from "../checks/registry.ts";
 import { findRepair, followingAction, renewsLists } from "../checks/repairs/traits.ts";
-import { type CheckResult, type Outcome, resultOf } from "../model/check.ts";
+import { type Check, type CheckResult, type Outcome, resultOf } from "../model/check.ts";
 import { abortReason } from "../runtime/on_abort.ts";
 import { endAction, runDetachedCommand } from "./acting.ts";
 import { actionRefusal, checkProblem } from "./authorize.ts";
@@ -30,27 +30,52 @@ export interface SharedByRun {
 
 /** Resolves with the result of a check; with `undefined` if that is left to the next session. Never rejects. */
 export async function decide(task: Task, parts: SharedByRun): Promise<CheckResult | undefined> {
-  const [{ check, claims }, { mode, dependencies, calls }] = [task, parts];
-  const unmet = await findProblem(task) ?? await dependencies.unmet(check);
-  if (unmet !== undefined) return notRun(task, unmet);
-  if (!await claims.awaitEarlier()) return notRun(task, stopped(task));
-  const shares = mode === "repair" && findRepair(check)?.usesPackageManager && !check.detach &&
-    check.serial === undefined;
-  task.share = shares ? calls.enter() : undefined;
-  using slot = task.pipeline.checkSlots.slot(task.run.schedule);
-  const probe = makeProbe(task, slot);
-  const { found, hasLooked } = await look(task, probe, mode);
-  slot.release();
-  if (!hasLooked || mode === "look" || !mayAct(task)) return found;
+  const { mode, dependencies } = parts;
+  const { found, hasLooked } = await examine(task, parts);
+  if (!hasLooked) return found;
+  if (mode === "look" || !mayAct(task)) return withUnstarted(task, found);
   const refused = findRefusal(task);
   if (mode === "dry_run") {
     if (refused !== undefined) return { ...found, action: refusedAction(refused) };
-    return await preview(task, probe, { found, dependencies });
+    using slot = task.pipeline.checkSlots.slot(task.run.schedule);
+    return withUnstarted(task, await preview(task, makeProbe(task, slot), { found, dependencies }));
   }
   if (!hasFailed(found)) return found;
   if (refused !== undefined) return endAction(task, found, refusedAction(refused));
   task.run.onRepair?.(found);
   return await change(task, found);
+}
+
+/** Authorizes a check, waits for those that `order` names, and looks. Never rejects. */
+export async function examine(
+  task: Task,
+  { mode, dependencies, calls }: SharedByRun,
+  order: Check = task.check,
+): Promise<Looked> {
+  const { check, claims } = task;
+  const unmet = await findProblem(task) ?? await dependencies.unmet(order);
+  if (unmet !== undefined) return { found: notRun(task, unmet) };
+  if (!await claims.awaitEarlier()) return { found: notRun(task, stopped(task)) };
+  const shares = mode === "repair" && findRepair(check)?.usesPackageManager && !check.detach &&
+    check.serial === undefined && !check.isFollowed;
+  task.share = shares ? calls.enter() : undefined;
+  using slot = task.pipeline.checkSlots.slot(task.run.schedule);
+  return await look(task, makeProbe(task, slot), mode);
+}
+
+/** Runs a check out of its turn, and leaves its task as it is. Never rejects. */
+export async function lookOnly(original: Task): Promise<Outcome> {
+  const task = { ...original };
+  using slot = task.pipeline.checkSlots.slot(task.run.schedule);
+  return await findProblem(task) ??
+    (await look(task, makeProbe(task, slot), "look")).found!.outcome;
+}
+
+/** A check that holds still fails while its service has not started with it. */
+export function withUnstarted({ pipeline, check }: Task, found: CheckResult): CheckResult {
+  const reason = found.outcome.status === "pass" && pipeline.changes.findUnstarted(check);
+  const status = check.severity === "warning" ? "warning" : "fail";
+  return reason ? { ...found, outcome: withShortReason({ status, reason }) } : found;
 }
 
 /** The outcome of a check that is not valid, or that the node's policy does not allow. */
@@ -66,7 +91,8 @@ async function findProblem({ pipeline, revealed, stopping }: Task): Promise<Outc
   }
 }
 
-type Looked =
+/** What a check has found. */
+export type Looked =
   | { readonly hasLooked: true; readonly found: CheckResult }
   /** Its result is final. */
   | { readonly hasLooked?: undefined; readonly found: CheckResult | undefined };
@@ -147,7 +173,9 @@ function mayAct({ check }: Task): boolean {
 }
 
 /** Why the action of a check may not start. A command has had its permission before it looked. */
-function findRefusal({ pipeline: { policy, detached }, run, check }: Task): string | undefined {
+export function findRefusal(
+  { pipeline: { policy, detached }, run, check }: Task,
+): string | undefined {
   if (check.action === undefined) return undefined;
   return actionRefusal(check, policy) ?? run.refusal ?? detached.refusal(check);
 }

@@ -16,15 +16,19 @@ const GAP = "\n…\n";
 /** An action as the host reports it, with secrets. */
 export type EndedAction = ActionResult & Pick<ShellResult, "lastOutput">;
 
+/** Whether an action has exited with 0. */
+export function hasSucceeded({ end }: Pick<ActionResult, "end">): boolean {
+  return end.type === "exited" && end.code === 0;
+}
+
 /** The action without secrets, and with at most `ACTION_OUTPUT_MAX_BYTES` of output. */
 export function resultOfAction(
   { lastOutput, ...ended }: EndedAction,
   revealed: Pick<Revealed, "action">,
 ): ActionResult {
   const action = revealed.action(ended);
-  const hasSucceeded = ended.end.type === "exited" && ended.end.code === 0;
   const last = ended.droppedBytes === 0 ? ended.output : lastOutput;
-  if (hasSucceeded || action.droppedBytes === 0 || !last) return action;
+  if (hasSucceeded(ended) || action.droppedBytes === 0 || !last) return action;
   const { output } = revealed.action({ ...ended, output: lastBytes(last, LAST_OUTPUT_BYTES) });
   // It may begin within a secret, which no redactor recognizes, so only its last third is kept.
   const tail = lastBytes(output, Math.floor(Math.min(utf8Length(output), LAST_OUTPUT_BYTES) / 3));

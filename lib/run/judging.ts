@@ -16,9 +16,10 @@ import {
 } from "../checks/repairs/traits.ts";
 import { type CheckResult, isFailure, isSettled } from "../model/check.ts";
 import { pause } from "../runtime/on_abort.ts";
+import { hasSucceeded } from "./ended_action.ts";
 import { goesDownWithin } from "./reboots.ts";
 import { recheck } from "./recheck.ts";
-import { hasSucceeded, isClosed, type Task } from "./task.ts";
+import { isClosed, type Task } from "./task.ts";
 
 /** The signal of a run that nothing cancels. */
 const NEVER: AbortSignal = new AbortController().signal;
@@ -52,7 +53,7 @@ export async function judge(
 }
 
 /** Runs the check at once, and then, without the slot of `probe`, until it passes or its time is over. */
-async function lookUntilRepaired(
+export async function lookUntilRepaired(
   task: Task,
   probe: Probe,
   acted: CheckResult,

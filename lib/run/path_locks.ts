@@ -24,8 +24,11 @@ export interface PathClaim extends Disposable {
   moveTo(kept: KeptPath): void;
   /** Waits for the earlier batches that keep the path; false if `signal` aborts first. */
   awaitEarlier(signal: AbortSignal): Promise<boolean>;
-  /** Waits for the claims that were acquired earlier and overlap; false if `signal` aborts first. */
-  acquire(signal: AbortSignal): Promise<boolean>;
+  /**
+   * Waits for the claims that were acquired earlier and overlap; false if `signal` aborts first. Claims with
+   * the same `owner` do not wait for each other, and must all be acquired in one turn of the event loop.
+   */
+  acquire(signal: AbortSignal, owner?: object): Promise<boolean>;
   /** After `acquire`: whether a change of the path has ended since the last `awaitEarlier`. */
   readonly isStale: boolean;
   /** The id of a batch that was sent later, and has set the content of this very path already. */
@@ -48,6 +51,7 @@ interface Claim {
   readonly ended: PromiseWithResolvers<void>;
   /** The changes that have ended since it looked, and may concern it. */
   missed: Claim[];
+  owner?: object;
   realPath?: Promise<string> | undefined;
 }
 
@@ -82,8 +86,9 @@ export class PathLocks {
         claim.missed = [];
         return isFree;
       },
-      acquire: async (signal) => {
-        const writing = [...this.#queue];
+      acquire: async (signal, owner = claim) => {
+        const writing = [...this.#queue].filter((other) => other.owner !== owner);
+        claim.owner = owner;
         this.#queue.add(claim);
         if (!await this.#awaitEnd(claim, writing, signal)) return false;
         for (const other of claim.missed) isStale ||= await this.#overlap(claim, other);

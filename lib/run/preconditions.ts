@@ -1,8 +1,9 @@
 /**
- * What decides whether a check of a run executes at all: `skip`, `depends_on` and `only_if`.
+ * What decides whether a check of a run executes at all: `skip`, `depends_on`, `after` and `only_if`.
  * @module
  */
 import { type Check, type Condition, isSettled, isSuccess, type Outcome } from "../model/check.ts";
+import { listAwaited } from "../model/dependencies.ts";
 import { matchesTarget, type TargetedMember } from "../model/target.ts";
 import type { Probe, Prober } from "../checks/probe.ts";
 import { joinOutlooks, type Outlook } from "../checks/repairs/outlook.ts";
@@ -54,8 +55,8 @@ export class Dependencies {
   }
 
   /** What those that a check depends on would have done, once they are decided. */
-  foresee({ dependsOn = [] }: Check): Forecast {
-    const before = dependsOn.flatMap((name) => this.#forecasts.get(name) ?? []);
+  foresee(check: Check): Forecast {
+    const before = listAwaited(check).flatMap((name) => this.#forecasts.get(name) ?? []);
     return {
       outlook: joinOutlooks(before.map(({ outlook }) => outlook)),
       assumed: [...new Set(before.flatMap(({ assumed }) => assumed))],
@@ -67,8 +68,9 @@ export class Dependencies {
    * the whole role: a check with an action runs also after those that would be mended first.
    */
   async unmet(check: Check): Promise<Outcome | undefined> {
-    const { skip = false, dependsOn = [] } = check;
+    const { skip = false, dependsOn = [], after = [] } = check;
     if (skip) return { status: "skipped", reason: "the check file says skip", planned: true };
+    for (const name of after) await this.#decided.get(name)?.promise;
     let waiting: Outcome | undefined;
     for (const name of dependsOn) {
       const outcome = await this.#decided.get(name)?.promise;
@@ -81,7 +83,7 @@ export class Dependencies {
       if (!this.#hopeful.has(name)) return skipped;
       waiting ??= skipped;
     }
-    if (dependsOn.some((name) => this.#forecasts.has(name))) {
+    if (listAwaited(check).some((name) => this.#forecasts.has(name))) {
       this.#forecasts.set(check.name, this.foresee(check));
     }
     if (waiting === undefined || check.action !== undefined) return undefined;

@@ -6,6 +6,8 @@
  * 3. claim, fetch and hold (`changing.ts`): it waits for its turn, its content, the brakes and the drain;
  * 4. act (`acting.ts`): the start is audited and durable, and then the plan and the action run, at most once;
  * 5. judge and report (`judging.ts`): it looks again, and the result goes to the journal and the caller.
+ *
+ * The checks that a service follows pass steps 3 to 5 together (`service_change/`).
  * @module
  */
 import { join } from "@std/path";
@@ -14,6 +16,7 @@ import { Prober } from "../checks/probe.ts";
 import { findKeptPath, followsUpgrade, precedesRestart } from "../checks/repairs/traits.ts";
 import { type Revealed, Secrets } from "../checks/secrets/secrets.ts";
 import { Slots } from "../checks/slots.ts";
+import { withChangeOrder } from "../model/change_groups.ts";
 import { type Check, type CheckResult, isSuccess } from "../model/check.ts";
 import { dependencyOrder } from "../model/dependencies.ts";
 import { LinkedAbort, onAbort } from "../runtime/on_abort.ts";
@@ -27,6 +30,9 @@ import { FileTemplates } from "./file_templates.ts";
 import { judge, report } from "./judging.ts";
 import { OwedActions } from "./owed_actions.ts";
 import { Dependencies } from "./preconditions.ts";
+import { ChangeRecords } from "./service_change/records.ts";
+import { describeInterrupted, describeSequel } from "./service_change/results.ts";
+import { GroupChanges } from "./service_change/together.ts";
 import { SharedCalls } from "./shared_calls.ts";
 import { isClosed, makeProbe, type RunnerOptions, type RunnerParts, type Task } from "./task.ts";
 import type { Run, RunContext } from "./types.ts";
@@ -48,6 +54,7 @@ export class Runner {
       prober: new Prober(options),
       checkSlots: new Slots({ count: options.maxParallel }),
       owed: new OwedActions(options.owedActions),
+      changes: new ChangeRecords(options),
       detached: new DetachedRunner(options.detached, this.#closing.signal),
       closing: this.#closing.signal,
     };
@@ -60,24 +67,37 @@ export class Runner {
    */
   async run(run: Run): Promise<readonly CheckResult[]> {
     using stop = new LinkedAbort([this.#closing.signal, run.signal]);
-    const { checks, mode } = run;
+    const [checks, { mode }] = [withChangeOrder(run.checks), run];
     const dependencies = new Dependencies(checks, run.isAccepted);
     const parts = { mode, dependencies, calls: new SharedCalls(this.#pipeline.timers) };
     const keptPaths = () => listKeptPaths(run.allChecks?.() ?? checks);
     const decided = new Map(run.decided?.map((result) => [result.check, result]));
     const results: CheckResult[] = [];
     // Each claims now and in the order of the dependencies, so none depends on one behind it in a queue.
-    await Promise.all(
-      dependencyOrder(checks).order.map(async (index) => {
+    const tasks = new Map(
+      dependencyOrder(checks).order.map((index) => {
         const [sent, stopping] = [checks[index]!, stop.signal];
-        const earlier = decided.get(sent.name);
-        const mayChange = mode === "repair" && earlier === undefined;
+        const mayChange = mode === "repair" && !decided.has(sent.name);
         const claims = new TaskClaims(this.#locks, { run, check: sent, stopping, mayChange });
-        const task = await this.#makeTask(sent, mayChange, {
-          ...{ run, index, claims, stopping, keptPaths },
-          precedesRestart: mode === "repair" && precedesRestart(sent, checks),
-        });
-        const found = earlier ?? await decide(task, parts);
+        return [
+          sent.name,
+          this.#makeTask(sent, mayChange, {
+            ...{ run, index, claims, stopping, keptPaths },
+            precedesRestart: mode === "repair" && precedesRestart(sent, checks),
+            sequel: mode === "dry_run" ? describeSequel(sent, checks) : undefined,
+          }),
+        ];
+      }),
+    );
+    const changes = new GroupChanges({ ...parts, checks, taskOf: (name) => tasks.get(name)! });
+    await Promise.all(
+      tasks.values().map(async (making) => {
+        const task = await making;
+        const { check: sent, claims, index } = task;
+        const earlier = decided.get(sent.name);
+        if (sent.isFollowed) await this.#pipeline.changes.recovered;
+        const found = earlier ??
+          await (changes.find(sent.name)?.decide(task) ?? decide(task, parts));
         const result = earlier ?? (isPostponed(task, checks, found) ? undefined : found);
         if (result?.outcome.status === "pass" || result?.outcome.status === "repaired") {
           claims.succeeded();
@@ -113,6 +133,10 @@ export class Runner {
       precedesRestart: precedesRestart(sent, checks),
     });
     const { check, revealed } = task;
+    if (check.isFollowed) {
+      await this.#pipeline.changes.recovered;
+      return report(task, await describeInterrupted(task, found));
+    }
     const waits = found.action === undefined && detached.runs(check);
     const action = waits
       ? await detached.wait(run.id ?? "", resumed, run.signal)

@@ -6,11 +6,9 @@ import { HostError } from "../base/errors.ts";
 import type { ContentAccess } from "../checks/content_access.ts";
 import type { Probe, Prober } from "../checks/probe.ts";
 import type { Outlook } from "../checks/repairs/outlook.ts";
-import type { WriterAccess } from "../checks/repairs/plan_text.ts";
 import type { Revealed } from "../checks/secrets/secrets.ts";
 import type { Slots } from "../checks/slots.ts";
 import {
-  type ActionResult,
   type Check,
   type CheckResult,
   type Failure,
@@ -18,7 +16,7 @@ import {
   isSettled,
 } from "../model/check.ts";
 import type { TargetedMember } from "../model/target.ts";
-import type { DetachedActions, Host, ReadSecrets } from "../runtime/host.ts";
+import type { DetachedActions, ReadSecrets } from "../runtime/host.ts";
 import type { Records } from "../runtime/records.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
 import type { ActionPolicy } from "./authorize.ts";
@@ -27,26 +25,32 @@ import type { TaskClaims } from "./claims.ts";
 import type { DetachedRunner } from "./detached.ts";
 import type { ListMembers } from "./file_templates.ts";
 import type { OwedActions } from "./owed_actions.ts";
-import { type BootView, typeOf } from "./reboots.ts";
+import { typeOf } from "./reboots.ts";
 import type { ReplacedFiles } from "./replaced_files.ts";
+import type { ChangeRecords, ChangeRecordsOptions } from "./service_change/records.ts";
 import type { CallShare } from "./shared_calls.ts";
 import type { Run, RunContext } from "./types.ts";
 
+/** Asks other members to open a connection to this one. */
+export interface PeerReach {
+  listAlive(): readonly string[];
+  /** Never rejects. */
+  connectsBack(member: string): Promise<boolean>;
+}
+
 /** Options of a `Runner`. */
-export interface RunnerOptions {
-  readonly host: Host;
+export interface RunnerOptions extends ChangeRecordsOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   /** Maximum number of checks that run at once over all runs, and of actions; at least 1. */
   readonly maxParallel: number;
   /** Runs detached actions; without it they are refused. */
   readonly detached?: DetachedActions | undefined;
-  /** Keeps which actions are owed after repairs; absent without a daemon, as are the next four. */
+  /** Keeps which actions are owed after repairs; absent without a daemon, as are the next three. */
   readonly owedActions?: Records;
+  readonly peers?: PeerReach;
   readonly memories?: CheckMemories;
   readonly replaced?: ReplacedFiles;
-  readonly boot?: BootView;
-  readonly writer?: WriterAccess;
   /** Reads the files of `{{secrets.NAME}}`, and never rejects. Default: there are none. */
   readonly readSecrets?: ReadSecrets | undefined;
   /** Absent without a daemon. */
@@ -66,6 +70,7 @@ export interface RunnerParts extends Omit<RunnerOptions, "detached"> {
   /** Checks have a limit of their own, so that actions that hang delay none. */
   readonly checkSlots: Slots;
   readonly owed: OwedActions;
+  readonly changes: ChangeRecords;
   readonly detached: DetachedRunner;
   /** Aborts when the runner is closed. */
   readonly closing: AbortSignal;
@@ -74,7 +79,7 @@ export interface RunnerParts extends Omit<RunnerOptions, "detached"> {
 /** One check of one run. */
 export interface Task {
   readonly pipeline: RunnerParts;
-  readonly run: RunContext & Pick<Run, "hold" | "onRepair">;
+  readonly run: RunContext & Pick<Run, "hold" | "onRepair" | "onUnfetched" | "brakes">;
   /** With the placeholders of its secrets. */
   readonly check: Check;
   readonly revealed: Revealed;
@@ -86,6 +91,8 @@ export interface Task {
   /** As in `ProbeContext`. */
   readonly precedesRestart?: boolean;
   readonly keptPaths?: () => readonly string[];
+  /** In a dry run: what its services would do after its repair, such as `, then reload nginx`. */
+  readonly sequel?: string | undefined;
   /** Whether its action was started in an earlier boot. */
   readonly hasRebooted?: boolean;
   /** In a dry run: what the checks before it would have done, and after its plan also itself. */
@@ -108,11 +115,6 @@ export type FailedResult = CheckResult & { readonly outcome: Failure };
 /** Whether a check needs its repair or its action. */
 export function hasFailed(result: CheckResult): result is FailedResult {
   return isFailure(result.outcome) && !isSettled(result.outcome);
-}
-
-/** Whether an action has exited with 0. */
-export function hasSucceeded({ end }: Pick<ActionResult, "end">): boolean {
-  return end.type === "exited" && end.code === 0;
 }
 
 /** Whether the runner was closed, and the run was not cancelled before that. */

@@ -84,6 +84,33 @@ export interface RunContext {
   onResult?(result: CheckResult): void;
 }
 
+/** The change of a service and the checks that it follows. */
+export interface ChangeSubject {
+  /** The name of the first service's check, which identifies the group. */
+  readonly service: string;
+  /** The names of its checks, and of those that depend on them. */
+  readonly checks: readonly string[];
+  /** The followed checks that do not hold. */
+  readonly differing: readonly string[];
+  /** Differs if one of these checks does, with the values of this node. */
+  digest(): string;
+}
+
+/** What a schedule adds to the changes of services. */
+export interface ChangeBrakes {
+  /** Why a check is to be left as it is; undefined if no silence holds its repair. */
+  findSilence(check: string): string | undefined;
+  /** Present if the change was undone before, and must not be tried again now. */
+  findUndone(change: ChangeSubject): { readonly cause: string; readonly hold: string } | undefined;
+  /** Whether a check has ever passed on this node. */
+  hasPassed(check: string): boolean;
+  /** To be called after a change, with its failure if it was undone. Never rejects. */
+  ended(
+    change: ChangeSubject,
+    undone: { readonly cause: string; readonly mayRetry: boolean } | undefined,
+  ): Promise<void>;
+}
+
 /** Checks to run together. */
 export interface Run extends RunContext {
   readonly checks: readonly Check[];
@@ -98,6 +125,9 @@ export interface Run extends RunContext {
   isAccepted?(check: string): boolean;
   /** Called with what a check has found if its action is to run, before it waits for its turn. */
   onRepair?(found: CheckResult): void;
+  /** Called if a repair does not start because its content cannot be had. */
+  onUnfetched?(check: Check): void;
+  readonly brakes?: ChangeBrakes;
   /**
    * Asked just before an action would start, or the copy of a file that differs. If it resolves with a reason, the action is `refused`
    * with that, and is not audited. Must not reject.

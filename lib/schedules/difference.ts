@@ -27,7 +27,9 @@ export function settingValues(settings: ScheduleSettings): NamedValues {
 }
 
 /** All values of a check but its name, by the names that a check file has for them. */
-export function checkValues({ name: _, type, fields, ...common }: Check): NamedValues {
+export function checkValues(
+  { name: _, isFollowed: _f, type, fields, ...common }: Check,
+): NamedValues {
   const named = Object.entries(common).map(([key, value]) => {
     const name = key.replace(/Ms$/, "").replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
     return [name, key.endsWith("Ms") ? formatDuration(value as number) : value];

@@ -10,7 +10,7 @@
 import { count, encodeMessage, optional, row, text, tryDecode } from "../base/msgpack_codec.ts";
 import { weightOf } from "../base/rendezvous.ts";
 import { type Check, type CheckResult, isFailure, isSettled } from "../model/check.ts";
-import { dependencyOrder } from "../model/dependencies.ts";
+import { findWaiting } from "../model/change_groups.ts";
 import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { Clock } from "../runtime/runtime.ts";
 import type { Schedule } from "./catalog.ts";
@@ -138,13 +138,15 @@ export function findDue(
   results: readonly CheckResult[],
   awaitsRepair: (check: string) => boolean,
 ): Set<string> {
-  const due = new Set<string>();
-  for (const index of dependencyOrder(checks).order) {
-    const [{ name, action, dependsOn }, { outcome }] = [checks[index]!, results[index]!];
-    const isDue = outcome.status === "skipped"
-      ? !outcome.planned && dependsOn?.some((other) => due.has(other))
-      : isFailure(outcome) && !isSettled(outcome) && action !== undefined && awaitsRepair(name);
-    if (isDue) due.add(name);
-  }
+  const due = new Set(checks.flatMap(({ name, action }, index) => {
+    const { outcome } = results[index]!;
+    const fails = isFailure(outcome) && !isSettled(outcome);
+    return fails && action !== undefined && awaitsRepair(name) ? name : [];
+  }));
+  const skipped = checks.filter(({ name }, index) => {
+    const { outcome } = results[index]!;
+    return due.has(name) || outcome.status === "skipped" && !outcome.planned;
+  });
+  for (const name of findWaiting(skipped, due).keys()) due.add(name);
   return due;
 }

@@ -20,6 +20,7 @@ import { describeFailure } from "../status/failure_text.ts";
 import { findUnhealthy, healthProblem } from "../status/schedule_model.ts";
 import type { Schedule } from "./catalog.ts";
 import type { RepairHold } from "./repair_log.ts";
+import { withoutFollowed } from "./serving_memory.ts";
 import type { KeptShare, LeaseUser } from "./shared_lease.ts";
 import { changeMs } from "./timing.ts";
 
@@ -28,7 +29,8 @@ const LOST_GUARD: Guard = { schedule: "", timeoutMs: 0 };
 
 /** What a `RepairDrain` needs of its node. */
 export interface DrainHost extends ChangeHost {
-  readonly health: (schedule: string) => HealthSource;
+  /** With `ignoresFiles`, the files that services follow do not count, as after an undone change. */
+  readonly health: (schedule: string, ignoresFiles?: boolean) => HealthSource;
   /** Returns why a schedule does not run on this node; undefined if it does. */
   readonly whyNotRun: (schedule: string) => string | undefined;
   /** Returns the schedule if it applies to this node and the node is not stopping. */
@@ -148,14 +150,17 @@ export class RepairDrain {
   async #begin({ definition }: Schedule, lease: LeaseUser): Promise<RepairHold | undefined> {
     const { health, service, whyNotRun } = this.#host;
     const [guard, { target }] = [definition.guard!, definition];
-    const refuse = (reason: string): RepairHold => {
+    const refuse = (reason: string, isQueued = false): RepairHold => {
       if (!this.isChanging) service.unlock(this.#holder);
-      return { why: "no_lease", reason: `${reason} (-drain)` };
+      return { why: "no_lease", reason: `${reason} (-drain)`, isQueued };
     };
-    if (!service.lock(this.#holder)) return refuse(`${service.holder} is changing this member`);
-    const objection = guard.schedule === this.#name ? undefined : whyNotRun(guard.schedule);
-    const reason = objection ?? (await service.takeOut(target, health(guard.schedule)))?.reason;
-    if (reason !== undefined) return refuse(reason);
+    if (!service.lock(this.#holder)) {
+      return refuse(`${service.holder} is changing this member`, true);
+    }
+    const notRun = guard.schedule === this.#name ? undefined : whyNotRun(guard.schedule);
+    if (notRun !== undefined) return refuse(notRun);
+    const objection = await service.takeOut(target, health(guard.schedule));
+    if (objection !== undefined) return refuse(objection.reason, objection.isTemporary);
     this.#guard = guard;
     // After a reboot the load balancer has had its time.
     if (this.#drain?.state === "changing") return undefined;
@@ -213,7 +218,9 @@ export class RepairDrain {
     const { active, health, isAccepted } = this.#host;
     const [guard, { checks = [] } = {}] = [this.#guard, active(this.#name)?.definition];
     if (guard === undefined) return `schedule ${this.#name} was changed or removed during a repair`;
-    const open = results.filter(({ check }) => !isAccepted?.(this.#name, check));
+    const open = withoutFollowed(results, checks).filter(({ check }) =>
+      !isAccepted?.(this.#name, check)
+    );
     const repaired = new Set(checks.filter(({ action }) => action).map(({ name }) => name));
     const failed = open.filter(({ check }) => repaired.has(check))
       .sort((a, b) => Number(this.#acted.has(b.check)) - Number(this.#acted.has(a.check)));
@@ -225,7 +232,7 @@ export class RepairDrain {
       return `a repair of schedule ${this.#name} failed: ${check}: ${why}`;
     }
     const { schedule, timeoutMs } = guard;
-    const source = health(schedule);
+    const source = health(schedule, true);
     if (!this.isChanging) {
       return schedule === this.#name ? healthProblem(open, checks) : source.check();
     }

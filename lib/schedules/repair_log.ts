@@ -100,7 +100,8 @@ const HISTORY = row<History>({
 
 const checkHashes = new WeakMap<Check, string>();
 
-function hashCheck(check: Check): string {
+/** Differs for checks that differ in more than their names. */
+export function hashCheck(check: Check): string {
   const content = checkHashes.get(check) ??
     createHash("sha256").update(JSON.stringify([...checkValues(check)].sort())).digest("hex");
   checkHashes.set(check, content);
@@ -173,12 +174,13 @@ export class RepairLog {
   }
 
   /**
-   * Notes a check with its template filled in. Another content is a changed check, and ends both brakes:
-   * a list of members may change more often than `-max-repairs` allows.
+   * Notes what a check stands for on this node: its filled template, or the change of its service. Another
+   * content is a changed check, and ends both brakes: a list of members may change more often than
+   * `-max-repairs` allows.
    */
-  noteFilled(schedule: Schedule, check: Check): void {
-    const history = this.#current(schedule, check.name);
-    const filled = createHash("sha256").update(JSON.stringify(check.fields.content)).digest("hex");
+  noteFilled(schedule: Schedule, check: string, content: unknown): void {
+    const history = this.#current(schedule, check);
+    const filled = createHash("sha256").update(JSON.stringify(content)).digest("hex");
     if (history.filled === filled) return;
     void this.#store({ ...history, filled, startsMs: [], forWarning: [], tries: 0 }, {
       lazy: true,
@@ -218,7 +220,7 @@ export class RepairLog {
   }
 
   /** Records the end of a repair, with the result after its recheck. Brakes ignore a refused one. */
-  recordEnd(schedule: string, { check, outcome, action }: CheckResult): void {
+  recordEnd(schedule: string, { check, outcome, action, isUndone }: CheckResult): void {
     const history = this.#histories.get(`${schedule}/${check}`);
     if (history === undefined) return;
     const { startsMs, forWarning, tries } = history;
@@ -231,7 +233,8 @@ export class RepairLog {
         tries: tries - 1,
         endMs: nowMs - BACK_OFF_MAX_MS,
       }
-      : { tries: isSettled(outcome) ? 0 : tries, endMs: nowMs };
+      // An undone change has its own brake.
+      : { tries: isSettled(outcome) || isUndone ? 0 : tries, endMs: nowMs };
     void this.#store({ ...history, ...counted, running: undefined });
   }
 

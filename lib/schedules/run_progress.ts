@@ -4,7 +4,7 @@
  * @module
  */
 import { type Check, type CheckResult, isSettled, isSuccess, resultOf } from "../model/check.ts";
-import { dependencyOrder } from "../model/dependencies.ts";
+import { findWaiting } from "../model/change_groups.ts";
 import type { HeldRepair } from "../status/schedule_model.ts";
 import type { Schedule } from "./catalog.ts";
 import { findDue } from "./jobs.ts";
@@ -24,12 +24,21 @@ export class UndecidedChecks {
   }
 }
 
+/** Why the repair of a check has not started. Without a field, its content cannot be had. */
+export interface Wait {
+  readonly held?: HeldRepair["why"] | undefined;
+  /** As in `RepairHold`. */
+  readonly isQueued?: boolean | undefined;
+}
+
 /** The newest result of a check. */
 interface LatestResult {
   readonly result: CheckResult;
   /** `pending` and `repeated` are as in `ScheduleRan`. */
   state: "new" | "pending" | "repeated";
   readonly held?: HeldRepair["why"] | undefined;
+  /** Present if its repair is still to come: `queue` if it waits for others that advance. */
+  readonly awaits?: "queue" | "other" | undefined;
   /** Whether the check has run without its action. */
   readonly isLookOnly?: boolean;
   /** The end of the last repair that the check has waited for, as a Unix time; 0 without one. */
@@ -55,6 +64,9 @@ export interface JointResults {
   readonly held: readonly HeldRepair[];
   readonly pending: ReadonlySet<string>;
   readonly repeated: ReadonlySet<string>;
+  /** The checks whose repairs have not ended yet, and those of them that only wait for their turn. */
+  readonly unrepaired: ReadonlySet<string>;
+  readonly queued: ReadonlySet<string>;
   /** Present for a job. */
   readonly due?: ReadonlySet<string>;
   readonly resumedAtMs?: ReadonlyMap<string, number>;
@@ -122,7 +134,7 @@ export class RunProgress {
 
   /** Shows a result that does not decide its check. */
   markPending(result: CheckResult, held?: HeldRepair["why"]): void {
-    this.#latest.set(result.check, { result, state: "pending", held });
+    this.#latest.set(result.check, { result, state: "pending", held, awaits: "other" });
   }
 
   /** Lets the run be published without the final result of a check. */
@@ -157,7 +169,7 @@ export class RunProgress {
    * Records the result of a check. Returns `acting` if it is dropped because another run has started the
    * check's action, and `pending` for a failure during the boot.
    */
-  record(result: CheckResult, held: HeldRepair["why"] | undefined): "new" | "pending" | "acting" {
+  record(result: CheckResult, wait: Wait | undefined): "new" | "pending" | "acting" {
     const { check, outcome } = result;
     const [isOwn, fails] = [this.#own.has(check), !isSuccess(outcome)];
     this.#open.delete(check);
@@ -173,11 +185,16 @@ export class RunProgress {
       return "acting";
     }
     const state = this.isBooting && fails ? "pending" : "new";
-    const wait = fails ? this.#undecided.waiting.get(check)?.action : undefined;
+    const action = fails ? this.#undecided.waiting.get(check)?.action : undefined;
+    const before = fails && !isOwn ? this.#latest.get(check) : undefined;
+    const isQueued = wait?.isQueued || !isOwn && this.#undecided.names.has(check);
+    // A run without actions says nothing new of a repair, and in a stage it comes before the first one.
+    const other = isOwn ? wait && "other" : before ? before.awaits : "other";
     this.#latest.set(check, {
-      result: wait ? { ...result, action: wait } : result,
+      result: action ? { ...result, action } : result,
       state,
-      held: fails && !isOwn ? this.#latest.get(check)?.held : held,
+      held: before ? before.held : wait?.held,
+      awaits: isQueued ? "queue" : other,
       isLookOnly: !isOwn,
       resumedAtMs,
     });
@@ -206,6 +223,8 @@ export class RunProgress {
     const namesInState = (wanted: LatestResult["state"]) =>
       new Set(all.filter(({ state }) => state === wanted).map(({ result }) => result.check));
     const [pending, repeated] = [namesInState("pending"), namesInState("repeated")];
+    const unrepaired = all.filter(({ awaits }) => awaits !== undefined);
+    const queued = unrepaired.filter(({ awaits }) => awaits === "queue");
     for (const each of all) if (each.state === "new") each.state = "repeated";
     const due = job && findDue(checks, results, (check) => {
       const { held, isLookOnly } = this.#latest.get(check)!;
@@ -219,6 +238,8 @@ export class RunProgress {
       held,
       pending,
       repeated,
+      unrepaired: new Set(unrepaired.map(({ result }) => result.check)),
+      queued: new Set(queued.map(({ result }) => result.check)),
       ...(due && { due }),
       ...(resumed.length > 0 && { resumedAtMs: new Map(resumed) }),
     };
@@ -235,15 +256,15 @@ function withDependents(
   checks: readonly Check[],
   inRepair: ReadonlyMap<string, CheckResult>,
 ): Map<string, CheckResult> {
+  const waiting = findWaiting(checks, inRepair.keys());
   const results = new Map<string, CheckResult>();
-  for (const index of inRepair.size === 0 ? [] : dependencyOrder(checks).order) {
-    const check = checks[index]!;
-    const found = inRepair.get(check.name);
-    const awaited = check.dependsOn?.find((name) => results.has(name));
+  for (const check of inRepair.size === 0 ? [] : checks) {
+    const [found, awaited] = [inRepair.get(check.name), waiting.get(check.name)];
     if (found !== undefined) results.set(check.name, found);
     else if (awaited !== undefined) {
       const how = inRepair.has(awaited) ? "is being repaired" : "waits for a repair";
-      const reason = `it depends on ${JSON.stringify(awaited)}, which ${how}`;
+      const verb = check.dependsOn?.includes(awaited) ? "depends on" : "comes after";
+      const reason = `it ${verb} ${JSON.stringify(awaited)}, which ${how}`;
       const outcome = { status: "skipped", reason } as const;
       results.set(check.name, resultOf(check, { outcome, durationMs: 0 }));
     }

@@ -218,11 +218,11 @@ export class Runs {
         this.#undecided.acting.set(found.check, found);
         run.markPending(found);
       },
-      onResult: (result, held) => {
+      onResult: (result, wait) => {
         if (run.countRepair(result, Math.floor(this.#host.clock.wallMs()))) {
           this.#last!.isEarly = true;
         }
-        const state = run.record(result, held);
+        const state = run.record(result, wait);
         if (state === "pending") this.#runAfterBoot(looksOnly);
         if (state !== "acting") publication.resultChanged();
       },
@@ -237,13 +237,16 @@ export class Runs {
 
   /** Publishes the newest results. While the last run is still checking, late results wait for it. */
   #publish(): ScheduleRan | undefined {
-    const { active, boot, publish, repairs } = this.#host;
+    const { active, boot, publish, repairs, serving } = this.#host;
     const last = this.#last!;
     const { schedule, atMs, durationMs, isEarly, isPublished } = last;
     const { name, version } = schedule;
     // The results of a node that stops are incomplete.
     if (!isPublished || active(name) === undefined) return;
-    const joint = last.takeResults();
+    const whole = last.takeResults();
+    const { unrepaired: _, queued, ...joint } = whole;
+    serving.ran(schedule, whole);
+    const awaited = new Set(queued.values().filter((check) => serving.isNew(schedule, check)));
     const { results, held, pending, due } = joint;
     repairs.update(name, active(name), results);
     if (due && due.size + pending.size === 0) this.#host.jobs.close(name);
@@ -255,6 +258,7 @@ export class Runs {
       atMs,
       durationMs,
       ...joint,
+      ...(awaited.size > 0 && !due && { awaited }),
       ...(provisional && { provisional }),
     } as const;
     publish(ran);

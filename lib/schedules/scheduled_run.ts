@@ -6,6 +6,7 @@
 import { templateField } from "../checks/file_templates/packed.ts";
 import { actionId, type Check, type CheckResult, isSettled, resultOf } from "../model/check.ts";
 import { isDetached } from "../checks/repairs/traits.ts";
+import { findChangeGroups } from "../model/change_groups.ts";
 import { heldReason } from "../model/held_reason.ts";
 import { newBatchId } from "../model/id.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
@@ -13,17 +14,20 @@ import { HostError } from "../base/errors.ts";
 import type { DetachedActions } from "../runtime/host.ts";
 import { detachedId } from "../run/detached.ts";
 import type { Runner } from "../run/runner.ts";
-import type { RunContext } from "../run/types.ts";
+import type { ChangeBrakes, RunContext } from "../run/types.ts";
 import type { Clock, Random } from "../runtime/runtime.ts";
-import type { HeldRepair, ScheduleEvent } from "../status/schedule_model.ts";
+import type { ScheduleEvent } from "../status/schedule_model.ts";
 import { BOOT_HOLD } from "./boot.ts";
 import { type Catalog, isStillWanted, type Schedule } from "./catalog.ts";
 import type { Jobs } from "./jobs.ts";
 import type { Lease, Leases } from "./leases.ts";
 import { haltedHold, type RepairHold, type RepairLog, type RunningRepair } from "./repair_log.ts";
 import type { RepairDrain } from "./repair_drain.ts";
+import type { Wait } from "./run_progress.ts";
+import type { ServingMemory } from "./serving_memory.ts";
 import type { LeaseUser } from "./shared_lease.ts";
 import { guardMs, repairMs } from "./timing.ts";
+import type { UndoneChanges } from "./undone_changes.ts";
 
 /** A run, as the audit log and the node's policy see it. */
 export interface RunSubject
@@ -40,6 +44,8 @@ export interface RunHost {
   readonly repairs: RepairLog;
   readonly leases: Leases;
   readonly jobs: Jobs;
+  readonly serving: ServingMemory;
+  readonly undone: UndoneChanges;
   readonly runner: Pick<Runner, "run" | "resume">;
   readonly detached?: Pick<DetachedActions, "remove"> | undefined;
   /** Ends what is left of actions of an earlier session; returns what survives, by id. */
@@ -78,7 +84,7 @@ export interface RunPlan {
   /** Called when the action of a check starts. */
   onAction(found: CheckResult): void;
   /** Called with the final result of a check, unless that is left to the next session. */
-  onResult(result: CheckResult, held?: HeldRepair["why"]): void;
+  onResult(result: CheckResult, wait?: Wait): void;
 }
 
 /** Runs a schedule once. */
@@ -87,7 +93,7 @@ export class ScheduledRun {
   readonly #host: RunHost;
   readonly #plan: RunPlan;
   readonly #subject: RunSubject;
-  readonly #held = new Map<string, HeldRepair["why"]>();
+  readonly #waits = new Map<string, Wait>();
   /** The checks that have found only a warning. */
   readonly #warned = new Set<string>();
   /** The repairs that have started and not ended, by check. */
@@ -137,7 +143,9 @@ export class ScheduledRun {
       },
       onWait: (_, what, found) => what !== undefined && onWait(found),
       isAccepted: (check) => this.#isAccepted(check),
+      onUnfetched: ({ name }) => this.#waits.set(name, {}),
       hold: (check) => this.#hold(check),
+      brakes: this.#makeBrakes(),
       journal: {
         actionStarting: (check, found) => this.#starting(check, found),
         actionEnded: (_, acted) => repairs.recordActionEnd(this.#schedule.name, acted),
@@ -152,14 +160,45 @@ export class ScheduledRun {
         this.#running.delete(result.check);
         if (repair) endRepair(this.#host, repair, result, [lease.lease() ?? []].flat());
         if (this.#announced.delete(result.check)) this.#plan.drain.ended(repair!.check, result);
-        onResult(result, this.#held.get(result.check));
+        onResult(result, this.#findWait(result));
       },
     });
   }
 
+  /** The checks of a service's change wait for whatever one of them does. */
+  #findWait({ check, action }: CheckResult): Wait | undefined {
+    const own = this.#waits.get(check);
+    if (own || action?.end.type !== "refused") return own;
+    const group = findChangeGroups(this.#schedule.definition.checks)
+      .find(({ members, services }) => members.has(check) && !services.has(check));
+    return group?.members.values().map((name) => this.#waits.get(name)).find(Boolean);
+  }
+
+  #makeBrakes(): ChangeBrakes {
+    const [schedule, { externalHold, repairs, serving, undone }] = [this.#schedule, this.#host];
+    return {
+      findSilence: (check) => {
+        const hold = externalHold(schedule, check);
+        if (hold?.why !== "silence") return undefined;
+        this.#waits.set(check, { held: hold.why });
+        return heldReason(hold.reason);
+      },
+      findUndone: (change) => {
+        const found = undone.find(schedule, change);
+        for (const check of change.differing) {
+          if (found) this.#waits.set(check, { held: "back_off" });
+          else repairs.noteFilled(schedule, check, change.digest());
+        }
+        return found;
+      },
+      hasPassed: (check) => serving.hasPassed(schedule.name, check),
+      ended: (change, failure) => undone.ended(schedule, change, failure),
+    };
+  }
+
   async #hold(check: Check): Promise<string | undefined> {
     if (this.#isOutdated()) {
-      if (this.#schedule.definition.job) this.#held.set(check.name, "postponed");
+      if (this.#schedule.definition.job) this.#waits.set(check.name, { held: "postponed" });
       return heldReason("the schedule was changed during this run");
     }
     const broken = check.dependsOn?.find((name) => !this.#plan.hasSucceeded(name));
@@ -168,15 +207,15 @@ export class ScheduledRun {
       return heldReason(`it depends on ${JSON.stringify(broken)}, which ${how}`);
     }
     const sent = this.#schedule.definition.checks.find(({ name }) => name === check.name);
-    if (sent && templateField(sent) === "content") {
-      this.#host.repairs.noteFilled(this.#schedule, check);
+    if (sent && !sent.isFollowed && templateField(sent) === "content") {
+      this.#host.repairs.noteFilled(this.#schedule, check.name, check.fields.content);
     }
     const { drain, lease } = this.#plan;
     // A halt or a silence may arrive while the arbiters are asked, and during the drain.
     const hold = this.#localHold(check) ?? await this.#leaseHold(check) ?? this.#localHold(check) ??
       await drain.begin(this.#schedule, lease) ?? this.#localHold(check);
     if (hold === undefined) return undefined;
-    this.#held.set(check.name, hold.why);
+    this.#waits.set(check.name, { held: hold.why, isQueued: hold.isQueued });
     return heldReason(hold.reason);
   }
 
@@ -212,6 +251,7 @@ export class ScheduledRun {
     this.#running.set(check.name, repair);
     const { name, definition: { guard } } = this.#schedule;
     this.#host.jobs.advance(name, repairMs(check) + guardMs(guard));
+    this.#host.serving.noteRepair(this.#schedule, check.name);
     onAction(found);
     const error = await repairs.recordStart(this.#schedule, repair);
     if (error !== undefined) {
@@ -269,7 +309,7 @@ async function resultAfterRestart(
     entry: entry?.counter === repair.counter ? entry : undefined,
   });
   const [check = repair.check] = fill([repair.check]);
-  if (isDetached(check) || found.action || repair.hasRebooted) {
+  if (isDetached(check) || check.isFollowed || found.action || repair.hasRebooted) {
     const journal = { actionStarting: async () => {}, actionEnded() {}, keep() {} };
     return await runner.resume({ ...repair, check }, {
       ...context,
@@ -308,14 +348,16 @@ function endRepair(
 
 /**
  * An action that exits with 0 has not failed without a recheck, nor if a check that can be critical
- * had only a warning before and after it.
+ * had only a warning before and after it. An undone change has harmed nothing, so other repairs go on.
  */
 function hasFailed(
   { recheckMs = 0, severity }: Check,
   found: CheckResult,
-  { outcome, action }: CheckResult,
+  { outcome, action, isUndone }: CheckResult,
 ): boolean {
-  if (isSettled(outcome) || action === undefined || action.end.type === "refused") return false;
+  if (isSettled(outcome) || isUndone || action === undefined || action.end.type === "refused") {
+    return false;
+  }
   const isWarning = severity !== "warning" &&
     [found.outcome, outcome].every(({ status }) => status === "warning");
   return recheckMs > 0 && !isWarning || action.end.type !== "exited" || action.end.code !== 0;

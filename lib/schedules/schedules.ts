@@ -42,8 +42,10 @@ import { type RepairHold, RepairLog } from "./repair_log.ts";
 import { Rosters } from "./rosters.ts";
 import type { RunHost, RunSubject } from "./scheduled_run.ts";
 import { Seats } from "./seats.ts";
+import { ServingMemory, withoutFollowed } from "./serving_memory.ts";
 import { type ArbiterMembers, Succession } from "./succession.ts";
 import { defaultAlertAfter, runMs } from "./timing.ts";
+import { UndoneChanges } from "./undone_changes.ts";
 import { definitionForMember, sharedDefinition } from "./versions.ts";
 import { isRunDueSince, Planner, type PlannerHost } from "./planner.ts";
 import { within } from "../runtime/on_abort.ts";
@@ -141,6 +143,7 @@ export class Schedules implements ScheduleView {
     this.#succession = new Succession({ ...shared, seats, arbiter });
     const leases = new Leases(shared);
     const repairs = new RepairLog(records, clock, options.bootId);
+    const serving = new ServingMemory(records);
     this.#boot = boot;
     this.#audited = new AuditedCommands(records);
     this.#host = {
@@ -148,9 +151,11 @@ export class Schedules implements ScheduleView {
       leases,
       repairs,
       jobs: new Jobs(shared),
+      serving,
+      undone: new UndoneChanges({ ...shared, serving }),
       signal: this.#kill.signal,
       stopping: this.#stopping.signal,
-      health: (name) => this.health(name),
+      health: (name, ignoresFiles) => this.health(name, ignoresFiles),
       whyNotRun: (name) => this.whyNotRun(name),
       active: (name) =>
         this.#stopping.signal.aborted || !this.#applying.has(name) ? undefined : catalog.get(name),
@@ -162,6 +167,8 @@ export class Schedules implements ScheduleView {
     };
     catalog.onChange((change) => this.#onChange(change));
     catalog.onRunRequest((request, entry) => this.#onRunRequest(request, entry));
+    // The members that wait for their turn join the alert at once.
+    this.#host.undone.onUndone((name) => this.#planners.get(name)?.update("changed"));
     rosters.onChange((name) => {
       this.#succession.update(name);
       options.publish({ type: "schedules_changed" });
@@ -242,10 +249,10 @@ export class Schedules implements ScheduleView {
   }
 
   /** Runs a schedule, or those of `-healthy`, now. Resolves with the health problem, if any. */
-  async checkHealth(healthy: string): Promise<string | undefined> {
+  async checkHealth(healthy: string, ignoresFiles = false): Promise<string | undefined> {
     const own = this.#ownOf(healthy);
     if (own.length === 0) return this.whyNotRun(healthy);
-    const problems = await Promise.all(own.map(({ name }) => this.#checkOne(name)));
+    const problems = await Promise.all(own.map(({ name }) => this.#checkOne(name, ignoresFiles)));
     return problems.find((problem) => problem !== undefined);
   }
 
@@ -254,20 +261,26 @@ export class Schedules implements ScheduleView {
     return healthSchedules(healthy).flatMap((name) => this.#host.active(name) ?? []);
   }
 
-  async #checkOne(name: string): Promise<string | undefined> {
+  async #checkOne(name: string, ignoresFiles: boolean): Promise<string | undefined> {
     const ran = this.whyNotRun(name) === undefined && await this.#planner(name).runNow();
     const schedule = this.#host.active(name);
     if (!ran || schedule === undefined) return this.whyNotRun(name) ?? "no run has ended";
     const results = ran.results.filter(({ check }) => !this.#options.isAccepted?.(name, check));
-    return healthProblem(results, schedule.definition.checks);
+    const { checks } = schedule.definition;
+    return healthProblem(ignoresFiles ? withoutFollowed(results, checks) : results, checks);
   }
 
-  /** A schedule as the measure of whether members serve. */
-  health(schedule: string): HealthSource {
+  /** A schedule as the measure of whether members serve. `ignoresFiles` is as in `DrainHost`. */
+  health(schedule: string, ignoresFiles = false): HealthSource {
     const target = this.#catalog.get(schedule)?.definition.target;
     const parts = healthSchedules(schedule).length > 1 &&
       this.#ownOf(schedule).map(({ name }) => this.health(name));
-    return { schedule, target, check: () => this.checkHealth(schedule), ...(parts && { parts }) };
+    return {
+      schedule,
+      target,
+      check: () => this.checkHealth(schedule, ignoresFiles),
+      ...(parts && { parts }),
+    };
   }
 
   /**
@@ -311,6 +324,11 @@ export class Schedules implements ScheduleView {
   /** The Unix time at which the run of a job began on this node; undefined if none is under way. */
   findJobStartMs(name: string): number | undefined {
     return this.#host.jobs.findStartMs(name);
+  }
+
+  /** Whether the failure of a check is only a change on its way, and leaves this node healthy. */
+  isExcused(name: string, check: string): boolean {
+    return this.#host.serving.isExcused(name, check);
   }
 
   /** Whether a run of a job was due on this node, and has not happened. */
@@ -360,7 +378,10 @@ export class Schedules implements ScheduleView {
     if (!isRecent || !this.#applying.has(name) || !matchesTarget(target, members.asTarget())) {
       return;
     }
-    if (endsBackOff) this.#host.repairs.endBackOff(name);
+    if (endsBackOff) {
+      this.#host.repairs.endBackOff(name);
+      this.#host.undone.retry(name);
+    }
     if (skipsRepairs) this.#planner(name).checkOnly();
     else this.#planner(name).update("asked");
   }
@@ -376,6 +397,10 @@ export class Schedules implements ScheduleView {
     const applied = this.#applying.delete(name);
     if (this.applies(name, this.#options.members.asTarget())) this.#applying.add(name);
     this.#host.jobs.update(name, this.#applying.has(name) ? this.#catalog.get(name) : undefined);
+    if (!this.#applying.has(name)) {
+      this.#host.serving.forget(name);
+      this.#host.undone.forget(name);
+    }
     return applied !== this.#applying.has(name);
   }
 

@@ -9,7 +9,7 @@ import { withoutDifference } from "../model/file_contents.ts";
 /** The reason of a failed check, with the end and the error line of its action if that has failed. */
 export function describeFailure(result: CheckResult): string {
   const { outcome: { reason = "" }, action } = result;
-  if (action === undefined || result.validateOutput !== undefined) return reason;
+  if (action === undefined || result.validateOutput !== undefined || result.isUndone) return reason;
   const { end, output } = action;
   if (end.type === "exited" && end.code === 0) return reason;
   const line = actionLine({ ...action, output: withoutDifference(output) });

@@ -198,6 +198,8 @@ export interface ScheduleRan {
   readonly held: readonly HeldRepair[];
   /** The checks that wait for the end of a repair or of the boot: their results count as no run. */
   readonly pending?: ReadonlySet<string>;
+  /** The checks that are new here, and only wait for their turn: their results count as no run either. */
+  readonly awaited?: ReadonlySet<string>;
   /** Of a job: the checks whose repairs are under way or still to come, and their dependents. */
   readonly due?: ReadonlySet<string>;
   /** The checks whose results an earlier event had. */
@@ -247,6 +249,8 @@ export interface ScheduleView {
    * run of a cron schedule needs no such test, since it is overdue as soon as the next one is missed.
    */
   hasMissedRun(name: string, atMs: number): boolean;
+  /** Whether the failure of a check is only a change on its way, and leaves this node healthy. */
+  isExcused(name: string, check: string): boolean;
   /** Whether a run of a job was due on this node, and has not happened. */
   isJobOverdue(name: string): boolean;
   /** Whether no operator has chosen the `alertAfter` of a schedule. */

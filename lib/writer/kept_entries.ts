@@ -70,7 +70,9 @@ export class KeptEntries {
       using entry = this.#open(folder)?.open(name);
       if (entry === undefined) return { path };
       const { type, mode, userId, groupId } = entry.status;
-      if (isInPlace || type === "directory") return { path, status: { type, mode, userId, groupId } };
+      if (isInPlace || type === "directory") {
+        return { path, status: { type, mode, userId, groupId } };
+      }
       const folders = [...new Set([state, top, folder])].filter((each) => each !== undefined);
       const number = this.#entries.length + index;
       return { path, kept: { name: `${this.#place.system.token}.${number}`, folders } };
@@ -90,7 +92,9 @@ export class KeptEntries {
   /** Puts back all that it can. Rejects with `HostError` for the first path that it could not. */
   async restore(): Promise<void> {
     const first = new Map<string, KeptEntry>();
-    for (const entry of await this.#read()) if (!first.has(entry.path)) first.set(entry.path, entry);
+    for (const entry of await this.#read()) {
+      if (!first.has(entry.path)) first.set(entry.path, entry);
+    }
     // The inner ones make way first, and then the outer ones come back first.
     const outerFirst = [...first.values()].sort((a, b) => a.path.length - b.path.length);
     const errors: HostError[] = [];
@@ -197,7 +201,8 @@ export class KeptEntries {
     const { folder, name } = splitEntryPath(path);
     for (const each of kept?.folders ?? []) {
       using hidden = this.#openHidden(each);
-      using old = hidden?.open(kept!.name);
+      const old = hidden?.open(kept!.name);
+      old?.[Symbol.dispose]();
       if (old) return hidden!.rename(kept!.name, this.#require(folder), name);
     }
     if (status === undefined) return;

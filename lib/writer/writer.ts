@@ -28,7 +28,11 @@ export async function carryOut(order: WriterOrder, system: WriterSystem): Promis
   const mayUndo = order.change !== undefined ||
     order.steps.some((step) => step.kind === "shell" && step.undoes);
   const leftovers = new Leftovers(place);
-  const context = { place, leftovers, kept: mayUndo ? new KeptEntries(place, leftovers) : undefined };
+  const context = {
+    place,
+    leftovers,
+    kept: mayUndo ? new KeptEntries(place, leftovers) : undefined,
+  };
   try {
     for (const step of order.steps) {
       const status = await takeStep(step, context);

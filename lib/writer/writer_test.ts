@@ -82,3 +82,36 @@ Deno.test("a file gets the time of its sending, unless that would not be a later
   };
   assertEquals([await timeAfterWrite(), await timeAfterWrite()], [5, "now"]);
 });
+
+Deno.test("a change of several orders goes back whole, whichever step or undo a crash cuts short", async () => {
+  const orders = [
+    [write("/etc/a", "new"), write("/etc/new/deep/b", "new", { createsParents: true })],
+    [{ kind: "attributes", path: "/etc/dir", set: { mode: 0o700, owner: "7" } }],
+    [{ kind: "remove", path: "/etc/gone" }, { kind: "directory", path: "/etc/gone" }],
+    [write("/etc/gone/c", "new"), write("/etc/a", "newer")],
+    [{ kind: "remove", path: "/etc/empty" }, { kind: "link", path: "/etc/empty", target: "a" }],
+  ];
+  for (let [steps, hasEnded] = [0, false]; !hasEnded; steps++) {
+    const disk = new MemoryFolders();
+    for (const path of ["/etc/a", "/etc/gone", "/etc/dir/d", "/state/journal"]) {
+      disk.put(path, path);
+    }
+    disk.put("/etc/empty", { type: "directory", mode: 0o750 });
+    const before = disk.describe("/etc");
+    let left = steps;
+    disk.beforeChange = () => {
+      if (left-- <= 0) throw new HostError("crashed");
+    };
+    const order = (steps) =>
+      carryOut({ records: "/state/writes", change: "x", steps }, disk.system());
+    try {
+      for (const each of orders) await order(each);
+      hasEnded = true;
+    } catch { /* The undo follows. */ }
+    left = steps % 12;
+    await order([{ kind: "restore" }]).catch(() => {});
+    left = Infinity;
+    await order([{ kind: "sweep" }, { kind: "restore" }, { kind: "discard" }]);
+    assertEquals([disk.describe("/etc"), disk.names("/state/writes")], [before, []], `${steps}`);
+  }
+});

@@ -25,11 +25,11 @@ async function gcheck(host: Container, ...args: string[]): Promise<string> {
   return stdout;
 }
 
-Deno.test("the role of a web host is short, and its only shell is the reload", () => {
+Deno.test("the role of a web host is short, and its only shell is validate", () => {
   const role = Deno.readTextFileSync(`${FLEET}/checks/web.yaml`);
   assertLessOrEqual(role.trimEnd().split("\n").length, 35);
   assertEquals(role.match(/\b(?:action|command|validate): .*/g), [
-    "action: nginx -t && systemctl reload-or-restart nginx",
+    "validate: nginx -t",
   ]);
 });
 

@@ -7,8 +7,13 @@ conf:
   template: ../files/haproxy.cfg
   mode: "0644"
   repair: true
-  validate: haproxy -c -q -f "$GOSSIPCHECK_FILE"
-  action: systemctl reload-or-restart haproxy
   depends_on: haproxy
-runs: { type: service, name: haproxy, running: true, enabled: true, repair: true, depends_on: conf }
+runs:
+  type: service
+  name: haproxy
+  running: true
+  enabled: true
+  repair: true
+  reload_after: conf
+  validate: haproxy -c -f /etc/haproxy/haproxy.cfg
 listens: { type: port, port: 80, depends_on: runs }

@@ -16,9 +16,16 @@ conf:
   content: "server { listen {{vars.port}}; root /srv/shop; }\n"
   mode: "0644"
   repair: true
-  action: nginx -t && systemctl reload-or-restart nginx
-  depends_on: [nginx, site]
-runs: { type: service, name: nginx, running: true, enabled: true, repair: true, depends_on: conf }
+  depends_on: nginx
+# The site and the configuration change as one. If the page does not answer afterwards, both go back.
+runs:
+  type: service
+  name: nginx
+  running: true
+  enabled: true
+  repair: true
+  reload_after: [site, conf]
+  validate: nginx -t
 page_answers:
   type: http
   url: http://127.0.0.1:{{vars.port}}/

@@ -31,6 +31,7 @@ export function writtenCheck(check: Check): WrittenCheck {
       ? { type: onlyIf.check.type, ...onlyIf.check.fields }
       : onlyIf?.target.where,
     depends_on: check.dependsOn,
+    after: check.after,
     skip: check.skip,
     title: check.title,
     description: check.description,

@@ -8,6 +8,7 @@ import type { ShellOptions } from "../../runtime/host.ts";
 import type { OrderStep, WriterFolders, WriterOrder } from "../../writer/operations.ts";
 import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import { isProgram, type Operation, type ProgramOperation, type RepairPlan } from "./repair.ts";
+import { changesUnits, RELOAD_UNITS } from "./unit_reload.ts";
 
 /** How a daemon starts the writer. */
 export interface WriterAccess extends WriterFolders {
@@ -30,6 +31,8 @@ export interface PlanShellOptions {
   readonly hasRun?: boolean;
   readonly writer: WriterAccess;
   readonly sentAtMs?: number | undefined;
+  /** As in `WriterOrder`. */
+  readonly change?: string;
 }
 
 /** What a plan would do, to follow the word "would". `after` is the check's own action. */
@@ -67,14 +70,17 @@ export function programShell({ script, command, operands = [], input }: ProgramO
  * done. One process of the writer takes all steps up to the last one that needs it.
  */
 export function planShell({ operations }: RepairPlan, options: PlanShellOptions): ShellCall {
-  const { after, hasRun = false, writer, sentAtMs } = options;
+  const { after, hasRun = false, writer, sentAtMs, change } = options;
   const steps = operations.flatMap((operation): OrderStep[] => [
     ...hasRun ? [] : [toStep(operation)],
     ...operation.done === undefined ? [] : [{ kind: "print", line: operation.done } as const],
   ]);
   if (after !== undefined) {
     const undoes = options.undoes === true && operations.length > 0;
-    steps.push({ kind: "shell", command: `/bin/sh -c ${quoteWord(after)} 6<&-`, undoes });
+    // An action that follows a changed unit sees the new one, and systemd the old one after an undo.
+    const afterUndo = changesUnits(operations) ? programShell(RELOAD_UNITS) : undefined;
+    const command = `${afterUndo ? `${afterUndo} && ` : ""}/bin/sh -c ${quoteWord(after)} 6<&-`;
+    steps.push({ kind: "shell", command, undoes, afterUndo });
   }
   const done = operations.flatMap(({ done }) => done ?? []);
   if (done.length > (after === undefined ? 1 : 0)) {
@@ -89,7 +95,7 @@ export function planShell({ operations }: RepairPlan, options: PlanShellOptions)
       : `${(step as { readonly command: string }).command} || exit`
   );
   if (count === 0) return { shell: lines.join("\n") };
-  const { shell, inputs } = callWriter(writer, { steps: steps.slice(0, count), sentAtMs });
+  const { shell, inputs } = callWriter(writer, { steps: steps.slice(0, count), sentAtMs, change });
   return { shell: [`${shell} || exit`, ...lines].join("\n"), inputs };
 }
 

@@ -103,7 +103,8 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
   },
 };
 
-async function isOwnUnit(unit: string, context: ProbeContext): Promise<boolean> {
+/** Whether the daemon runs in a unit. */
+export async function isOwnUnit(unit: string, context: ProbeContext): Promise<boolean> {
   if (/^gossipcheckd?\.service$/.test(unit)) return true;
   const groups = await context.host.kernelText("/proc/self/cgroup", context);
   return groups?.split(/[/\n]/).includes(unit) ?? false;

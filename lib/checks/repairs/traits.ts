@@ -62,6 +62,7 @@ export function actionText(check: Check): string | undefined {
  */
 export function isDetached(check: Check): boolean {
   const sent = check.source?.check ?? check;
+  if (sent.isFollowed) return false;
   if (sent.detach || findRepair(sent)?.detach !== "unasked") return sent.detach === true;
   return followingAction(sent) !== undefined && !hasSecretCommand(check);
 }

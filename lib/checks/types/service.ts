@@ -11,7 +11,16 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { BOOLEAN, BOOLEAN_MATCHER, choice, LIST_MATCHER, quantity } from "../kinds.ts";
+import {
+  BOOLEAN,
+  BOOLEAN_MATCHER,
+  choice,
+  COMMAND,
+  LIST_MATCHER,
+  listOf,
+  NAME,
+  quantity,
+} from "../kinds.ts";
 import { type Attribute, judge, measured } from "../observed.ts";
 import {
   FAILED_STATES,
@@ -24,6 +33,7 @@ import {
 import { isInCrashLoop, lastRun, type UnitProperties, uptimeMs } from "../probes/unit_history.ts";
 import { formatTimeSpan, type Quantity } from "../quantity.ts";
 import { SERVICE_REPAIR } from "../repairs/service.ts";
+import { findFollowerConflict } from "../repairs/unit_reload.ts";
 
 const NO_SERVICE: ServiceStatus = { state: "does not exist", isEnabled: false, runlevels: [] };
 const RUNNING = BOOLEAN_MATCHER.read(true);
@@ -94,7 +104,20 @@ export const SERVICE: CheckType = defineCheckType({
       summary: "If true, a failure starts, stops, enables or disables it, after a reload of " +
         "systemd's units if they have changed. Then the `action` runs. Needs systemd.",
     }),
+    reload_after: optional(
+      listOf(NAME),
+      "Names or patterns of checks that change as one with this service: all their repairs, then " +
+        "`validate`, then one reload. If that fails, or a check that depends on the service and " +
+        "passed before does not pass within `recheck`, all files go back. Needs `repair`.",
+    ),
+    restart_after: optional(listOf(NAME), "As reload_after, with a restart."),
+    validate: optional(
+      COMMAND,
+      "Shell command that must accept the files of reload_after and restart_after when all are in " +
+        "place, before the service reads them: nginx -t.",
+    ),
   },
+  conflictIn: findFollowerConflict,
   needsProcesses: true,
   addition: {
     fieldsOf: (name) => ({ name }),

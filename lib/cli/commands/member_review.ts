@@ -8,6 +8,7 @@ import { isPackedTemplate, unpackTemplate } from "../../checks/file_templates/pa
 import { checkType } from "../../checks/registry.ts";
 import type { Check, FieldValue } from "../../model/check.ts";
 import { readTemplateText } from "../../model/content.ts";
+import { isFollower } from "../../model/change_groups.ts";
 import { listForms } from "../../model/member_values.ts";
 import type { Target } from "../../model/target.ts";
 import { isTargeted } from "../../status/member_selection.ts";
@@ -83,6 +84,8 @@ function findNewFeature(check: Check): string | undefined {
     .flatMap(({ type, fields }) => checkType(type)?.findNewField?.(fields) ?? []);
   if (field !== undefined) return field;
   if (check.actionUser !== undefined) return "the field action_user";
+  if (check.after !== undefined) return "the field after";
+  if (isFollower(check)) return "reload_after or restart_after";
   const filled: FieldValue = templates ? [fields, action, inner] : [];
   if (!listForms(filled).next().done) return "values by target in a field";
   if (JSON.stringify(filled).includes("| omit}}")) return "an omit that each member decides";

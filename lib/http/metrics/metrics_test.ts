@@ -35,7 +35,7 @@ function nodeWith(severities = { motd: "critical" }) {
   const node = { clock, own, infos: [], silences: [], stopping: false, commit: (_: Commit) => {} };
   const source = {
     peers: { self: { name: "a", state: "alive", runsGossipcheck: true }, peers: () => [] },
-    schedules: { list: () => node.infos, overdueAfterMs },
+    schedules: { list: () => node.infos, overdueAfterMs, isExcused: () => false },
     fleet: { own: () => own.state() },
     events,
     clock,

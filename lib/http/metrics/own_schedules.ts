@@ -83,7 +83,8 @@ export class OwnSchedules {
     // one before, or a load balancer would lose its whole pool.
     const isRecent = state === "current" || state === "waiting" && run !== undefined &&
         clock.wallMs() - run.atMs <= schedules.overdueAfterMs(info.name, run.durationMs);
-    const isHealthy = isRecent && !isStopping() && !healthProblem(results.values(), info.checks);
+    const counted = results.values().filter(({ check }) => !schedules.isExcused(info.name, check));
+    const isHealthy = isRecent && !isStopping() && !healthProblem(counted, info.checks);
     return { info, state, run, checks, isHealthy };
   }
 }

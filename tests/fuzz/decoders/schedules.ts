@@ -36,6 +36,7 @@ import {
   SEAL,
 } from "../../../lib/schedules/arbiter_calls.ts";
 import { END, HAS_LEASE, LEASE, RELEASE } from "../../../lib/schedules/lease_calls.ts";
+import { UNDONE_CHANGE } from "../../../lib/schedules/undone_changes.ts";
 import { STORED_ROSTER } from "../../../lib/schedules/rosters.ts";
 import { makeTimetable } from "../../../lib/schedules/timing.ts";
 import { decodeVersions, encodeVersions } from "../../../lib/schedules/versions.ts";
@@ -155,6 +156,12 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
     [encodeMessage(STORED_ROSTER, { ...entry, seats: proposal.seats })],
     (bytes) => decodeMessage(bytes, { codec: STORED_ROSTER, what: "a roster" }),
     (roster) => encodeMessage(STORED_ROSTER, roster),
+  ),
+  values(
+    "undone changes",
+    [encodeMessage(UNDONE_CHANGE, { digest: "5f", cause: "x", retry: { version: "0c", atMs: 9 } })],
+    (bytes) => decodeMessage(bytes, { codec: UNDONE_CHANGE, what: "an undone change" }),
+    (undone) => encodeMessage(UNDONE_CHANGE, undone),
   ),
   call(HAS_LEASE, "5f0c2a91", true),
   call(RELEASE, { ...lease, failed: true }, ["a"]),

@@ -7,7 +7,7 @@ import type { Container } from "./container.ts";
 import { cachedRoot, debianRoot } from "./debian_root.ts";
 import { bootHosts, type Hosts } from "./service_hosts.ts";
 
-/** Copies the root `from` to `$1`, with sshd and sudo. nginx and HAProxy wait in /repository. */
+/** Copies the root `from` to `$1`, with sshd, sudo and a firewall. nginx and HAProxy wait in /repository. */
 function buildScript(from: string): string {
   return `
 set -eu
@@ -22,7 +22,7 @@ unset TMPDIR
 chroot "$1" sh -euc '
   echo "APT::Install-Recommends false;" >/etc/apt/apt.conf.d/tests
   apt-get update -qq
-  apt-get install -y -qq openssh-server sudo
+  apt-get install -y -qq openssh-server sudo nftables openssl
   mkdir /repository && cd /repository
   apt-get download -qq $(apt-get -s install nginx haproxy | sed -n "s/^Inst \\([^ ]*\\) .*/\\1/p")
   for file in *%*; do [ ! -e "$file" ] || mv "$file" "$(echo "$file" | tr -d %)"; done

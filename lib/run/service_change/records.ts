@@ -1,0 +1,181 @@
+/**
+ * The durable state of the changes of services on this node, and their undoing.
+ *
+ * | state, durable before it is entered | an undo, also that of the next session |
+ * | --- | --- |
+ * | `placing`: files are replaced, and `validate` runs | puts the files back |
+ * | `restarting`: services read them, and are verified | also reloads or restarts the services |
+ * | `ended`: the change holds, or was undone | only removes what was kept |
+ *
+ * A change that nobody has verified is never trusted, so a crash always leads back.
+ * @module
+ */
+import { ACTION_OUTPUT_MAX_BYTES, ACTION_TIMEOUT_MAX_MS } from "../../base/limits.ts";
+import {
+  boolean,
+  count,
+  encodeMessage,
+  list,
+  oneOf,
+  optional,
+  row,
+  text,
+  tryDecode,
+} from "../../base/msgpack_codec.ts";
+import { HostError } from "../../base/errors.ts";
+import { encodeUtf8 } from "../../base/utf8.ts";
+import { messageOf } from "../../checks/outcomes.ts";
+import { sha256Of } from "../../checks/probes/command_input.ts";
+import {
+  callWriter,
+  programShell,
+  type ShellCall,
+  type WriterAccess,
+} from "../../checks/repairs/plan_text.ts";
+import { findRepair } from "../../checks/repairs/traits.ts";
+import { RELOAD_UNITS, restartUnit } from "../../checks/repairs/unit_reload.ts";
+import { failureLine } from "../../model/action_line.ts";
+import { type Verb, VERBS } from "../../model/change_groups.ts";
+import { type Check, endText } from "../../model/check.ts";
+import type { Host } from "../../runtime/host.ts";
+import type { Records } from "../../runtime/records.ts";
+import { hasSucceeded } from "../ended_action.ts";
+import type { BootView } from "../reboots.ts";
+
+/** The start of the keys of the checks whose services have not started with them. */
+const UNSTARTED = "unstarted ";
+
+/** One change that has begun. */
+export interface ChangeRecord {
+  /** Also the id of its processes, and of what its writers keep. */
+  readonly id: string;
+  readonly state: "placing" | "restarting" | "ended";
+  /** The services that ran before it. */
+  readonly units: readonly { readonly unit: string; readonly verb: Verb }[];
+  /** Whether systemd may have read a changed unit. */
+  readonly changesUnits: boolean;
+  /** The time for each step of its undo. */
+  readonly timeoutMs: number;
+  readonly boot?: string | undefined;
+}
+
+const CHANGE_RECORD = row<ChangeRecord>({
+  id: text({ max: 64 }),
+  state: oneOf(["placing", "restarting", "ended"]),
+  units: list(row({ unit: text({ max: 1024 }), verb: oneOf(VERBS) })),
+  changesUnits: boolean,
+  timeoutMs: count(ACTION_TIMEOUT_MAX_MS),
+  boot: optional(text({ max: 256 })),
+});
+
+/** Options of `ChangeRecords`. All but the host are absent without a daemon. */
+export interface ChangeRecordsOptions {
+  readonly host: Host;
+  readonly writer?: WriterAccess;
+  readonly boot?: BootView;
+  readonly serviceChanges?: Records;
+  /** Ends what is left of the processes with these ids. */
+  readonly endActions?: ((ids: readonly string[]) => unknown) | undefined;
+}
+
+/** The changes of one node. Without records, they last as long as the process. */
+export class ChangeRecords {
+  readonly #options: ChangeRecordsOptions;
+  readonly #records: Records | undefined;
+  readonly #unstarted = new Map<string, string>();
+  /** Resolves when the changes of an earlier session have been undone. */
+  readonly recovered: Promise<unknown>;
+
+  /** Starts to undo the changes of an earlier session. Raises `StoreError`. */
+  constructor(options: ChangeRecordsOptions) {
+    this.#options = options;
+    this.#records = options.serviceChanges;
+    const open: ChangeRecord[] = [];
+    for (const [key, bytes] of this.#records?.list() ?? []) {
+      if (key.startsWith(UNSTARTED)) this.#unstarted.set(key, new TextDecoder().decode(bytes));
+      else open.push(...[tryDecode(CHANGE_RECORD, bytes) ?? []].flat());
+    }
+    this.recovered = Promise.all(open.map((record) => this.#recover(record)));
+  }
+
+  /** Enters a state. Rejects with `HostError`. */
+  async enter(record: ChangeRecord): Promise<void> {
+    const error = await this.#records?.put(record.id, encodeMessage(CHANGE_RECORD, record));
+    if (error) throw new HostError(`this node could not record the change: ${error.message}`);
+  }
+
+  /** Puts the files back, and lets the services read them. Resolves with what has failed, if anything. */
+  async undo(record: ChangeRecord): Promise<string | undefined> {
+    const problems = [await this.#run(record, this.#callWriter(record, "restore"))];
+    const programs = [
+      ...record.changesUnits ? [RELOAD_UNITS] : [],
+      ...record.state === "restarting"
+        ? record.units.map((it) => restartUnit(it.verb, it.unit))
+        : [],
+    ];
+    for (const each of programs) {
+      problems.push(await this.#run(record, { shell: programShell(each) }));
+    }
+    return problems.find((problem) => problem !== undefined);
+  }
+
+  /** Makes the present state final. Rejects with `HostError` if a crash could still undo it. */
+  async end(record: ChangeRecord): Promise<void> {
+    await this.enter({ ...record, state: "ended" });
+    const problem = await this.#run(record, this.#callWriter(record, "discard"));
+    if (problem === undefined) await this.#records?.put(record.id, undefined, { lazy: true });
+  }
+
+  /** Why a check fails although it holds: its service has not started with it. */
+  findUnstarted(check: Check): string | undefined {
+    return this.#unstarted.size > 0 && check.isFollowed
+      ? this.#unstarted.get(unstartedKey(check))
+      : undefined;
+  }
+
+  /** Sets that reason, or without one ends it. Never rejects. */
+  async setUnstarted(checks: readonly Check[], reason: string | undefined): Promise<void> {
+    await Promise.all(
+      checks.map(unstartedKey).map(async (key) => {
+        if (reason !== undefined) this.#unstarted.set(key, reason);
+        else if (!this.#unstarted.delete(key)) return;
+        await this.#records?.put(key, reason === undefined ? undefined : encodeUtf8(reason));
+      }),
+    );
+  }
+
+  async #recover(record: ChangeRecord): Promise<void> {
+    const { boot, endActions } = this.#options;
+    endActions?.([record.id]);
+    // A boot has started the services with whatever files it found.
+    const hasRead = record.boot !== boot?.id;
+    if (record.state !== "ended") {
+      await this.undo(hasRead ? { ...record, state: "restarting" } : record);
+    }
+    await this.end(record).catch(() => {});
+  }
+
+  #callWriter({ id }: ChangeRecord, kind: "restore" | "discard"): ShellCall {
+    return callWriter(this.#options.writer ?? { command: [] }, { change: id, steps: [{ kind }] });
+  }
+
+  /** Nothing cancels these steps. Resolves with the error, if there is one. */
+  async #run(record: ChangeRecord, { shell, inputs }: ShellCall): Promise<string | undefined> {
+    try {
+      const ended = await this.#options.host.runShell(shell, {
+        ...inputs && { inputs },
+        id: record.id,
+        environment: {},
+        timeoutMs: record.timeoutMs,
+        outputLimitBytes: ACTION_OUTPUT_MAX_BYTES,
+      });
+      return hasSucceeded(ended) ? undefined : failureLine(ended.output) || endText(ended.end);
+    } catch (error) {
+      return messageOf(error);
+    }
+  }
+}
+
+function unstartedKey(check: Check): string {
+  return UNSTARTED + sha256Of(findRepair(check)?.subject(check.fields) ?? check.name);
+}

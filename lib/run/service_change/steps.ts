@@ -1,0 +1,407 @@
+/**
+ * The steps of a service's change, which has its claims and its turn: place, validate, restart and verify.
+ * If one fails, the change is undone. `records.ts` has its durable states.
+ * @module
+ */
+import { HostError } from "../../base/errors.ts";
+import { ACTION_OUTPUT_MAX_BYTES } from "../../base/limits.ts";
+import { quote } from "../../base/quote.ts";
+import { environmentOf } from "../../checks/environment.ts";
+import { messageOf } from "../../checks/outcomes.ts";
+import { planShell, programShell, type ShellCall } from "../../checks/repairs/plan_text.ts";
+import { isProgram, type Operation } from "../../checks/repairs/repair.ts";
+import { actionText, findRepair, followingAction } from "../../checks/repairs/traits.ts";
+import {
+  changesUnits,
+  lookAtUnit,
+  RELOAD_UNITS,
+  restartUnit,
+} from "../../checks/repairs/unit_reload.ts";
+import { failureLine } from "../../model/action_line.ts";
+import type { Verb } from "../../model/change_groups.ts";
+import { endText, isSettled, namesOf } from "../../model/check.ts";
+import { abortReason, pause } from "../../runtime/on_abort.ts";
+import { auditStart, makeCall } from "../acting.ts";
+import { planAgain } from "../changing.ts";
+import { hasSucceeded, resultOfAction } from "../ended_action.ts";
+import { lookUntilRepaired } from "../judging.ts";
+import { type FailedResult, isClosed, makeProbe, type Task } from "../task.ts";
+import type { ChangeRecord } from "./records.ts";
+import type { Witnesses } from "./witnesses.ts";
+
+/** `systemctl` succeeds once a simple service is forked, and before a reload has taken effect. */
+const SETTLE_MS = 3_000;
+
+/** A service as it was before its change. */
+export interface Follower {
+  readonly task: Task;
+  /** What it does after each check that it follows. */
+  readonly verbs: ReadonlyMap<string, Verb>;
+  readonly unit: string;
+  readonly wasActive: boolean;
+  readonly needsUnitReload: boolean;
+}
+
+/** What to change. */
+export interface ServiceChange {
+  /** The followed checks that may be repaired, in order. */
+  readonly followed: readonly Task[];
+  readonly services: readonly Follower[];
+  readonly witnesses: Witnesses;
+  /** Whether there is a state to go back to. If not, the files stay after a failure. */
+  readonly canGoBack: boolean;
+  /** The time for all steps but the last, and again for each step of the undo. */
+  readonly timeoutMs: number;
+  readonly recheckMs: number;
+}
+
+/** What a change has done for one check. */
+export interface Changed {
+  readonly found: FailedResult;
+  /** What its steps have written. */
+  output: string;
+}
+
+/** How a change has ended. */
+export interface ServiceChangeEnd {
+  /** By name: the checks that it has repaired, or tried to, and the services that it has started. */
+  readonly changed: ReadonlyMap<string, Changed>;
+  /** What it has done, in order: `wrote /etc/a`, `reloaded nginx`. */
+  readonly done: readonly string[];
+  readonly failure?: ChangeFailure;
+}
+
+/** Why a change has failed, and what has become of it. */
+export interface ChangeFailure {
+  readonly cause: string;
+  readonly state: "undone" | "left" | "broken";
+  /** In the state `broken`: why the undo has not worked. */
+  readonly undoProblem?: string | undefined;
+  /** The steps that no undo takes back. */
+  readonly lasting: readonly string[];
+  /** Whether another try would harm no service, or may well end otherwise. */
+  readonly mayRetry: boolean;
+  /** What the failed step has written. */
+  readonly output: string;
+  readonly isRefused: boolean;
+}
+
+class StepError extends HostError {
+  output = "";
+  isRefused = false;
+}
+
+/** Carries out one change. */
+export class ChangeSteps {
+  readonly #change: ServiceChange;
+  readonly #first: Task;
+  readonly #untilMs: number;
+  readonly #changed = new Map<string, Changed>();
+  readonly #done: string[] = [];
+  readonly #lasting: string[] = [];
+  #record: ChangeRecord;
+  #isLockedOut = false;
+
+  constructor(change: ServiceChange) {
+    const { followed: [first], timeoutMs } = change;
+    const { clock, boot } = first!.pipeline;
+    this.#change = change;
+    this.#first = first!;
+    this.#untilMs = clock.nowMs() + timeoutMs;
+    const id = crypto.randomUUID();
+    this.#record = {
+      id,
+      state: "placing",
+      units: [],
+      changesUnits: false,
+      timeoutMs,
+      boot: boot?.id,
+    };
+  }
+
+  /** Never rejects. */
+  async run(): Promise<ServiceChangeEnd> {
+    const { changes } = this.#first.pipeline;
+    const end = { changed: this.#changed, done: this.#done };
+    try {
+      await this.#enter({ units: this.#listActive(this.#change.followed.map(nameOf)) });
+      await this.#place();
+      await this.#validate();
+      await this.#restart();
+      await this.#verify();
+      await changes.end(this.#record);
+      await changes.setUnstarted(this.#listChanged().map(({ check }) => check), undefined);
+      return end;
+    } catch (error) {
+      return { ...end, failure: await this.#fail(error) };
+    }
+  }
+
+  /** A package may bring the folder of the next file, so each check is planned when its turn has come. */
+  async #place(): Promise<void> {
+    const { changes, owed } = this.#first.pipeline;
+    const withAction: Task[] = [];
+    for (const task of this.#change.followed) {
+      const { check } = task;
+      const operations = await this.#plan(task);
+      if (operations === undefined) {
+        const unstarted = changes.findUnstarted(check);
+        const outcome = { status: "fail", reason: unstarted ?? "" } as const;
+        const found = { check: check.name, outcome, durationMs: 0 };
+        if (unstarted) this.#changed.set(check.name, { found, output: "" });
+        continue;
+      }
+      if (changesUnits(operations)) await this.#enter({ changesUnits: true });
+      await owed.starting(check);
+      await this.#carryOut(task, operations);
+      if (followingAction(check)) withAction.push(task);
+    }
+    if (this.#record.changesUnits && withAction.length > 0) await this.#reloadUnits();
+    for (const task of withAction) await this.#runAction(task);
+    for (const task of this.#listChanged()) await this.#recheck(task);
+  }
+
+  async #validate(): Promise<void> {
+    for (const { task } of this.#listAffected()) {
+      const [shown, command] = [task.check, task.revealed.real].map(({ fields }) =>
+        fields.validate
+      );
+      if (command === undefined) continue;
+      this.#audit(task, String(shown));
+      await this.#run(task, { shell: String(command) }, "validate", String(shown)).catch(
+        (error) => {
+          throw error instanceof StepError ? Object.assign(error, { isRefused: true }) : error;
+        },
+      );
+    }
+  }
+
+  /** A service that is down is left to its own repair, which knows whether it is to run. */
+  async #restart(): Promise<void> {
+    const [affected, names] = [this.#listAffected(), [...this.#changed.keys()]];
+    if (affected.length === 0) return;
+    await this.#enter({ state: "restarting", units: this.#listActive(names) });
+    if (this.#record.changesUnits || affected.some((each) => each.needsUnitReload)) {
+      await this.#reloadUnits();
+    }
+    for (const service of affected) {
+      const { task, unit, wasActive } = service;
+      // A package may have started it meanwhile.
+      if (wasActive || (await lookAtFollower(task, service.verbs)).wasActive) {
+        const verb = chooseVerb(service, names)!;
+        const line = `systemctl ${verb} ${unit}`;
+        this.#audit(task, line);
+        await this.#run(
+          task,
+          { shell: programShell(restartUnit(verb, unit)) },
+          `the ${verb}`,
+          line,
+        );
+        this.#done.push(`${verb}ed ${task.check.fields.name}`);
+      }
+      const operations = wasActive ? undefined : await this.#plan(task);
+      if (operations === undefined) continue;
+      await this.#carryOut(task, operations);
+      if (followingAction(task.check)) await this.#runAction(task);
+    }
+    await pause(SETTLE_MS, this.#first.pipeline.timers, this.#first.stopping);
+  }
+
+  async #verify(): Promise<void> {
+    const { witnesses, recheckMs } = this.#change;
+    const started = this.#change.services.map(({ task }) => task.check.name)
+      .filter((name) => this.#changed.has(name));
+    const regression = await witnesses.askAfter(recheckMs, started);
+    this.#requireRunning();
+    this.#isLockedOut = regression?.isLockout === true;
+    if (regression) throw new StepError(`afterwards ${regression.reason}`);
+    // Its check may have failed before for another reason, such as `enabled`.
+    for (const { task, verbs, unit, wasActive } of this.#listAffected()) {
+      if (!wasActive || (await lookAtFollower(task, verbs)).wasActive) continue;
+      throw new StepError(`afterwards ${unit} did not run`);
+    }
+  }
+
+  async #fail(error: unknown): Promise<ChangeFailure> {
+    const { pipeline: { changes, timers }, run, check, stopping } = this.#first;
+    const { canGoBack, recheckMs, witnesses } = this.#change;
+    const { output = "", isRefused = false } = error instanceof StepError ? error : {};
+    const cause = stopping.aborted ? `interrupted: ${abortReason(stopping)}` : messageOf(error);
+    const hasRestarted = this.#record.state === "restarting";
+    const failure = { cause, output, isRefused, lasting: this.#lasting, mayRetry: true };
+    if (!canGoBack) {
+      const reason = `it is in place, but its service has not started with it: ${cause}`;
+      await changes.setUnstarted(this.#listChanged().map((each) => each.check), reason);
+      await changes.end(this.#record).catch(() => {});
+      return { ...failure, state: "left" };
+    }
+    let undoProblem = await changes.undo(this.#record);
+    const outcome = undoProblem ?? "exit 0";
+    run.audit?.after({ event: "action_ended", check: check.name, command: "undo", outcome });
+    // A machine that shuts down starts no service, so the next session has to.
+    if (undoProblem === undefined || !isClosed(this.#first)) {
+      await changes.end(this.#record).catch(() => {});
+    }
+    if (hasRestarted && !stopping.aborted) {
+      await pause(SETTLE_MS, timers, stopping);
+      const regression = await witnesses.askAfter(recheckMs);
+      // If the old state is not reached either, the peers are down.
+      failure.mayRetry = this.#isLockedOut && regression?.isLockout === true;
+      if (!regression?.isLockout && !stopping.aborted) undoProblem ??= regression?.reason;
+    }
+    return { ...failure, state: undoProblem === undefined ? "undone" : "broken", undoProblem };
+  }
+
+  /** Looks at a check, and resolves with the operations of its repair; with `undefined` if it holds. */
+  async #plan(task: Task): Promise<readonly Operation[] | undefined> {
+    const { found, plan, result } = await planAgain(task);
+    this.#requireRunning();
+    if (result === undefined) {
+      this.#changed.set(task.check.name, { found, output: "" });
+      await task.pipeline.replaced?.keep(task, plan);
+      auditStart(task, plan);
+      return plan?.operations ?? [];
+    }
+    if (isSettled(result.outcome)) return undefined;
+    const why = result.action ? endText(result.action.end) : result.outcome.reason;
+    throw new StepError(`${quote(task.check.name)} cannot be repaired: ${why}`);
+  }
+
+  async #carryOut(task: Task, operations: readonly Operation[]): Promise<void> {
+    if (operations.length === 0) return;
+    const { pipeline: { writer = { command: [] } }, run: { sentAtMs }, check } = task;
+    const options = { after: undefined, writer, sentAtMs, change: this.#record.id };
+    const words = (operation: Operation) => task.revealed.reason(operation.words ?? "") || [];
+    this.#lasting.push(...operations.filter(isProgram).flatMap(words));
+    await this.#run(task, planShell({ operations }, options), `the repair of ${quote(check.name)}`);
+    const done = operations.flatMap(({ done, words }) =>
+      done ?? words?.replace(/^write/, "wrote") ?? []
+    );
+    this.#done.push(...done.map((line) => task.revealed.reason(line)));
+  }
+
+  async #runAction(task: Task): Promise<void> {
+    const name = `the action of ${quote(task.check.name)}`;
+    this.#lasting.push(name);
+    await this.#run(task, makeCall(task, undefined), name, task.check.action);
+    await task.pipeline.owed.settle(task.check);
+    this.#done.push(`ran ${name}`);
+  }
+
+  async #recheck(task: Task): Promise<void> {
+    const { check, pipeline: { checkSlots } } = task;
+    if (findRepair(check)?.provesItself && !followingAction(check) || !check.recheckMs) return;
+    using slot = checkSlots.slot(task.run.schedule);
+    await slot.take(task.stopping);
+    const { found } = this.#changed.get(check.name)!;
+    const { outcome } = await lookUntilRepaired(task, makeProbe(task, slot), found);
+    if (!isSettled(outcome)) throw new StepError(`${quote(check.name)} is ${outcome.reason}`);
+  }
+
+  async #reloadUnits(): Promise<void> {
+    const call = { shell: programShell(RELOAD_UNITS) };
+    this.#audit(this.#first, "systemctl daemon-reload");
+    await this.#run(this.#first, call, "the reload of the units", "systemctl daemon-reload");
+  }
+
+  /** Runs one step, and audits its end. Rejects with `StepError`, whose message begins with `name`. */
+  async #run(
+    task: Task,
+    { shell, inputs }: ShellCall,
+    name: string,
+    command: string = actionText(task.check) ?? "",
+  ): Promise<void> {
+    this.#requireRunning();
+    const { pipeline: { clock, host }, run, check, variables } = task;
+    const changed = this.#changed.get(check.name);
+    using slot = task.pipeline.checkSlots.slot(task.run.schedule);
+    const purpose = { check, options: makeProbe(task, slot).options };
+    const ended = await host.runShell(shell, {
+      ...inputs && { inputs },
+      id: this.#record.id,
+      environment: {
+        ...environmentOf({ ...purpose, message: changed?.found.outcome.reason }),
+        ...variables,
+      },
+      timeoutMs: Math.max(1, Math.round(this.#untilMs - clock.nowMs())),
+      outputLimitBytes: ACTION_OUTPUT_MAX_BYTES,
+      keepsLastOutput: true,
+      signal: run.signal,
+    });
+    const { end, output: own } = resultOfAction({ ...ended, durationMs: 0 }, task.revealed);
+    const output = this.#change.followed.reduce((text, each) => each.revealed.output(text), own);
+    run.audit?.after({ event: "action_ended", check: check.name, command, outcome: endText(end) });
+    if (changed) changed.output += output;
+    if (hasSucceeded({ end })) return;
+    // A service that refuses a file may quote it.
+    const line = this.#listChanged().some(isSecret) ? "" : failureLine(output);
+    const message = `${name} failed with ${endText(end)}${line && `: ${line}`}`;
+    throw Object.assign(new StepError(message), { output });
+  }
+
+  #audit({ run, check }: Task, command: string): void {
+    run.audit?.before({ event: "action_started", check: check.name, command });
+  }
+
+  #requireRunning(): void {
+    if (this.#first.stopping.aborted) throw new StepError("interrupted");
+  }
+
+  async #enter(next: Partial<ChangeRecord>): Promise<void> {
+    await this.#first.pipeline.changes.enter({ ...this.#record, ...next });
+    this.#record = { ...this.#record, ...next };
+  }
+
+  #listChanged(): Task[] {
+    return this.#change.followed.filter(({ check }) => this.#changed.has(check.name));
+  }
+
+  #listAffected(): Follower[] {
+    return this.#change.services.filter((each) => chooseVerb(each, [...this.#changed.keys()]));
+  }
+
+  #listActive(changed: readonly string[]): ChangeRecord["units"] {
+    return this.#change.services.flatMap((each) => {
+      const verb = each.wasActive && chooseVerb(each, changed);
+      return verb ? { unit: each.unit, verb } : [];
+    });
+  }
+}
+
+/** What a service does after the repairs of these checks; undefined if it follows none of them. */
+export function chooseVerb(
+  { verbs }: Pick<Follower, "verbs">,
+  changed: readonly string[],
+): Verb | undefined {
+  const all = changed.flatMap((name) => verbs.get(name) ?? []);
+  return all.includes("restart") ? "restart" : all[0];
+}
+
+/** Reads the state of a service. Rejects with `HostError` if it cannot be part of a change now. */
+export async function lookAtFollower(task: Task, verbs: Follower["verbs"]): Promise<Follower> {
+  using slot = task.pipeline.checkSlots.slot(task.run.schedule);
+  await slot.take(task.stopping);
+  const probe = makeProbe(task, slot);
+  let seen: Omit<Follower, "task" | "verbs"> | undefined;
+  const { reason } = await task.pipeline.prober.outcome({
+    ...probe,
+    type: {
+      ...probe.type,
+      async probe(fields, context) {
+        seen = await lookAtUnit(String(fields.name), [...verbs.values()], context);
+        return { status: "pass" };
+      },
+    },
+  });
+  if (seen === undefined) throw new HostError(reason!);
+  return { task, verbs, ...seen };
+}
+
+function isSecret({ check }: Task): boolean {
+  return check.fields.secret === true ||
+    namesOf(check.source?.check ?? check, "secrets").length > 0;
+}
+
+function nameOf({ check }: Task): string {
+  return check.name;
+}

@@ -1,0 +1,133 @@
+/**
+ * What decides whether a change has broken something: the checks that depend on it, and the members that
+ * can open a connection to this one. They are asked before the change and after it.
+ * @module
+ */
+import { quote } from "../../base/quote.ts";
+import { findType } from "../../checks/registry.ts";
+import { type ChangeGroup, findWaiting } from "../../model/change_groups.ts";
+import { type Check, isAtMostWarning, isSettled, type Outcome } from "../../model/check.ts";
+import { pause } from "../../runtime/on_abort.ts";
+import { lookOnly } from "../deciding.ts";
+import type { RunnerParts, Task } from "../task.ts";
+
+/** The pause between two tries. */
+const RETRY_MS = 1_000;
+/** At most this many members are asked for a connection. */
+const PEERS_MAX = 5;
+
+/** The checks of a run, as a change sees them. */
+export interface RunChecks {
+  /** As `withChangeOrder` returns them. */
+  readonly checks: readonly Check[];
+  readonly taskOf: (name: string) => Promise<Task>;
+}
+
+/** Something that worked before a change, and does not after it. */
+export interface Regression {
+  readonly reason: string;
+  /** Set if it is the connection from other members. */
+  readonly isLockout?: boolean;
+}
+
+/** The witnesses of one change. */
+export class Witnesses {
+  readonly #group: ChangeGroup;
+  readonly #run: RunChecks;
+  readonly #pipeline: RunnerParts;
+  readonly #stopping: AbortSignal;
+  readonly #byName: ReadonlyMap<string, Check>;
+  /** The services, and then all that depends on the group. */
+  readonly #names: readonly string[];
+  /** The newest look at each check, also at those that the witnesses depend on. */
+  readonly #outcomes = new Map<string, Promise<Outcome | undefined>>();
+  #passedBefore: readonly string[] = [];
+  #peers: readonly string[] = [];
+
+  constructor(group: ChangeGroup, run: RunChecks, { pipeline, stopping }: Task) {
+    this.#group = group;
+    this.#run = run;
+    this.#pipeline = pipeline;
+    this.#stopping = stopping;
+    this.#byName = new Map(run.checks.map((check) => [check.name, check]));
+    const dependents = findWaiting(run.checks, group.members, { inGroups: false });
+    this.#names = [...group.services.keys(), ...dependents.keys()];
+  }
+
+  /** To be called just before the change. */
+  async askBefore(): Promise<void> {
+    const candidates = this.#pipeline.peers?.listAlive().slice(0, PEERS_MAX) ?? [];
+    const [failing, peers] = await Promise.all([this.#listFailing(), this.#connect(candidates)]);
+    this.#passedBefore = this.#names.filter((name) => !failing.has(name));
+    this.#peers = peers;
+  }
+
+  /** Tries the failing ones for `periodMs`. `required` have to pass even if they did not before. */
+  async askAfter(
+    periodMs: number,
+    required: readonly string[] = [],
+  ): Promise<Regression | undefined> {
+    const { clock, timers } = this.#pipeline;
+    const untilMs = clock.nowMs() + periodMs;
+    let [stale, isReached] = [this.#names, this.#peers.length === 0];
+    for (;;) {
+      for (const name of stale) this.#outcomes.delete(name);
+      const [failing, peers] = await Promise.all([
+        this.#listFailing(),
+        this.#connect(isReached ? [] : this.#peers),
+      ]);
+      isReached ||= peers.length > 0;
+      stale = [...failing.keys()];
+      if (failing.size === 0 && isReached) return undefined;
+      if (clock.nowMs() < untilMs && !this.#stopping.aborted) {
+        await pause(RETRY_MS, timers, this.#stopping);
+        continue;
+      }
+      const broken = [...required, ...this.#passedBefore].filter((name) => failing.has(name));
+      // One that has not run only waits for another.
+      const name = broken.find((name) => failing.get(name) !== undefined) ?? broken[0];
+      if (name !== undefined) {
+        return { reason: `${quote(name)} failed: ${failing.get(name) ?? "it could not run"}` };
+      }
+      const reason = "no other member could open a connection to this one";
+      return isReached ? undefined : { reason, isLockout: true };
+    }
+  }
+
+  /** The reasons of the witnesses that are worse than a warning. */
+  async #listFailing(): Promise<Map<string, string | undefined>> {
+    const outcomes = await Promise.all(this.#names.map((name) => this.#look(name)));
+    return new Map(this.#names.flatMap((name, index) => {
+      const outcome = outcomes[index];
+      const isMinor = this.#byName.get(name)!.severity === "warning";
+      return isMinor || outcome && isAtMostWarning(outcome)
+        ? []
+        : [[name, outcome?.reason] as const];
+    }));
+  }
+
+  /** Resolves with `undefined` if the check must not run, because of one that it depends on. */
+  #look(name: string): Promise<Outcome | undefined> {
+    const look = async (check: Check | undefined): Promise<Outcome | undefined> => {
+      if (check === undefined) return undefined;
+      // A command of `gcheck run` is no look.
+      if (check.skip || findType(check)?.changesHost?.(check.fields)) return { status: "pass" };
+      for (const on of check.dependsOn?.filter((on) => !this.#group.members.has(on)) ?? []) {
+        const outcome = await this.#look(on);
+        if (outcome === undefined || !isSettled(outcome)) return undefined;
+        if (outcome.status === "skipped") return outcome;
+      }
+      return await lookOnly(await this.#run.taskOf(name));
+    };
+    const outcome = this.#outcomes.get(name) ?? look(this.#byName.get(name));
+    this.#outcomes.set(name, outcome);
+    return outcome;
+  }
+
+  async #connect(members: readonly string[]): Promise<string[]> {
+    const answers = await Promise.all(
+      members.map((each) => this.#pipeline.peers!.connectsBack(each)),
+    );
+    return members.filter((_, index) => answers[index]);
+  }
+}
