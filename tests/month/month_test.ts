@@ -4,15 +4,12 @@
  */
 import { assert, assertEquals, assertGreater, assertMatch } from "@std/assert";
 import { setTimeout as delay } from "node:timers/promises";
-import { exists } from "../../lib/deno/storage/exists.ts";
 import { print } from "../../scripts/print.ts";
-import { missingForContainer } from "../support/hosts/container.ts";
 import { MAKE_DEBS } from "../support/hosts/packages.ts";
-import { makeKernel, makeLibrary, OLD_CODE, preload } from "../support/hosts/patching.ts";
+import { makeKernel, makeLibrary, OLD_CODE } from "../support/hosts/patching.ts";
 import { connect } from "../support/hosts/service_hosts.ts";
-import { bootSshHosts } from "../support/hosts/ssh_hosts.ts";
 import { eventually } from "../support/process.ts";
-import { PROJECT } from "../support/programs.ts";
+import { bootCompany, MISSING, WAIT } from "./company.ts";
 
 /** All that the pager gets. */
 const PAGES = [
@@ -22,14 +19,6 @@ const PAGES = [
   "resolved logs/nginx web-3",
 ];
 
-const WAIT = { timeoutMs: 240_000, intervalMs: 2_000 };
-/** A host as its provider delivers it: with a repository, a kernel, and a library for nginx. */
-const DELIVERED = `${MAKE_DEBS}
-  ${makeLibrary("web", 1)}; ${makeKernel(0)}; publish
-  echo 'deb [trusted=yes] copy:/repository ./' >/etc/apt/sources.list
-  dpkg -i /repository/libweb.deb /repository/linux-image-*.deb; rm /run/reboot-required
-  apt-mark auto linux-image-1.0.0-mock
-  ${preload("nginx", "web")}`;
 /** Prints how often HAProxy has tried a request again since its last reload. */
 const RETRIES = `python3 -c '
 import csv, socket
@@ -39,27 +28,13 @@ stats.send(b"show stat shop 2 -1\\n")
 row = next(csv.DictReader(stats.makefile()))
 print(int(row["wretr"]) + int(row["wredis"]))'`;
 
-const missing = await missingForContainer() ??
-  (exists(`${PROJECT}dist/servers`) ? undefined : "deno task build");
-
-Deno.test(`a month loses no request, and pages twice${missing ? ` (needs ${missing})` : ""}`, {
-  ignore: missing !== undefined,
+Deno.test(`a month loses no request, and pages twice${MISSING ? ` (needs ${MISSING})` : ""}`, {
+  ignore: MISSING !== undefined,
 }, async (test) => {
-  await using hosts = await bootSshHosts(["laptop", "lb-1", "web-1", "web-2", "web-3", "web-4"]);
-  const [laptop, lb, ...webs] = hosts.all;
-  await Promise.all([lb, ...webs].map((host) => host.sh(DELIVERED)));
-  await laptop.sh(`touch /pager /chat /answers
-    systemd-run --quiet ${Deno.execPath()} run -A --no-config ${PROJECT}tests/month/office.ts`);
-  await lb.sh(`cp -r ${PROJECT}examples/fleet /fleet; cd /fleet
-    sed -Ei 's,https://(pager|chat).example.com/hook,http://laptop:9000/\\1,' values.yaml
-    sed -i 's/within: 15m/within: 40s/' checks/logs.yaml`);
+  await using company = await bootCompany(["web-1", "web-2", "web-3", "web-4"]);
+  const { hosts, laptop, lb, webs, gcheck, addWebServer, lines, messages, balances } = company;
+  await lb.sh("sed -i 's/within: 15m/within: 40s/' /fleet/checks/logs.yaml");
 
-  const gcheck = (words) => lb.sh(`cd /fleet; gcheck ${words}`);
-  const install = (words) => laptop.sh(`${PROJECT}scripts/install-ssh.sh ${words}`);
-  const addWebServer = (name) => install(`${name} join lb-1 -tags role=web -http :3507`);
-  const lines = async (path) =>
-    (await Deno.readTextFile(`/proc/${laptop.pid}/root${path}`)).split("\n").filter(Boolean);
-  const messages = async (path) => (await lines(path)).map((line) => JSON.parse(line));
   const chat = async () => (await messages("/chat")).map(({ text }) => text).join("\n");
   const pages = async () =>
     (await messages("/pager")).flatMap(({ alerts }) => alerts).map((alert) =>
@@ -77,11 +52,6 @@ Deno.test(`a month loses no request, and pages twice${missing ? ` (needs ${missi
     }, { ...WAIT, intervalMs: 5_000 });
   const isPaged = (count) => async () => assertGreater((await pages()).length, count - 1);
   const chatHas = (pattern) => async () => assertMatch(await chat(), pattern);
-  const balances = (names) =>
-    eventually(async () => {
-      const listed = `awk '$1 == "server" {print $2}' /etc/haproxy/haproxy.cfg | xargs`;
-      assertEquals(await lb.sh(listed), names);
-    }, WAIT);
 
   /** Each day ends green, with so many of `PAGES`, and without a lost request. */
   const day = async (name, pageCount, events) => {
@@ -90,7 +60,7 @@ Deno.test(`a month loses no request, and pages twice${missing ? ` (needs ${missi
         await events();
         await eventually(() => gcheck("status"), WAIT);
         assertEquals(await pages(), PAGES.slice(0, pageCount));
-        assertEquals((await lines("/answers")).filter((line) => !line.startsWith("200 <h1>")), []);
+        assertEquals(await company.listLost(), []);
       } catch (error) {
         print(`${await gcheck("status || :; gcheck history || :")}\n${await chat()}`);
         throw error;
@@ -99,14 +69,7 @@ Deno.test(`a month loses no request, and pages twice${missing ? ` (needs ${missi
     assert(passed, "the further days build on this one");
   };
 
-  await day("bare hosts become a shop", 0, async () => {
-    await install("lb-1 init -tags role=lb -http 127.0.0.1:3507");
-    await Promise.all(["web-1", "web-2", "web-3"].map(addWebServer));
-    await gcheck("apply fleet.yaml");
-    await balances("web-1 web-2 web-3");
-    await eventually(() => gcheck("status"), WAIT);
-    await eventually(() => laptop.sh("curl -fsS lb-1 && touch /open"), WAIT);
-  });
+  await day("bare hosts become a shop", 0, () => company.open(["web-1", "web-2", "web-3"]));
 
   await day("a release", 0, async () => {
     const retries = await lb.sh(RETRIES);

@@ -8,4 +8,4 @@ alerts:
   mode: "0600"
   secret: true
   repair: true
-  action: systemctl reload gossipcheck
+daemon: { type: service, name: gossipcheck, repair: true, reload_after: alerts }

@@ -1,0 +1,69 @@
+/**
+ * The company of examples/fleet on bare hosts, with a pager, a chat and a customer. It needs
+ * `deno task build`.
+ * @module
+ */
+import { assertEquals } from "@std/assert";
+import { exists } from "../../lib/deno/storage/exists.ts";
+import { type Container, missingForContainer } from "../support/hosts/container.ts";
+import { MAKE_DEBS } from "../support/hosts/packages.ts";
+import { makeKernel, makeLibrary, preload } from "../support/hosts/patching.ts";
+import { bootSshHosts } from "../support/hosts/ssh_hosts.ts";
+import { eventually } from "../support/process.ts";
+import { PROJECT } from "../support/programs.ts";
+
+/** Options of `eventually` for what the company does. */
+export const WAIT = { timeoutMs: 240_000, intervalMs: 2_000 };
+/** A host as its provider delivers it: with a repository, a kernel, and a library for nginx. */
+const DELIVERED = `${MAKE_DEBS}
+  ${makeLibrary("web", 1)}; ${makeKernel(0)}; publish
+  echo 'deb [trusted=yes] copy:/repository ./' >/etc/apt/sources.list
+  dpkg -i /repository/libweb.deb /repository/linux-image-*.deb; rm /run/reboot-required
+  apt-mark auto linux-image-1.0.0-mock
+  ${preload("nginx", "web")}`;
+
+/** What a test of the company lacks here; `undefined` if nothing. */
+export const MISSING: string | undefined = await missingForContainer() ??
+  (exists(`${PROJECT}dist/servers`) ? undefined : "deno task build");
+
+/** Boots a laptop, `lb-1` with the example in /fleet, and the web servers. None has gossipcheck yet. */
+export async function bootCompany(webNames: readonly string[]) {
+  await using starting = new AsyncDisposableStack();
+  const hosts = starting.use(await bootSshHosts(["laptop", "lb-1", ...webNames]));
+  const [laptop, lb, ...webs]: readonly Container[] = hosts.all;
+  await Promise.all([lb, ...webs].map((host) => host.sh(DELIVERED)));
+  await laptop.sh(`touch /pager /chat /answers
+    systemd-run --quiet ${Deno.execPath()} run -A --no-config ${PROJECT}tests/month/office.ts`);
+  await lb.sh(`cp -r ${PROJECT}examples/fleet /fleet; cd /fleet
+    sed -Ei 's,https://(pager|chat).example.com/hook,http://laptop:9000/\\1,' values.yaml`);
+
+  const gcheck = (words) => lb.sh(`cd /fleet; gcheck ${words}`);
+  const install = (words) => laptop.sh(`${PROJECT}scripts/install-ssh.sh ${words}`);
+  const addWebServer = (name) => install(`${name} join lb-1 -tags role=web -http :3507`);
+  const lines = async (path) =>
+    (await Deno.readTextFile(`/proc/${laptop.pid}/root${path}`)).split("\n").filter(Boolean);
+  const messages = async (path) => (await lines(path)).map((line) => JSON.parse(line));
+  const balances = (names) =>
+    eventually(async () => {
+      const listed = `awk '$1 == "server" {print $2}' /etc/haproxy/haproxy.cfg | xargs`;
+      assertEquals(await lb.sh(listed), names);
+    }, WAIT);
+
+  /** Sets up the load balancer and these web servers, and lets the customer come. */
+  const open = async (names) => {
+    await install("lb-1 init -tags role=lb -http 127.0.0.1:3507");
+    await Promise.all(names.map(addWebServer));
+    await gcheck("apply fleet.yaml");
+    await balances(names.join(" "));
+    await eventually(() => gcheck("status"), WAIT);
+    await eventually(() => laptop.sh("curl -fsS lb-1 && touch /open"), WAIT);
+  };
+  const listLost = async () =>
+    (await lines("/answers")).filter((line) => !line.startsWith("200 <h1>"));
+
+  const started = starting.move();
+  return {
+    ...{ hosts, laptop, lb, webs, gcheck, addWebServer, lines, messages, balances, open, listLost },
+    [Symbol.asyncDispose]: () => started.disposeAsync(),
+  };
+}
