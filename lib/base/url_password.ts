@@ -19,3 +19,8 @@ export function hasCutPassword(text: string, takesPath: boolean): boolean {
   if (!takesPath) return true;
   return authority.includes(":") && (!URL.canParse(text) || authority.endsWith(":") || end === "#");
 }
+
+/** A URL without its user, password and query, which may be secret. */
+export function showUrl({ origin, pathname }: URL): string {
+  return origin + pathname;
+}

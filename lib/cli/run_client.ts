@@ -46,20 +46,24 @@ import { inSecretPath } from "../base/secret_paths.ts";
 import { decodeText } from "../base/text_encoding.ts";
 import type { Inspect } from "../base/undecodable_names.ts";
 import type { SourceFiles } from "./source_files.ts";
+import type { Downloader } from "../content/archives/downloader.ts";
 import type { FileAccess } from "../checks/files/paths.ts";
 
-/** Returns the function that gives the sources of a command. Their modules are loaded on first use. */
-function openSourceFiles(): CommandContext["sourceFiles"] {
-  // The permission to read variables ends before a source is read.
+/** The user's directory for the caches of `gcheck`. The permission to read variables ends before their use. */
+function findCacheDirectory(): string | undefined {
   const { variable } = CONFIG_MACHINE;
-  const caches = [variable("XDG_CACHE_HOME"), variable("HOME")?.concat("/.cache")]
-    .find((path) => path?.startsWith("/"));
+  return [variable("XDG_CACHE_HOME"), variable("HOME")?.concat("/.cache")]
+    .find((path) => path?.startsWith("/"))?.concat("/gossipcheck");
+}
+
+/** Returns the function that gives the sources of a command. Their modules are loaded on first use. */
+function openSourceFiles(caches: string | undefined): CommandContext["sourceFiles"] {
   let sources: Promise<SourceFiles> | undefined;
   const open = async () => {
     const { makeFolderReader } = await import("../deno/storage/folder_reader.ts");
     const { openFolderCache } = await import("../deno/storage/folder_cache.ts");
     const { SourceFiles } = await import("./source_files.ts");
-    const cache = caches ? openFolderCache(`${caches}/gossipcheck/fingerprints`) : undefined;
+    const cache = caches ? openFolderCache(`${caches}/fingerprints`) : undefined;
     return new SourceFiles(makeFolderReader(), inspect, { cache, nowMs: Date.now() });
   };
   const inspect: Inspect = async (script, args) => {
@@ -202,11 +206,25 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
     goss ??= new (await import("./goss_files.ts")).GossFiles(settings, environment);
     return { ...options, goss };
   };
-  const sourceFiles = openSourceFiles();
+  const caches = findCacheDirectory();
+  const sourceFiles = openSourceFiles(caches);
+  let downloader: Downloader | undefined;
   const fileAccess: FileAccess = {
     read: readCheckFile,
     list: listCheckFiles,
     readContent: async (path, wanted) => (await sourceFiles()).readForCheck(path, wanted),
+    async download(source, wanted) {
+      const { openDownloader } = await import("./open_downloader.ts");
+      downloader ??= openDownloader({
+        caches,
+        environment,
+        timers,
+        live: terminal.redraws && !settings.quiet,
+        columns: terminal.columns,
+        write: printWrapped,
+      });
+      return await (await sourceFiles()).readDownload(source, wanted, downloader);
+    },
   };
   let interrupted: AbortSignal | undefined;
   const { processes = false, files = false } = COMMANDS[command]!.permissions ?? {};

@@ -1,16 +1,21 @@
 /**
- * The local files and folders that a command sends as contents.
+ * The local files and folders, and the downloads, that a command sends as contents.
  * @module
  */
 import { isAbsolute, join } from "@std/path";
 import { findExclusionProblem } from "../base/path_patterns.ts";
+import type { UrlSource } from "../checks/url_source.ts";
+import type { Downloader } from "../content/archives/downloader.ts";
 import type { FingerprintOptions } from "../content/fingerprints.ts";
+import { showUrl } from "../base/url_password.ts";
 import { SourceListing, type SourceOptions } from "../content/source_listing.ts";
 import type { FolderReader } from "../runtime/folders.ts";
 import { HostError, UsageError } from "../base/errors.ts";
 import { type Inspect, requireDecodableNames } from "../base/undecodable_names.ts";
 import type { WantedSource } from "../checks/files/paths.ts";
 import { CONTENT_DEFAULT_MAX_BYTES, type ContentName } from "../model/content.ts";
+
+const DELETES_ALL = "has no file, so all would be deleted: name the right folder";
 
 /** Reads each source once, however many clusters or checks name it. */
 export class SourceFiles {
@@ -59,9 +64,7 @@ export class SourceFiles {
       throw new UsageError(`cannot send ${JSON.stringify(path)}: ${cause.message}`, { cause });
     });
     if (!options.deletes || listing.files > 0) return listing;
-    throw new UsageError(
-      `${JSON.stringify(path)} has no file, so all would be deleted: name the right folder`,
-    );
+    throw new UsageError(`${JSON.stringify(path)} ${DELETES_ALL}`);
   }
 
   /** Implements `FileAccess.readContent`. */
@@ -75,6 +78,27 @@ export class SourceFiles {
     }
     const remedy = "divide it, or use gcheck copy -max-size";
     return (await this.read(path, { ...wanted, maxBytes: CONTENT_DEFAULT_MAX_BYTES, remedy })).name;
+  }
+
+  /** Implements `FileAccess.download`. */
+  async readDownload(
+    source: UrlSource,
+    wanted: WantedSource,
+    downloader: Downloader,
+  ): Promise<ContentName> {
+    const key = JSON.stringify([source.sha256, source.extract, wanted]);
+    const reader = await downloader.open(source, wanted.isFolder ? "directory" : "file");
+    const label = showUrl(source.url);
+    const limit = { maxBytes: CONTENT_DEFAULT_MAX_BYTES, remedy: "extract or exclude a part" };
+    try {
+      const listing = this.#listings.get(key) ??
+        new SourceListing(reader, "/", { ...wanted, ...limit, label });
+      this.#listings.set(key, listing);
+      if (!wanted.deletes || listing.files > 0) return listing.name;
+    } catch (cause) {
+      throw cause instanceof UsageError ? new HostError(cause.message, { cause }) : cause;
+    }
+    throw new HostError(`the folder from ${label} ${DELETES_ALL}`);
   }
 
   /** The source that was read as a content; undefined if none was. */

@@ -45,6 +45,8 @@ const KEY_MAX_BYTES = 64 * 1024;
 export interface SourceOptions {
   readonly exclude?: readonly string[];
   readonly maxBytes: number;
+  /** Names the source in an error. Default: its path. */
+  readonly label?: string;
   /** What to do about a larger source, such as `raise -max-size`. */
   readonly remedy: string;
   /** For a folder: the mode of all files in octal digits. After an `X`, executable files stay so. */
@@ -132,7 +134,8 @@ export class SourceListing {
       this.name = { list: root.digest, size };
     } catch (cause) {
       if (!(cause instanceof HostError)) throw cause;
-      throw new UsageError(`cannot send ${JSON.stringify(path)}: ${cause.message}`, { cause });
+      const label = options.label ?? JSON.stringify(path);
+      throw new UsageError(`cannot send ${label}: ${cause.message}`, { cause });
     }
   }
 

@@ -2,7 +2,7 @@
  * Loads check files: several ones, those of a directory, and those that they include, as one.
  * @module
  */
-import { CheckFileError, type Problem, UsageError } from "../../base/errors.ts";
+import { CheckFileError, HostError, type Problem, UsageError } from "../../base/errors.ts";
 import {
   BATCH_BODY_MAX_BYTES,
   CHECK_FILE_MAX_BYTES,
@@ -16,7 +16,7 @@ import { encodeBody, readBody } from "../../model/body.ts";
 import { CHECK, type Check } from "../../model/check.ts";
 import type { FormatName } from "../../model/format_names.ts";
 import type { FieldValues } from "../check_type.ts";
-import { type CheckSource, DIFFERS_BY_INCLUDE, readCheckSources } from "../parse.ts";
+import { type CheckSource, DIFFERS_BY_INCLUDE, formatProblem, readCheckSources } from "../parse.ts";
 import { escapedTexts } from "../variables/fill.ts";
 import { loadVariables, type VariableSources } from "../variables/load.ts";
 import { NO_VARIABLES, type Scope, type Variables } from "../variables/names.ts";
@@ -25,7 +25,7 @@ import { fieldValueOf } from "./field_value.ts";
 import { type FileUse, IncludeReader } from "./include_reader.ts";
 import { type FileAccess, filesAt } from "./paths.ts";
 import { passwordWarnings } from "../../model/passwords.ts";
-import { hasSource, withSources } from "./sources.ts";
+import { hasSource, withoutSource, withSources } from "./sources.ts";
 import { findUnfilledName, namesTemplate, unfilledWarning, withTemplates } from "./templates.ts";
 import { asWritten, type SourceNode, type Written } from "./source.ts";
 import type { Translator } from "./translator.ts";
@@ -44,6 +44,8 @@ export interface LoadOptions extends VariableSources {
   readonly forBatch?: boolean;
   /** A larger `source` is spread as a content. Default: the size of the largest check file. */
   readonly inlineBytes?: number;
+  /** Set if the checks will not run: a source at a URL then stays as it is written. */
+  readonly isOffline?: boolean;
 }
 
 /**
@@ -63,7 +65,7 @@ export async function loadWritten(
   options: LoadOptions,
   access: FileAccess,
 ): Promise<WrittenCheck[]> {
-  const loader = await loaded(options, access);
+  const loader = await loaded({ ...options, isOffline: true }, access);
   await loader.checks();
   return loader.written();
 }
@@ -103,7 +105,7 @@ class Loader {
     { access, variables }: { readonly access: FileAccess; readonly variables: Written<Variables> },
   ) {
     this.#options = options;
-    this.#access = access;
+    this.#access = options.isOffline ? { ...access, download: undefined } : access;
     this.#files = new IncludeReader({
       ...options,
       access,
@@ -174,6 +176,11 @@ class Loader {
       if (name) warn({ ...place, message: unfilledWarning(name, "template") });
       return whole;
     } catch (error) {
+      if (error instanceof HostError) {
+        // It is no error of the file, which `validate` could show.
+        const text = formatProblem({ check: check.name, message: error.message });
+        throw new UsageError(`${place.file}: ${text}`, { cause: error });
+      }
       if (!(error instanceof UsageError || error instanceof CheckFileError)) throw error;
       const isInTemplate = error instanceof CheckFileError && place.field === "template";
       const problems = isInTemplate ? error.problems : [{ ...place, message: error.message }];
@@ -223,8 +230,10 @@ class Loader {
     this.#mustUseVariables();
     if (this.#problems.length === 0) {
       const { forBatch, warn } = this.#options;
-      for (const warning of forBatch ? passwordWarnings(checks) : []) warn?.(warning);
-      for (const warning of forBatch ? privateKeyWarnings(checks) : []) warn?.(warning);
+      const sent = forBatch ? checks.map(withoutSource) : [];
+      for (const warning of [...passwordWarnings(sent), ...privateKeyWarnings(sent)]) {
+        warn?.(warning);
+      }
       const message = forBatch ? batchProblem(checks) : undefined;
       if (message === undefined) return checks;
       this.refuse({ message });

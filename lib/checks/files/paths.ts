@@ -5,6 +5,7 @@
 import { dirname, globToRegExp, join } from "@std/path";
 import { formatOfPath } from "./formats.ts";
 import type { ContentName } from "../../model/content.ts";
+import type { UrlSource } from "../url_source.ts";
 
 /** Reads the files of the user. */
 export interface FileAccess {
@@ -17,6 +18,11 @@ export interface FileAccess {
    * with `UsageError`.
    */
   readContent?(path: string, wanted: WantedSource): Promise<ContentName | undefined>;
+  /**
+   * Reads a source at a URL as a content. Rejects with `HostError`. If it is absent, such a source stays in
+   * its check.
+   */
+  download?(source: UrlSource, wanted: WantedSource): Promise<ContentName>;
 }
 
 /** What a check expects of its source. */

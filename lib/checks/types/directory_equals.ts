@@ -23,13 +23,14 @@ import {
   withDefault,
 } from "../check_type.ts";
 import { type FolderFindings, requireContents } from "../content_access.ts";
-import { ACCOUNT, DIRECTORY_MODE, LOCAL_PATH, SOURCE_FILE_MODE } from "../file_kinds.ts";
+import { ACCOUNT, DIRECTORY_MODE, SOURCE_FILE_MODE } from "../file_kinds.ts";
 import { countSteps, DONE, listPaths } from "../folder_text.ts";
 import { BOOLEAN, type Kind, listOf, PATH, TEXT } from "../kinds.ts";
 import { defineRepairedType } from "../repairs/define.ts";
 import { type RepairPlan, RepairRefusal } from "../repairs/repair.ts";
 import { keptAt } from "../repairs/wanted.ts";
 import { isSystemFolder, refuseDeletion } from "../system_folders.ts";
+import { SOURCE } from "../url_source.ts";
 
 /** A reason names this many paths. */
 const NAMED_MAX = 5;
@@ -54,8 +55,9 @@ const CONTENT: Kind<ContentName> = {
 const FIELDS = {
   path: required(PATH, "Absolute path on the node; a symbolic link there fails."),
   source: optional(
-    LOCAL_PATH,
-    "A local folder of up to 1 GiB, by its path from the check file.",
+    SOURCE,
+    "A local folder of up to 1 GiB, by its path from the check file, or an archive as a " +
+      "[download](downloads.md) with `url`, `sha256` and perhaps `extract`.",
   ),
   content: optional(CONTENT, "The checksum and the size that `gcheck` sends in place of `source`."),
   exclude: optional(

@@ -20,6 +20,7 @@ import { INPUT, sha256Of } from "../probes/command_input.ts";
 import { defineRepairedType } from "../repairs/define.ts";
 import { keptAt } from "../repairs/wanted.ts";
 import { describeAttributes, lookAtFile, planFile } from "../repairs/whole_file.ts";
+import { SOURCE } from "../url_source.ts";
 import { VALIDATE_COMMAND, withRefusal } from "../validation.ts";
 
 /** The definition of `file_equals`. */
@@ -30,8 +31,9 @@ export const FILE_EQUALS: CheckType = defineRepairedType({
   fields: {
     path: required(PATH, "Absolute path on the node; a symbolic link there fails."),
     source: optional(
-      LOCAL_PATH,
-      "A local file, by its path from the check file. `gcheck` sends it unchanged as `content`; " +
+      SOURCE,
+      "A local file, by its path from the check file, or a [download](downloads.md) with `url`, " +
+        "`sha256` and perhaps `extract`. `gcheck` sends it unchanged as `content`; " +
         "members spread a large one, of up to 1 GiB.",
     ),
     template: optional(

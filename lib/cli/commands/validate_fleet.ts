@@ -49,7 +49,10 @@ export async function validateFleet(
     });
     await withSource(place, async () => {
       mustCompile(own.settings.target);
-      const { file, found, problems: errors } = await readCheckFiles(own, own.loadChecks);
+      const { file, found, problems: errors } = await readCheckFiles(
+        own,
+        (options) => own.loadChecks({ ...options, isOffline: true }),
+      );
       problems.push(...errors.map((each) => ({ file, ...each })));
       const loaded = deriveContext(own, { loadChecks: () => Promise.resolve(found ?? []) });
       drafts.push((await draftOf(loaded, name))!);

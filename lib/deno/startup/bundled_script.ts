@@ -33,9 +33,11 @@ export const LAZY_SOURCES: readonly string[] = [
   "std/re2",
   "std/rsa",
   "std/string_width",
+  "std/tar",
   "std/toml",
   "std/xpath",
   "std/yaml",
+  "std/zip",
 ];
 
 /** The names of their scripts, without `.js`. */

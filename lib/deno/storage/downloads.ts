@@ -117,6 +117,6 @@ function removeQuietly(path: string): void {
 }
 
 /** The text of an error of the system, without its number and the call. */
-function reasonOf(error: unknown): string {
+export function reasonOf(error: unknown): string {
   return errorText(error).replace(/ \(os error \d+\).*/s, "");
 }

@@ -30,8 +30,11 @@ function isOwn(directory: string): boolean {
   return uid === Deno.uid() && (mode! & 0o022) === 0;
 }
 
-/** Under sudo, the home directory may be that of another user, who must not get folders of root. */
-function createOwn(directory: string): boolean {
+/**
+ * Creates a directory if need be, and returns whether only this user can write to it. Under sudo, the home
+ * directory may be that of another user, who must not get folders of root. Raises the errors of Deno.
+ */
+export function createOwn(directory: string): boolean {
   const isThere = attempt(() => isOwn(directory));
   if (isThere !== undefined) return isThere;
   if (!createOwn(directory.replace(/\/[^/]*$/, "") || "/")) return false;
@@ -47,11 +50,12 @@ function evict(directory: string): void {
   for (const path of paths.slice(FOLDERS_MAX)) Deno.removeSync(path);
 }
 
-function attempt<T>(work: () => T): T | undefined {
+/** The result of work on a cache; undefined if it fails. */
+export function attempt<T>(work: () => T): T | undefined {
   try {
     return work();
   } catch {
-    // Without the cache, the files are read.
+    // A cache only saves time.
     return undefined;
   }
 }

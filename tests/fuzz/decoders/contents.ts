@@ -1,8 +1,10 @@
-/** Decoders of the root, the index and the list of a content. @module */
-import { WireError } from "../../../lib/base/errors.ts";
+/** Decoders of the root, the index and the list of a content, and of archives. @module */
+import { HostError, WireError } from "../../../lib/base/errors.ts";
+import { unpackArchive } from "../../../lib/content/archives/unpack.ts";
 import { SourceListing } from "../../../lib/content/source_listing.ts";
 import { decodeIndex, decodeList, decodeRoot, encodeIndex } from "../../../lib/model/content.ts";
 import { MemoryFolders } from "../../support/fakes/memory_folders.ts";
+import { makeTar, memoryScratch } from "../../support/fakes/memory_scratch.ts";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";
 import { type Subject, subject } from "../subject.ts";
 
@@ -12,6 +14,12 @@ disk.put("/site/a/page", "text");
 disk.put("/site/link", { type: "symlink", mode: 0o777, linkTarget: "a" });
 const listing = new SourceListing(disk, "/site", { maxBytes: Infinity, remedy: "" });
 const root = listing.read(listing.name.list, new Uint8Array());
+
+/** One deflated file. */
+const ZIP = Uint8Array.fromBase64(
+  "UEsDBBQAAAAIAI1bnV10lHU8CAAAACQAAAADAAAAYS9iK0mtKCkhgAFQSwECFAMUAAAACACNW51ddJR1" +
+    "PAgAAAAkAAAAAwAAAAAAAAAAAAAAgAEAAAAAYS9iUEsFBgAAAAABAAEAMQAAACkAAAAAAA==",
+);
 
 export const CONTENT_DECODERS: readonly Subject[] = [
   subject({ ...common, name: "roots of contents", samples: [root], decode: decodeRoot }),
@@ -28,5 +36,15 @@ export const CONTENT_DECODERS: readonly Subject[] = [
     name: "lists of contents",
     samples: [listing.list],
     decode: (bytes) => [...decodeList(bytes)],
+  }),
+  subject({
+    name: "archives",
+    form: "bytes",
+    errors: [HostError],
+    samples: [makeTar(["a/", "a/file", "a/link -> file", "a/same => a/file"]), ZIP],
+    async decode(bytes) {
+      const tree = await unpackArchive(memoryScratch(bytes), memoryScratch(), 2 ** 20);
+      return tree.select(".", "directory").names("/");
+    },
   }),
 ];

@@ -29,6 +29,8 @@ export interface HttpHead {
   readonly headers: ReadonlyMap<string, readonly string[]>;
 }
 
+type WritePart = (part: Uint8Array) => void;
+
 /** Methods whose requests mostly have no body. */
 const WITHOUT_CONTENT = new Set(["GET", "HEAD"]);
 const SWITCHING_PROTOCOLS = 101;
@@ -64,9 +66,8 @@ export function headerList({ headers }: HttpHead, name: string): string[] {
 export class AnswerReader {
   readonly #reader: ServiceReader;
   readonly #request: HttpRequest;
-  /** One byte more than a body may have; `#bodyBytes` of it are used. */
-  #body = new Uint8Array();
-  #bodyBytes = 0;
+  /** How many more bytes the body may have; negative once it is too long. */
+  #room = 0;
   /** Bytes of the lines since the start, or since the last chunk. */
   #lineBytes = 0;
 
@@ -88,16 +89,32 @@ export class AnswerReader {
 
   /** Reads the body, still compressed if it is; `undefined` if it is over `maxBytes`. */
   async body(head: HttpHead, maxBytes = HTTP_BODY_MAX_BYTES): Promise<Uint8Array | undefined> {
-    if (this.#request.method === "HEAD" || WITHOUT_BODY.has(head.status)) return new Uint8Array();
-    this.#body = new Uint8Array(maxBytes + 1);
+    if (!this.#hasBody(head)) return new Uint8Array();
+    const body = new Uint8Array(maxBytes);
+    let filled = 0;
+    const isWhole = await this.passBody(head, maxBytes, (part) => {
+      body.set(part, filled);
+      filled += part.length;
+    });
+    return isWhole ? body.slice(0, filled) : undefined;
+  }
+
+  /** Gives the body to `write`, part by part. Stops and returns false if it is over `maxBytes`. */
+  async passBody(head: HttpHead, maxBytes: number, write: WritePart): Promise<boolean> {
+    if (!this.#hasBody(head)) return true;
+    this.#room = maxBytes;
     const codings = headerList(head, "transfer-encoding").filter((name) => name !== "identity");
-    if (codings.at(-1) === "chunked") await this.#chunks();
-    else await this.#bytes(codings.length > 0 ? Infinity : this.#length(head));
-    return this.#isFull ? undefined : this.#body.slice(0, this.#bodyBytes);
+    if (codings.at(-1) === "chunked") await this.#chunks(write);
+    else await this.#bytes(codings.length > 0 ? Infinity : this.#length(head), write);
+    return !this.#isFull;
+  }
+
+  #hasBody({ status }: HttpHead): boolean {
+    return this.#request.method !== "HEAD" && !WITHOUT_BODY.has(status);
   }
 
   get #isFull(): boolean {
-    return this.#bodyBytes === this.#body.length;
+    return this.#room < 0;
   }
 
   async #headers(): Promise<HttpHead["headers"]> {
@@ -127,14 +144,14 @@ export class AnswerReader {
     throw this.#broken(`sent the malformed content length ${quote(lengths)}`);
   }
 
-  async #chunks(): Promise<void> {
+  async #chunks(write: WritePart): Promise<void> {
     while (true) {
       const line = await this.#line();
       const size = /^([0-9a-f]{1,16})[ \t]*(?:;.*)?$/i.exec(line)?.[1];
       if (size === undefined) throw this.#broken(`sent the malformed chunk size ${quote(line)}`);
       const count = parseInt(size, 16);
       if (count === 0) break;
-      await this.#bytes(count);
+      await this.#bytes(count, write);
       if (this.#isFull) return;
       this.#lineBytes = 0;
       if (await this.#line() !== "") throw this.#broken("sent a chunk longer than its size");
@@ -144,15 +161,15 @@ export class AnswerReader {
   }
 
   /** Adds `count` bytes to the body, or all up to the end of the stream, until it is full. */
-  async #bytes(count: number): Promise<void> {
+  async #bytes(count: number, write: WritePart): Promise<void> {
     for (let rest = count; rest > 0 && !this.#isFull;) {
-      const part = await this.#reader.some(Math.min(rest, this.#body.length - this.#bodyBytes));
+      const part = await this.#reader.some(Math.min(rest, this.#room + 1));
       if (part.length === 0) {
         if (count === Infinity) return;
         throw this.#broken("closed the connection before the end of its answer");
       }
-      this.#body.set(part, this.#bodyBytes);
-      this.#bodyBytes += part.length;
+      this.#room -= part.length;
+      if (!this.#isFull) write(part);
       rest -= part.length;
     }
   }

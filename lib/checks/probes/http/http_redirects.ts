@@ -22,6 +22,8 @@ export interface Sending {
   readonly follow: boolean;
   /** Whether the body of the last answer is read. */
   readonly needsBody: boolean;
+  /** In place of `needsBody`: reads the body of the last answer itself. */
+  readonly takeBody?: (reader: AnswerReader, head: HttpHead) => Promise<void>;
   readonly clock: Clock;
   /** Sends a request on a connection of its own. */
   send(request: HttpRequest): Promise<ServiceStream>;
@@ -47,6 +49,7 @@ export async function answerTo(first: HttpRequest, sending: Sending): Promise<Ht
       const head = await reader.head();
       const next = sending.follow ? redirectOf(first, request, head) : undefined;
       if (next === undefined) {
+        await sending.takeBody?.(reader, head);
         const body = sending.needsBody ? await bodyOf(reader, head, url) : undefined;
         return { ...head, url, body };
       }

@@ -147,7 +147,8 @@ export class HttpSender {
   }
 }
 
-function addressOf({ protocol, hostname, port }: URL): HostPort {
+/** The host and the port of a URL. */
+export function addressOf({ protocol, hostname, port }: URL): HostPort {
   return {
     hostname: hostname.replace(/^\[(.*)\]$/, "$1"),
     port: port === "" ? DEFAULT_PORTS[protocol]! : Number(port),

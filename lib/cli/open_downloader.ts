@@ -1,0 +1,38 @@
+/**
+ * Gives the downloader of `gcheck` the real network, cache and terminal.
+ * @module
+ */
+import { withSource } from "../base/flag_errors.ts";
+import { Downloader } from "../content/archives/downloader.ts";
+import { getUrl } from "../content/archives/get_url.ts";
+import { DenoServices } from "../deno/net/services.ts";
+import { readCertificates } from "../deno/net/tls_identity.ts";
+import { openDownloadCache } from "../deno/storage/download_cache.ts";
+import { RedrawnLines, type RedrawnLinesOptions } from "./redrawn_lines.ts";
+import { warn } from "./slips.ts";
+
+/** `caches` is the user's directory for the caches of `gcheck`. */
+export function openDownloader(
+  { caches, environment, ...terminal }: Omit<RedrawnLinesOptions, "lines"> & {
+    readonly caches: string | undefined;
+    readonly environment: Readonly<Record<string, string>>;
+  },
+): Downloader {
+  const services = new DenoServices();
+  const readTrusted = async () => {
+    const path = environment.SSL_CERT_FILE;
+    if (!path) return await services.trustedCertificates();
+    return withSource("the variable SSL_CERT_FILE", () => readCertificates(path));
+  };
+  const network = { services, timers: terminal.timers, environment, readTrusted };
+  return new Downloader({
+    cache: openDownloadCache(caches && `${caches}/downloads`),
+    get: (url, sink) => getUrl(url, sink, network),
+    warn: (message) => warn({ printError: terminal.write }, message),
+    showProgress(line) {
+      const lines = new RedrawnLines({ ...terminal, lines: () => [line()] });
+      lines.start();
+      return () => lines.stop();
+    },
+  });
+}

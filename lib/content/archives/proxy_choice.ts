@@ -1,0 +1,36 @@
+/**
+ * Chooses the proxy of a download by the usual variables, as curl does.
+ * @module
+ */
+import { isIp } from "../../base/address.ts";
+import { HostError, UsageError } from "../../base/errors.ts";
+import { PROXY_URL } from "../../checks/probes/http/http_fields.ts";
+import { ipaddr } from "../../std/ipaddr.ts";
+
+/** The proxy for a URL, if there is one. Raises `HostError` if its variable is not valid. */
+export function chooseProxy(
+  url: URL,
+  environment: Readonly<Record<string, string>>,
+): URL | undefined {
+  const find = (name: string) => [name, name.toUpperCase()].find((each) => environment[each]);
+  const variable = find(`${url.protocol.slice(0, -1)}_proxy`);
+  const exceptions = environment[find("no_proxy") ?? ""]?.toLowerCase().split(/[\s,]+/) ?? [];
+  const host = url.hostname.replace(/^\[(.*)\]$/, "$1");
+  if (variable === undefined || exceptions.some((each) => covers(each, host))) return undefined;
+  const value = environment[variable]!;
+  try {
+    return PROXY_URL.read(value.includes("://") ? value : `http://${value}`);
+  } catch (cause) {
+    if (!(cause instanceof UsageError)) throw cause;
+    throw new HostError(`the variable ${variable} ${cause.message}`, { cause });
+  }
+}
+
+/** An exception is `*`, a domain with all names below it, an address, or a network. */
+function covers(exception: string, host: string): boolean {
+  if (exception === "*" || exception === host) return true;
+  if (!isIp(host)) return `.${host}`.endsWith(exception.replace(/^\*?\.?/, "."));
+  if (!ipaddr.isValidCIDR(exception)) return false;
+  const [address, [network, bits]] = [ipaddr.parse(host), ipaddr.parseCIDR(exception)];
+  return address.kind() === network.kind() && address.match(network, bits);
+}

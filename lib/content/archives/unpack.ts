@@ -1,0 +1,167 @@
+/**
+ * Unpacks a tar, tar.gz or zip archive. Its first bytes tell its format, and its name does not count.
+ * @module
+ */
+import { pipeline, Readable } from "node:stream";
+import { createGunzip } from "node:zlib";
+import { bytesText } from "../../base/byte_size.ts";
+import { errorText, HostError } from "../../base/errors.ts";
+import { PATH_MAX_BYTES } from "../../base/limits.ts";
+import type { ScratchFile, SizedFile } from "../../runtime/url_files.ts";
+import { readTarEntries } from "../../std/tar.ts";
+import { type ZipFileEntry, ZipInput, ZipReader } from "../../std/zip.ts";
+import { type ArchiveEntry, ArchiveTree } from "./archive_tree.ts";
+
+/** The most that the files of one archive may have together. */
+export const UNPACKED_MAX_BYTES: number = 4 * 2 ** 30;
+const CHUNK_BYTES = 256 * 1024;
+
+/** Formats that are not unpacked, by their first bytes in hexadecimal digits. */
+const OTHER_FORMATS: readonly (readonly [string, string])[] = [
+  ["fd377a585a00", "compressed with xz"],
+  ["425a68", "compressed with bzip2"],
+  ["28b52ffd", "compressed with zstd"],
+  ["04224d18", "compressed with lz4"],
+  ["4c5a4950", "compressed with lzip"],
+  ["377abcaf271c", "a 7z archive"],
+  ["526172211a07", "a rar archive"],
+  ["213c617263683e", "a deb package or an ar archive"],
+  ["edabeedb", "an rpm package"],
+];
+const EXPECTED = "expected tar, tar.gz or zip";
+/** The methods of zip that the runtime can read: stored and deflate. */
+const ZIP_METHODS = [0, 8];
+/** The systems whose zip programs write Unix modes: Unix and macOS (APPNOTE.TXT, section 4.4.2). */
+const ZIP_UNIX_SYSTEMS = [3, 19];
+
+/** Unpacks all files into `scratch`. Rejects with `HostError`, whose message calls the archive "it". */
+export async function unpackArchive(
+  archive: SizedFile,
+  scratch: ScratchFile,
+  maxBytes: number = UNPACKED_MAX_BYTES,
+): Promise<ArchiveTree> {
+  const start = archive.readAt(0, new Uint8Array(8)).toHex();
+  const other = OTHER_FORMATS.find(([magic]) => start.startsWith(magic))?.[1];
+  if (other !== undefined) {
+    throw new HostError(
+      `it is ${other}; ${EXPECTED}: name such a download, or unpack it into a local source`,
+    );
+  }
+  const unpacker = new Unpacker(scratch, maxBytes);
+  const isZip = /^504b0(?:304|506)/.test(start);
+  const isGzip = start.startsWith("1f8b");
+  try {
+    if (isZip) await unpacker.readZip(archive);
+    else await unpacker.readTar(isGzip ? gunzip(archive) : readChunks(archive));
+    return unpacker.tree;
+  } catch (cause) {
+    if (cause instanceof HostError) throw cause;
+    const what = isZip || unpacker.hasEntries
+      ? `a damaged archive (${errorText(cause).toLowerCase()})`
+      : isGzip
+      ? `compressed with gzip, but holds no whole tar archive; ${EXPECTED}`
+      : `no archive; ${EXPECTED}. For a plain file, use file_equals without extract`;
+    throw new HostError(`it is ${what}`, { cause });
+  }
+}
+
+/** The bytes of a file, each chunk in a buffer of its own. */
+export function* readChunks(file: SizedFile): Generator<Uint8Array> {
+  for (let at = 0; at < file.sizeBytes; at += CHUNK_BYTES) {
+    yield file.readAt(at, new Uint8Array(Math.min(CHUNK_BYTES, file.sizeBytes - at)));
+  }
+}
+
+/** Unlike the library's `DecompressionStream`, zlib reads several members, and the padding of bsdtar. */
+function gunzip(file: SizedFile): AsyncIterable<Uint8Array> {
+  const input = Readable.from(readChunks(file), { objectMode: false });
+  // An error reaches the reader of the result.
+  return pipeline(input, createGunzip({ chunkSize: CHUNK_BYTES }), () => {});
+}
+
+class Unpacker {
+  readonly tree: ArchiveTree;
+  readonly #scratch: ScratchFile;
+  readonly #maxBytes: number;
+  hasEntries = false;
+
+  constructor(scratch: ScratchFile, maxBytes: number) {
+    this.tree = new ArchiveTree(scratch);
+    this.#scratch = scratch;
+    this.#maxBytes = maxBytes;
+  }
+
+  async readTar(input: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void> {
+    for await (const entry of readTarEntries(input, { strict: true })) {
+      const { path, type, mode, size, linkpath: target = "" } = entry;
+      this.hasEntries = true;
+      this.#requireRoom(size);
+      if (type === "File" || type === "OldFile" || type === "ContiguousFile") {
+        const offset = this.#scratch.sizeBytes;
+        for await (const chunk of entry.body) this.#scratch.append(chunk);
+        this.tree.add(path, { type: "file", mode, offset, size });
+      } else if (type === "Directory" || type === "GNUDumpDir") {
+        this.tree.add(path, { type: "directory", mode });
+      } else if (type === "SymbolicLink" || type === "Link") {
+        this.tree.add(path, { type: type === "Link" ? "hard link" : "symlink", target });
+      } else {
+        const what = type === "SparseFile" ? "a sparse file" : "a device or a pipe";
+        this.tree.add(path, { type: "unsupported", what });
+      }
+    }
+  }
+
+  async readZip(archive: SizedFile): Promise<void> {
+    // The tree judges the names, for both formats alike.
+    const options = { useWebWorkers: false, filenameValidation: "tolerant" } as const;
+    for await (
+      const entry of new ZipReader(new FileInput(archive), options).getEntriesGenerator()
+    ) {
+      const isFromUnix = ZIP_UNIX_SYSTEMS.includes(entry.versionMadeBy >> 8);
+      const mode = isFromUnix && (entry.externalFileAttributes >>> 16 & 0o777) || undefined;
+      // PowerShell 5 writes the separator of Windows.
+      const name = isFromUnix ? entry.filename : entry.filename.replaceAll("\\", "/");
+      const isFolder = entry.directory || name.endsWith("/");
+      this.tree.add(name, isFolder ? { type: "directory", mode } : await this.#unzip(entry, mode));
+    }
+  }
+
+  async #unzip(entry: ZipFileEntry, mode: number | undefined): Promise<ArchiveEntry> {
+    if (entry.encrypted) return { type: "unsupported", what: "an encrypted file" };
+    if (!ZIP_METHODS.includes(entry.compressionMethod)) {
+      return { type: "unsupported", what: "a file with a compression other than deflate" };
+    }
+    this.#requireRoom(entry.uncompressedSize);
+    const offset = this.#scratch.sizeBytes;
+    const write = (chunk: Uint8Array) => {
+      // The stated size may be false.
+      this.#requireRoom(chunk.length);
+      this.#scratch.append(chunk);
+    };
+    await entry.getData(new WritableStream({ write }));
+    const size = this.#scratch.sizeBytes - offset;
+    if (!entry.symlink) return { type: "file", mode, offset, size };
+    const target = this.#scratch.readAt(offset, new Uint8Array(Math.min(size, PATH_MAX_BYTES + 1)));
+    return { type: "symlink", target: new TextDecoder().decode(target) };
+  }
+
+  #requireRoom(bytes: number): void {
+    if (this.#scratch.sizeBytes + bytes <= this.#maxBytes) return;
+    throw new HostError(`its files are over ${bytesText(this.#maxBytes)} long when unpacked`);
+  }
+}
+
+class FileInput extends ZipInput<SizedFile> {
+  readonly #file: SizedFile;
+
+  constructor(file: SizedFile) {
+    super(file);
+    this.#file = file;
+    this.size = file.sizeBytes;
+  }
+
+  override readUint8Array(offset: number, length: number): Promise<Uint8Array> {
+    const available = Math.max(0, Math.min(length, this.size - offset));
+    return Promise.resolve(this.#file.readAt(offset, new Uint8Array(available)));
+  }
+}

@@ -1,0 +1,104 @@
+import { gzipSync } from "node:zlib";
+import { assertEquals, assertRejects } from "@std/assert";
+import { concat } from "@std/bytes";
+import { makeTar, memoryScratch } from "../../../tests/support/fakes/memory_scratch.ts";
+import { decodeList } from "../../model/content.ts";
+import { SourceListing } from "../source_listing.ts";
+import { unpackArchive } from "./unpack.ts";
+
+const unpack = (bytes: Uint8Array, maxBytes?: number) =>
+  unpackArchive(memoryScratch(bytes), memoryScratch(), maxBytes);
+
+/** A line for each entry that a member would get. */
+async function listFolder(archive: Uint8Array, pattern: string, exclude: string[] = []) {
+  const reader = (await unpack(archive)).select(pattern, "directory");
+  const { list } = new SourceListing(reader, "/", { maxBytes: Infinity, remedy: "", exclude });
+  return Array.from(
+    decodeList(list),
+    (entry) => `/${entry.path} ${entry.type === "symlink" ? entry.target : entry.mode.toString(8)}`,
+  );
+}
+
+async function readFile(archive: Uint8Array, pattern: string): Promise<string> {
+  using file = (await unpack(archive)).select(pattern, "file").open("/");
+  return new TextDecoder().decode(file.readAt(0, new Uint8Array(100)));
+}
+
+const TOOL = makeTar(["./t-1/lib/tool", "t-1/bin/tool -> ../lib/tool", "t-1/same => t-1/lib/tool"]);
+
+Deno.test("extract names one file, also through a link", async () => {
+  for (const pattern of ["*/lib/tool", "./t-1/bin/tool", "*/same", "**/tool", "/t-[0-9]/s?me"]) {
+    assertEquals(await readFile(TOOL, pattern), "./t-1/lib/tool", pattern);
+  }
+});
+
+Deno.test("a pattern that names no single entry of the wanted type says what there is", async () => {
+  const archive = makeTar(["a/tool", "b/tool", "b/gone -> nothing", "b/pipe|"]);
+  for (
+    const [pattern, message] of [
+      ["tool", 'matches nothing; the archive has "a/tool", "b/tool"'],
+      ["*/tool", 'matches several files: "a/tool", "b/tool"'],
+      ["a", "is a folder: name a file in it"],
+      ["b/gone", "a link to nothing in the archive"],
+      ["b/pipe", "a device or a pipe"],
+    ] as const
+  ) await assertRejects(() => readFile(archive, pattern), Error, message);
+  await assertRejects(() => listFolder(archive, "*"), Error, 'several folders: "a", "b"');
+});
+
+Deno.test("a folder has the folders that the archive leaves out, and no dangerous mode", async () => {
+  const archive = makeTar(["top/a/b", "top/c/", "top/link -> a/b", "top/later -> c/x"], 0o7777);
+  assertEquals(await listFolder(archive, "*"), [
+    ...["/ 755", "/a 755", "/a/b 755", "/c 755", "/later c/x", "/link a/b"],
+  ]);
+});
+
+Deno.test("no name and no link leads out", async () => {
+  const link = "does not stay in the folder";
+  for (
+    const [entries, message] of [
+      [["top/../../x"], "leads out of it"],
+      [["/etc/x"], "leads out of it"],
+      [["top/x => /etc/shadow"], "leads out of it"],
+      [["top/x => etc/shadow"], "which it lacks"],
+      [["top/a -> /etc", "top/a/x"], "which is no folder"],
+      [["top/a/x", "top/a -> /etc"], "both as a folder and as something else"],
+      [["top/a -> /etc"], link],
+      [["other", "top/a -> ../other"], link],
+      [["top/a -> ../top/b", "top/b"], link],
+      [["top/here -> .", "top/a -> here/.."], link],
+      [["top/a -> missing/../b"], link],
+      [["top/a -> b", "top/b -> a"], link],
+      [["top/in/a -> ../b", "top/a => top/in/a"], link],
+    ] as const
+  ) await assertRejects(() => listFolder(makeTar(entries), "top"), Error, message, `${entries}`);
+  assertEquals(await listFolder(makeTar(["top/a -> /etc", "top/p|"]), "top", ["a", "p"]), [
+    "/ 755",
+  ]);
+});
+
+Deno.test("the unpacked size is bounded", async () => {
+  const archive = gzipSync(makeTar(["12345", "67890"]));
+  await unpack(archive, 10);
+  await assertRejects(() => unpack(archive, 9), Error, "its files are over 9B long when unpacked");
+});
+
+Deno.test("gzip may have several members, and padding", async () => {
+  const parts = [gzipSync(TOOL.subarray(0, 700)), gzipSync(TOOL.subarray(700)), new Uint8Array(99)];
+  assertEquals(await readFile(concat(parts), "*/same"), "./t-1/lib/tool");
+});
+
+Deno.test("another format is named, and a damaged archive gives nothing", async () => {
+  const text = new TextEncoder().encode("text\n".repeat(200));
+  for (
+    const [bytes, message] of [
+      [Uint8Array.fromHex("fd377a585a000004"), "compressed with xz; expected tar, tar.gz or zip"],
+      [Uint8Array.fromHex("425a6839"), "compressed with bzip2"],
+      [Uint8Array.fromHex("28b52ffd"), "compressed with zstd"],
+      [gzipSync(text), "holds no whole tar archive"],
+      [text, "it is no archive"],
+      [TOOL.subarray(0, 520), "it is a damaged archive"],
+      [Uint8Array.fromHex("504b0304"), "it is a damaged archive"],
+    ] as const
+  ) await assertRejects(() => unpack(bytes), Error, message);
+});
