@@ -7,6 +7,8 @@ import { COMPARE_VALUE, GIVE, PULL } from "../../lib/secrets/methods.ts";
 import { formatAllowedSigner } from "../../lib/trust/allowed_signers.ts";
 import { generateSigningKey, parseSigningKey } from "../../lib/trust/signing.ts";
 import { DaemonWorld, WorldDaemon } from "./simulator/daemons.ts";
+import { encodeMessage } from "../../lib/base/msgpack_codec.ts";
+import { FORGET_RECORD, FORGOTTEN } from "../../lib/members/forgotten.ts";
 
 const KEYED = { encryptionKey: new Uint8Array(32).fill(1).toBase64() };
 const [FIRST, SECOND] = ["first-marked-value", "second-marked-value"];
@@ -117,6 +119,28 @@ Deno.test("a member keeps a secret for a day outside the target, and its own fil
   n2.setClock(24 * 3_600_000);
   await world.pass(61_000);
   assertEquals(holders(world, FIRST), "");
+});
+
+Deno.test("a full disk is named, an altered file is replaced, and leave deletes", async () => {
+  using world = await cluster();
+  const [n0, n1, n2] = world.daemons;
+  await run(n0, SET, FIRST);
+  n2.disk.isFull = true;
+  const { status, stdout } = await run(n0, SET, SECOND);
+  assertEquals(status, 1);
+  assertStringIncludes(stdout, "n2: lacks version 2: no space left on device; still has version 1");
+  assertEquals(holders(world, FIRST), "n2");
+  n2.disk.isFull = false;
+  await world.passUntil(() => holders(world, SECOND) === "n1,n2", 20_000, 1_000);
+
+  n2.secretFiles.set("db", n2.secretFiles.get("db")!.replace(SECOND, "altered"));
+  await n2.start();
+  await world.pass(5_000);
+  assertEquals(holders(world, SECOND), "n1,n2");
+  const leaving = encodeMessage(FORGET_RECORD, { atMs: 1, user: "", leaving: true });
+  await world.until(n1.daemon.replication.find(FORGOTTEN)!.write("n1", leaving), 5_000);
+  await world.pass(3_000);
+  assertEquals(holders(world, SECOND), "n2");
 });
 
 Deno.test("with trusted keys nobody hands a secret on, and the status says what to repeat", async () => {
