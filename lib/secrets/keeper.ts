@@ -105,9 +105,8 @@ export class SecretKeeper {
     calls.serve(PULL, (version, from) => this.#handOn(version, from));
     calls.serve(COMPARE_VALUE, (comparison) => this.#compare(comparison));
     map.onChange(() => this.review());
-    for (const secret of this.#held.all()) {
-      if (options.wasMoved) this.#delete(secret, "this node was moved to another cluster");
-      else if (isAltered(secret, map.get(secret.key))) this.#delete(secret, "its file was altered");
+    for (const secret of options.wasMoved ? this.#held.all() : []) {
+      this.#delete(secret, "this node was moved to another cluster");
     }
     this.review();
   }
@@ -268,10 +267,12 @@ export class SecretKeeper {
   }
 
   /** Why a value must go now. Notes since when it is outside its target. */
-  #whyDelete({ key, removals }: HeldSecret): string | undefined {
+  #whyDelete(secret: HeldSecret): string | undefined {
+    const { key, removals } = secret;
     const { map, clock, isLeaving } = this.#options;
     const entry = map.get(key);
     if (isLeaving()) return "this node leaves the cluster";
+    if (isAltered(secret, entry)) return "its file was altered";
     // The secret may have been set again since.
     if (entry !== undefined && entry.removals > removals) return "it was removed";
     const nowMs = Math.floor(clock.wallMs());
