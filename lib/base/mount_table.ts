@@ -74,11 +74,11 @@ function isOn(mount: Mount, parent: Mount): boolean {
 }
 
 /** Splits at commas, other than those in the quotes of an SELinux context. */
-function optionsOf(text: string): string[] {
+export function optionsOf(text: string): string[] {
   return text.match(/(?:"[^"]*"|[^,])+/g)?.map(unescaped) ?? [];
 }
 
 /** Replaces white space and backslashes, which the kernel writes as octal numbers (fstab(5)). */
-function unescaped(text: string): string {
+export function unescaped(text: string): string {
   return text.replaceAll(/\\([0-7]{3})/g, (_, digits) => String.fromCharCode(parseInt(digits, 8)));
 }

@@ -145,8 +145,11 @@ export type ReadFields<F> = {
 /** A check type whose probe gets the values of its fields as their kinds read them. */
 export interface TypeDefinition<F> extends Omit<CheckType, "fields" | "probe"> {
   readonly fields: F;
-  /** Looks at the node. Raises `HostError` if the state cannot be read, which is no failed check. */
-  probe(fields: ReadFields<F>, context: ProbeContext): Promise<ProbeOutcome>;
+  /**
+   * Looks at the node. `given` has the fields as they are written. Raises `HostError` if the state cannot be
+   * read, which is no failed check.
+   */
+  probe(fields: ReadFields<F>, context: ProbeContext, given: FieldValues): Promise<ProbeOutcome>;
 }
 
 const RUNNING = new AsyncLocalStorage<ProbeContext>();
@@ -170,6 +173,7 @@ export function defineCheckType<F extends Readonly<Record<string, FieldDefinitio
         definition.probe,
         { ...withWarnThresholds(readFields(all, fields)), ...context.observers },
         context,
+        fields,
       ),
   };
 }

@@ -96,7 +96,12 @@ export type FileOperation =
   | OperationPath & { readonly kind: "directory"; readonly ifNew?: Attributes | undefined }
   /** Replaces an earlier link in one step. */
   | OperationPath & { readonly kind: "link"; readonly target: string }
-  | OperationPath & { readonly kind: "attributes"; readonly set: Attributes }
+  /** With `isRecursive`, all that is below a directory gets the owner and the group too. */
+  | OperationPath & {
+    readonly kind: "attributes";
+    readonly set: Attributes;
+    readonly isRecursive?: boolean;
+  }
   /** A file, a link or an empty directory. */
   | OperationPath & { readonly kind: "remove" };
 

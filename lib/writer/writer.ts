@@ -12,6 +12,7 @@ import { describeLoss } from "./extended_attributes.ts";
 import { KeptEntries } from "./kept_entries.ts";
 import { Leftovers, sweep } from "./leftovers.ts";
 import type { FileOperation, OrderStep, WriterOrder } from "./operations.ts";
+import { setOwnersBelow } from "./owners_below.ts";
 import { adopt, changing, openStage, stageLink, stagePath } from "./staging.ts";
 import { Workplace } from "./workplace.ts";
 import { type WriteContext, writeFile } from "./write_file.ts";
@@ -64,7 +65,7 @@ async function takeStep(step: OrderStep, context: WriteContext): Promise<number 
     case "link":
       return await makeLink(step, context);
     case "attributes":
-      return report(undefined, [await setAttributes(step, place)]);
+      return report(undefined, await setAttributes(step, place));
     case "remove":
       return await remove(step, place);
     case "print":
@@ -136,11 +137,11 @@ async function makeLink(operation: Of<"link">, { place, leftovers }: WriteContex
   });
 }
 
-/** Resolves with what the file has lost: a new owner clears its capabilities. */
+/** Resolves with what the files have lost: a new owner clears their capabilities. */
 async function setAttributes(
   operation: Of<"attributes">,
   place: Workplace,
-): Promise<string | undefined> {
+): Promise<(string | undefined)[]> {
   const [owner, { mode }] = [await place.findIds(operation.set), operation.set];
   const slot = await place.reach(operation);
   const { entry, path } = slot;
@@ -151,11 +152,14 @@ async function setAttributes(
   }
   await place.requireOwnName(slot);
   const isOwned = (owner.userId ?? userId) === userId && (owner.groupId ?? groupId) === groupId;
+  const below = operation.isRecursive && type === "directory"
+    ? await setOwnersBelow({ path, entry }, owner, place)
+    : [];
   return changing(path, () => {
     const loss = isOwned ? undefined : describeLoss(path, entry.readExtended());
     if (!isOwned) entry.setOwner(owner);
     if (mode !== undefined) entry.setMode(mode);
-    return loss;
+    return [loss, ...below];
   });
 }
 

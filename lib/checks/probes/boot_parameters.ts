@@ -2,6 +2,7 @@
  * The names of kernel parameters, and the values that the next boot gives them (sysctl.d(5)).
  * @module
  */
+import { quote } from "../../base/quote.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { programError, runScript } from "./programs.ts";
 
@@ -9,6 +10,13 @@ import { programError, runScript } from "./programs.ts";
 export interface BootSetting {
   readonly file: string;
   readonly value: string;
+  /** The other parameter whose line in that file has this effect. */
+  readonly resetBy?: string;
+}
+
+/** A line of sysctl.d. */
+export interface BootLine extends BootSetting {
+  readonly path: string;
 }
 
 /** systemd does not read this file, other than by a link; `sysctl --system` reads it last. */
@@ -23,6 +31,34 @@ const SCRIPT = `
     [ ! -f "$file" ] || cat "$file" || exit
   done
 `;
+
+/** Setting one of these also sets others (`inet_forward_change` and `addrconf.c` of Linux). */
+const RESETS = [
+  {
+    cause: /^net\/ipv4\/(?:ip_forward|conf\/all\/forwarding)$/,
+    of: /^net\/ipv4\/conf\/(?!all\/)[^/]+\/forwarding$/,
+    onlyOn: true,
+  },
+  {
+    cause: /^net\/ipv4\/(?:ip_forward|conf\/all\/forwarding)$/,
+    of: /^net\/ipv4\/conf\/all\/accept_redirects$/,
+    onlyOn: true,
+    to: "0",
+  },
+  {
+    cause: /^net\/ipv6\/conf\/all\/forwarding$/,
+    of: /^net\/ipv6\/conf\/(?!all\/)[^/]+\/forwarding$/,
+  },
+  {
+    cause: /^net\/ipv6\/conf\/all\/disable_ipv6$/,
+    of: /^net\/ipv6\/conf\/(?!all\/)[^/]+\/disable_ipv6$/,
+  },
+];
+
+/** Whether setting another parameter can change this one. */
+export function canBeReset(path: string): boolean {
+  return RESETS.some(({ of }) => of.test(path));
+}
 
 /** The path of a parameter below /proc/sys. As in sysctl(8), the first separator is that of its parts. */
 export function parameterPath(name: string): string {
@@ -44,22 +80,47 @@ export function bootOrder(file: string): string {
   return file === LAST_FILE ? "\uffff" : file.replace(/.*\//, "");
 }
 
-/** What the next boot sets a parameter to; `undefined` if no file names it. Rejects with `HostError`. */
-export async function bootSetting(
-  path: string,
-  context: ProbeContext,
-): Promise<BootSetting | undefined> {
+/** The lines of sysctl.d, in the order in which a boot reads them. Rejects with `HostError`. */
+export async function readBootLines(context: ProbeContext): Promise<BootLine[]> {
+  // A confined check must have the folder among its paths.
+  if (context.isConfined) await context.host.fileStatus("/etc/sysctl.d", context);
   const output = await runScript(SCRIPT, [], context);
   if (output.code !== 0) throw programError("the files of sysctl.d cannot be read", output);
   const files = output.stdout.split("\n\f").slice(1).map((text) => text.split("\n"));
   const byOrder = Map.groupBy(files, ([file = ""]) => bootOrder(file));
-  let setting: BootSetting | undefined;
-  for (const order of [...byOrder.keys()].sort()) {
+  return [...byOrder.keys()].sort().flatMap((order) => {
     const [file = "", ...lines] = byOrder.get(order)![0]!;
-    for (const line of lines) {
+    return lines.flatMap((line) => {
       const [, name, value = ""] = /^\s*-?([^\s#;=]+)\s*=\s*(.*)/.exec(line) ?? [];
-      if (name && parameterPath(name) === path) setting = { file, value: withSpaces(value) };
+      return name ? { file, path: parameterPath(name), value: withSpaces(value) } : [];
+    });
+  });
+}
+
+/** What a boot with these lines sets a parameter to; `undefined` if no line names it. */
+export function bootSetting(path: string, lines: readonly BootLine[]): BootSetting | undefined {
+  // systemd sets each parameter once, at the first of its last lines that have one value.
+  const applied = new Map<string, BootLine>();
+  for (const line of lines) {
+    if (applied.get(line.path)?.value !== line.value) applied.delete(line.path);
+    applied.set(line.path, line);
+  }
+  let setting: BootSetting | undefined;
+  for (const line of applied.values()) {
+    const reset = RESETS.find(({ cause, of }) => cause.test(line.path) && of.test(path));
+    if (line.path === path) setting = line;
+    else if (setting && reset && !(reset.onlyOn && line.value === "0")) {
+      setting = {
+        file: line.file,
+        value: reset.to ?? line.value,
+        resetBy: swapSeparators(line.path),
+      };
     }
   }
   return setting;
+}
+
+/** A setting in words, to be followed by "at the next boot". */
+export function describeSetting({ file, value, resetBy }: BootSetting): string {
+  return `${resetBy ? `${resetBy} in ` : ""}${file} sets it to ${quote(value)}`;
 }

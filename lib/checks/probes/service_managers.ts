@@ -90,6 +90,8 @@ const SHOWN = [
   "SubState",
   "NeedDaemonReload",
   "ConsistsOf",
+  "TriggeredBy",
+  "FragmentPath",
   "Wants",
   "Requires",
   "TimersMonotonic",
@@ -280,6 +282,35 @@ export async function serviceStatus(
     ...(unit && { unit }),
     runlevels: [...new Set(levels.filter((level) => level !== undefined))],
   };
+}
+
+/** Prints the lines `Alias=` of the units of the type $1, each after the path of its file. */
+const ALIAS_SCRIPT = `
+  for directory in /etc /usr/local/lib /usr/lib /lib; do
+    grep -sH '^Alias *=' "$directory"/systemd/system/*."$1"
+  done
+`;
+
+/**
+ * As `serviceStatus`, but also by an alias that systemd does not know now: disabling a unit removes its
+ * aliases. `unitId` is then the unit's own name. An alias of several units names none.
+ */
+export async function findService(
+  name: string,
+  context: ProbeContext,
+  enabledAs: "boot" | "systemctl" = "boot",
+): Promise<ServiceStatus & { readonly unitId?: string } | undefined> {
+  const status = await serviceStatus(name, context, enabledAs);
+  if (status !== undefined || enabledAs === "systemctl") return status;
+  const alias = unitName(name);
+  const { stdout } = await runScript(ALIAS_SCRIPT, [alias.replace(/.*\./, "")], context);
+  const [unitId, other] = new Set(
+    stdout.matchAll(/([^/\n]+):Alias *=(.*)/g)
+      .flatMap(([, unit, names]) => names!.split(/\s+/).includes(alias) ? [unit!] : []),
+  );
+  if (unitId === undefined || other !== undefined) return undefined;
+  const found = await serviceStatus(unitId, context);
+  return found?.unitFileState === undefined ? undefined : { ...found, unitId };
 }
 
 const INSTANCES_SCRIPT = 'systemctl show -p Id,Type,ActiveState,SubState -- "$@"';

@@ -6,7 +6,9 @@ import type { FileStatus } from "../../runtime/host.ts";
 import type { FieldValues, ProbeContext } from "../check_type.ts";
 import type { FieldProblem } from "../fields.ts";
 import { PATH } from "../kinds.ts";
+import { findOtherOwner, type WantedOwners } from "../probes/owners_below.ts";
 import { belowHome } from "../probes/users.ts";
+import { isSystemFolder } from "../system_folders.ts";
 import { type Lack, type Operation, RepairRefusal, type RepairType } from "./repair.ts";
 import { wording } from "./steps.ts";
 import {
@@ -47,6 +49,8 @@ export interface SeenPath {
   /** The names of the owner and the group of `file`. */
   readonly owner?: string | undefined;
   readonly group?: string | undefined;
+  /** With `recursive`: the real path of the directory, if something below it has another owner or group. */
+  readonly mixedFolder?: string | undefined;
   /** For `absent`: the names in the directory, and whether the file is this program. */
   readonly names?: readonly string[] | undefined;
   readonly isOwnProgram?: boolean;
@@ -55,6 +59,7 @@ export interface SeenPath {
 /** The repair of `file_exists`. */
 export const FILE_EXISTS_REPAIR: RepairType<SeenPath> = {
   detach: "allowed",
+  ownFields: ["create"],
   problems: (fields, given) => [
     ...valueProblems(fields, RULES),
     ...unrepairable(given, ["newest", "age", "size", "content", "md5", "sha256", "sha512"]),
@@ -82,18 +87,26 @@ export const FILE_EXISTS_REPAIR: RepairType<SeenPath> = {
     const file = isFollowed ? await host.fileStatus(path, context) : own;
     const owner = file && (await host.accounts.user(file.userId, context))?.name;
     const group = file && (await host.accounts.group(file.groupId, context))?.name;
-    return { path, own, file, owner, group };
+    const isMixed = fields.recursive === true && file?.type === "directory" &&
+      await findOtherOwner(path, wantedOwners(fields), context) !== undefined;
+    const mixedFolder = isMixed ? await host.realPath(path, context) : undefined;
+    return { path, own, file, owner, group, mixedFolder };
   },
   plan(fields, seen) {
-    const { path, own, file } = seen;
+    const { path, own, file, mixedFolder } = seen;
     if (fields.absent === true) return { operations: own ? [removal(seen, own)] : [] };
     const made = creation(path, fields, own);
     if (own !== undefined && file === undefined && made === undefined) {
       throw new RepairRefusal(`${path} is a link that leads nowhere`);
     }
+    if (mixedFolder !== undefined && isSystemFolder(mixedFolder)) {
+      throw new RepairRefusal(
+        `${mixedFolder} is a folder of the system, whose files keep their owners`,
+      );
+    }
     const changes = attributeChanges(fields, made ? { ...seen, file: undefined } : seen);
     const refusal =
-      'a repair creates only with "filetype: directory" or "linked_to"; file_equals writes a file';
+      'a repair creates only with "filetype: directory", "linked_to" or "create: true"';
     const lacks: Lack[] = own || made ? [] : [{ kind: "path", name: path, refusal }];
     if (changes.length === 0) {
       if (lacks.length > 0) throw new RepairRefusal(refusal);
@@ -105,19 +118,28 @@ export const FILE_EXISTS_REPAIR: RepairType<SeenPath> = {
           'its set-ID bits; add the "mode" that it must have',
       );
     }
-    const { owner = fields.uid, group = fields.gid } = fields;
     const mode = "mode" in fields ? parseInt(String(fields.mode), 8) : undefined;
     const set: Operation = {
       kind: "attributes",
-      ...wording("set", `${changes.join(" and ")} of ${path}`),
+      ...wording(
+        "set",
+        `${changes.join(" and ")} of ${path}${mixedFolder ? ", and the owners below it" : ""}`,
+      ),
       path,
       follow: follows(fields),
-      set: { owner: wantedText(owner), group: wantedText(group), mode },
+      set: { ...wantedOwners(fields), mode },
+      ...mixedFolder && { isRecursive: true },
       ...lacks.length > 0 && { lacks },
     };
     return { operations: [...made ? [made] : [], set] };
   },
 };
+
+/** The owner and the group that valid fields name. */
+export function wantedOwners(fields: FieldValues): WantedOwners {
+  const { owner = fields.uid, group = fields.gid } = fields;
+  return { owner: wantedText(owner), group: wantedText(group) };
+}
 
 function follows(fields: FieldValues): boolean {
   return !isLink(fields) && fields.follow !== false;
@@ -138,13 +160,20 @@ function contradictions(fields: FieldValues, given: ReadonlySet<string>): FieldP
   };
   if (fields.absent === true) {
     // The user may take them for conditions of the removal.
-    for (const field of Object.keys(RULES).filter((name) => name !== "path")) {
+    for (
+      const field of [...Object.keys(RULES), "create", "recursive"].filter((name) =>
+        name !== "path"
+      )
+    ) {
       refuse(field, 'does not limit what "absent" removes; leave it out');
     }
     return problems;
   }
   if (given.has("owner")) refuse("uid", 'cannot be given with "owner" and "repair"');
   if (given.has("group")) refuse("gid", 'cannot be given with "group" and "repair"');
+  if (fields.create === true && (isLink(fields) || (fields.filetype ?? "file") !== "file")) {
+    refuse("create", "makes an empty file; a directory or a link needs no such field");
+  }
   if (!isLink(fields)) return problems;
   if ((fields.filetype ?? "symlink") !== "symlink") {
     refuse("filetype", 'must be "symlink" with "linked_to"');
@@ -158,7 +187,7 @@ function contradictions(fields: FieldValues, given: ReadonlySet<string>): FieldP
   return problems;
 }
 
-/** The operation that makes the directory or the link; `undefined` if it is there, or is neither. */
+/** The operation that makes the directory, the link or the empty file; `undefined` if it is there, or is none of them. */
 function creation(
   path: string,
   fields: FieldValues,
@@ -183,12 +212,27 @@ function creation(
       ...ifNew,
     };
   }
+  if (fields.create === true && own === undefined) {
+    // An edit without lines spares a file that another program has made meanwhile.
+    const content = { dropped: [], added: [] };
+    const ifNew = "mode" in fields && { ifNew: { mode: 0o600 } };
+    return {
+      kind: "write",
+      ...wording("create", `the empty file ${path}`),
+      ...common,
+      content,
+      ...ifNew,
+    };
+  }
   if (isInTheWay) throw new RepairRefusal(refusal);
   return undefined;
 }
 
 /** The attributes that differ, such as `mode 0750`; all wanted ones for a new file. */
-function attributeChanges(fields: FieldValues, { file, owner, group }: SeenPath): string[] {
+function attributeChanges(
+  fields: FieldValues,
+  { file, owner, group, mixedFolder }: SeenPath,
+): string[] {
   const found: Readonly<Record<string, string | undefined>> = file === undefined ? {} : {
     mode: file.mode.toString(8).padStart(4, "0"),
     owner,
@@ -198,7 +242,8 @@ function attributeChanges(fields: FieldValues, { file, owner, group }: SeenPath)
   };
   return ["mode", "owner", "uid", "group", "gid"].flatMap((name) => {
     const wanted = name === "mode" ? wantedMode(fields) : wantedText(fields[name]);
-    return wanted === undefined || wanted === found[name] ? [] : [`${name} ${wanted}`];
+    const isRight = wanted === found[name] && (name === "mode" || mixedFolder === undefined);
+    return wanted === undefined || isRight ? [] : [`${name} ${wanted}`];
   });
 }
 

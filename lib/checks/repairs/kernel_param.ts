@@ -2,13 +2,16 @@
  * The repair of `kernel_param`: the running kernel, and a file in /etc/sysctl.d for each parameter.
  * @module
  */
-import { quote } from "../../base/quote.ts";
 import { encodeUtf8 } from "../../base/utf8.ts";
 import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import {
+  type BootLine,
   bootOrder,
   bootSetting,
+  canBeReset,
+  describeSetting,
   parameterPath,
+  readBootLines,
   swapSeparators,
   withSpaces,
 } from "../probes/boot_parameters.ts";
@@ -36,7 +39,7 @@ now=$(tr -s '\\t ' ' ' <"$1") || exit
 export interface SeenParameter {
   /** Absent if the kernel has no such parameter. */
   readonly now: string | undefined;
-  readonly boot: Awaited<ReturnType<typeof bootSetting>>;
+  readonly lines: readonly BootLine[];
 }
 
 /** The repair of `kernel_param`. A value that the kernel refuses is not kept for the boot. */
@@ -50,9 +53,9 @@ export const KERNEL_PARAM_REPAIR: RepairType<SeenParameter> = {
   async look(fields, context) {
     const path = parameterPath(String(fields.name));
     const now = await context.host.kernelText(`/proc/sys/${path}`, context);
-    return { now, boot: await bootSetting(path, context) };
+    return { now, lines: await readBootLines(context) };
   },
-  plan(fields, { now, boot }) {
+  plan(fields, { now, lines }) {
     const [path, value] = [parameterPath(String(fields.name)), withSpaces(String(fields.value))];
     const name = swapSeparators(path);
     const operations: Operation[] = [];
@@ -66,22 +69,46 @@ export const KERNEL_PARAM_REPAIR: RepairType<SeenParameter> = {
         ...now === undefined && { lacks: [{ kind: "path", name: `/proc/sys/${path}`, refusal }] },
       });
     }
-    if (boot?.value === value) return { operations };
-    // The name sorts after the numbered files of distributions and administrators.
-    const file = `/etc/sysctl.d/zz-gossipcheck-${name.replaceAll("/", "+")}.conf`;
-    if (boot !== undefined && bootOrder(boot.file) > bootOrder(file)) {
-      throw new RepairRefusal(
-        `${boot.file} would set it to ${quote(boot.value)} at the next boot; remove that line`,
-      );
-    }
-    const text = `# Written by a repair of gossipcheck.\n${name} = ${value}\n`;
-    operations.push({
-      kind: "write",
-      ...wording("keep", `${name} = ${value} for the next boot`),
-      path: file,
-      createsParents: true,
-      content: { base64: encodeUtf8(text).toBase64() },
-    });
-    return { operations };
+    if (bootSetting(path, lines)?.value === value) return { operations };
+    return { operations: [...operations, ...planBoot({ path, value }, lines)] };
   },
 };
+
+/**
+ * The name of the file sorts after the numbered files of distributions and administrators. That of a
+ * parameter which others reset sorts after their files too.
+ */
+function planBoot(
+  { path, value }: Omit<BootLine, "file">,
+  lines: readonly BootLine[],
+): Operation[] {
+  const name = swapSeparators(path);
+  const [early, late] = ["-", "_"].map((mark) =>
+    `/etc/sysctl.d/zz-gossipcheck${mark}${name.replaceAll("/", "+")}.conf`
+  );
+  const file = canBeReset(path) ? late! : early!;
+  const others = lines.filter((line) => line.file !== early && line.file !== late);
+  const isBefore = (line: BootLine) => bootOrder(line.file) < bootOrder(file);
+  const after = bootSetting(path, [
+    ...others.filter(isBefore),
+    { file, path, value },
+    ...others.filter((line) => !isBefore(line)),
+  ])!;
+  if (after.value !== value) {
+    const first = after.resetBy && others.find((line) => line.path === path && isBefore(line));
+    const remedy = first ? `remove the earlier line for it from ${first.file}` : "remove that line";
+    throw new RepairRefusal(`${describeSetting(after)} at the next boot; ${remedy}`);
+  }
+  const text = `# Written by a repair of gossipcheck.\n${name} = ${value}\n`;
+  const write: Operation = {
+    kind: "write",
+    ...wording("keep", `${name} = ${value} for the next boot`),
+    path: file,
+    createsParents: true,
+    content: { base64: encodeUtf8(text).toBase64() },
+  };
+  const hasEarly = file !== early && lines.some((line) => line.file === early);
+  return hasEarly
+    ? [write, { kind: "remove", ...wording("remove", early!), path: early! }]
+    : [write];
+}

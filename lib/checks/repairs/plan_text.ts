@@ -52,6 +52,7 @@ export function describeCall(operation: Operation): string {
   const details = Object.entries({
     mode: mode?.toString(8),
     ...accounts,
+    recursive: "isRecursive" in operation ? operation.isRecursive : undefined,
     target: "target" in operation ? operation.target : undefined,
   }).flatMap(([name, value]) => value === undefined ? [] : `${name}=${value}`);
   const added = "content" in operation && "added" in operation.content && operation.content.added;

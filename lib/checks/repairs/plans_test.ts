@@ -181,6 +181,16 @@ table("file_exists", { path: "/a" }, { path: "/a", owner: "root" }, [
   [{ mode: "0644", owner: "root" }, both(FILE), []],
   [{ mode: "0600" }, {}, ["attributes /a mode=600 after path /a"]],
   [{}, {}, /creates only/],
+  [{ create: true, mode: "0640" }, {}, ["write /a", "attributes /a mode=640"]],
+  [{ create: true }, both(FILE), []],
+  [{ owner: "root", recursive: true }, { ...both(DIRECTORY), mixedFolder: "/a" }, [
+    "attributes /a owner=root recursive=true",
+  ]],
+  [
+    { owner: "app", recursive: true },
+    { ...both(DIRECTORY), mixedFolder: "/usr" },
+    /folder of the system/,
+  ],
   [{ mode: "0600" }, { own: LINK }, /leads nowhere/],
   [{ owner: "app" }, both(status("file", 0o4755)), /would clear its set-ID bits/],
   [{ absent: true }, both(FILE), ["remove /a"]],
@@ -207,13 +217,34 @@ table("directory_equals", { path: "/a/" }, { realPath: "/a", parts: [], found: F
   [{}, { obstacle: "it is a link" }, /it is a link/],
 ]);
 
+const bootLine = (file: string, name: string, value: string) => ({
+  file: `/etc/sysctl.d/${file}.conf`,
+  path: name.replaceAll(".", "/"),
+  value,
+});
+const LO = "net.ipv4.conf.lo.forwarding";
+const ROUTER = bootLine("zz-gossipcheck-net.ipv4.ip_forward", "net.ipv4.ip_forward", "1");
 const KEPT = "write /etc/sysctl.d/zz-gossipcheck-net.a.conf";
 
-table("kernel_param", { name: "net.a", value: 1 }, { now: "1\n" }, [
+table("kernel_param", { name: "net.a", value: 1 }, { now: "1\n", lines: [] }, [
   [{}, {}, [KEPT]],
-  [{}, { now: "0", boot: { value: "1" } }, ["set-parameter /proc/sys/net/a 1"]],
+  [{}, { now: "0", lines: [bootLine("a", "net/a", "1")] }, ["set-parameter /proc/sys/net/a 1"]],
   [{}, { now: undefined }, ["set-parameter /proc/sys/net/a 1 after path /proc/sys/net/a", KEPT]],
-  [{}, { boot: { value: "0", file: "/etc/sysctl.d/zzz.conf" } }, /zzz.conf would set it/],
+  [{}, { lines: [bootLine("zzz", "net/a", "0")] }, /zzz.conf sets it to "0" at the next boot/],
+  [
+    { name: LO, value: 0 },
+    { now: "0", lines: [bootLine(`zz-gossipcheck-${LO}`, LO, "0"), ROUTER] },
+    [
+      `write /etc/sysctl.d/zz-gossipcheck_${LO}.conf`,
+      `remove /etc/sysctl.d/zz-gossipcheck-${LO}.conf`,
+    ],
+  ],
+  [{ name: LO, value: 0 }, { now: "0", lines: [ROUTER, bootLine("zzz", LO, "0")] }, []],
+  [
+    { name: LO, value: 0 },
+    { now: "0", lines: [bootLine("10", LO, "0"), ROUTER] },
+    /ip_forward in .* earlier line .*10.conf/,
+  ],
 ]);
 
 const systemctl = (verb: string) => `systemctl --no-ask-password --quiet ${verb} -- a.service`;
@@ -230,7 +261,74 @@ table("service", { name: "a" }, { unit: "a.service", isBooted: true }, [
   [{ running: false }, { ...unit("active"), isOwn: true }, /never stops or disables gossipcheck/],
   [{}, unit("inactive", { unitFileState: "masked" }), /is masked/],
   [{ enabled: true }, unit("active", { unitFileState: "static" }), /is static/],
+  [{ masked: true }, unit("active"), [systemctl("mask")]],
+  [{ masked: true }, {}, [`${systemctl("mask")} after unit a.service`]],
+  [{ masked: true, optional: true }, {}, [systemctl("mask")]],
+  [{ masked: true }, { ...unit("active"), isInEtc: true }, /its own file is in/],
+  [{ masked: true }, { ...unit("active"), isOwn: true }, /never stops/],
+  [{ masked: false, enabled: false }, unit("inactive", { unitFileState: "masked" }), [
+    systemctl("unmask"),
+    "disable-unit a.service",
+  ]],
+  [{ running: false }, unit("activating"), [systemctl("stop")]],
+  [{ running: false }, { ...unit("inactive"), triggers: "a.socket can start it" }, /a.socket/],
+  [
+    { running: false },
+    { ...unit("active"), relations: { stopped: ["g"] }, ownUnits: ["g"] },
+    /g would stop/,
+  ],
 ]);
+
+const MOUNTED = { source: "/dev/b", filesystem: "ext4", own: ["rw", "nodev"], shared: ["rw"] };
+const ENTRY = "/dev/b /a ext4 nodev 0 2\n";
+const FSTAB = ["write /etc/fstab", "reload-units"];
+
+table("mount", { path: "/a/" }, { fstab: "" }, [
+  [{ source: "/dev/b" }, {}, [
+    "directory /a",
+    "mount -t auto -o defaults --source /dev/b --target /a",
+    ...FSTAB,
+  ]],
+  [{}, { fstab: ENTRY, hasFiles: true }, ["directory /a", "mount --target /a"]],
+  [{ source: "/dev/b" }, { hasFiles: true }, /would hide/],
+  [{}, {}, /add "source"/],
+  [{ options: ["nodev"] }, { fstab: ENTRY, mount: MOUNTED }, []],
+  [{ options: ["nofail"] }, { fstab: ENTRY, mount: MOUNTED }, FSTAB],
+  [{ options: ["ro"] }, { fstab: ENTRY, mount: MOUNTED }, [
+    "mount -o remount,nodev,ro --source /dev/b --target /a",
+    ...FSTAB,
+  ]],
+  [{ source: "/dev/c" }, { mount: MOUNTED, isOther: true }, /does not replace/],
+  [{ absent: true }, { fstab: ENTRY, mount: MOUNTED }, ["umount -- /a", ...FSTAB]],
+  [{ absent: true, path: "/var" }, { mount: MOUNTED }, /folder of the system/],
+]);
+
+Deno.test("the repair of mount changes one entry of fstab, and keeps the rest", () => {
+  const rows = [
+    [
+      "# \xe9\nx /b auto ro 0 0",
+      { source: "é b" },
+      "# \xe9\nx /b auto ro 0 0\n\xc3\xa9\\040b /a auto defaults 0 0\n",
+    ],
+    [
+      "x\t/a/  ext4 noexec,size=1,noauto,nofail 0 2 # db\n",
+      { options: ["exec", "size=2"] },
+      "x /a ext4 nofail,exec,size=2 0 2 # db\n",
+    ],
+    ["#x /a\nx /a ext4 ro\ny /a xfs ro\n", {}, "#x /a\nx /a ext4 ro 0 0\n"],
+    ["x /a tmpfs size=1\n", { source: "y", filesystem: "xfs" }, "y /a xfs defaults 0 0\n"],
+    [
+      "x /a/b ext4 ro\n",
+      { source: "y", options: ["bind"] },
+      "y /a none bind 0 0\nx /a/b ext4 ro\n",
+    ],
+    ["x /a ext4 ro\ny none swap sw\n", { absent: true }, "y none swap sw\n"],
+  ];
+  for (const [fstab, fields, after] of rows) {
+    const { operations } = checkType("mount")!.repair!.plan({ path: "/a", ...fields }, { fstab });
+    assertEquals(atob(operations.at(-2).content.base64), after);
+  }
+});
 
 const offer = (version: string, name = "a") => ({
   name,

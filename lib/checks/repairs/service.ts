@@ -4,14 +4,16 @@
  */
 import { HostError } from "../../base/errors.ts";
 import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
-import type { ProbeContext } from "../check_type.ts";
+import type { FieldValues, ProbeContext } from "../check_type.ts";
 import {
+  findService,
   known,
   RUNNING_STATES,
   serviceManager,
-  serviceStatus,
+  type ServiceStatus,
   unitName,
 } from "../probes/service_managers.ts";
+import { describeTriggers, findRelations, type UnitRelations } from "../probes/unit_relations.ts";
 import { type Operation, RepairRefusal, type RepairType } from "./repair.ts";
 import { wording } from "./steps.ts";
 import { OWES_AFTER_CHANGE, unrepairable } from "./wanted.ts";
@@ -31,14 +33,41 @@ printf '%s\\n' "$problem" | head -n 1
 exit 1`,
 };
 
+/** `systemctl disable` also removes the link by which systemd finds a unit file outside its directories. */
+const DISABLE = {
+  name: "disable-unit",
+  text: `${TOOL_ENVIRONMENT}
+cd /etc/systemd/system || exit
+links=$(for name in *; do
+  target=$(readlink -- "$name") && [ "\${target##*/}" = "$name" ] && printf '%s\\n' "$target"
+done)
+systemctl --no-ask-password --quiet --no-reload disable -- "$1"
+status=$?
+printf '%s\\n' "$links" | while IFS= read -r target; do
+  [ -z "$target" ] || [ -L "\${target##*/}" ] || ln -s -- "$target" .
+done
+[ ! -d /run/systemd/system ] || systemctl --no-ask-password daemon-reload || exit
+exit $status`,
+};
+
+type Verb = "unmask" | "enable" | "disable" | "start" | "stop" | "mask";
+
 /** A unit as its repair sees it. */
 export interface SeenUnit {
   readonly unit: string;
   /** Absent if there is no such unit. */
-  readonly status: Awaited<ReturnType<typeof serviceStatus>>;
+  readonly status: ServiceStatus | undefined;
   readonly isBooted: boolean;
   /** Whether the daemon runs in it. */
   readonly isOwn: boolean;
+  /** Absent if systemd does not run. */
+  readonly relations?: UnitRelations | undefined;
+  /** Those of the `relations` in which the daemon runs. */
+  readonly ownUnits?: readonly string[];
+  /** What would start it again, for a check that wants it stopped. */
+  readonly triggers?: string | undefined;
+  /** Whether its own file is where a mask would be. */
+  readonly isInEtc?: boolean;
 }
 
 /** The repair of `service`. */
@@ -46,6 +75,9 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
   detach: "allowed",
   problems: (fields, given) => [
     ...unrepairable(given, ["uptime", "succeeded", "failed", "runlevels"]),
+    ...fields.masked === true && (fields.running === true || fields.enabled === true)
+      ? [{ field: "masked", message: "is true, so it can neither run nor be enabled" }]
+      : [],
     ...fields.absent === true
       ? [{ field: "absent", message: "cannot be repaired; remove the package or the unit's file" }]
       : [],
@@ -59,49 +91,109 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
       throw new HostError(`a repair needs systemd, and this host has ${manager}`);
     }
     const enabledAs = fields.enabled_as === "systemctl" ? "systemctl" : "boot";
-    const status = await serviceStatus(name, context, enabledAs);
-    const unit = status?.unit?.Id ?? unitName(name);
-    return { unit, status, isBooted, isOwn: await isOwnUnit(unit, context) };
+    const status = await findService(name, context, enabledAs);
+    const unit = status?.unit?.Id ?? status?.unitId ?? unitName(name);
+    const relations = status?.unit && await findRelations(unit, context);
+    const ownUnits: string[] = [];
+    for (const each of relations ? [...relations.stopped, ...relations.displaced] : []) {
+      if (await isOwnUnit(each, context)) ownUnits.push(each);
+    }
+    const triggers = status && fields.running === false
+      ? await describeTriggers(status, { afterBoot: fields.enabled === false }, context)
+      : undefined;
+    const isInEtc = status?.unit?.FragmentPath === `/etc/systemd/system/${unit}`;
+    const isOwn = await isOwnUnit(unit, context);
+    return { unit, status, isBooted, isOwn, relations, ownUnits, triggers, isInEtc };
   },
-  plan(fields, { unit, status, isBooted, isOwn }) {
-    const { enabled, running = enabled === undefined ? true : undefined } = fields;
-    const verbs: ("enable" | "disable" | "start" | "stop")[] = [];
-    if (enabled !== undefined && enabled !== known(status?.isEnabled ?? false)) {
-      verbs.push(enabled ? "enable" : "disable");
+  plan(fields, seen) {
+    const verbs = listVerbs(fields, seen);
+    const refusal = findRefusal(verbs, seen);
+    if (refusal !== undefined) throw new RepairRefusal(refusal);
+    const operations = verbs.map((verb) => planStep(verb, fields, seen));
+    if (operations.length === 0 || seen.status?.unit?.NeedDaemonReload !== "yes") {
+      return { operations };
     }
-    // A start of an active unit still starts the instances that it wants.
-    const isRunning = () =>
-      RUNNING_STATES.includes(known(status?.state ?? "")) && !(running && status?.downInstance);
-    if (running !== undefined && running !== isRunning()) {
-      if (!isBooted) throw new HostError("systemd is installed but not running");
-      verbs.push(running ? "start" : "stop");
-    }
-
-    const state = status?.unitFileState ?? "";
-    if (state.startsWith("masked") && (verbs.includes("enable") || verbs.includes("start"))) {
-      throw new RepairRefusal(`${unit} is masked; if it may run, use systemctl unmask`);
-    }
-    if (state === "static" && (verbs.includes("enable") || verbs.includes("disable"))) {
-      throw new RepairRefusal(`${unit} is static: its file has no [Install] section`);
-    }
-    if ((verbs.includes("stop") || verbs.includes("disable")) && isOwn) {
-      throw new RepairRefusal("a repair never stops or disables gossipcheck");
-    }
-    const refusal = `there is no unit ${unit}`;
-    const operations = verbs.map((verb): Operation => ({
-      kind: "run",
-      ...wording(verb, String(fields.name)),
-      ...verb === "start"
-        ? { script: START, command: [unit] }
-        : { command: ["systemctl", "--no-ask-password", "--quiet", verb, "--", unit] },
-      ...status === undefined && { lacks: [{ kind: "unit", name: unit, refusal }] },
-    }));
-    if (operations.length === 0 || status?.unit?.NeedDaemonReload !== "yes") return { operations };
     const command = ["systemctl", "--no-ask-password", "daemon-reload"];
     const reload = { kind: "run", ...wording("reload", "the units of systemd"), command } as const;
     return { operations: [reload, ...operations] };
   },
 };
+
+function listVerbs(fields: FieldValues, { status, isBooted }: SeenUnit): Verb[] {
+  const { enabled, masked, running = (enabled ?? masked) === undefined ? true : undefined } =
+    fields;
+  const verbs: Verb[] = [];
+  if (masked === false && status?.unitFileState?.startsWith("masked")) verbs.push("unmask");
+  // A mask hides whether the unit is enabled.
+  if (
+    enabled !== undefined && (verbs.length > 0 || enabled !== known(status?.isEnabled ?? false))
+  ) {
+    verbs.push(enabled ? "enable" : "disable");
+  }
+  // A start of an active unit still starts the instances that it wants.
+  const isRunning = () =>
+    RUNNING_STATES.includes(known(status?.state ?? "")) && !(running && status?.downInstance) ||
+    !running && status?.state === "activating";
+  if (running !== undefined && running !== isRunning()) {
+    if (!isBooted) throw new HostError("systemd is installed but not running");
+    verbs.push(running ? "start" : "stop");
+  }
+  if (masked === true && status?.unitFileState !== "masked") verbs.push("mask");
+  return verbs;
+}
+
+function findRefusal(verbs: readonly Verb[], seen: SeenUnit): string | undefined {
+  const { unit, status, relations, ownUnits = [] } = seen;
+  const has = (...some: Verb[]) => some.some((verb) => verbs.includes(verb));
+  const state = status?.unitFileState ?? "";
+  if (state.startsWith("masked") && has("enable", "start") && !has("unmask")) {
+    return `${unit} is masked; if it may run, add "masked: false"`;
+  }
+  if (state === "static" && has("enable", "disable")) {
+    return `${unit} is static: its file has no [Install] section`;
+  }
+  if (seen.isOwn && has("stop", "disable", "mask")) {
+    return "a repair never stops or disables gossipcheck";
+  }
+  const stopped = has("stop") ? relations?.stopped : has("start") ? relations?.displaced : [];
+  const own = ownUnits.find((each) => stopped?.includes(each));
+  if (own !== undefined) return `${own} would stop with that, and a repair never stops gossipcheck`;
+  if (has("mask") && seen.isInEtc) {
+    return `${unit} cannot be masked, since its own file is in /etc/systemd/system`;
+  }
+  return verbs.length === 0 ? seen.triggers : undefined;
+}
+
+function planStep(
+  verb: Verb,
+  fields: FieldValues,
+  { unit, status, relations }: SeenUnit,
+): Operation {
+  const { started = [], stopped = [], displaced = [], also = [] } = relations ?? {};
+  const list = (what: string, units: readonly string[]) =>
+    units.length === 0 ? [] : [`${what} ${units.join(", ")}`];
+  const notes = {
+    start: [...list("and with it", started), ...list("which stops", displaced)],
+    stop: list("and with it", stopped),
+    enable: list("and with it", also),
+    disable: list("and with it", also),
+    mask: [],
+    unmask: [],
+  }[verb].join("; ");
+  const script = verb === "start" ? START : verb === "disable" ? DISABLE : undefined;
+  const isTemporary = verb === "unmask" && status?.unitFileState === "masked-runtime";
+  const flags = ["--no-ask-password", "--quiet", ...isTemporary ? ["--runtime"] : []];
+  // A mask can keep a service from starting when its package is installed.
+  const isMissing = status === undefined && !(verb === "mask" && fields.optional === true);
+  return {
+    kind: "run",
+    ...wording(verb, `${fields.name}${notes && ` (${notes})`}`),
+    ...script
+      ? { script, command: [unit] }
+      : { command: ["systemctl", ...flags, verb, "--", unit] },
+    ...isMissing && { lacks: [{ kind: "unit", name: unit, refusal: `there is no unit ${unit}` }] },
+  };
+}
 
 /** Whether the daemon runs in a unit. */
 export async function isOwnUnit(unit: string, context: ProbeContext): Promise<boolean> {

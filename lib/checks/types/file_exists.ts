@@ -5,10 +5,12 @@
 import { createHash } from "node:crypto";
 import type { FieldValue } from "../../model/check.ts";
 import { HostError, UsageError } from "../../base/errors.ts";
+import { quote } from "../../base/quote.ts";
 import type { FileStatus } from "../../runtime/host.ts";
 import {
   type CheckType,
   defineCheckType,
+  newFields,
   optional,
   type ProbeContext,
   required,
@@ -19,10 +21,11 @@ import { contentOf } from "../content/file_content.ts";
 import { BOOLEAN, type Kind, MATCHER, PATH, quantity } from "../kinds.ts";
 import type { Matcher } from "../matcher.ts";
 import { type Attribute, judge, measured, sized } from "../observed.ts";
+import { findOtherOwner } from "../probes/owners_below.ts";
 import { belowHome } from "../probes/users.ts";
 import { formatTimeSpan, type Quantity } from "../quantity.ts";
 import { hiddenValue, sameField, withCompared } from "../same.ts";
-import { FILE_EXISTS_REPAIR } from "../repairs/file_exists.ts";
+import { FILE_EXISTS_REPAIR, wantedOwners } from "../repairs/file_exists.ts";
 
 /** Matchers whose values are compared with the mode itself. */
 const COMPARED_AS_MODE = ["equal", "not", "and", "or"];
@@ -127,6 +130,16 @@ export const FILE_EXISTS: CheckType = defineCheckType({
         "nowhere exists.",
       default: true,
     }),
+    recursive: withDefault(BOOLEAN, {
+      summary:
+        "If true, all that is below a directory must have its `owner` and `group`, or `uid` and " +
+        "`gid`, too. Links there are not followed, and other file systems do not count.",
+      default: false,
+    }),
+    create: withDefault(BOOLEAN, {
+      summary: "If true, `repair` makes an empty file if nothing is at the path.",
+      default: false,
+    }),
     absent: withDefault(BOOLEAN, {
       summary: "If true, the check passes if nothing is at the path, not even a symbolic link.",
       default: false,
@@ -138,6 +151,15 @@ export const FILE_EXISTS: CheckType = defineCheckType({
         "with `absent` removes a file, a link or an empty directory. Then the `action` runs.",
     }),
   },
+  conflictIn(fields) {
+    const owners = ["owner", "group", "uid", "gid"].flatMap((name) =>
+      name in fields ? [fields[name]] : []
+    );
+    const isPlain = owners.length > 0 && owners.every((each) => typeof each !== "object");
+    const message = 'needs one name as "owner" or "group", or one id as "uid" or "gid"';
+    return fields.recursive === true && !isPlain ? { field: "recursive", message } : undefined;
+  },
+  findNewField: newFields("recursive", "create"),
   addition: {
     word: "file",
     fieldsOf: (path) => ({ path }),
@@ -146,7 +168,7 @@ export const FILE_EXISTS: CheckType = defineCheckType({
   },
   repair: FILE_EXISTS_REPAIR,
   example: { path: "/etc/shadow", mode: "0640", owner: "root", group: "shadow" },
-  async probe(fields, context) {
+  async probe(fields, context, given) {
     const { home, newest, absent, follow } = fields;
     const named = home === undefined ? fields.path : await belowHome(fields.path, home, context);
     const path = newest === undefined ? named : await newestIn(named, newest, context);
@@ -191,6 +213,13 @@ export const FILE_EXISTS: CheckType = defineCheckType({
         })),
       ],
     });
+    if (outcome.status === "pass" && fields.recursive && !absent && file.type === "directory") {
+      const other = await findOtherOwner(path, wantedOwners(given), context);
+      const reason = `${path} has another owner or group below it, such as that of ${
+        quote(other ?? "")
+      }`;
+      if (other !== undefined) return { status: "fail", reason };
+    }
     return await withCompared(outcome, fields.same, async () =>
       hiddenValue(
         file.type === "symlink"

@@ -5,7 +5,13 @@
 import { UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
-import { bootSetting, parameterPath, withSpaces } from "../probes/boot_parameters.ts";
+import {
+  bootSetting,
+  describeSetting,
+  parameterPath,
+  readBootLines,
+  withSpaces,
+} from "../probes/boot_parameters.ts";
 import { kernelText } from "../probes/kernel_text.ts";
 import { BOOLEAN, type Kind, MATCHER, NAME } from "../kinds.ts";
 import type { Matcher } from "../matcher.ts";
@@ -53,6 +59,7 @@ export const KERNEL_PARAM: CheckType = defineCheckType({
   },
   atLeastOneOf: ["value", "same"],
   needsProcesses: true,
+  readsFiles: ({ repair }) => repair === true,
   addition: { fieldsOf: (name) => ({ name }), observed: ["value"] },
   comparedWith: { tools: ["sysctl of procps 4.0"] },
   repair: KERNEL_PARAM_REPAIR,
@@ -69,8 +76,8 @@ export const KERNEL_PARAM: CheckType = defineCheckType({
       attributes: [{ name: "value", expected: value, read: () => found }],
     });
     if (repair && outcome.status === "pass") {
-      const boot = await bootSetting(name, context);
-      const why = boot ? `${boot.file} sets it to ${quote(boot.value)}` : "no file sets it";
+      const boot = bootSetting(name, await readBootLines(context));
+      const why = boot ? describeSetting(boot) : "no file sets it";
       if (boot?.value !== found) {
         return { status: "fail", reason: `${subject}: ${why} at the next boot` };
       }

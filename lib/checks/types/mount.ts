@@ -8,6 +8,7 @@ import { mountHolding, optionsInForce, parseMounts } from "../../base/mount_tabl
 import {
   type CheckType,
   defineCheckType,
+  newFields,
   optional,
   type ProbeContext,
   required,
@@ -16,6 +17,7 @@ import {
 import { kernelText } from "../probes/kernel_text.ts";
 import { BOOLEAN, LIST_MATCHER, MATCHER, PATH } from "../kinds.ts";
 import { judge, percentOf } from "../observed.ts";
+import { MOUNT_REPAIR, probeKeptMount } from "../repairs/mount.ts";
 
 /** The definition of `mount`. */
 export const MOUNT: CheckType = defineCheckType({
@@ -42,7 +44,15 @@ export const MOUNT: CheckType = defineCheckType({
       summary: "If true, the check passes if nothing is mounted there.",
       default: false,
     }),
+    repair: withDefault(BOOLEAN, {
+      default: false,
+      summary:
+        "If true, `source`, `filesystem` and `options` are written as in /etc/fstab, which must " +
+        "also have them. A failure mounts or remounts it and writes its entry; with `absent` it " +
+        "undoes both. It never formats. Then the `action` runs.",
+    }),
   },
+  findNewField: newFields("repair"),
   needsProcesses: true,
   addition: {
     fieldsOf: (path) => ({ path }),
@@ -53,8 +63,10 @@ export const MOUNT: CheckType = defineCheckType({
     tools: ["findmnt 2.38"],
     notTried: ["NFS", "automounts", "SELinux"],
   },
+  repair: MOUNT_REPAIR,
   example: { path: "/tmp", filesystem: "tmpfs", options: ["nosuid", "nodev"] },
-  async probe({ path, absent, ...fields }, context) {
+  async probe({ path, absent, ...fields }, context, given) {
+    if (fields.repair) return await probeKeptMount(given, context);
     const wanted = resolve(path);
     const mounts = parseMounts(await kernelText("/proc/self/mountinfo", context));
     const holding = mountHolding(mounts, wanted);

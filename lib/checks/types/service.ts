@@ -6,6 +6,7 @@ import { HostError } from "../../base/errors.ts";
 import {
   type CheckType,
   defineCheckType,
+  newFields,
   optional,
   type ProbeContext,
   required,
@@ -24,6 +25,7 @@ import {
 import { type Attribute, judge, measured } from "../observed.ts";
 import {
   FAILED_STATES,
+  findService,
   known,
   RUNNING_STATES,
   SERVICE_NAME,
@@ -31,6 +33,7 @@ import {
   serviceStatus,
 } from "../probes/service_managers.ts";
 import { isInCrashLoop, lastRun, type UnitProperties, uptimeMs } from "../probes/unit_history.ts";
+import { describeTriggers } from "../probes/unit_relations.ts";
 import { formatTimeSpan, type Quantity } from "../quantity.ts";
 import { SERVICE_REPAIR } from "../repairs/service.ts";
 import { findFollowerConflict } from "../repairs/unit_reload.ts";
@@ -51,7 +54,7 @@ export const SERVICE: CheckType = defineCheckType({
     name: required(SERVICE_NAME, "Name of the service; with systemd, any unit: fstrim.timer."),
     running: optional(
       BOOLEAN_MATCHER,
-      "Whether it runs: systemd says active. Default: true, if none of failed, enabled, " +
+      "Whether it runs: systemd says active. Default: true, if none of failed, enabled, masked, " +
         "runlevels and succeeded is given. `true` fails in a crash loop: systemd has restarted it " +
         "twice within a minute, and it has not yet run for 10 s and for twice that interval. For a unit that only groups instances, as postgresql does on Debian, it also fails if one of them has failed, or if none runs. So does a repeating timer that has no next time.",
     ),
@@ -87,6 +90,11 @@ export const SERVICE: CheckType = defineCheckType({
         "also for any alias and any static, generated, indirect or enabled-runtime unit.",
       default: "boot",
     }),
+    masked: optional(
+      BOOLEAN,
+      "true: it is masked, also after the next boot, so nothing can start it. false: it is not " +
+        "masked. Needs systemd.",
+    ),
     runlevels: optional(
       LIST_MATCHER,
       "Runlevels in which it starts: names with OpenRC, digits with init scripts. systemd has none.",
@@ -101,7 +109,8 @@ export const SERVICE: CheckType = defineCheckType({
     }),
     repair: withDefault(BOOLEAN, {
       default: false,
-      summary: "If true, a failure starts, stops, enables or disables it, after a reload of " +
+      summary:
+        "If true, a failure starts, stops, enables, disables, masks or unmasks it, after a reload of " +
         "systemd's units if they have changed. Then the `action` runs. Needs systemd.",
     }),
     reload_after: optional(
@@ -118,6 +127,7 @@ export const SERVICE: CheckType = defineCheckType({
     ),
   },
   conflictIn: findFollowerConflict,
+  findNewField: newFields("masked"),
   needsProcesses: true,
   addition: {
     fieldsOf: (name) => ({ name }),
@@ -130,11 +140,11 @@ export const SERVICE: CheckType = defineCheckType({
   },
   repair: SERVICE_REPAIR,
   example: { name: "nginx", running: true, enabled: true },
-  async probe(fields, context) {
+  async probe(fields, context, given) {
     const { name, running, failed, enabled, runlevels, optional: mayLack, absent } = fields;
-    const found = await serviceStatus(name, context, fields.enabled_as);
+    const found = await (absent ? serviceStatus : findService)(name, context, fields.enabled_as);
     const status = found ?? (mayLack && !absent ? NO_SERVICE : undefined);
-    const isAlone = [failed, enabled, runlevels, fields.succeeded].every((field) =>
+    const isAlone = [failed, enabled, fields.masked, runlevels, fields.succeeded].every((field) =>
       field === undefined
     );
     if (status?.isStarting && !absent && (running || isAlone)) context.isStarting?.();
@@ -156,7 +166,10 @@ export const SERVICE: CheckType = defineCheckType({
       if (ms !== undefined) return ms;
       throw new HostError(`systemd does not say since when ${name} runs`);
     };
-    return await judge({
+    // In the pause between two attempts, a unit that must be stopped is about to run again.
+    const mustStop = fields.repair && given.running === false;
+    const isReturning = mustStop && status?.state === "activating";
+    const outcome = await judge({
       subject: `service ${name}`,
       exists: status !== undefined,
       absent,
@@ -164,7 +177,7 @@ export const SERVICE: CheckType = defineCheckType({
         {
           name: "running",
           expected,
-          read: () => isPausing || isActive() && !loops && !idle,
+          read: () => isReturning || isPausing || isActive() && !loops && !idle,
           text: (isRunning) =>
             `${isRunning} (${
               loops ? `crash loop, ${unit.NRestarts} restarts` : idle ?? status.state
@@ -194,11 +207,27 @@ export const SERVICE: CheckType = defineCheckType({
               ? `${isEnabled}`
               : `${isEnabled} (${status.unitFileState})`,
         },
+        ...maskOf(fields.masked, status),
         { name: "runlevels", expected: runlevels, read: () => [...status.runlevels] },
       ],
     });
+    const triggers = mustStop && found && outcome.status === "pass" &&
+      await describeTriggers(found, { afterBoot: given.enabled === false }, context);
+    return triggers ? { status: "fail", reason: `service ${name}: ${triggers}` } : outcome;
   },
 });
+
+/** The attribute `masked`. A mask that ends with the boot meets neither value. */
+function maskOf(wanted: boolean | undefined, { unitFileState: state }: ServiceStatus): Attribute[] {
+  if (wanted === undefined) return [];
+  const isTemporary = state === "masked-runtime";
+  return [{
+    name: "masked",
+    expected: BOOLEAN_MATCHER.read(wanted),
+    read: () => isTemporary ? !wanted : state === "masked",
+    text: (isMasked) => isTemporary ? state : `${isMasked}`,
+  }];
+}
 
 /** Why a unit that systemd calls active does no work; `undefined` if it does. */
 function describeIdle({ downInstance, isElapsed }: ServiceStatus): string | undefined {

@@ -12,20 +12,13 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { BOOLEAN, type Kind, LIST_MATCHER, MATCHER, NAME } from "../kinds.ts";
-import type { Matcher } from "../matcher.ts";
+import { BOOLEAN, LIST_MATCHER, MATCHER, NAME } from "../kinds.ts";
 import { judge } from "../observed.ts";
 import { compareKeys, describeKeys, SSH_KEYS } from "../probes/authorized_keys.ts";
 import { describeLogin, findLogin, PASSWORD_HASH } from "../probes/logins.ts";
 import { groupsOf, lacksHome } from "../probes/users.ts";
 import { USER_REPAIR } from "../repairs/user.ts";
 import { wantedNames } from "../repairs/wanted.ts";
-
-/** A matcher of groups, with the names that it has if it is a list. */
-const GROUPS: Kind<Matcher & { readonly names: readonly string[] }> = {
-  ...LIST_MATCHER,
-  read: (value) => ({ ...LIST_MATCHER.read(value), names: wantedNames(value) }),
-};
 
 /** The definition of `user`. */
 export const USER: CheckType = defineCheckType({
@@ -38,7 +31,7 @@ export const USER: CheckType = defineCheckType({
     uid: optional(MATCHER, "Its id."),
     gid: optional(MATCHER, "Id of its primary group."),
     groups: optional(
-      GROUPS,
+      LIST_MATCHER,
       'Names of its groups, as a list: ["adm", "docker"] asks for these among others. ' +
         "Spell them as `id` prints them.",
     ),
@@ -120,7 +113,7 @@ export const USER: CheckType = defineCheckType({
   },
   repair: USER_REPAIR,
   example: { name: "deploy", groups: ["docker"], shell: "/bin/bash" },
-  async probe(fields, context) {
+  async probe(fields, context, given) {
     const { name, uid, gid, group, groups, home, shell, absent } = fields;
     const { ssh_keys: keys, only_these_keys: only } = fields;
     if (only && keys === undefined) throw new HostError("only_these_keys needs ssh_keys");
@@ -142,7 +135,9 @@ export const USER: CheckType = defineCheckType({
     });
     if (user === undefined || absent) return outcome;
     const others = fields.only_these_groups
-      ? (await groupsOf(user, context)).slice(1).filter((each) => !groups?.names.includes(each))
+      ? (await groupsOf(user, context)).slice(1).filter((each) =>
+        !wantedNames(given.groups).includes(each)
+      )
       : [];
     const needsHome = fields.repair && fields.create_home && home !== undefined;
     const login = await findLogin(fields, context);

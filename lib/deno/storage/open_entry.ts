@@ -47,6 +47,8 @@ const [SYS_FSTAT, SYS_GETDENTS] = IS_ARM ? [80n, 61n] : [5n, 217n];
 /** Offsets in `struct stat`. */
 const STAT = {
   ...IS_ARM ? { mode: 16, links: 20, uid: 24, gid: 28 } : { links: 16, mode: 24, uid: 28, gid: 32 },
+  device: 0,
+  inode: 8,
   size: 48,
   modified: 88,
 };
@@ -144,6 +146,7 @@ class Descriptor implements OpenEntry {
       userId: view.getUint32(STAT.uid, true),
       groupId: view.getUint32(STAT.gid, true),
       links: view.getUint32(STAT.links, true),
+      identity: [STAT.device, STAT.inode].map((at) => view.getBigUint64(at, true)).join(":"),
       sizeBytes: long(STAT.size),
       modifiedMs: long(STAT.modified) * 1e3 + long(STAT.modified + 8) / 1e6,
     };

@@ -25,13 +25,14 @@ export async function startDaemon(container: Container, ...flags: string[]): Pro
 /**
  * Runs a role, and asserts a line for each check: `pass`, `repaired: LAST LINE OF OUTPUT`, `would WORDS`,
  * `refused: REASON`, `error: REASON`, or the status and `LAST LINE OF OUTPUT`. `expected` is for all
- * checks, or by name. Returns the lines.
+ * checks, or by name. `withReasons` appends the reason to a status. Returns the lines.
  */
 export async function assertRole(
   container: Container,
   role: Role,
   expected: string | RegExp | Readonly<Record<string, string | RegExp>>,
   flags: readonly string[] = [],
+  { withReasons = false } = {},
 ): Promise<Record<string, string>> {
   const checks = Object.entries(role)
     .map(([name, fields]) => [name, { repair: true, timeout: "2m", ...fields }]);
@@ -45,7 +46,10 @@ export async function assertRole(
     if (action?.end === "would_run") return [check, `would ${action.words}`];
     if (action?.end === "refused") return [check, `refused: ${action.reason}`];
     const detail = action ? action.output.trimEnd().split("\n").at(-1) || action.end : reason;
-    return [check, status === "pass" ? status : `${status}: ${detail}`];
+    return [
+      check,
+      status === "pass" ? status : `${status}: ${detail}${withReasons ? `; ${reason}` : ""}`,
+    ];
   }));
   const isForAll = typeof expected === "string" || expected instanceof RegExp;
   const wrong = Object.entries(lines).flatMap(([name, line]) => {

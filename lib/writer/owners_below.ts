@@ -1,0 +1,57 @@
+/**
+ * Gives all that is below a directory an owner and a group.
+ * @module
+ */
+import { HostError } from "../base/errors.ts";
+import type { OpenEntry, Ownership } from "../runtime/folders.ts";
+import { describeLoss } from "./extended_attributes.ts";
+import { changing } from "./staging.ts";
+import type { Directory, Workplace } from "./workplace.ts";
+
+const SET_ID_BITS = 0o6000;
+
+/**
+ * Follows no link, and enters no other file system. A directory comes after what is in it, so its new owner
+ * cannot change it meanwhile. Resolves with what the files have lost. A file that must stay as it is does not
+ * stop the others: the call rejects with `HostError` at the end.
+ */
+export async function setOwnersBelow(
+  top: Directory,
+  owner: Ownership,
+  place: Workplace,
+): Promise<string[]> {
+  const [losses, skipped]: [string[], string[]] = [[], []];
+  const visit = async (directory: Directory) => {
+    for (const name of directory.entry.names()) {
+      using entry = directory.entry.open(name);
+      if (entry === undefined || isMountPoint(entry, top.entry)) continue;
+      const [path, { type, mode, userId, groupId }] = [`${directory.path}/${name}`, entry.status];
+      if (type === "directory") await visit({ path, entry });
+      if ((owner.userId ?? userId) === userId && (owner.groupId ?? groupId) === groupId) continue;
+      try {
+        if (type === "file" && mode & SET_ID_BITS) {
+          throw new HostError(`${path} would lose its set-ID bits; give it a check with a "mode"`);
+        }
+        await place.requireOwnName({ directory, name, path, entry });
+        changing(path, () => {
+          const loss = type === "file" && describeLoss(path, entry.readExtended());
+          entry.setOwner(owner);
+          if (loss) losses.push(loss);
+        });
+      } catch (error) {
+        if (!(error instanceof HostError)) throw error;
+        skipped.push(error.message);
+      }
+    }
+  };
+  await visit(top);
+  if (skipped.length === 0) return losses;
+  const more = skipped.length > 1 ? [`${skipped.length - 1} more have kept their owner`] : [];
+  throw new HostError([skipped[0], ...more, ...losses.slice(0, 5)].join("; "));
+}
+
+/** Only directories are compared: on an overlay, a file has the device of its layer. */
+function isMountPoint(entry: OpenEntry, top: OpenEntry): boolean {
+  const [own, other] = [entry, top].map(({ status }) => status.identity?.split(":")[0]);
+  return entry.status.type === "directory" && own !== other;
+}
