@@ -8,7 +8,7 @@ import { errorOutcome, refusedAction, withShortReason } from "../checks/outcomes
 import type { Probe } from "../checks/probe.ts";
 import { findType } from "../checks/registry.ts";
 import { findRepair, followingAction, renewsLists } from "../checks/repairs/traits.ts";
-import { type Check, type CheckResult, type Outcome, resultOf } from "../model/check.ts";
+import { type Check, type CheckResult, isSettled, type Outcome, resultOf } from "../model/check.ts";
 import { abortReason } from "../runtime/on_abort.ts";
 import { endAction, runDetachedCommand } from "./acting.ts";
 import { actionRefusal, checkProblem } from "./authorize.ts";
@@ -33,6 +33,11 @@ export async function decide(task: Task, parts: SharedByRun): Promise<CheckResul
   const { mode, dependencies } = parts;
   const { found, hasLooked } = await examine(task, parts);
   if (!hasLooked) return found;
+  const awaited = isSettled(found.outcome) ? undefined : task.findAwaited?.();
+  if (awaited !== undefined) {
+    const reason = `it waits for the change of ${JSON.stringify(awaited)}: ${found.outcome.reason}`;
+    return { ...found, outcome: withShortReason({ status: "skipped", reason }) };
+  }
   if (mode === "look" || !mayAct(task)) return withUnstarted(task, found);
   const refused = findRefusal(task);
   if (mode === "dry_run") {

@@ -23,7 +23,6 @@ import { LinkedAbort, onAbort } from "../runtime/on_abort.ts";
 import { endAction, INTERRUPTED, settle, sweep } from "./acting.ts";
 import { checkProblem } from "./authorize.ts";
 import { NodeLocks, TaskClaims } from "./claims.ts";
-import { decide } from "./deciding.ts";
 import { DetachedRunner, type ResumedCheck } from "./detached.ts";
 import { commandResult } from "./detached_command.ts";
 import { FileTemplates } from "./file_templates.ts";
@@ -97,7 +96,7 @@ export class Runner {
         const earlier = decided.get(sent.name);
         if (sent.isFollowed) await this.#pipeline.changes.recovered;
         const found = earlier ??
-          await (changes.find(sent.name)?.decide(task) ?? decide(task, parts));
+          await changes.decide(task);
         const result = earlier ?? (isPostponed(task, checks, found) ? undefined : found);
         if (result?.outcome.status === "pass" || result?.outcome.status === "repaired") {
           claims.succeeded();

@@ -99,6 +99,8 @@ export interface Task {
   outlook?: Outlook;
   /** Its part in the calls that the repairs of its run share. */
   share?: CallShare | undefined;
+  /** The name of a check that has to change before this one can be expected to pass, if there is one. */
+  findAwaited?: () => string | undefined;
   /** Whether the check has started a command. */
   hasRunCommand?: boolean;
   /** Whether the check has found a service in the middle of its start. */

@@ -104,6 +104,8 @@ export interface ChangeBrakes {
   findUndone(change: ChangeSubject): { readonly cause: string; readonly hold: string } | undefined;
   /** Whether a check has ever passed on this node. */
   hasPassed(check: string): boolean;
+  /** Whether it has not passed here in its present form. */
+  isNew(check: string): boolean;
   /** To be called after a change, with its failure if it was undone. Never rejects. */
   ended(
     change: ChangeSubject,

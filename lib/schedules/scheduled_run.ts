@@ -192,6 +192,7 @@ export class ScheduledRun {
         return found;
       },
       hasPassed: (check) => serving.hasPassed(schedule.name, check),
+      isNew: (check) => serving.isNew(schedule, check),
       ended: (change, failure) => undone.ended(schedule, change, failure),
     };
   }

@@ -48,7 +48,7 @@ export function withoutFollowed(
   checks: readonly Check[],
 ): CheckResult[] {
   const followed = checks.flatMap(({ name, isFollowed }) => isFollowed ? name : []);
-  const behind = findWaiting(checks, followed, { inGroups: false });
+  const behind = findWaiting(checks, followed);
   return results.filter(({ check, outcome }) =>
     !followed.includes(check) && !(outcome.status === "skipped" && behind.has(check))
   );
@@ -113,7 +113,9 @@ export class ServingMemory {
     const counted = before?.wasEverHealthy && failing.size > 0
       ? withoutFollowed(results, checks)
       : results;
-    const excused = failing.union(skipped).difference(new Set(counted.map(({ check }) => check)));
+    // While a change is under way nobody looks at its service, which may have been down before it.
+    const excused = failing.union(skipped.difference(pending))
+      .difference(new Set(counted.map(({ check }) => check)));
     const onItsWay = [...failing].filter((check) =>
       before?.isHealthy && unrepaired.has(check) &&
       (excused.has(check) ? pending.has(check) : this.isNew(schedule, check))

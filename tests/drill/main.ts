@@ -17,7 +17,9 @@ It needs root, and runs the executables of GOSSIPCHECKD and GCHECK, or else thos
 Exit status: 0 all assertions hold, 1 one does not, 2 the drill cannot run.`;
 
 /** The shell is the first process of the namespace, which must collect the orphans. */
-const INIT = `mkdir -p /run/netns && mount -t tmpfs none /run/netns && "$@"; exit $?`;
+const INIT =
+  `for own in /run/netns /run/systemd; do mkdir -p $own && mount -t tmpfs none $own || exit; done
+  "$@"; exit $?`;
 
 function refuse(text: string): never {
   print(text);

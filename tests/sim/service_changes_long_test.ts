@@ -78,6 +78,43 @@ for (
   });
 }
 
+Deno.test("bare hosts that wait for their turn page nobody", async () => {
+  using world = await DaemonWorld.of(4, { settings: notifying({ severity: "critical" }) });
+  const services = world.daemons.map((member) => new WorldService(member, world));
+  for (const member of world.daemons) {
+    member.break("package");
+    member.machine.repairMs = () => 25_000;
+  }
+  const role = shopRole(OLD);
+  role["file a"].depends_on = "package";
+  await world.daemons[0].addSchedule("shop", IN_TURNS, { ...role, ...repaired("package") });
+  await world.pass(10 * MINUTE);
+  assertEquals(services.map(({ starts }) => starts), Array(4).fill(["one one"]));
+  assertEquals(world.web.take(), []);
+});
+
+Deno.test("a check that changes with the files takes no waiting member out, and judges the change", async () => {
+  using lab = await shop(3);
+  const { world, services } = lab;
+  const send = (a) =>
+    world.daemons[0].addSchedule("shop", IN_TURNS, {
+      ...shopRole({ ...OLD, a }),
+      answers: { type: "file_exists", path: "/checks/new port", depends_on: "runs" },
+    });
+  for (const [a, expected, pages] of [["typo", "one", 1], ["moved", "moved", 1]]) {
+    await send(a);
+    for (let step = 0; step < 2_400; step++) {
+      for (const { member, loaded } of services) {
+        member[loaded.includes("moved") ? "mend" : "break"]("new port");
+      }
+      await world.pass(100);
+      assert(services.filter(serves).length >= 2, `${a}, step ${step}`);
+    }
+    assertEquals(states(services), Array(3).fill(`${expected} one/${expected} one`));
+    assertEquals(world.web.take().filter((text) => !text.includes("UPDATE")).length, pages);
+  }
+});
+
 Deno.test("a refused change restarts nothing, is tried again each hour, and pages once", async () => {
   using lab = await shop(2);
   const { world, services, send } = lab;

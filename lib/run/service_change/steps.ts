@@ -244,7 +244,7 @@ export class ChangeSteps {
     }
     if (hasRestarted && !stopping.aborted) {
       await pause(SETTLE_MS, timers, stopping);
-      const regression = await witnesses.askAfter(recheckMs);
+      const regression = await witnesses.askAfterUndo(recheckMs);
       // If the old state is not reached either, the peers are down.
       failure.mayRetry = this.#isLockedOut && regression?.isLockout === true;
       if (!regression?.isLockout && !stopping.aborted) undoProblem ??= regression?.reason;
@@ -274,8 +274,8 @@ export class ChangeSteps {
     const words = (operation: Operation) => task.revealed.reason(operation.words ?? "") || [];
     this.#lasting.push(...operations.filter(isProgram).flatMap(words));
     await this.#run(task, planShell({ operations }, options), `the repair of ${quote(check.name)}`);
-    const done = operations.flatMap(({ done, words }) =>
-      done ?? words?.replace(/^write/, "wrote") ?? []
+    const done = operations.flatMap((each) =>
+      each.done ?? ("path" in each ? `wrote ${each.path}` : [])
     );
     this.#done.push(...done.map((line) => task.revealed.reason(line)));
   }

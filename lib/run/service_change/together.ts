@@ -25,44 +25,60 @@ import { type RunChecks, Witnesses } from "./witnesses.ts";
 
 /** The changes of the groups of one run. */
 export class GroupChanges {
-  readonly #byMember = new Map<string, GroupChange>();
+  readonly #run: RunChecks & SharedByRun;
+  readonly #changes: readonly GroupChange[];
 
   constructor(run: RunChecks & SharedByRun) {
-    const { checks, mode } = run;
-    for (const group of mode === "repair" ? findChangeGroups(checks) : []) {
-      const change = new GroupChange(group, run);
-      for (const name of group.members) this.#byMember.set(name, change);
-    }
+    this.#run = run;
+    const groups = run.mode === "repair" ? findChangeGroups(run.checks) : [];
+    this.#changes = groups.map((group) => new GroupChange(group, run));
   }
 
-  /** The change that decides a check; undefined if it runs by itself. */
-  find(check: string): GroupChange | undefined {
-    return this.#byMember.get(check);
+  /** As `decide`, for any check of the run. */
+  async decide(task: Task): Promise<CheckResult | undefined> {
+    const { name } = task.check;
+    task.findAwaited = () => this.#changes.values().map((it) => it.findAwaited(task)).find(Boolean);
+    const own = this.#changes.find(({ group }) => group.members.has(name));
+    return await own?.findResult(name) ?? await decide(task, this.#run);
   }
 }
 
 /** The change of one group in one run. */
 class GroupChange {
-  readonly #group: ChangeGroup;
+  readonly group: ChangeGroup;
+  readonly #dependents: readonly string[];
   readonly #run: RunChecks & SharedByRun;
   readonly #results = new Map<string, CheckResult>();
   #followed: readonly Task[] = [];
   #decided: Promise<unknown> | undefined;
 
   constructor(group: ChangeGroup, run: RunChecks & SharedByRun) {
-    this.#group = group;
+    this.group = group;
+    this.#dependents = [...findWaiting(run.checks, group.members, { inGroups: false }).keys()];
     this.#run = run;
   }
 
-  /** Resolves with the result of a member. A service that the change has not started runs as usual. */
-  async decide(task: Task): Promise<CheckResult | undefined> {
+  /** Resolves with the result of a member; with `undefined` for a service that is to run as usual. */
+  async findResult(name: string): Promise<CheckResult | undefined> {
     await (this.#decided ??= this.#decide());
-    return this.#results.get(task.check.name) ?? await decide(task, this.#run);
+    return this.#results.get(name);
+  }
+
+  /**
+   * A followed check that still differs, if a service or a dependent check cannot be expected to pass
+   * before it: the service has never run here, or the check is new, such as one of a new port.
+   */
+  findAwaited({ check: { name }, run: { brakes } }: Task): string | undefined {
+    const isEarly = this.group.services.has(name)
+      ? brakes?.hasPassed(name) === false
+      : this.#dependents.includes(name) && brakes?.isNew(name);
+    return this.#followed.find((task) => isEarly && !isSettled(this.#found(task).outcome))?.check
+      .name;
   }
 
   async #decide(): Promise<void> {
     const { checks, taskOf } = this.#run;
-    const { members, services } = this.#group;
+    const { members, services } = this.group;
     const ordered = dependencyOrder(checks).order.map((index) => checks[index]!.name);
     const tasks = await Promise.all(ordered.filter((name) => members.has(name)).map(taskOf));
     const all = tasks.filter(({ check }) => !services.has(check.name));
@@ -82,8 +98,11 @@ class GroupChange {
     const undone = brakes?.findUndone(subject);
     if (differing.length === 0) return;
     if (undone) return this.#holdUndone(differing, undone);
+    const undecided = this.#findUndecided(differing);
+    if (undecided) return this.#skipFor(undecided, differing);
     const followers = await this.#findFollowers(tasks, differing);
     if (typeof followers === "string") return this.#refuse(differing, followers);
+    if ("check" in followers) return this.#skipFor(followers, differing);
     for (const task of differing) task.run.onRepair?.(this.#found(task));
     if (await this.#fetch(differing)) await this.#change(differing, followers, subject);
     // Only a change may start a service whose files are not known to be valid.
@@ -93,32 +112,34 @@ class GroupChange {
 
   /** Looks after the checks outside the group that it waits for. */
   async #examine(task: Task): Promise<CheckResult> {
-    const after = task.check.after?.filter((name) => !this.#group.members.has(name));
+    const after = task.check.after?.filter((name) => !this.group.members.has(name));
     return (await examine(task, this.#run, { ...task.check, after })).found!;
   }
 
-  /** Resolves with the services that apply here, or with why nothing may change. */
+  /** An error may end with the repair before it, such as that of the home of a user who is yet to be made. */
+  #findUndecided(differing: readonly Task[]): Task | undefined {
+    const names = differing.map(({ check }) => check.name);
+    return differing.find((task) =>
+      this.#found(task).outcome.status === "error"
+        ? !task.check.after?.some((on) => names.includes(on))
+        : !hasFailed(this.#found(task))
+    );
+  }
+
+  /** Resolves with the services that apply here, with one that is not decided, or with a refusal. */
   async #findFollowers(
     tasks: readonly Task[],
     differing: readonly Task[],
-  ): Promise<readonly Follower[] | string> {
+  ): Promise<readonly Follower[] | Task | string> {
     const names = differing.map(({ check }) => check.name);
-    for (const task of differing) {
-      const { outcome } = this.#found(task);
-      // Such as the home of a user that is yet to be made.
-      const mayFollow = outcome.status === "error" &&
-        task.check.after?.some((on) => names.includes(on));
-      if (!hasFailed(this.#found(task)) && !mayFollow) return withOther(task, "is not decided");
-    }
     const followers: Follower[] = [];
     const refusals = this.#followed.map((task) => findObstacle(task));
     for (const task of tasks) {
-      const verbs = this.#group.services.get(task.check.name);
+      const verbs = this.group.services.get(task.check.name);
       if (verbs === undefined) continue;
       const found = await this.#examine(task);
       if (found.outcome.status === "skipped" && isSettled(found.outcome)) continue;
-      const isDecided = isSettled(found.outcome) || hasFailed(found);
-      if (!isDecided) return withOther(task, `is not decided: ${found.outcome.reason}`);
+      if (!isSettled(found.outcome) && !hasFailed(found)) return task;
       if (chooseVerb({ verbs }, names)) {
         refusals.push(task.run.brakes?.findSilence(task.check.name));
       }
@@ -146,7 +167,7 @@ class GroupChange {
       };
       task.outlook = undefined;
       if (result === undefined) continue;
-      this.#refuse(differing, withOther(task, "cannot be repaired"));
+      this.#skipFor(task, differing);
       this.#results.set(task.check.name, result);
       return false;
     }
@@ -175,8 +196,12 @@ class GroupChange {
       const undone = run.brakes?.findUndone(subject);
       if (undone) return this.#holdUndone(differing, undone);
       if (held !== undefined) return this.#refuse(differing, held);
-      const witnesses = new Witnesses(this.#group, this.#run, first);
-      await witnesses.askBefore();
+      const witnesses = new Witnesses(this.group, this.#run, first);
+      // The old form of a check that has changed with the files can no longer be asked.
+      const { brakes } = run;
+      await witnesses.askBefore(
+        this.#dependents.filter((name) => brakes?.hasPassed(name) && brakes.isNew(name)),
+      );
       const services = await Promise.all(
         followers.map(({ task, verbs }) => lookAtFollower(task, verbs)),
       );
@@ -207,7 +232,7 @@ class GroupChange {
       const before = new Map(differing.map((task) => [task.check.name, this.#found(task)]));
       const durationMs = Math.round(clock.nowMs() - startMs);
       for (const result of describeEnd(end, { before, cause, durationMs })) {
-        const isOpen = end.failure && this.#group.services.has(result.check);
+        const isOpen = end.failure && this.group.services.has(result.check);
         if (!isOpen) this.#results.set(result.check, result);
       }
     } catch (error) {
@@ -230,12 +255,10 @@ class GroupChange {
 
   /** The checks that decide about a change are part of its content. */
   async #describe(members: readonly Task[], differing: readonly Task[]): Promise<ChangeSubject> {
-    const { checks, taskOf } = this.#run;
-    const dependents = findWaiting(checks, this.#group.members, { inGroups: false }).keys();
-    const tasks = [...members, ...await Promise.all(dependents.map(taskOf))];
+    const tasks = [...members, ...await Promise.all(this.#dependents.map(this.#run.taskOf))];
     let digest: string | undefined;
     return {
-      service: this.#group.services.keys().next().value!,
+      service: this.group.services.keys().next().value!,
       checks: tasks.map(({ check }) => check.name),
       differing: differing.map(({ check }) => check.name),
       digest: () =>
@@ -252,6 +275,14 @@ class GroupChange {
         action,
         isUndone: true,
       });
+    }
+  }
+
+  /** One cause is one failure, as with `depends_on`. */
+  #skipFor(cause: Task, differing: readonly Task[]): void {
+    const outcome = { status: "skipped", reason: withOther(cause, "cannot change now") } as const;
+    for (const task of differing.filter((each) => each !== cause && hasFailed(this.#found(each)))) {
+      this.#results.set(task.check.name, { ...this.#found(task), outcome });
     }
   }
 
@@ -277,7 +308,7 @@ function findObstacle(task: Task): string | undefined {
 }
 
 function withOther({ check }: Task, what: string): string {
-  return `its service changes as one with ${quote(check.name)}, which ${what}`;
+  return `it changes as one with ${quote(check.name)}, which ${what}`;
 }
 
 /** A check with the time of the whole change and of its undo, for which a lease must last. */

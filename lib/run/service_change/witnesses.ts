@@ -42,6 +42,7 @@ export class Witnesses {
   /** The newest look at each check, also at those that the witnesses depend on. */
   readonly #outcomes = new Map<string, Promise<Outcome | undefined>>();
   #passedBefore: readonly string[] = [];
+  #expected: readonly string[] = [];
   #peers: readonly string[] = [];
 
   constructor(group: ChangeGroup, run: RunChecks, { pipeline, stopping }: Task) {
@@ -54,19 +55,27 @@ export class Witnesses {
     this.#names = [...group.services.keys(), ...dependents.keys()];
   }
 
-  /** To be called just before the change. */
-  async askBefore(): Promise<void> {
+  /** To be called just before the change. `expected` have to pass after it, whatever they find now. */
+  async askBefore(expected: readonly string[]): Promise<void> {
     const candidates = this.#pipeline.peers?.listAlive().slice(0, PEERS_MAX) ?? [];
     const [failing, peers] = await Promise.all([this.#listFailing(), this.#connect(candidates)]);
     this.#passedBefore = this.#names.filter((name) => !failing.has(name));
     this.#peers = peers;
+    this.#expected = expected;
   }
 
-  /** Tries the failing ones for `periodMs`. `required` have to pass even if they did not before. */
-  async askAfter(
-    periodMs: number,
-    required: readonly string[] = [],
-  ): Promise<Regression | undefined> {
+  /** To be called after the change. The services that it has `started` have to pass too. */
+  askAfter(periodMs: number, started: readonly string[]): Promise<Regression | undefined> {
+    return this.#ask(periodMs, [...started, ...this.#passedBefore, ...this.#expected]);
+  }
+
+  /** To be called after the undo. */
+  askAfterUndo(periodMs: number): Promise<Regression | undefined> {
+    return this.#ask(periodMs, this.#passedBefore);
+  }
+
+  /** Tries all that fail for `periodMs`, since a service may be slow to answer. */
+  async #ask(periodMs: number, required: readonly string[]): Promise<Regression | undefined> {
     const { clock, timers } = this.#pipeline;
     const untilMs = clock.nowMs() + periodMs;
     let [stale, isReached] = [this.#names, this.#peers.length === 0];
@@ -83,7 +92,7 @@ export class Witnesses {
         await pause(RETRY_MS, timers, this.#stopping);
         continue;
       }
-      const broken = [...required, ...this.#passedBefore].filter((name) => failing.has(name));
+      const broken = required.filter((name) => failing.has(name));
       // One that has not run only waits for another.
       const name = broken.find((name) => failing.get(name) !== undefined) ?? broken[0];
       if (name !== undefined) {

@@ -12,9 +12,12 @@ import { actionLog } from "./action_log.ts";
 import { audit } from "./audit.ts";
 import { batches } from "./batches.ts";
 import { http } from "./http.ts";
+import { job } from "./job.ts";
+import { logs } from "./logs.ts";
 import { maintenance } from "./maintenance.ts";
 import { reload } from "./reload.ts";
 import { repairs } from "./repairs.ts";
+import { services } from "./services.ts";
 import { shop } from "./shop.ts";
 import { starvation } from "./starvation.ts";
 import { trust } from "./trust.ts";
@@ -34,5 +37,8 @@ export const FEATURES: readonly ((lab: Lab) => Feature)[] = [
   batches,
   repairs,
   shop,
+  services,
+  job,
+  logs,
   maintenance,
 ];
