@@ -19,6 +19,7 @@ import { commonOf, dependencyProblems, expandDependencies } from "./common.ts";
 import { COMMON_FIELDS, type FieldProblem, fieldProblems, valueProblem } from "./fields.ts";
 import { fieldValueOf } from "./files/field_value.ts";
 import { keptTwice } from "./files/kept_twice.ts";
+import { findRiskyLayouts } from "./files/risky_layouts.ts";
 import { mistakesIn } from "./files/mistakes.ts";
 import { reviewFields } from "./files/review.ts";
 import {
@@ -187,6 +188,7 @@ class CheckFileReader {
       return instances[0]!.source.amend?.(check) ?? check;
     });
     this.#warnOfSharedPaths(checks);
+    this.#warnOfLayouts(checks);
     return checks;
   }
 
@@ -254,6 +256,15 @@ class CheckFileReader {
       const message = `is ${quote(path)}, which check ${quote(first.check.name)} keeps too; they ` +
         "may overwrite it in turn: remove one";
       this.#warnOfField(found, { field: "path", message });
+    }
+  }
+
+  #warnOfLayouts(checks: readonly Check[]): void {
+    for (const { check, message } of findRiskyLayouts(checks)) {
+      const found = this.#found.find(({ name }) => name === check);
+      if (found === undefined) continue;
+      this.#source = found.source;
+      this.#warnOfField(found, { field: "action", message });
     }
   }
 

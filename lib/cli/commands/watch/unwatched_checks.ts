@@ -4,7 +4,7 @@
  * @module
  */
 import { matchesPattern } from "../../../model/node_patterns.ts";
-import type { Check } from "../../../model/check.ts";
+import { findWaiting } from "../../../model/change_groups.ts";
 import { sharedDefinition } from "../../../schedules/versions.ts";
 import type { SilenceScope } from "../../../status/silence_model.ts";
 import { warn } from "../../slips.ts";
@@ -30,7 +30,9 @@ export async function warnOfUnwatched(context: CommandContext, scope: SilenceSco
     )
   ) {
     if (!versions.present && !versions.stage) continue;
-    const names = listDependents(sharedDefinition(versions).checks, isSilenced);
+    const { checks } = sharedDefinition(versions);
+    const silenced = checks.map((each) => each.name).filter(isSilenced);
+    const names = [...findWaiting(checks, silenced, { inGroups: false }).keys()];
     if (names.length === 0) continue;
     const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
     warn(
@@ -39,13 +41,4 @@ export async function warnOfUnwatched(context: CommandContext, scope: SilenceSco
         `${names.slice(0, NAMED_MAX).join(", ")}${more}; "gcheck accept" keeps them watched`,
     );
   }
-}
-
-/** The checks that a failure of some others skips, also through further ones. */
-function listDependents(checks: readonly Check[], isFailing: (name: string) => boolean): string[] {
-  const skipped = new Set(checks.map(({ name }) => name).filter(isFailing));
-  for (const name of skipped) {
-    for (const each of checks) if (each.dependsOn?.includes(name)) skipped.add(each.name);
-  }
-  return [...skipped].filter((name) => !isFailing(name));
 }
