@@ -244,7 +244,7 @@ export class OwnChecks {
         ? dueResult(found)
         : found;
       const isFirst = before === undefined || this.#beforeFirstRun.has(before);
-      if (pending?.has(check) || event.awaited?.has(check)) {
+      if (pending?.has(check) || event.uncounted?.has(check)) {
         const held = !pending?.has(check) && holds.get(check);
         const shown = { ...pendingState(before, result, atMs), ...(held && { held }) };
         if (isFirst) this.#beforeFirstRun.add(shown);

@@ -38,6 +38,8 @@ export interface Incident {
   readonly isFlapping?: true | undefined;
   /** Set if it is only the last known state of the member. That begins no incident. */
   readonly isStale?: true | undefined;
+  /** Set if its cause is the same on all members, so that `per_member` does not divide them. */
+  readonly isShared?: true | undefined;
   /** Set if it is acknowledged, so that it causes no reminder. */
   readonly isAcknowledged?: true;
   /** A hash of the words of its log line. Other words are news. */

@@ -14,7 +14,7 @@
  * undo what the withdrawn version has done.
  * @module
  */
-import { type CheckResult, isSuccess } from "../model/check.ts";
+import { type CheckResult, isFailure, isSuccess } from "../model/check.ts";
 import { isUpgradeStep } from "../checks/repairs/traits.ts";
 import type { HeldRepair, ScheduleRan } from "../status/schedule_model.ts";
 import type { Boot } from "./boot.ts";
@@ -246,7 +246,10 @@ export class Runs {
     const whole = last.takeResults();
     const { unrepaired: _, queued, ...joint } = whole;
     serving.ran(schedule, whole);
-    const awaited = new Set(queued.values().filter((check) => serving.isNew(schedule, check)));
+    const uncounted = new Set([
+      ...whole.due ? [] : queued.values().filter((check) => serving.isNew(schedule, check)),
+      ...listEchoes(schedule, whole.results),
+    ]);
     const { results, held, pending, due } = joint;
     repairs.update(name, active(name), results);
     if (due && due.size + pending.size === 0) this.#host.jobs.close(name);
@@ -258,7 +261,7 @@ export class Runs {
       atMs,
       durationMs,
       ...joint,
-      ...(awaited.size > 0 && !due && { awaited }),
+      ...(uncounted.size > 0 && { uncounted }),
       ...(provisional && { provisional }),
     } as const;
     publish(ran);
@@ -314,6 +317,15 @@ class Publication {
     this.#run.isPublished = true;
     this.#onDue();
   }
+}
+
+/** The followed checks that fail for the reason of an earlier one: a failed change is one alert. */
+function listEchoes({ definition }: Schedule, results: readonly CheckResult[]): string[] {
+  const failing = results.filter(({ outcome }, index) =>
+    definition.checks[index]!.isFollowed && isFailure(outcome)
+  );
+  return [...Map.groupBy(failing, ({ outcome }) => outcome.reason).values()]
+    .flatMap((same) => same.slice(1).map(({ check }) => check));
 }
 
 /** Whether the first repair of each check is followed by a further run of all checks. */

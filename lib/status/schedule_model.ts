@@ -198,8 +198,11 @@ export interface ScheduleRan {
   readonly held: readonly HeldRepair[];
   /** The checks that wait for the end of a repair or of the boot: their results count as no run. */
   readonly pending?: ReadonlySet<string>;
-  /** The checks that are new here, and only wait for their turn: their results count as no run either. */
-  readonly awaited?: ReadonlySet<string>;
+  /**
+   * Further checks whose results count as no run, and so begin no alert: new ones that only wait for their
+   * turn, and all but the first of a change that has failed.
+   */
+  readonly uncounted?: ReadonlySet<string>;
   /** Of a job: the checks whose repairs are under way or still to come, and their dependents. */
   readonly due?: ReadonlySet<string>;
   /** The checks whose results an earlier event had. */

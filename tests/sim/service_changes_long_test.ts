@@ -6,11 +6,12 @@ import { shopRole, WorldService } from "./simulator/service.ts";
 
 const MINUTE = 60_000;
 const OLD = { a: "one", b: "one" };
+const PAGER = { severity: "critical", per_member: 20 };
 const IN_TURNS = "-every 30s -max-repairing 1 -drain 5s";
 
 /** Members that serve with the old files, under the schedule `shop`. */
 async function shop(size, { flags = IN_TURNS, seed = 1, more = {} } = {}) {
-  const world = await DaemonWorld.of(size, { seed, settings: notifying({ severity: "critical" }) });
+  const world = await DaemonWorld.of(size, { seed, settings: notifying(PAGER) });
   const services = world.daemons.map((member) => new WorldService(member, world, OLD));
   const send = (texts, service) =>
     world.daemons[0].addSchedule("shop", flags, { ...shopRole(texts, service), ...more });
@@ -79,7 +80,7 @@ for (
 }
 
 Deno.test("bare hosts that wait for their turn page nobody", async () => {
-  using world = await DaemonWorld.of(4, { settings: notifying({ severity: "critical" }) });
+  using world = await DaemonWorld.of(4, { settings: notifying(PAGER) });
   const services = world.daemons.map((member) => new WorldService(member, world));
   for (const member of world.daemons) {
     member.break("package");

@@ -104,9 +104,9 @@ function splitByMember(
     const nodesMax = findRules(alert).isUndivided ? 0 : perMember;
     const nodes = new Set(bySubject.get(alertKey(alert))?.map(({ node }) => node!));
     const inShared = shared.get(alertKey(alert));
-    for (const { id, node, isStale } of alert.incidents) {
+    for (const { id, node, isStale, isShared } of alert.incidents) {
       if (nodes.size >= nodesMax || free <= 0) break;
-      if (isStale || nodes.has(node) || inShared?.has(id)) continue;
+      if (isStale || isShared || nodes.has(node) || inShared?.has(id)) continue;
       nodes.add(node);
       free--;
     }

@@ -311,6 +311,7 @@ function makeIncident(
     rising: isRising ? last : undefined,
     isFlapping: isFlapping || undefined,
     isStale: isStale || undefined,
+    isShared: state?.result.isUndone || undefined,
     news: words === "" ? undefined : weightOf("", words) * 2 ** 32,
   };
 }
