@@ -22,7 +22,8 @@ const LOOP = "write for, and {{item}} in the name of the check";
 /** The keywords of a task, with the remedy. */
 const TASK_FIELDS: Readonly<Record<string, string>> = {
   when: "write only_if, with a target such as os_family=debian or with a check",
-  notify: "write the command of the handler as action: it runs after a repair",
+  notify: "name this check in reload_after or restart_after of its service, " +
+    "or write the command of the handler as action",
   loop: LOOP,
   with_items: LOOP,
   become: "remove it: checks run as the user of the daemon",

@@ -22,7 +22,7 @@ Deno.test("the habits of Ansible get the form that they have here", async () => 
     "type: package, name: a, state: latest": /write latest: true, and repair/,
     "type: package, name: a, install_recommends: false": /write recommends/,
     "type: package, name: a, when: x": /write only_if/,
-    "type: package, name: a, notify: x": /as action/,
+    "type: package, name: a, notify: x": /reload_after.*as action/,
     "type: package, name: a, only_if: role==web": /"only_if": has ==.*write =,/,
     "type: package, name: a, only_if: 'a=b, role !== \"web\"'": /has !==.*write !=,/,
     "type: package, name: a, only_if: a=b or role=~web": /write ~,/,

@@ -3,6 +3,7 @@ import { assertEquals, assertNotEquals, assertStringIncludes } from "@std/assert
 import { join } from "@std/path";
 import { runCommand } from "../../support/process.ts";
 import { commandOf, PROJECT } from "../../support/programs.ts";
+import { sshKey } from "../../support/hosts/roles.ts";
 import { hasPrograms } from "../../support/hosts/service_servers.ts";
 
 const FOLDER = join(PROJECT, "examples");
@@ -26,4 +27,20 @@ Deno.test("the examples run", async (test) => {
       assertEquals(stdout.split("\n").filter((each) => /"status":\s*"error"/.test(each)), []);
     });
   }
+});
+
+Deno.test("the roles are valid together, and get no warning", async () => {
+  const secret = "{{secrets.shop}}";
+  const parameters = {
+    nginx: { name: "shop", domain: "shop.test", certificate: "/dev/null", key: secret },
+    sshd: { administrators: [{ name: "ada", keys: [sshKey(1)] }] },
+    program: { name: "tool", url: "http://127.0.0.1/tool.zip", sha256: "a".repeat(64) },
+    postgresql: { name: "shop", password: secret },
+  };
+  const include = Object.entries(parameters)
+    .map(([role, given]) => ({ file: join(FOLDER, `roles/${role}.yaml`), with: given }));
+  const { code, stdout, stderr } = await runCommand(commandOf("gcheck", ["validate", "-file=-"]), {
+    input: JSON.stringify({ include }),
+  });
+  assertEquals([code, stderr], [0, ""], stdout);
 });

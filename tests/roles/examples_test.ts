@@ -1,0 +1,198 @@
+/** The roles of examples/roles on bare hosts, judged by their clients: curl, ssh and psql. */
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { print } from "../../scripts/print.ts";
+import type { Container } from "../support/hosts/container.ts";
+import { containerTest, succeeds } from "../support/hosts/container_checks.ts";
+import { startDaemon } from "../support/hosts/roles.ts";
+import { serve } from "../support/hosts/service_hosts.ts";
+import { commandOf, PROJECT } from "../support/programs.ts";
+import { BECOME_RED_HAT } from "./red_hat.ts";
+import { rolesRoot } from "./roles_root.ts";
+
+const ROLES = `${PROJECT}examples/roles`;
+const BARE = { boot: true, root: rolesRoot };
+const SECRETS = "/etc/gossipcheck/secrets";
+/** The files, accounts and units of a host, and the processes of its services. */
+const PICTURE =
+  `find /etc /home /usr/local /usr/sbin /var/www -printf '%p %m %u %s %T@\\n' 2>&1 | sort
+  systemctl show -p Id,MainPID,ExecReload 'nginx*' 'ssh*' 'postgresql*' 'pong*' | sort`;
+
+/** The parameters of each include of a role. */
+type Uses = readonly object[];
+
+async function startMember(host: Container): Promise<void> {
+  // debootstrap leaves this file to an installer.
+  await host.sh('echo "127.0.0.1 localhost $(hostname)" >/etc/hosts');
+  await startDaemon(host);
+}
+
+/** Runs a role. Returns the exit status, what was printed, and the names of the checks by their ends. */
+async function run(host: Container, role: string, uses: Uses, ...flags: string[]) {
+  const include = uses.map((parameters) => ({ file: `${ROLES}/${role}.yaml`, with: parameters }));
+  const args = ["check", "-file=-", "-output=jsonl", "-timeout=170s", ...flags];
+  const { code, stdout, stderr } = await host.run(
+    commandOf("gcheck", args),
+    JSON.stringify({ include }),
+  );
+  const ends: Record<string, string[]> = {};
+  for (const line of stdout.split("\n").filter(Boolean)) {
+    const { check, status, action } = JSON.parse(line);
+    if (check) {
+      (ends[/^(would_run|refused)$/.test(action?.end) ? action.end : status] ??= []).push(check);
+    }
+  }
+  assertNotMatch(stderr, /warning/);
+  return { code, ends, printed: stdout + stderr };
+}
+
+/** A dry run changes nothing and foresees each repair; the first run repairs, and the second only passes. */
+async function assertSetsUp(host: Container, role: string, uses: Uses): Promise<void> {
+  const bare = await host.sh(PICTURE);
+  const dry = await run(host, role, uses, "-dry-run");
+  assertEquals([dry.ends.refused, dry.ends.error], [undefined, undefined], dry.printed);
+  assertEquals(await host.sh(PICTURE), bare);
+
+  const startMs = performance.now();
+  const first = await run(host, role, uses);
+  const firstMs = performance.now() - startMs;
+  assertEquals(first.code, 0, first.printed);
+  assertEquals(
+    first.ends.repaired!.filter((name) => !dry.ends.would_run!.includes(name)),
+    [],
+    dry.printed,
+  );
+
+  const [set, againMs] = [await host.sh(PICTURE), performance.now()];
+  const second = await run(host, role, uses);
+  print(`${role}: ${firstMs.toFixed()} ms, and then ${(performance.now() - againMs).toFixed()} ms`);
+  assertEquals(Object.keys(second.ends), ["pass"], second.printed);
+  assertEquals(await host.sh(PICTURE), set);
+}
+
+Deno.test("only the role for PostgreSQL has a shell command beside validate", () => {
+  for (const role of ["nginx", "sshd", "program"]) {
+    assertNotMatch(Deno.readTextFileSync(`${ROLES}/${role}.yaml`), /\b(action|command|script):/);
+  }
+});
+
+for (const [manager, preparation] of [["apt", ""], ["dnf", BECOME_RED_HAT]] as const) {
+  containerTest(`nginx serves two sites with TLS, with ${manager}`, async (host) => {
+    await host.sh(`${preparation}
+      install -d -m 700 ${SECRETS}; cd ${SECRETS}; umask 077
+      new() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "$@" 2>/dev/null; }
+      new -subj /CN=ca -keyout /ca.key -out /ca.crt
+      for name in shop blog; do
+        new -subj /CN=$name -keyout $name -out /$name.crt -CA /ca.crt -CAkey /ca.key \\
+          -addext subjectAltName=DNS:$name.test -addext basicConstraints=CA:FALSE
+      done`);
+    await startMember(host);
+    const [shop, blog] = ["shop", "blog"].map((name) => ({
+      name,
+      domain: `${name}.test`,
+      certificate: `/${name}.crt`,
+      key: `{{secrets.${name}}}`,
+      ca_file: "/ca.crt",
+    }));
+    await assertSetsUp(host, "nginx", [shop, blog]);
+    const get = (name: string) =>
+      host.sh(`curl -fsSL --cacert /ca.crt --connect-to ::127.0.0.1: http://${name}.test/`);
+    await host.sh("for name in shop blog; do echo page of $name >/var/www/$name/index.html; done");
+    assertEquals([await get("shop"), await get("blog")], ["page of shop", "page of blog"]);
+
+    const mixed = await run(host, "nginx", [{ ...shop, key: blog.key }, blog]);
+    assertEquals(mixed.code, 1, mixed.printed);
+    await host.sh(`cmp ${SECRETS}/shop /etc/nginx/tls/shop.key; nginx -t`);
+    assertEquals(await get("shop"), "page of shop");
+  }, BARE);
+
+  containerTest(`sshd lets in only its administrators, with ${manager}`, async (host) => {
+    await host.sh(`${preparation}
+      useradd -m -p '*' eve
+      for name in ada bob eve root; do
+        ssh-keygen -q -t ed25519 -N '' -f /$name.key
+        if home=$(getent passwd $name); then
+          install -D -o $name /$name.key.pub $(echo $home | cut -d : -f 6)/.ssh/authorized_keys
+        fi
+      done`);
+    await startMember(host);
+    const [ada, bob] = await Promise.all(["ada", "bob"].map(async (name) => ({
+      name,
+      keys: [await host.sh(`cat /${name}.key.pub`)],
+    })));
+    await assertSetsUp(host, "sshd", [{ administrators: [ada, bob] }]);
+    const ssh = (name: string) =>
+      `ssh -o BatchMode=yes -o StrictHostKeyChecking=no -i /${name}.key ${name}@127.0.0.1`;
+    assertEquals(await host.sh(`${ssh("bob")} sudo id -un`), "root");
+    for (const name of ["eve", "root"]) {
+      assertMatch(await host.sh(`${ssh(name)} : 2>&1 || :`), /Permission denied \(publickey\)/);
+    }
+
+    const removal = await run(host, "sshd", [{ administrators: [ada], former: ["bob"] }]);
+    assertEquals(removal.ends.repaired, ["former administrator bob"], removal.printed);
+    assertEquals(
+      [await succeeds(host, `${ssh("ada")} :`), await succeeds(host, `${ssh("bob")} :`)],
+      [true, false],
+    );
+  }, BARE);
+}
+
+containerTest(
+  "a program runs from its archive, and a broken version is taken back",
+  async (host) => {
+    await host.sh(`mkdir /www; cd /www
+    release() {
+      printf '#!/bin/sh\\n%s\\n' "$2" | install -D /dev/stdin pong-$1/bin/pong
+      tar czf pong-$1.tar.gz pong-$1
+    }
+    for version in 1 2; do
+      release $version "echo $version \\$USER \\"\\$2\\" >index.html; exec python3 -m http.server -b 127.0.0.1 \\$1"
+    done
+    release 3 'exec sleep infinity'`);
+    await serve(host, "/www");
+    await startMember(host);
+    const version = async (number: number) => [{
+      name: "pong",
+      url: `http://127.0.0.1:8000/pong-${number}.tar.gz`,
+      sha256: await host.sh(`sha256sum /www/pong-${number}.tar.gz | cut -c -64`),
+      arguments: [9100, '5% "of" $HOME'],
+      ports: [9100],
+    }];
+    const get = () => host.sh("curl -fsS 127.0.0.1:9100");
+    await assertSetsUp(host, "program", await version(1));
+    assertEquals(await get(), '1 pong 5% "of" $HOME');
+    for (const [number, status] of [[2, 0], [3, 1]]) {
+      const { code, printed } = await run(host, "program", await version(number));
+      assertEquals(code, status, printed);
+      assertMatch(await get(), /^2 pong/);
+    }
+  },
+  BARE,
+);
+
+containerTest("PostgreSQL has two databases with their logins", async (host) => {
+  const setPassword = (name: string, password: string) =>
+    host.run(
+      { program: "install", args: ["-D", "-m600", "/dev/stdin", `${SECRETS}/${name}`] },
+      password,
+    );
+  const query = async (name: string, password: string, sql = "SELECT current_user") => {
+    const args = ["-XwtA", "-h", "127.0.0.1", "-U", name, "-c", sql];
+    return (await host.run({ program: "psql", args, environment: { PGPASSWORD: password } })).stdout
+      .trim();
+  };
+  const odd = 'it\'s `a` \\ "$word"';
+  await setPassword("shop", odd);
+  await setPassword("wiki", "first");
+  await startMember(host);
+  const uses = [
+    { name: "shop", password: "{{secrets.shop}}", clients: ["192.0.2.0/24"] },
+    { name: "wiki", password: "{{secrets.wiki}}" },
+  ];
+  await assertSetsUp(host, "postgresql", uses);
+  assertEquals([await query("shop", odd), await query("wiki", odd)], ["shop", ""]);
+  assertMatch(await query("shop", odd, "SHOW shared_buffers"), /^(?!128MB)\d+[MG]B$/);
+
+  await setPassword("wiki", "second");
+  assertEquals((await run(host, "postgresql", uses)).ends.repaired, ["wiki can log in"]);
+  assertEquals([await query("wiki", "first"), await query("wiki", "second")], ["", "wiki"]);
+}, BARE);
