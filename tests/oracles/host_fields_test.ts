@@ -104,7 +104,7 @@ containerTest("the repairs of services name all units that they change", async (
     unit() { printf '%s\\n' '[Unit]' "$2" '[Service]' 'ExecStart=/bin/sleep 600' '[Install]' WantedBy=multi-user.target "$3" >$1.service; }
     unit db; unit web Requires=db.service; unit front BindsTo=web.service; unit printer '' Also=printer.socket
     unit /opt/shop/shop; unit old; unit new 'Conflicts=old.service\nWants=helper.service'; unit helper
-    unit base; unit gossipcheck Requires=base.service; unit noisy '' Alias=loud.service; unit paused; unit cups
+    unit base; unit gossipcheck Requires=base.service; unit noisy '' Alias=loud.service; unit paused; unit cups; unit swap@
     for name in printer cups; do printf '%s\\n' '[Socket]' ListenStream=/run/$name '[Install]' WantedBy=sockets.target >$name.socket; done
     systemctl -q enable --now db web front printer /opt/shop/shop.service old gossipcheck noisy cups.socket
     systemctl start printer.socket || :; systemctl -q mask --runtime paused`);
@@ -117,6 +117,7 @@ containerTest("the repairs of services name all units that they change", async (
     shop: service("shop", off),
     loud: service("loud", { ...off, masked: true }),
     later: service("later", { masked: true, optional: true }),
+    template: service("swap@", { masked: true }),
     paused: service("paused", { masked: false }),
   };
   const refused = { base: service("base", off), cups: service("cups", off) };
@@ -126,6 +127,7 @@ containerTest("the repairs of services name all units that they change", async (
     shop: "would disable shop, stop shop",
     loud: "would disable loud, stop loud, mask loud",
     later: "would mask later",
+    template: "would mask swap@",
     paused: "would unmask paused",
     base: /^refused: gossipcheck.service would stop with that/,
     cups: /^refused: cups.socket can start it again/,
@@ -133,7 +135,9 @@ containerTest("the repairs of services name all units that they change", async (
   }, ["-dry-run"]);
   assertMatch((await assertRole(host, role, /^repaired/)).db, /stopped db \(and with it front/);
   await assertRole(host, role, "pass");
-  await host.sh("! systemctl start noisy && ! systemctl is-active shop");
+  await host.sh(
+    "! systemctl start noisy && ! systemctl start swap@a && ! systemctl is-active shop",
+  );
   const on = { running: true, enabled: true, masked: false };
   await assertRole(host, { shop: service("shop", on), loud: service("loud", on) }, /^repaired/);
   assertEquals(
@@ -164,8 +168,13 @@ containerTest(
       empty: path("/srv/new/empty", { create: true, mode: "0640", owner: "games" }),
       kept: path("/srv/kept", { create: true, mode: "0600" }),
       cache: mount("/srv/my cache", { ...memory, options: ["size=2m", "nodev", "nofail"] }),
-      small: mount("/srv/small", { options: ["size=3m", "exec"] }),
+      small: mount("/srv/small", { options: ["defaults", "size=3m"] }),
       bound: mount("/srv/view", { source: "/srv/data", options: ["bind", "ro"] }),
+      self: mount("/srv/tree/a", {
+        source: "/srv/tree/a",
+        options: ["bind", "noexec"],
+        depends_on: "tree",
+      }),
       old: mount("/srv/old", { absent: true }),
     };
     await assertRole(host, role, /^would /, ["-dry-run"]);
@@ -196,8 +205,9 @@ containerTest(
         "2 600",
         "size=3072k",
         "/srv/data /srv/view none bind,ro 0 0",
+        "/srv/tree/a /srv/tree/a none bind,noexec 0 0",
         "tmpfs /srv/my\\040cache tmpfs size=2m,nodev,nofail 0 0",
-        "tmpfs /srv/small tmpfs size=3m,exec 0 0 # ours",
+        "tmpfs /srv/small tmpfs defaults,size=3m 0 0 # ours",
       ].join("\n"),
     );
   },

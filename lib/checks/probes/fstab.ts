@@ -66,6 +66,14 @@ export function mergeOptions(present: readonly string[], wanted: readonly string
   return [...new Set([...kept, ...wanted])];
 }
 
+/** The options that turn off those flags of a list which a later list does not mention. */
+export function listUndoing(before: readonly string[], after: readonly string[]): string[] {
+  const mentioned = new Set(after.map(findKey));
+  return before.filter((each) => !mentioned.has(findKey(each))).flatMap((each) =>
+    each === "noatime" ? "relatime" : Object.hasOwn(FLAGS, each) ? FLAGS[each]! : []
+  );
+}
+
 /** Whether an option is in force; undefined if the mount table may spell it otherwise, or not show it. */
 export function isInForce(option: string, shown: readonly string[]): boolean | undefined {
   if (shown.includes(option)) return true;

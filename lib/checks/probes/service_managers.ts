@@ -150,7 +150,10 @@ const SCRIPT = `
   esac
 
   shown=
-  [ -z "$booted" ] || shown=$(TZ=UTC systemctl show -p ${SHOWN.join(",")} -- "$unit") || exit 1
+  # A template has only a file.
+  [ -z "$booted" ] || [ -z "\${unit##*@.*}" ] || shown=$(TZ=UTC systemctl show -p ${
+  SHOWN.join(",")
+} -- "$unit") || exit 1
   if [ -n "$shown" ]; then
     printf '%s\\n' "$shown"
     read -r seconds _ </proc/uptime && echo "Uptime=$seconds"
@@ -250,6 +253,8 @@ export async function serviceStatus(
     ? `its status command ${code === "124" ? "timed out" : `exited with ${code}`}`
     : unitFileState === undefined
     ? "its init script has no status command"
+    : unitName(name).includes("@.")
+    ? "it is a template; name an instance"
     : "systemd cannot be reached, as in a chroot";
   const state = active ?? STATES[key][code ?? ""] ??
     new HostError(`it is not known whether ${name} runs: ${cause}`);

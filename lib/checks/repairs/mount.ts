@@ -18,6 +18,7 @@ import {
   isForKernel,
   isInForce,
   listEntries,
+  listUndoing,
   mergeOptions,
   withEntry,
 } from "../probes/fstab.ts";
@@ -28,6 +29,7 @@ import { isSystemFolder } from "../system_folders.ts";
 import { findPlace } from "./places.ts";
 import { type Operation, RepairRefusal, type RepairType } from "./repair.ts";
 import { wording } from "./steps.ts";
+import { RELOAD_UNITS } from "./unit_reload.ts";
 import {
   OWES_AFTER_CHANGE,
   textRule,
@@ -62,13 +64,6 @@ const IS_SOURCE = `${TOOL_ENVIRONMENT}
 
 const IS_APART =
   `own=$(readlink /proc/self/ns/mnt) && first=$(readlink /proc/1/ns/mnt) && [ "$own" != "$first" ]`;
-
-/** systemd mounts by the units that it has made of /etc/fstab. */
-const RELOAD = {
-  name: "reload-units",
-  text:
-    `${TOOL_ENVIRONMENT}; [ ! -d /run/systemd/system ] || systemctl --no-ask-password daemon-reload`,
-};
 
 /** What a check with `repair` wants at a path. */
 export interface WantedMount {
@@ -203,9 +198,11 @@ function isBind(options: readonly string[]): boolean {
 function mergeEntry(wanted: WantedMount, [present]: readonly FstabEntry[]): FstabEntry | undefined {
   const source = wanted.source ?? present?.source;
   if (source === undefined) return undefined;
-  // The options of another file system would not fit.
+  // The options of another file system would not fit, and with `defaults` the wanted ones are all.
   const isSame = (wanted.filesystem ?? present?.filesystem) === present?.filesystem;
-  const kept = isSame ? present?.options.filter((each) => each !== "noauto") ?? [] : [];
+  const kept = isSame && !wanted.options.includes("defaults")
+    ? present?.options.filter((each) => each !== "noauto") ?? []
+    : [];
   const options = mergeOptions(kept, wanted.options);
   const filesystem = wanted.filesystem ?? present?.filesystem ??
     (isBind(options) ? "none" : "auto");
@@ -244,7 +241,7 @@ function planMount(wanted: WantedMount, seen: SeenMount): Operation[] {
       `${path} is ${describeMount(mount)}, which a repair does not replace; unmount it`,
     );
   }
-  if (seen.hasFiles && entries.length === 0) {
+  if (seen.hasFiles && entries.length === 0 && resolve("/", entry.source) !== path) {
     throw new RepairRefusal(`${path} has files, which the mount would hide; move them away`);
   }
   const isKept = describeEntries(wanted, entries) === undefined;
@@ -272,7 +269,9 @@ function planRemount(
   entry: FstabEntry,
   { mount, present }: { readonly mount: Mount; readonly present: FstabEntry | undefined },
 ): Operation[] {
-  const changed = options.filter((each) =>
+  const changed = [...listUndoing(present?.options ?? [], entry.options), ...options].filter((
+    each,
+  ) =>
     isForKernel(each) &&
     !(isInForce(each, optionsInForce(mount)) ?? present?.options.includes(each))
   );
@@ -313,6 +312,7 @@ function planEntry(path: string, entry: FstabEntry | undefined, { fstab }: SeenM
       content: { base64: toBytes(withEntry(fstab ?? "", path, entry)).toString("base64") },
       edited: fstab === undefined ? undefined : sha256Of(toBytes(fstab)),
     },
-    { kind: "run", script: RELOAD, command: [] },
+    // systemd mounts by the units that it has made of the file.
+    RELOAD_UNITS,
   ];
 }

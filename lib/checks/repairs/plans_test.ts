@@ -292,6 +292,15 @@ table("mount", { path: "/a/" }, { fstab: "" }, [
   [{}, { fstab: ENTRY, hasFiles: true }, ["directory /a", "mount --target /a"]],
   [{ source: "/dev/b" }, { hasFiles: true }, /would hide/],
   [{}, {}, /add "source"/],
+  [{ source: "/a", options: "bind" }, { hasFiles: true }, [
+    "directory /a",
+    "mount -t none -o bind --source /a --target /a",
+    ...FSTAB,
+  ]],
+  [{ options: "defaults" }, { fstab: ENTRY, mount: MOUNTED }, [
+    "mount -o remount,rw,dev --source /dev/b --target /a",
+    ...FSTAB,
+  ]],
   [{ options: ["nodev"] }, { fstab: ENTRY, mount: MOUNTED }, []],
   [{ options: ["nofail"] }, { fstab: ENTRY, mount: MOUNTED }, FSTAB],
   [{ options: ["ro"] }, { fstab: ENTRY, mount: MOUNTED }, [

@@ -40,6 +40,13 @@ const SET_UP = `
 // deno-lint-ignore no-explicit-any -- the fields of several types
 type Wanted = Record<string, any>;
 
+/** What the first roles of every seed say of two users: a busy one is removed, and both are created again. */
+const OPENING: readonly Record<string, Wanted>[] = [
+  { anna: { locked: false }, bert: { locked: false } },
+  { anna: { absent: true }, bert: { absent: true, end_processes: true } },
+  { anna: {}, bert: {} },
+];
+
 /** Runs the roles of a seed. Rejects with the whole story at the first wrong result. Resolves with counts. */
 export async function judgeByConsumer(
   host: Container,
@@ -58,9 +65,10 @@ export async function judgeByConsumer(
   for (let round = 0; round < rounds; round++) {
     for (const name of USERS) {
       if (!await succeeds(host, `id ${name}`)) shut.delete(name);
+      else if (OPENING[round]?.[name]?.absent) await host.sh(startProcess(name));
       else story.push(await disturb(host, name, { random, shut }));
     }
-    const role = makeRole(random, keys);
+    const role = makeRole(random, keys, OPENING[round]);
     const lines = await assertRole(host, role, /./, [], { withReasons: true });
     story.push(...Object.keys(role).map((name) => `${JSON.stringify(role[name])}: ${lines[name]}`));
     passed = [];
@@ -90,6 +98,10 @@ export async function judgeByConsumer(
   return counts;
 }
 
+function startProcess(user: string): string {
+  return `systemd-run -q --uid=${user} sleep 600`;
+}
+
 /** Does what users and administrators do between two roles. */
 async function disturb(
   host: Container,
@@ -98,7 +110,7 @@ async function disturb(
 ): Promise<string> {
   const pam = random.pick(["yes", "no"]);
   const lock = `usermod -L -e 1 ${name}`;
-  const busy = `systemd-run -q --uid=${name} sleep 600`;
+  const busy = startProcess(name);
   const script = random.pick([
     busy,
     busy,
@@ -113,18 +125,27 @@ async function disturb(
   return script;
 }
 
-function makeRole(random: SeededRandom, keys: readonly string[]): Record<string, Wanted> {
+function makeRole(
+  random: SeededRandom,
+  keys: readonly string[],
+  fixed: Record<string, Wanted> = {},
+): Record<string, Wanted> {
   const maybe = (fields: object) => random.chance(0.5) ? fields : {};
   const either = () => random.chance(0.5);
   const users = USERS.map((name) => ({
     type: "user",
     name,
-    ...random.chance(0.3) ? { absent: true, ...maybe({ end_processes: true }) } : {
-      ssh_keys: [random.pick(keys)],
-      ...maybe({ only_these_keys: true }),
-      ...maybe({ password_hash: "{{secrets.hash}}" }),
-      ...random.pick([{}, {}, { locked: false }, { locked: true }]),
-    },
+    ...fixed[name]?.absent
+      ? fixed[name]
+      : !fixed[name] && random.chance(0.3)
+      ? { absent: true, ...maybe({ end_processes: true }) }
+      : {
+        ssh_keys: [random.pick(keys)],
+        ...maybe({ only_these_keys: true }),
+        ...maybe({ password_hash: "{{secrets.hash}}" }),
+        ...random.pick([{}, {}, { locked: false }, { locked: true }]),
+        ...fixed[name],
+      },
   }));
   const isPrinting = random.chance(0.3);
   const checks: Wanted[] = [
