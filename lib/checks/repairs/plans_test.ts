@@ -1,8 +1,12 @@
 /** Each plan as a table: the fields of a check, what was seen of the host, and the operations. */
-import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import { FakeHost } from "../../../tests/support/fakes/fake_host.ts";
-import { UsageError } from "../../base/errors.ts";
+import { HostError, UsageError } from "../../base/errors.ts";
+import { Confinement } from "../confined_host.ts";
+import { readBootLines } from "../probes/boot_parameters.ts";
+import { findLogin } from "../probes/logins.ts";
+import { findOtherOwner } from "../probes/owners_below.ts";
 import { checkType } from "../registry.ts";
 import { describeCall } from "./plan_text.ts";
 import { RepairRefusal } from "./repair.ts";
@@ -452,5 +456,26 @@ Deno.test("file_lines refuses items that cannot hold", () => {
   ];
   for (const lines of wrong) {
     assertThrows(() => kind.read(lines), UsageError, undefined, JSON.stringify(lines));
+  }
+});
+
+Deno.test("a confined check learns nothing of the files that these fields would read", async () => {
+  const whole = new FakeHost();
+  whole.files.set("/open/a/b", Uint8Array.of());
+  const host = new Confinement(whole, () => []).hostFor(["/open"]);
+  const context = {
+    host,
+    wholeHost: whole,
+    isConfined: true,
+    signal: new AbortController().signal,
+  };
+  const looks = [
+    () => findLogin({ name: "root", locked: true }, context),
+    () => readBootLines(context),
+    () => checkType("mount")!.probe({ path: "/open/a", repair: true }, context),
+    () => findOtherOwner("/open", { owner: "0" }, context),
+  ];
+  for (const look of looks) {
+    assertMatch((await assertRejects(look, HostError)).message, /outside the paths|role admin/);
   }
 });
