@@ -5,6 +5,7 @@
 import { ACTION_OUTPUT_MAX_BYTES } from "../base/limits.ts";
 import { environmentOf } from "../checks/environment.ts";
 import { messageOf, refusedAction, withShortReason } from "../checks/outcomes.ts";
+import { withDependencies } from "../checks/packages/transaction.ts";
 import type { Probe } from "../checks/probe.ts";
 import {
   callWriter,
@@ -12,7 +13,7 @@ import {
   planShell,
   type ShellCall,
 } from "../checks/repairs/plan_text.ts";
-import { isProgram, type RepairPlan } from "../checks/repairs/repair.ts";
+import { findSharedCall, type RepairPlan } from "../checks/repairs/repair.ts";
 import {
   actionText,
   findRepair,
@@ -69,6 +70,7 @@ export async function act(
     const message = check.action === undefined ? undefined : intent.found.outcome.reason;
     const environment = {
       ...environmentOf({ check, message, options: probe.options }),
+      ...task.leavesRestarts && { NEEDRESTART_MODE: "l" },
       ...task.variables,
     };
     const start = pipeline.detached.runs(check) ? runDetached : runAttached;
@@ -202,11 +204,16 @@ async function runAttached(
       keepsLastOutput: true,
       signal,
     });
-  const [first, second] = plan?.operations ?? [];
+  const call = findSharedCall(plan);
   let shared: ShellResult | undefined;
-  if (share && first && !second && isProgram(first) && first.operands) {
+  if (share && call) {
     probe.slot.release();
-    shared = await share.run(first, (shell) => runShell({ shell }));
+    const { result, dependencies, isShared } = await share.run(
+      call,
+      (shell) => runShell({ shell }),
+    );
+    shared = result;
+    plan = { operations: [withDependencies(call, dependencies, isShared)] };
   }
   share?.[Symbol.dispose]();
   const result = shared && !hasSucceeded(shared)

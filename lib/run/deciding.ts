@@ -7,7 +7,12 @@ import { validateExpressions } from "../checks/comparison.ts";
 import { errorOutcome, refusedAction, withShortReason } from "../checks/outcomes.ts";
 import type { Probe } from "../checks/probe.ts";
 import { findType } from "../checks/registry.ts";
-import { findRepair, followingAction, renewsLists } from "../checks/repairs/traits.ts";
+import {
+  findRepair,
+  followingAction,
+  isUpgradeStep,
+  renewsLists,
+} from "../checks/repairs/traits.ts";
 import { type Check, type CheckResult, isSettled, type Outcome, resultOf } from "../model/check.ts";
 import { abortReason } from "../runtime/on_abort.ts";
 import { endAction, runDetachedCommand } from "./acting.ts";
@@ -15,6 +20,7 @@ import { actionRefusal, checkProblem } from "./authorize.ts";
 import { change } from "./changing.ts";
 import { withDifferences } from "./file_texts.ts";
 import { hasRecentLists, renewSharedLists } from "./package_lists.ts";
+import { resolvePlan } from "./package_preview.ts";
 import { makePlan, previewAction } from "./planning.ts";
 import { type Dependencies, unmetCondition } from "./preconditions.ts";
 import type { SharedCalls } from "./shared_calls.ts";
@@ -61,9 +67,10 @@ export async function examine(
   const unmet = await findProblem(task) ?? await dependencies.unmet(order);
   if (unmet !== undefined) return { found: notRun(task, unmet) };
   if (!await claims.awaitEarlier()) return { found: notRun(task, stopped(task)) };
-  const shares = mode === "repair" && findRepair(check)?.usesPackageManager && !check.detach &&
-    check.serial === undefined && !check.isFollowed;
-  task.share = shares ? calls.enter() : undefined;
+  const isAlone = !!check.detach || check.serial !== undefined || !!check.isFollowed;
+  const shares = findRepair(check)?.usesPackageManager &&
+    (mode === "dry_run" ? !isUpgradeStep(check) : mode === "repair" && !isAlone);
+  task.share = shares ? calls.enter({ isAlone }) : undefined;
   using slot = task.pipeline.checkSlots.slot(task.run.schedule);
   return await look(task, makeProbe(task, slot), mode);
 }
@@ -162,8 +169,12 @@ async function preview(
   }
   if (!hasFailed(found)) return found;
   task.outlook = before.outlook;
-  const { plan, result } = await makePlan(task, probe, { found });
+  const { plan: own, result } = await makePlan(task, probe, { found });
   if (result !== undefined) return result;
+  const plan = own && await resolvePlan(task, probe, { plan: own, before: before.outlook });
+  if (typeof plan === "string") {
+    return { ...found, action: refusedAction(task.revealed.reason(plan)) };
+  }
   dependencies.wouldChange(check.name, {
     outlook: { ...task.outlook, isOpen: task.outlook.isOpen || !plan || !!followingAction(check) },
     assumed: plan ? before.assumed : [...before.assumed, check.name],

@@ -13,7 +13,12 @@
 import { join } from "@std/path";
 import { hasFileTemplate } from "../checks/file_templates/packed.ts";
 import { Prober } from "../checks/probe.ts";
-import { findKeptPath, followsUpgrade, precedesRestart } from "../checks/repairs/traits.ts";
+import {
+  findKeptPath,
+  followsUpgrade,
+  leavesRestarts,
+  precedesRestart,
+} from "../checks/repairs/traits.ts";
 import { type Revealed, Secrets } from "../checks/secrets/secrets.ts";
 import { Slots } from "../checks/slots.ts";
 import { withChangeOrder } from "../model/change_groups.ts";
@@ -68,7 +73,8 @@ export class Runner {
     using stop = new LinkedAbort([this.#closing.signal, run.signal]);
     const [checks, { mode }] = [withChangeOrder(run.checks), run];
     const dependencies = new Dependencies(checks, run.isAccepted);
-    const parts = { mode, dependencies, calls: new SharedCalls(this.#pipeline.timers) };
+    const calls = new SharedCalls(this.#pipeline.timers, { isDryRun: mode === "dry_run" });
+    const parts = { mode, dependencies, calls };
     const keptPaths = () => listKeptPaths(run.allChecks?.() ?? checks);
     const decided = new Map(run.decided?.map((result) => [result.check, result]));
     const results: CheckResult[] = [];
@@ -83,6 +89,7 @@ export class Runner {
           this.#makeTask(sent, mayChange, {
             ...{ run, index, claims, stopping, keptPaths },
             precedesRestart: mode === "repair" && precedesRestart(sent, checks),
+            leavesRestarts: leavesRestarts(sent, checks),
             sequel: mode === "dry_run" ? describeSequel(sent, checks) : undefined,
           }),
         ];

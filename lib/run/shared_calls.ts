@@ -1,8 +1,19 @@
 /**
  * Lets the repairs of one run share calls of the package manager: one renewal of its lists, and one
  * transaction for the packages whose dependencies are met at the same time.
+ *
+ * A dry run takes the same way, but only asks the resolver. Each check brings only its own packages, so
+ * one that is skipped, held or refused has no part in a transaction.
  * @module
  */
+import { REFUSED_STATUS } from "../checks/packages/resolver.ts";
+import {
+  findNamed,
+  isRemoval,
+  joinCalls,
+  listChanges,
+  listOptions,
+} from "../checks/packages/transaction.ts";
 import { programShell } from "../checks/repairs/plan_text.ts";
 import type { ProgramOperation } from "../checks/repairs/repair.ts";
 import type { ShellResult } from "../runtime/host.ts";
@@ -10,39 +21,64 @@ import type { Timers } from "../runtime/runtime.ts";
 
 /** How long a step waits for those of other checks, which may be waiting for something else. */
 const GATHER_MAX_MS = 15_000;
+/** The most refused steps that are tried in pairs. */
+const PAIRED_MAX = 6;
 
 /** Runs a shell command as the action of one check. Rejects with `HostError`. */
 export type RunShell = (shell: string) => Promise<ShellResult>;
+
+/** How the transaction of one step has ended. */
+export interface SharedResult {
+  readonly result: ShellResult;
+  /** The lines about its own packages, and about those that no step has named. */
+  readonly own: readonly string[];
+  readonly dependencies: readonly string[];
+  /** Whether other steps have installed packages in it too. */
+  readonly isShared: boolean;
+}
 
 /** The part of one check, from before it first runs. Disposal says that it has no step to add. */
 export interface CallShare extends Disposable {
   /** Calls `renew`, unless another check has done so since this one began. */
   renewOnce<T>(renew: () => Promise<T>): Promise<T>;
   /** Runs a step with `operands`, together with those of other checks. */
-  run(step: ProgramOperation, runShell: RunShell): Promise<ShellResult>;
+  run(step: ProgramOperation, runShell: RunShell): Promise<SharedResult>;
 }
 
 interface WaitingStep {
   readonly step: ProgramOperation;
   readonly runShell: RunShell;
-  readonly ended: PromiseWithResolvers<ShellResult>;
+  readonly ended: PromiseWithResolvers<SharedResult>;
+  /** Whether it shares no transaction. */
+  readonly isAlone: boolean;
+  /** What its failed transactions have changed. */
+  readonly earlier: string[];
+  /** Whether its last transaction was refused. */
+  isRefused?: boolean;
+  /** How its last transaction has ended, or why it was refused by itself. */
+  result?: SharedResult;
 }
 
 /** The shared calls of one run. */
 export class SharedCalls {
   readonly #timers: Timers;
+  /** In a dry run: the transactions that would have been made, and their changes. */
+  readonly #foreseen: { calls: ProgramOperation[][]; changes: Set<string> } | undefined;
   /** The checks that may still add a step. */
   readonly #expected = new Set<object>();
   #waiting: WaitingStep[] = [];
   #cancelTimer: (() => void) | undefined;
   #renewal: Promise<unknown> | undefined;
+  #isRenewing = false;
+  #running: Promise<void> = Promise.resolve();
 
-  constructor(timers: Timers) {
+  constructor(timers: Timers, { isDryRun = false } = {}) {
     this.#timers = timers;
+    this.#foreseen = isDryRun ? { calls: [], changes: new Set() } : undefined;
   }
 
   /** To be called when a check that may add a step begins. */
-  enter(): CallShare {
+  enter({ isAlone = false } = {}): CallShare {
     const [token, earlier] = [{}, this.#renewal];
     this.#expected.add(token);
     const leave = () => {
@@ -50,13 +86,19 @@ export class SharedCalls {
     };
     return {
       renewOnce: <T>(renew: () => Promise<T>) => {
-        if (this.#renewal === earlier) this.#renewal = renew();
+        if (this.#renewal === earlier) {
+          this.#isRenewing = true;
+          this.#renewal = renew().finally(() => {
+            this.#isRenewing = false;
+            if (this.#waiting.length > 0) this.#startTimer();
+          });
+        }
         return this.#renewal as Promise<T>;
       },
       run: (step, runShell) => {
-        const ended = Promise.withResolvers<ShellResult>();
-        this.#waiting.push({ step, runShell, ended });
-        this.#cancelTimer ??= this.#timers.after(GATHER_MAX_MS, () => this.#flush());
+        const ended = Promise.withResolvers<SharedResult>();
+        this.#waiting.push({ step, runShell, ended, isAlone, earlier: [] });
+        if (this.#cancelTimer === undefined) this.#startTimer();
         leave();
         return ended.promise;
       },
@@ -64,33 +106,111 @@ export class SharedCalls {
     };
   }
 
+  /** A removal needs no lists, but waits for the installations that do. */
+  #startTimer(): void {
+    this.#cancelTimer?.();
+    this.#cancelTimer = this.#timers.after(GATHER_MAX_MS, () => {
+      if (!this.#isRenewing) this.#flush();
+    });
+  }
+
   #flush(): void {
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
-    const groups = Map.groupBy(
-      this.#waiting,
-      ({ step }) => programShell({ ...step, operands: [] }),
-    );
+    // A dry run and a real run must try the steps in the same order.
+    const key = ({ step }: WaitingStep) => `${Number(isRemoval(step))} ${step.operands}`;
+    const all = this.#waiting.sort((a, b) => key(a) < key(b) ? -1 : 1);
     this.#waiting = [];
-    void (async () => {
-      for (const group of groups.values()) await runTogether(group);
-    })();
+    const groups = Map.groupBy(all, (each) => each.isAlone && each);
+    for (const group of groups.values()) {
+      this.#running = this.#running.then(() => this.#runGroup(group));
+    }
+  }
+
+  /** Never rejects. */
+  async #runGroup(group: readonly WaitingStep[]): Promise<void> {
+    const open = new Set(group);
+    /** The transactions that have failed since the last change of the host. */
+    const failed = new Set<string>();
+    try {
+      for (const some of listAttempts(open)) {
+        const calls = some.map(({ step }) => step);
+        const key = some.map((each) => group.indexOf(each)).join();
+        if (some.length === 0 || !some.every((each) => open.has(each)) || failed.has(key)) continue;
+        const result = await this.#attempt(calls, some[0]!.runShell);
+        const status = result.end.type === "exited" ? result.end.code : undefined;
+        if (status === 0) failed.clear();
+        else failed.add(key);
+        // After a failure each step runs alone, so that one broken package fails only its own check.
+        const isSwap = calls.length === 2 && isRemoval(calls[0]!) !== isRemoval(calls[1]!);
+        const isFinal = !status || status !== REFUSED_STATUS && (calls.length === 1 || isSwap);
+        for (const each of some) {
+          each.isRefused = status === REFUSED_STATUS;
+          if (isFinal || some.length === 1) each.result = divide(result, each, calls);
+          if (!isFinal) each.earlier.push(...listChanges(result.output));
+          else if (open.delete(each)) each.ended.resolve(each.result!);
+        }
+      }
+      for (const { ended, result } of open) ended.resolve(result!);
+    } catch (error) {
+      for (const { ended } of open) ended.reject(error);
+    }
+  }
+
+  /** A dry run asks for a transaction together with those before it, and reports what it adds to them. */
+  async #attempt(calls: ProgramOperation[], runShell: RunShell): Promise<ShellResult> {
+    if (this.#foreseen === undefined) return await runShell(programShell(joinCalls(calls)));
+    const { calls: before, changes } = this.#foreseen;
+    const all = before.reduce(
+      (all, each) => listOptions([...all, ...each]).length > 1 ? all : [...all, ...each],
+      calls,
+    );
+    const joined = joinCalls(all);
+    const result = await runShell(programShell({ ...joined, operands: ["--dry-run"] }));
+    if (result.end.type !== "exited" || result.end.code !== 0) return result;
+    const added = listChanges(result.output).filter((change) => !changes.has(change));
+    before.push(calls);
+    for (const change of added) changes.add(change);
+    return { ...result, output: added.join("\n") };
   }
 }
 
-/** After a failure each step runs alone, so that one wrong name fails only its own check. */
-async function runTogether(group: readonly WaitingStep[]): Promise<void> {
-  const { step, runShell } = group[0]!;
-  const operands = [...new Set(group.flatMap((each) => each.step.operands ?? []))];
-  try {
-    const result = await runShell(programShell({ ...step, operands }));
-    const { end } = result;
-    const isFinal = group.length === 1 || end.type !== "exited" || end.code === 0;
-    for (const each of group) {
-      if (isFinal) each.ended.resolve(result);
-      else await runTogether([each]);
-    }
-  } catch (error) {
-    for (const { ended } of group) ended.reject(error);
+/**
+ * The sets of the steps that are still open, in the order in which they are tried. An installation that is
+ * refused is tried with the removals, since one of them may make room for it.
+ */
+function* listAttempts(open: ReadonlySet<WaitingStep>): Generator<WaitingStep[]> {
+  const removals = () => [...open].filter(({ step }) => isRemoval(step));
+  const installations = [...open].filter(({ step }) => !isRemoval(step));
+  for (const same of Map.groupBy(installations, ({ step }) => step.command.join(" ")).values()) {
+    yield same;
+    if (same[0]!.isRefused) yield [...same, ...removals()];
   }
+  yield* installations.map((each) => [each]);
+  for (const one of installations.filter((each) => open.has(each)).slice(0, PAIRED_MAX)) {
+    yield [one, ...removals()];
+    yield* removals().slice(0, PAIRED_MAX).map((removal) => [one, removal]);
+  }
+  yield removals();
+  // One step may have made room for another.
+  for (let size = Infinity; open.size < size;) {
+    size = open.size;
+    yield* [...open].map((each) => [each]);
+  }
+}
+
+/** The result of a transaction for one of its steps. */
+function divide(
+  result: ShellResult,
+  { step, earlier }: WaitingStep,
+  calls: readonly ProgramOperation[],
+): SharedResult {
+  const changes = listChanges(result.output);
+  const named = findNamed(changes, calls);
+  return {
+    result: { ...result, output: earlier.map((change) => `${change}\n`).join("") + result.output },
+    own: findNamed(changes, [step]),
+    dependencies: isRemoval(step) ? [] : changes.filter((change) => !named.includes(change)),
+    isShared: calls.filter((call) => !isRemoval(call)).length > 1,
+  };
 }

@@ -90,6 +90,8 @@ export interface Task {
   readonly stopping: AbortSignal;
   /** As in `ProbeContext`. */
   readonly precedesRestart?: boolean;
+  /** Whether needrestart must restart nothing after its action. */
+  readonly leavesRestarts?: boolean;
   readonly keptPaths?: () => readonly string[];
   /** In a dry run: what its services would do after its repair, such as `, then reload nginx`. */
   readonly sequel?: string | undefined;

@@ -94,10 +94,28 @@ export const APT_CHANGES: string = `
     [ -z "$automatic" ] || apt-mark auto $automatic >/dev/null
     return $status
   }
-  install() { apt_get --no-remove \${recommends:+-o APT::Install-Recommends=$recommends} install "$@"; }
-  # apt would also remove what depends on them.
-  remove() { step dpkg --no-act --remove "$@" && apt_get remove "$@"; }
-  purge() { step dpkg --no-act --purge "$@" && apt_get purge "$@"; }
+  change() {
+    for each in $removals; do set -- "$@" "$each-"; done
+    [ -n "$removals" ] || [ "\${1-}" = -s ] || set -- --no-remove
+    apt_get -o APT::Get::Purge=false \${recommends:+-o APT::Install-Recommends=$recommends} install $installs "$@"
+  }
+  resolve() {
+    if ! change -s; then
+      # A real run finishes an interrupted installation first.
+      awk '/--fix-broken/ { exit }
+        /^[^ ]/ { shows = /unmet dep|held packages will|DOWNGRADED|essential packages will|^This should NOT/ }
+        shows && !/^This should NOT|unmet dep/ { sub(/^(WARNING: )?The/, "the"); print }' "$work/step" >"$work/problem"
+      refuse_with
+      return
+    fi
+    sed -n -E 's/^Inst ([^ ]+) (\\[[^ ]+\\] )?\\(([^ )]+).*/install \\1 - \\3/p
+      s/^Remv ([^ ]+) \\[([^]]+)\\].*/remove \\1 - \\2/p' "$work/step" >"$work/plan"
+  }
+  dependents() {
+    step dpkg --no-act --remove $removals || sed -n -E 's/^ ([^ ]+) (pre-)?depends on .*/\\1/p' "$work/step"
+  }
+  mark() { step apt-mark manual "$@"; }
+  transact() { change && { [ -z "$purges" ] || step dpkg --purge $purges; }; }
   autoremove() { keep_needed && apt_get -o APT::Get::AutomaticRemove=true autoremove; }
   installed() {
     dpkg-query -W -f '\${binary:Package} \${Version}(\${db:Status-Status})\\n' |

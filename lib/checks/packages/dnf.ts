@@ -34,6 +34,31 @@ const NEWER_RELEASES_SCRIPT = `
   [ $status = 100 ] || exit $status
 `;
 
+/** Reads the table of a transaction. dnf 4 breaks a long row, and joins a replaced name to its architecture. */
+const TABLE = `
+  function flush() {
+    if (split(row, field, " ") >= 3) { sub(/^[0-9]+:/, "", field[3]); print verb, field[1], field[2], field[3] }
+    row = ""
+  }
+  /^[^ ]|^$/ {
+    flush()
+    section = ""
+    if (/^(Installing|Upgrading|Reinstalling).*:$/) section = "install"
+    if (/^Removing.*:$/) section = "remove"
+    if (/^Downgrading.*:$/) section = "downgrade"
+  }
+  section == "" || /^[^ ]/ { next }
+  /^  +replacing / {
+    flush()
+    if (NF == 3) { sub(/[.][^.]*$/, " &", $2); sub(/ [.]/, " ", $2) }
+    $1 = ""; row = $0; verb = "remove"
+    next
+  }
+  /^ [^ ]/ { flush(); verb = section }
+  { row = row " " $0 }
+  END { flush() }
+`;
+
 /** With `best`, the default of Red Hat, one update that needs a held package would stop all others. */
 const CHANGES = `
   ${RPM_CHANGES}
@@ -53,12 +78,51 @@ const CHANGES = `
   }
   upgrade() { step dnf -y $scope --setopt=best=0 upgrade "$@"; }
   upgrade_security() { upgrade --security; }
-  install() {
-    for each; do
-      shift
-      case $each in *=*) set -- "$@" "\${each%%=*}-\${each#*=}" ;; *) set -- "$@" "$each" ;; esac
+  change() {
+    if [ -z "$installs" ]; then
+      step dnf "$@" --disablerepo='*' --setopt=clean_requirements_on_remove=0 remove $removals
+      return
+    fi
+    step dnf "$@" \${dry:+-C} --setopt=allow_downgrade=0 --setopt=clean_requirements_on_remove=0 \\
+      \${recommends:+--setopt=install_weak_deps=$recommends} install \${removals:+--allowerasing} \\
+      $(echo "$installs" | tr = -)
+  }
+  # As needs, for what the planned packages require and only the removed ones provide.
+  new_needs() {
+    rpm -q --provides $removals | cut -d ' ' -f 1 >"$work/provided"
+    planned=$(awk '$1 == "install" { print $2 "-" $4 }' "$work/plan")
+    [ -z "$planned" ] || dnf -q -C repoquery --available --requires $planned 2>/dev/null | cut -d ' ' -f 1 |
+      grep -xFf "$work/provided" | while read -r needed; do
+      ! rpm -q --whatprovides "$needed" | grep -qvxF "$(rpm -q $removals)" || continue
+      dnf -q -C repoquery --available --whatrequires "$needed" --qf '%{name} \\n' $planned |
+        sed -n "s, \\$, $needed,p"
     done
-    step dnf -y --setopt=allow_downgrade=0 \${recommends:+--setopt=install_weak_deps=$recommends} install "$@"
+  }
+  resolve() {
+    if ! change --assumeno && ! grep -q '^Operation aborted' "$work/step"; then
+      sed -n -E 's/^ *(Problem[ 0-9]*:|- )//p; /^(No match for argument|All matches were filtered)/p' "$work/step" |
+        sed '/conflicting requests/d' | sed '$!s/$/;/' >"$work/problem"
+      refuse_with
+      return
+    fi
+    awk '${TABLE}' "$work/step" >"$work/plan"
+    [ -n "$installs" ] && [ -n "$removals" ] || return 0
+    # dnf removes only what is in the way. The rest can go if the new packages provide what it did.
+    { needs; new_needs; } >"$work/needs"
+    while read -r dependent needed; do
+      dnf -q -C repoquery --available --whatprovides "$needed" --qf 'install %{name} \\n' 2>/dev/null |
+        grep . | grep -qFf - "$work/plan" || echo "$dependent"
+    done <"$work/needs" >"$work/dependents"
+    rpm -q --qf 'remove %{NAME} %{ARCH} %{VERSION}-%{RELEASE}\\n' $removals | grep '^remove ' >>"$work/plan"
+    refuse_needed
+  }
+  # dnf 4 calls the mark "install".
+  mark() { step dnf -y --disablerepo='*' mark user "$@" || step dnf -y --disablerepo='*' mark install "$@"; }
+  transact() {
+    change -y || return
+    set --
+    for each in $removals; do ! rpm -q "$each" >/dev/null 2>&1 || set -- "$@" "$each"; done
+    [ $# = 0 ] || remove "$@"
   }
   remove() {
     step rpm -e --test --allmatches "$@" &&

@@ -60,8 +60,11 @@ export interface PackageManager {
    * - `find_unavailable`: after a failed `refresh`, renews what it can and prints the other repositories.
    * - `finish`: finishes an interrupted installation, as far as it can.
    * - `upgrade`, and `upgrade_security NAME…` with the answer of `security`.
-   * - `install NAME[=VERSION]…`: one transaction, which removes nothing.
-   * - `remove NAME…`: fails if another package depends on one of them.
+   * - `resolve`: writes to `$work/plan` what `transact` would do, as `install|downgrade|remove NAME
+   *   ARCHITECTURE VERSION`. It ends with `refuse_with` (see `RESOLVER`) if there is no solution.
+   * - `dependents`: prints the packages that need one of `$removals`.
+   * - `transact`: installs `$installs`, removes `$removals`, and purges `$purges`, which are among them.
+   * - `mark NAME…`: marks packages as manually installed.
    * - `autoremove`: removes the packages of `unneeded`.
    * - `installed`: prints the name and version of each package.
    */

@@ -5,7 +5,7 @@
 import type { ProbeContext } from "../check_type.ts";
 import type { InstalledPackage } from "../probes/package_managers.ts";
 import { nonBlankLines, runScript } from "../probes/programs.ts";
-import { ask } from "./manager.ts";
+import { ask, captures } from "./manager.ts";
 
 /** A version that can be installed, spelled as it would be once it is. */
 export interface PackageOffer extends InstalledPackage {
@@ -17,6 +17,8 @@ export interface PackageOffer extends InstalledPackage {
 export interface PackageCatalog {
   /** The offers for some names, and perhaps others; none without lists. Rejects with `HostError`. */
   offers(names: readonly string[], context: ProbeContext): Promise<readonly PackageOffer[]>;
+  /** The packages that provide a name. Rejects with `HostError`. */
+  providers(name: string, context: ProbeContext): Promise<readonly string[]>;
   /** The operand for a package, in a version and an architecture if these are given. */
   operand(name: string, only: { version?: string; architecture?: string }): string;
 }
@@ -52,6 +54,14 @@ export const CATALOGS: Readonly<Record<string, PackageCatalog>> = {
           }));
       });
     },
+    async providers(name, context) {
+      const script = 'apt-cache -o APT::Cmd::Pattern-Only=true showpkg -- "$1"';
+      const { stdout } = await runScript(script, [name], context);
+      const [, list = ""] = stdout.startsWith(`Package: ${name}\n`)
+        ? stdout.split("Reverse Provides:")
+        : [];
+      return captures(list, /^([^\s:]+)\S* \d/gm);
+    },
     operand: (name, { version, architecture }) =>
       joined("=", joined(":", name, architecture), version),
   },
@@ -65,6 +75,11 @@ export const CATALOGS: Readonly<Record<string, PackageCatalog>> = {
           [];
         return name === undefined || architecture === "src" ? [] : { name, version, architecture };
       });
+    },
+    async providers(name, context) {
+      const script = `dnf -q -C --setopt='*.skip_if_unavailable=1' repoquery --available \\
+        --whatprovides "$1" --qf '%{name}\\n'`;
+      return captures((await runScript(script, [name], context)).stdout, /^(\S+)$/gm);
     },
     operand: (name, { version, architecture }) =>
       joined(".", joined("=", name, version), architecture),
@@ -81,6 +96,10 @@ export const CATALOGS: Readonly<Record<string, PackageCatalog>> = {
         version,
         architecture,
       }));
+    },
+    async providers(name, context) {
+      const { stdout } = await runScript(ZYPPER_SCRIPT, ["--provides", name], context);
+      return captures(stdout, /<solvable .*?name="([^"]+)"/g);
     },
     operand: (name, { version, architecture }) =>
       joined("=", joined(".", name, architecture), version),

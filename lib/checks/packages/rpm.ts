@@ -46,7 +46,12 @@ export const REMOVABLE = `
 export const RPM_CHANGES: string = `
   ${REMOVABLE}
   installed() { rpm -qa --qf '%{NAME} %{VERSION}-%{RELEASE}\\n'; }
-  purge() { remove "$@"; }
+  # Prints the package that needs something, and what that is.
+  needs() {
+    step rpm -e --test --allmatches $removals ||
+      sed -n -E 's/^[[:space:]]*(.*) is needed by (\\(installed\\) )?(.*)-[^-]+-[^-]+$/\\3 \\1/p' "$work/step"
+  }
+  dependents() { needs | cut -d ' ' -f 1; }
   autoremove() {
     step unneeded_into "$work/unneeded" && step removable_from "$work/unneeded" || return
     [ ! -s "$work/removable" ] || remove $(cat "$work/removable")

@@ -5,6 +5,7 @@
 import { LOCK_HOLDER } from "../probes/package_lock.ts";
 import { SCOPE } from "./manager.ts";
 import { FIND_UPDATE_MANAGER, MANAGERS } from "./registry.ts";
+import { REFUSED_STATUS, RESOLVER } from "./resolver.ts";
 
 /** The repositories that did not answer the last `refresh --skip-unavailable`, one in each line. */
 export const UNAVAILABLE_FILE = "/run/gossipcheck-unavailable-repositories";
@@ -26,9 +27,12 @@ const CHANGING = MANAGERS.filter(({ changes }) => changes !== undefined);
  *
  * - `refresh` renews the lists of packages.
  * - `all` and `security` install these updates. With `--autoremove`, unneeded packages go too.
- * - `install NAME[=VERSION]…` installs or upgrades packages in one transaction, and removes none.
- * - `remove NAME…` removes only these, and fails if another package depends on one.
- * - `purge NAME…` also removes their configuration.
+ * - `install NAME[=VERSION]…` installs or upgrades packages. `--recommends=0` or `=1` overrides the host,
+ *   and `--manual=NAME` marks an installed package as wanted.
+ * - `remove NAME…` removes only these, and `purge NAME…` also their configuration.
+ *
+ * `--and` joins the last three into one transaction. That is refused if the resolver would remove or
+ * downgrade another package. With `--dry-run`, the script only prints what would change.
  *
  * `--exclude=PATTERN` leaves packages as they are. `--skip-unavailable` goes on without the repositories
  * that do not answer `refresh`.
@@ -43,18 +47,34 @@ ${LOCK_HOLDER}
 export LC_ALL=C PATH="$PATH:/usr/sbin:/usr/bin:/sbin:/bin" ZYPP_LOCK_TIMEOUT=-1
 export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none UCF_FORCE_CONFFOLD=1
 umask 022
-operation=$1 exclude= unavailable= skips= removes= recommends=
+operation=$1 exclude= unavailable= skips= removes=
+installs= removals= purges= marks= recommends= dry=
 shift
 while :; do
   case \${1-} in
   --exclude=*) exclude="$exclude \${1#*=}" ;;
   --skip-unavailable) skips=1 ;;
   --autoremove) removes=1 ;;
-  --recommends=*) recommends=\${1#*=} ;;
   *) break ;;
   esac
   shift
 done
+verb=$operation
+for each; do
+  case $verb:$each in
+  *:--recommends=*) recommends=\${each#*=} ;;
+  *:--manual=*) marks="$marks \${each#*=}" ;;
+  *:--dry-run) dry=1 ;;
+  *:--and) verb= ;;
+  :*) verb=$each ;;
+  install:*) installs="$installs $each" ;;
+  remove:*) removals="$removals $each" ;;
+  purge:*) removals="$removals $each" purges="$purges $each" ;;
+  esac
+done
+# Only restart_required may restart a service, and it knows which ones the role spares.
+[ -z "$installs$removals" ] || export NEEDRESTART_MODE=l
+[ -z "$dry" ] || ZYPP_LOCK_TIMEOUT=60
 [ -z "$skips" ] || [ $operation = refresh ] || unavailable=$(cat ${UNAVAILABLE_FILE} 2>/dev/null)
 manager=$(update_manager)
 ${SCOPE}
@@ -63,7 +83,7 @@ ${SCOPE}
 # Another program may take the lock between the wait and the command, which then runs again.
 step() {
   while :; do
-    while (set +f; lock_holder >/dev/null); do sleep 1; done
+    while [ -z "$dry" ] && (set +f; lock_holder >/dev/null); do sleep 1; done
     "$@" </dev/null >"$work/step" 2>&1
     status=$?
     cat "$work/step" >>"$work/log"
@@ -75,7 +95,9 @@ step() {
 
 note() { echo "$1" >>"$work/notes"; }
 
+${RESOLVER}
 fail() {
+  [ "$1" != ${REFUSED_STATUS} ] || { cat "$work/refusal"; exit "$1"; }
   tr -d '\\r' <"$work/step" | grep . >"$work/lines"
   tail -n 20 "$work/lines"
   advice=
@@ -114,6 +136,12 @@ if [ $operation = refresh ]; then
   exit 0
 fi
 installed | sort -u >"$work/before"
+if [ -n "$dry" ]; then
+  [ -n "$installs$removals" ] || exit 0
+  foresee || fail $?
+  sort -u "$work/foreseen"
+  exit
+fi
 # If this fails, a later version of the package may still help.
 finish
 # A full /boot would fail the upgrade, so old kernels go first.
@@ -121,8 +149,9 @@ finish
 case $operation in
 all) upgrade ;;
 security) upgrade_security $${PACKAGES_VARIABLE} ;;
-# Only restart_required may restart a service, and it knows which ones the role spares.
-install | remove | purge) export NEEDRESTART_MODE=l; $operation "$@" ;;
+*)
+  [ -z "$installs$removals" ] || { foresee && transact; } && { [ -z "$marks" ] || mark $marks; }
+  ;;
 esac && { [ -z "$removes" ] || autoremove; }
 result=$?
 installed | sort -u >"$work/after"

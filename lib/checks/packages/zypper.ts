@@ -55,7 +55,8 @@ const CHANGES = `
       step zypper --non-interactive --no-refresh "$@"
       [ $status = 103 ] || break
     done
-    [ $status = 102 ] || return $status
+    # 106 says that it has skipped a repository, which need not be that of a named package.
+    [ $status = 102 ] || { [ $status = 106 ] && [ -n "$installs$removals" ]; } || return $status
   }
   update() {
     command=$1 && shift
@@ -73,10 +74,37 @@ END
       update install --no-force-resolution --type patch "$patch" || [ $status = 4 ] || return $status
     done
   }
-  install() {
-    case $recommends in 0) set -- --no-recommends "$@" ;; 1) set -- --recommends "$@" ;; esac
-    transaction install --no-force-resolution --auto-agree-with-licenses --name "$@"
+  change() {
+    case $recommends in 0) set -- "$@" --no-recommends ;; 1) set -- "$@" --recommends ;; esac
+    set -- "$@" --no-force-resolution --auto-agree-with-licenses --name -- $installs
+    for each in $removals; do set -- "$@" "-$each"; done
+    transaction "$@"
   }
+  resolve() {
+    if [ -n "$installs" ]; then change --xmlout install --dry-run
+    else transaction --xmlout remove --dry-run --no-clean-deps --name $removals
+    fi
+    if [ $? != 0 ]; then
+      sed -n -E "s/&apos;|&quot;//g; s/&lt;/</g; s/&gt;/>/g; s,</.*,,; s/.*>Problem: ([0-9]+: )?//p" "$work/step" |
+        grep -v '^Detailed information' | uniq | sed '$!s/$/;/' >"$work/problem"
+      refuse_with
+      return
+    fi
+    awk 'function value(key) { return match($0, " " key "=.[^ ]*") ? substr($0, RSTART + length(key) + 3, RLENGTH - length(key) - 4) : "-" }
+      /^<to-/ { verb = /remove/ ? "remove" : /downgrade/ ? "downgrade" : "install" }
+      /^<solvable (type|kind)="package"/ {
+        version = value("edition"); sub(/^[0-9]+:/, "", version)
+        print verb, value("name"), value("arch"), version
+      }' "$work/step" >"$work/plan"
+  }
+  # zypper has no command for this; libzypp reads the file at each start.
+  mark() { step unlist "$@"; }
+  unlist() {
+    printf '%s\\n' "$@" | awk 'FILENAME == "-" { gone[$0]; next } !($0 in gone)' - $marked >$marked.new &&
+      mv $marked.new $marked
+  }
+  marked=/var/lib/zypp/AutoInstalled
+  transact() { if [ -n "$installs" ]; then change install; else remove $removals; fi; }
   remove() { step rpm -e --test --allmatches "$@" && transaction remove --no-clean-deps --name "$@"; }
 `;
 

@@ -17,6 +17,8 @@ export interface StaleUnit {
   readonly file: string;
   /** Whether only a reboot may replace its code. */
   readonly needsReboot: boolean;
+  /** The running services that systemd restarts with it, since they require it or are a part of it. */
+  readonly dependents?: readonly string[];
   /** Whether the process that asks runs in it. */
   readonly isOwn: boolean;
 }
@@ -26,6 +28,39 @@ export const SYSTEMD_UNIT = "init.scope";
 
 const NO_SYSTEMD = 3;
 const NO_ACCESS = 4;
+
+/**
+ * Prints a line for each of some units that the host's needrestart would not restart. Its configuration
+ * is a program in Perl. If that has an error, nobody knows what the host spares.
+ */
+const NEEDRESTART = `
+  spared() {
+    [ -r /etc/needrestart/needrestart.conf ] && command -v perl >/dev/null || return 0
+    perl -e 'our (%nrconf, $LOGPREF);
+      eval do { local (@ARGV, $/) = "/etc/needrestart/needrestart.conf"; <> };
+      die "error: the configuration of needrestart: " . ($@ =~ s/\\s+/ /gr) . "\\n" if $@;
+      for my $unit (@ARGV) {
+        my ($rule) = grep { $unit =~ /$_/ } sort keys %{$nrconf{override_rc}};
+        my $ignored = grep { $unit =~ /$_/ } @{$nrconf{blacklist_rc}};
+        print "Spared=$unit\\n" if $ignored || defined $rule && !$nrconf{override_rc}{$rule};
+      }' -- "$@"
+  }
+`;
+
+/** Prints the running units that a restart of one restarts too, also through others. */
+const DEPENDENTS = `
+  dependents() {
+    known=$1 level=$1
+    while [ -n "$level" ]; do
+      next=$(systemctl show -p RequiredBy,BoundBy,ConsistsOf -- $level | sed 's/^[^=]*=//') level=
+      for each in $next; do
+        case " $known " in *" $each "*) continue ;; esac
+        known="$known $each"
+        ! systemctl -q is-active -- "$each" || { level="$level $each"; printf '%s ' "$each"; }
+      done
+    done
+  }
+`;
 
 /**
  * Prints `own UNIT`, then `process UNIT START FILE` for each process with replaced code, and then the
@@ -39,6 +74,8 @@ const SCRIPT = `
     sed -n -E 's,^(0:|[0-9]+:name=systemd):(/[^/]+\\.slice)*/([^/]+\\.(service|scope))(/.*)?$,\\3,p' \\
       "/proc/$1/cgroup" 2>/dev/null | head -n 1
   }
+  ${NEEDRESTART}
+  ${DEPENDENTS}
   start_of() { sed 's/.*) //' "/proc/$1/stat" 2>/dev/null | cut -d ' ' -f 20; }
   printf 'own %s\\n' "$(unit_of $$)"
   found=$(printf '%s\\n' /proc/[0-9]*/maps |
@@ -56,15 +93,21 @@ const SCRIPT = `
       -p Names,ConsistsOf,RefuseManualStart,RefuseManualStop -- "$unit") || exit
     main=$(printf '%s\\n' "$shown" | sed -n 's/^MainPID=//p')
     printf '\\nUnit=%s\\nStart=%s\\n%s\\n' "$unit" "$(start_of "$main")" "$shown"
+    case $unit in *.service) ;; *) continue ;; esac
+    others=$(dependents "$unit")
+    printf 'Dependents=%s\\n' "$others"
+    spared $(printf '%s\\n' "$shown" | sed -n 's/^Names=//p') $others || exit
   done
 `;
 
-/** Services whose restart would end sessions, containers or virtual machines, or cut off the host. */
+/** Services whose restart would end sessions, containers or virtual machines, or cut off the host. It has those that needrestart spares by default. */
 const PROTECTED = new RegExp(`^(?:${
   [
     ...["dbus(?:-broker)?", "(?:systemd-|e)logind"],
     ...["user@.*", "(?:.*-)?getty(?:@.*)?", "autovt@.*", "sshd?@.*", "rescue", "emergency"],
     ...["display-manager", "[gklsx]dm3?", "lightdm", "lxdm", "sddm", "greetd", "xrdp.*"],
+    ...["nodm", "wdm", "slim", "usbguard", "bluetooth", "zfs-fuse", "qrtr-ns", "rmtfs"],
+    ...["bacula-.*", "mythtv-backend", "rc-local", "unattended-upgrades"],
     ...[
       "docker",
       "containerd",
@@ -77,7 +120,7 @@ const PROTECTED = new RegExp(`^(?:${
     ...["lx[cd].*", "incus.*", "snap\\.(?:docker|lxd|microk8s)\\..*", "systemd-nspawn@.*"],
     ...["libvirt.*", "virt\\w+d", "xen.*"],
     ...["network(?:ing)?", "ifup@.*", "NetworkManager", "wicked.*", "wpa_supplicant.*"],
-    ...["ModemManager", "bird6?", "frr", "quagga", "openvpn(?:-server|-client)?(?:@.*)?"],
+    ...["ModemManager", "bird6?", "frr(?:@.*)?", "quagga", "openvpn(?:-server|-client)?(?:@.*)?"],
     ...["tinc(?:@.*)?", "(?:open|free|libre|strong)swan(?:-starter)?", "ipsec"],
   ].join("|")
 })\\.service$`);
@@ -109,7 +152,10 @@ export async function findStaleUnits(context: ProbeContext): Promise<StaleUnit[]
     const file = (found[0]?.[3] ?? "").replace(/\.dpkg-(?:new|tmp)$|;[0-9a-f]{8}$/, "");
     const needsReboot = unit !== SYSTEMD_UNIT && (areLeftOver || isProtected(properties, isOwn));
     const aliases = properties.Names?.split(" ").filter((name) => name !== unit) ?? [];
-    return [{ unit, aliases, file, needsReboot, isOwn }];
+    const dependents = properties.Dependents?.split(" ").filter((name) =>
+      name.endsWith(".service")
+    );
+    return [{ unit, aliases, file, needsReboot, isOwn, ...dependents?.length && { dependents } }];
   });
 }
 
@@ -123,10 +169,11 @@ function endsByItself({ Type, ActiveState, TriggeredBy = "" }: Properties): bool
 
 /** A restart of a unit also restarts those that require it. A transient one may be a single command. */
 function isProtected(properties: Properties, isOwn: boolean): boolean {
-  const { Unit = "", RequiredBy, BoundBy, ConsistsOf, Transient, Type } = properties;
-  const restarted = [Unit, RequiredBy, BoundBy, ConsistsOf].join(" ").split(" ");
+  const { Unit = "", RequiredBy, BoundBy, ConsistsOf, Dependents, Spared, Transient, Type } =
+    properties;
+  const restarted = [Unit, RequiredBy, BoundBy, ConsistsOf, Dependents].join(" ").split(" ");
   return !Unit.endsWith(".service") || restarted.some((unit) => PROTECTED.test(unit)) ||
-    Type === "oneshot" || Transient === "yes" && !isOwn ||
+    Spared !== undefined || Type === "oneshot" || Transient === "yes" && !isOwn ||
     [properties.RefuseManualStart, properties.RefuseManualStop].includes("yes");
 }
 
@@ -140,15 +187,19 @@ export function describeStale(units: readonly StaleUnit[]): string {
   return units.map((each) => `${nameUnit(each)} (${each.file})`).join(", ");
 }
 
-/** The units that run replaced code, other than those of `except`. Rejects with `HostError`. */
+/**
+ * The units that run replaced code, other than those of `except`. One whose restart would also restart
+ * one of those needs a reboot. Rejects with `HostError`.
+ */
 export async function findStaleServices(
   except: readonly string[] | undefined,
   context: ProbeContext,
 ): Promise<StaleUnit[]> {
-  return (await findStaleUnits(context)).filter(({ unit, aliases }) => {
-    // On Debian, the servers of postgresql are instances such as postgresql@15-main.
-    const names = [unit, ...aliases]
-      .flatMap((name) => [name, name.replace(/@.*\./, "@."), name.replace(/@.*\./, ".")]);
-    return !names.some((unit) => except?.includes(unit) || except?.includes(nameUnit({ unit })));
-  });
+  // On Debian, the servers of postgresql are instances such as postgresql@15-main.
+  const isExcepted = (name: string) =>
+    [name, name.replace(/@.*\./, "@."), name.replace(/@.*\./, ".")]
+      .some((unit) => except?.includes(unit) || except?.includes(nameUnit({ unit })));
+  return (await findStaleUnits(context))
+    .filter(({ unit, aliases }) => ![unit, ...aliases].some(isExcepted))
+    .map((each) => each.dependents?.some(isExcepted) ? { ...each, needsReboot: true } : each);
 }

@@ -6,6 +6,7 @@ import { HostError } from "../../base/errors.ts";
 import type { FieldValue } from "../../model/check.ts";
 import type { FieldValues, ProbeContext } from "../check_type.ts";
 import { findUpdates } from "../packages/latest.ts";
+import { findAutomatic } from "../packages/marks.ts";
 import { CATALOGS, type PackageOffer } from "../packages/offers.ts";
 import { packageManager } from "../packages/registry.ts";
 import { PACKAGE_SCRIPT } from "../packages/script.ts";
@@ -18,6 +19,9 @@ import { OWES_AFTER_CHANGE, textRule, unrepairable, valueProblems } from "./want
 
 /** apt removes a package whose name is followed by a hyphen. */
 const ONE_NAME = /^\w[\w.+-]*(?<!-)(?::[a-z0-9_]+)?$/;
+
+/** The most versions or providers that a refusal names. */
+const NAMED_MAX = 5;
 
 const RULES = {
   name: {
@@ -35,6 +39,8 @@ export interface SeenPackage {
   readonly right: readonly PackageOffer[];
   /** With `purge`: the removed packages whose configuration is left. */
   readonly leftovers?: readonly PackageOffer[];
+  /** With `manual`: those that were installed only as dependencies. */
+  readonly automatic?: readonly PackageOffer[];
   /** Present if a version has to be installed. */
   readonly choice?: {
     readonly offers: readonly PackageOffer[];
@@ -42,6 +48,8 @@ export interface SeenPackage {
     readonly chosen: PackageOffer | undefined;
     readonly present: PackageOffer | undefined;
     readonly isDowngrade: boolean;
+    /** If there is no offer: the packages that provide the name. */
+    readonly providers?: readonly string[];
   };
 }
 
@@ -55,7 +63,7 @@ export interface SeenPackages {
 
 /** What happens to one name. */
 interface PackageStep {
-  readonly verb: "install" | "upgrade" | "finish" | "remove" | "purge";
+  readonly verb: "install" | "upgrade" | "finish" | "mark" | "remove" | "purge";
   /** Follows the verb, and after the repair `doneObject` if there is one. */
   readonly object: string;
   readonly doneObject?: string;
@@ -88,6 +96,7 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
     const suitable = async (all: readonly PackageOffer[]): Promise<readonly PackageOffer[]> =>
       version ? await withVersion(all, version, manager, context) : all;
     const updates = fields.latest === true ? await findUpdates(context) : undefined;
+    const marked = fields.manual === true ? await findAutomatic(packages, context) : [];
     const found = await Promise.all(
       PACKAGE_NAMES.read(fields.name!).map(async (name) => {
         const named = (all: readonly PackageOffer[]) =>
@@ -96,7 +105,8 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
         const next = installed.map((each) => updates?.find(each)).find(Boolean);
         const right = next ? [] : await suitable(installed);
         const purged = fields.purge === true && { leftovers: await suitable(named(leftovers)) };
-        return { named, next, seen: { name: name.text, installed, right, ...purged } };
+        const seen = { name: name.text, installed, right, automatic: named(marked), ...purged };
+        return { named, next, seen };
       }),
     );
     const open = found.filter(({ seen }) => fields.absent !== true && seen.right.length === 0);
@@ -111,7 +121,9 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
       const present = await newest(each.seen.installed, manager, context);
       const isDowngrade = !!chosen && !!present &&
         await newest([chosen, present], manager, context) === present;
-      return { ...each.seen, choice: { offers, chosen, present, isDowngrade } };
+      const { name } = each.seen;
+      const providers = offers.length > 0 || present ? [] : await catalog.providers(name, context);
+      return { ...each.seen, choice: { offers, chosen, present, isDowngrade, providers } };
     }));
     return { tool: tool.name, hasNewLists: context.hasNewLists, packages: all };
   },
@@ -122,15 +134,20 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
       return planOf([verb], packages.flatMap((each) => planRemoval(each, verb, tool)));
     }
     const unknown = packages.filter(({ choice }) => choice && !choice.chosen);
-    if (unknown.length > 0 && hasNewLists) {
-      throw new RepairRefusal(unknown.map((each) => explainUnknown(each, fields)).join("; "));
-    }
+    const explain = (some: readonly SeenPackage[]) =>
+      some.map((each) => explainUnknown(each, fields)).join("; ");
+    if (unknown.length > 0 && hasNewLists) throw new RepairRefusal(explain(unknown));
+    const refusal = explain(unknown.filter(({ choice }) => choice!.providers?.length));
     const { recommends } = fields;
     const options = recommends === undefined ? [] : [`--recommends=${Number(recommends)}`];
-    const steps = packages.flatMap((each) => planInstallation(each, fields, tool));
+    const steps = [
+      ...packages.flatMap((each) => planInstallation(each, fields, tool)),
+      ...packages.flatMap(planMark),
+    ];
     // By old lists, a repository may no longer have the file.
     const needsNewLists = !hasNewLists && packages.some(({ choice }) => choice);
-    return { ...planOf(["install", ...options], steps), needsNewLists };
+    const notInLists = unknown.length > 0 && { notInLists: { refusal } };
+    return { ...planOf(["install", ...options], steps), needsNewLists, ...notInLists };
   },
 };
 
@@ -198,13 +215,28 @@ function planInstallation(
   }];
 }
 
+function planMark({ name, automatic = [] }: SeenPackage): PackageStep[] {
+  // Only apt marks each architecture by itself.
+  const operands = automatic.map((each) => `--manual=${name.includes(":") ? name : each.name}`);
+  return operands.length === 0
+    ? []
+    : [{ verb: "mark", object: `${name} as manually installed`, operands }];
+}
+
 function describeWanted(name: string, { version }: FieldValues): string {
   return version === undefined ? name : `${name} ${version}`;
 }
 
 /** Why no version of a package can be installed. */
 function explainUnknown({ name, choice }: SeenPackage, fields: FieldValues): string {
-  const others = [...new Set(choice!.offers.map(({ version }) => version))].slice(0, 5).join(", ");
+  const providers = choice!.providers?.toSorted() ?? [];
+  if (providers.length > 0) {
+    const named = providers.slice(0, NAMED_MAX).join(", ") +
+      (providers.length > NAMED_MAX ? ", …" : "");
+    return `${name} is no package, but a name provided by ${named}; write the name of the package`;
+  }
+  const others = [...new Set(choice!.offers.map(({ version }) => version))].slice(0, NAMED_MAX)
+    .join(", ");
   return `no repository offers ${describeWanted(name, fields)}${others && `, only ${others}`}`;
 }
 

@@ -366,6 +366,8 @@ table("package", {}, { tool: "apt", hasNewLists: true }, [
   [{}, seen(choice({ offers: [offer("1")] }), choice({}, "b")), /offers a, only 1; .* offers b$/],
   [{}, seen(choice({ chosen: offer("1"), present: offer("2"), isDowngrade: true })), /downgrade/],
   [{}, seen(installed(offer("1"))), []],
+  [{ manual: true }, seen(one({ automatic: [offer("1")] })), ["packages install --manual=a"]],
+  [{}, seen(choice({ providers: ["c", "b"] })), /a is no package, but a name provided by b, c;/],
   [ABSENT, seen(installed(offer("1"))), ["packages remove a"]],
   [ABSENT, seen(one({ installed: [offer("1"), I386], right: [offer("1"), I386] })), [
     "packages remove a:all a:i386",

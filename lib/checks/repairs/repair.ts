@@ -40,7 +40,7 @@ export interface ProgramOperation {
   readonly input?: string;
   /**
    * Further arguments. If this is the only operation of its plan, it shares one call with those of its
-   * run that differ only in these.
+   * run.
    */
   readonly operands?: readonly string[];
 }
@@ -67,6 +67,8 @@ export interface RepairPlan {
   readonly operations: readonly Operation[];
   /** Set if the plan is to be made again after the lists of packages were renewed. */
   readonly needsNewLists?: boolean;
+  /** Present if the present lists lack a package. If new lists will hardly have it, `refusal` says why. */
+  readonly notInLists?: { readonly refusal?: string };
   /** Lines that a dry run shows beside the words of the operations. */
   readonly details?: string;
 }
@@ -167,6 +169,14 @@ export class RepairRefusal extends HostError {}
 /** Whether an operation runs a program, and so is not one of the writer. */
 export function isProgram(operation: Operation): operation is Operation & ProgramOperation {
   return operation.kind === "run" || operation.kind === "packages";
+}
+
+/** The only operation of a plan, if it can share its call with those of other checks. */
+export function findSharedCall(
+  plan: RepairPlan | undefined,
+): (Operation & ProgramOperation) | undefined {
+  const [first, second] = plan?.operations ?? [];
+  return first && !second && isProgram(first) && first.operands ? first : undefined;
 }
 
 /** One plan with the operations of several, in their order. */

@@ -51,7 +51,10 @@ export const RESTART_REPAIR: RepairType<Awaited<ReturnType<typeof findStaleServi
     ] as const;
     const operations = groups.filter(([units]) => units.length > 0).map(
       ([units, args]): Operation => {
-        const names = units.map(nameUnit).join(", ");
+        const others = new Set(units.flatMap(({ dependents = [] }) => dependents));
+        for (const { unit } of units) others.delete(unit);
+        const also = [...others].map((unit) => nameUnit({ unit })).join(", ");
+        const names = units.map(nameUnit).join(", ") + (also && ` (and with that ${also})`);
         const command = ["systemctl", ...args];
         const script = units !== systemd && !units[0]!.isOwn && { script: RESTART_AND_WATCH };
         return {

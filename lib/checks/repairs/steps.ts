@@ -21,6 +21,7 @@ const PAST = {
   lock: "locked",
   mask: "masked",
   mount: "mounted",
+  mark: "marked",
   purge: "purged",
   reload: "reloaded",
   remount: "remounted",

@@ -124,3 +124,9 @@ export function precedesRestart({ name }: Check, checks: readonly Check[]): bool
     each.fields.except === undefined
   );
 }
+
+/** Whether a check installs updates, and one of `checks` restarts the services but spares some. */
+export function leavesRestarts(check: Check, checks: readonly Check[]): boolean {
+  return installsUpdates(check) &&
+    checks.some((each) => findRepair(each)?.upgradeStep === "restart" && "except" in each.fields);
+}

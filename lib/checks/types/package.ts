@@ -18,6 +18,7 @@ import { BOOLEAN, MATCHER } from "../kinds.ts";
 import type { Matcher } from "../matcher.ts";
 import { judge } from "../observed.ts";
 import { findUpdates } from "../packages/latest.ts";
+import { findAutomatic } from "../packages/marks.ts";
 import {
   type InstalledPackage,
   type InstalledPackages,
@@ -51,6 +52,11 @@ export const PACKAGE: CheckType = defineCheckType({
     latest: withDefault(BOOLEAN, {
       summary: "If true, no update of it may be pending, by the host's lists of packages. With " +
         "`repair`, they are renewed first; in a schedule, once an hour. A held package passes.",
+      default: false,
+    }),
+    manual: withDefault(BOOLEAN, {
+      summary: "If true, it must not be marked as installed only for another package, so that no " +
+        "`autoremove` takes it. It needs apt, dnf or zypper.",
       default: false,
     }),
     same: sameField("installed version"),
@@ -101,13 +107,13 @@ export const PACKAGE: CheckType = defineCheckType({
   },
   findNewField(fields) {
     if (Array.isArray(fields.name)) return "a list of packages";
-    const field = ["latest", "purge", "recommends"].find((each) => each in fields);
+    const field = ["latest", "manual", "purge", "recommends"].find((each) => each in fields);
     return field && `the field ${field}`;
   },
   // With `absent`, a version says which one must not be installed.
   whyIgnored: (field, { absent }) =>
-    field === "recommends" && absent === true ? 'with "absent"' : undefined,
-  async probe({ name: names, latest, same, ...wanted }, context) {
+    ["manual", "recommends"].includes(field) && absent === true ? 'with "absent"' : undefined,
+  async probe({ name: names, latest, manual, same, ...wanted }, context) {
     const host = await installedPackages(context);
     const findNamed = (name: PackageName) =>
       host.packages.filter((each) => name.matches(each, host.manager));
@@ -120,6 +126,11 @@ export const PACKAGE: CheckType = defineCheckType({
     );
     if (missing.length > 1) {
       reasons.unshift(`packages ${missing.map(({ text }) => quote(text)).join(", ")} do not exist`);
+    }
+    if (manual && !wanted.absent) {
+      for (const { name } of await findAutomatic(names.flatMap(findNamed), context)) {
+        reasons.push(`package ${quote(name)} is installed only as a dependency`);
+      }
     }
     if (latest && reasons.length === 0 && names.length > 0) {
       const { find, doubt } = await findUpdates(context);

@@ -34,7 +34,7 @@ const UNSTABLE_PACKAGES = [
 ];
 
 /** This machine's apt downloads the packages. They are only unpacked, so dpkg's database is empty. */
-const UNPACK_UNSTABLE = `
+const unpackUnstable = (packages: readonly string[], beforeUpdate = "") => `
 set -eu
 root=$1 apt=$1/apt
 mkdir -p "$apt/lists/partial" "$apt/cache/archives/partial" "$apt/parts"; : >"$apt/status"
@@ -43,8 +43,8 @@ echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror sid
 set -- -qq -o Dir::Etc::SourceList="$apt/sources.list" -o Dir::Etc::SourceParts="$apt/parts" \\
   -o Dir::State::Lists="$apt/lists" -o Dir::Cache="$apt/cache" -o Dir::State::status="$apt/status" \\
   -o Dir::State::extended_states="$apt/marks"
-apt-get "$@" update
-apt-get "$@" -y --download-only --no-install-recommends install ${UNSTABLE_PACKAGES.join(" ")}
+${beforeUpdate}apt-get "$@" update
+apt-get "$@" -y --download-only --no-install-recommends install ${packages.join(" ")}
 cd "$root"
 for each in bin sbin lib lib64; do mkdir -p usr/$each; ln -s usr/$each $each; done
 for each in "$apt"/cache/archives/*.deb; do dpkg-deb --fsys-tarfile "$each" | tar x --keep-directory-symlink; done
@@ -58,5 +58,22 @@ ln -s mawk usr/bin/awk; ln -sf dnf5 usr/bin/dnf
 
 /** The path of a root of Debian's unstable suite, with apt's new solver, dnf 5 and the newest zypper. */
 export function unstableRoot(): Promise<string> {
-  return cachedRoot("sid", UNPACK_UNSTABLE);
+  return cachedRoot("sid", unpackUnstable(UNSTABLE_PACKAGES));
+}
+
+/** Takes the systemd of Debian 13: a later one does not boot with version 1 of the control groups. */
+const OLDER_SYSTEMD = `
+sed 's/ sid / trixie /' "$apt/sources.list" >"$apt/parts/trixie.list"
+printf '%s\\n' 'Package: src:systemd' 'Pin: release n=trixie' 'Pin-Priority: 990' >"$apt/preferences"
+set -- "$@" -o Dir::Etc::Preferences="$apt/preferences"
+`;
+
+/** The path of such a root that also has systemd, Perl and the tools for accounts. */
+export function bootingUnstableRoot(): Promise<string> {
+  const more = ["systemd", "systemd-sysv", "mount", "passwd", "login.defs", "perl-base"];
+  const accounts = ": >etc/shadow; : >etc/gshadow; : >etc/machine-id; chroot . systemd-sysusers";
+  return cachedRoot(
+    "sid-systemd",
+    unpackUnstable([...UNSTABLE_PACKAGES, ...more], OLDER_SYSTEMD) + accounts,
+  );
 }

@@ -6,6 +6,7 @@ import { assertEquals } from "@std/assert";
 import type { ContainerOptions } from "./container.ts";
 import { containerTest, USE_PACMAN, USE_RPM } from "./container_checks.ts";
 import { MAKE_DEBS } from "./packages.ts";
+import { setUpPackages, type Tool } from "./difference/world.ts";
 import { assertRole, startDaemon } from "./roles.ts";
 
 /** Kills the package manager and the repair, the first time. */
@@ -71,7 +72,11 @@ export function testPackageRepair(
       pinned: "repaired: installed pinned 1-1",
       gone: "repaired: removed gone 1-1",
     });
-    assertEquals(await host.sh("grep -c ' install .*\\(one\\|two\\|old\\|pinned\\)' /calls"), "1");
+    const installations = "grep ' install\\( .*\\)\\? \\(one\\|two\\|old\\|pinned\\)' /calls";
+    assertEquals(
+      await host.sh(`${installations} | grep -cvE -e ' (-s|--assumeno|--dry-run)( |$)'`),
+      "1",
+    );
     await assertRole(host, role, "pass");
     await assertRole(host, { slow: named("slow") }, "would install slow 1-1", ["-dry-run"]);
 
@@ -128,5 +133,63 @@ export function testPackageRepair(
     await host.sh(`${USE_PACMAN} mkdir -p /var/lib/pacman/local/a-1-1
       printf '%s\\n' %NAME% a %VERSION% 1-1 %ARCH% any >/var/lib/pacman/local/a-1-1/desc`);
     await assertRole(host, { one: named("one") }, /^error: .* but this host has pacman$/);
+  }, options);
+}
+
+/** Defines the test of what the resolver of one tool is asked. */
+export function testResolver(tool: Tool, name: string, options: ContainerOptions = {}): void {
+  containerTest(`a plan for packages asks the resolver of ${name}`, async (host) => {
+    await Promise.all([startDaemon(host), host.sh(setUpPackages(tool))]);
+    const named = (name: string, fields = {}) => ({ type: "package", name, ...fields });
+    const refusals = {
+      "mail-b": "mail-a",
+      "new-tools": "also remove tools",
+      legacy: "lib",
+      broken: "nothing",
+      mailer: "provided by mail-a, mail-b",
+    };
+    const role = {
+      ...Object.fromEntries(Object.keys(refusals).map((name) => [name, named(name)])),
+      app: named("app"),
+      provided: named("mailer", { absent: true }),
+    };
+    const expect = (start: string, app: RegExp) => ({
+      ...Object.fromEntries(
+        Object.entries(refusals).map(([name, why]) => [name, new RegExp(`^${start}: .*${why}`)]),
+      ),
+      app,
+      provided: "pass",
+    });
+    const dependencies = "with lib 2-1 -> 3-1, data 1-1, docs 1-1$";
+    await assertRole(
+      host,
+      role,
+      expect("refused", new RegExp(`^would install app 1-1 ${dependencies}`)),
+      ["-dry-run"],
+    );
+    await assertRole(
+      host,
+      role,
+      expect("(fail|refused)", new RegExp(`^repaired: installed app( 1-1)? ${dependencies}`)),
+    );
+
+    // The check that would make room is for other hosts.
+    const [old, next] = [named("mail-a", { absent: true }), named("mail-b")];
+    const only_if = { type: "file_exists", path: "/none" };
+    await assertRole(host, { old: { ...old, only_if }, next }, {
+      old: /^skipped/,
+      next: /^fail: .*mail-a/,
+    });
+    await assertRole(host, { old }, /^refused: it is needed by reports,/, ["-dry-run"]);
+    await assertRole(host, { old, next }, /^would (remove mail-a|install mail-b) 1-1$/, [
+      "-dry-run",
+    ]);
+    await assertRole(host, { old, next, bad: named("broken"), reports: named("reports") }, {
+      old: "repaired: removed mail-a 1-1",
+      next: /^repaired: installed mail-b( 1-1)?$/,
+      bad: /^fail: /,
+      reports: "pass",
+    });
+    await assertRole(host, { next, reports: named("reports") }, "pass");
   }, options);
 }

@@ -1,0 +1,60 @@
+/**
+ * Asks the resolver of the package manager about the plan of a dry run.
+ * @module
+ */
+import { ACTION_OUTPUT_MAX_BYTES } from "../base/limits.ts";
+import { environmentOf } from "../checks/environment.ts";
+import { messageOf } from "../checks/outcomes.ts";
+import { REFUSED_STATUS } from "../checks/packages/resolver.ts";
+import { withDependencies, withVersions } from "../checks/packages/transaction.ts";
+import type { Probe } from "../checks/probe.ts";
+import type { Outlook } from "../checks/repairs/outlook.ts";
+import { findSharedCall, type RepairPlan } from "../checks/repairs/repair.ts";
+import { endText } from "../model/check.ts";
+import type { Task } from "./task.ts";
+
+const RESOLVER_TIMEOUT_MS = 120_000;
+
+/** A plan with its dependencies, or why a real run would be refused. Never rejects. */
+export async function resolvePlan(
+  { pipeline: { host }, check, share, stopping }: Task,
+  { options, slot }: Probe,
+  { plan, before }: { readonly plan: RepairPlan; readonly before: Outlook },
+): Promise<RepairPlan | string> {
+  const call = findSharedCall(plan);
+  if (call === undefined || share === undefined) return plan;
+  if (plan.notInLists) {
+    // An earlier change may add a repository.
+    const mayChange = before.isOpen || before.expected.length > 0;
+    return !mayChange && plan.notInLists.refusal || plan;
+  }
+  const unresolved = (why: string): RepairPlan => ({
+    ...plan,
+    operations: [{ ...call, words: `${call.words} (its dependencies are not known: ${why})` }],
+  });
+  slot.release();
+  try {
+    const { result, own, dependencies, isShared } = await share.run(
+      call,
+      (shell) =>
+        host.runShell(shell, {
+          id: crypto.randomUUID(),
+          environment: environmentOf({ check, options }),
+          timeoutMs: RESOLVER_TIMEOUT_MS,
+          outputLimitBytes: ACTION_OUTPUT_MAX_BYTES,
+          signal: stopping,
+        }),
+    );
+    const { end, output } = result;
+    if (end.type !== "exited") return unresolved(endText(end));
+    const lastLine = output.trimEnd().split("\n").at(-1)!;
+    if (end.code !== 0) return end.code === REFUSED_STATUS ? lastLine : unresolved(lastLine);
+    return {
+      ...plan,
+      operations: [withDependencies(withVersions(call, own), dependencies, isShared)],
+      ...dependencies.length > 0 && { details: [...own, ...dependencies].join("\n") },
+    };
+  } catch (error) {
+    return unresolved(messageOf(error));
+  }
+}
