@@ -1,6 +1,7 @@
 /** What operators learn of a change: its lines, its first results, and what it leaves on the hosts. */
 import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { check, DaemonWorld, mostAtOnce, repaired } from "./simulator/daemons.ts";
+import { shopRole, WorldService } from "./simulator/service.ts";
 
 const DAY = 86_400_000;
 const ADD = "schedule add app -file c.json -every 1h";
@@ -222,7 +223,7 @@ Deno.test("schedule add returns when its folder would survive the daemon, or war
   assertEquals([quick.status, quick.stderr, pieces.size], [0, "", n0.machine.pieces.pieces.size]);
   delayMs = 15_000;
   const slow = await add({ version: 2 });
-  assertMatch(slow.stderr, /only this daemon has .* n1 did not get them within -timeout 20s/);
+  assertMatch(slow.stderr, /only this daemon may have .* n1 did not get them within -timeout 20s/);
   assertEquals(slow.status, 0);
   n1.kill();
   await world.pass(60_000);
@@ -240,4 +241,22 @@ Deno.test("checks that hang starve no other schedule", async () => {
   await world.pass(21_000);
   assertEquals(new Set(node.runs.map(({ schedule }) => schedule)), new Set(["web"]));
   assert(node.runs.length >= 4);
+});
+
+Deno.test("-wait ends when a service's change is undone everywhere, which replaces no file", async () => {
+  using world = await DaemonWorld.of(3);
+  const [n0] = world.daemons;
+  const shops = world.daemons.map((each) => new WorldService(each, world, { a: "one" }));
+  const add = (a) => n0.gcheck(`${ADD} -wait -max-repairing 1`, { file: shopRole({ a }) });
+  assertEquals([(await add("two")).status, shops.map(({ loaded }) => loaded)], [0, [
+    "two",
+    "two",
+    "two",
+  ]]);
+  for (const text of ["dies", "refused", "sick"]) {
+    const { status, stdout } = await add(text);
+    assertMatch(stdout, /passes on 0 members, and fails on 3\n$/);
+    assertEquals([status, shops.map(({ loaded }) => loaded)], [1, ["two", "two", "two"]], stdout);
+  }
+  assertEquals((await replaced(n0)).match(/^ {2}\| \+\w+/gm), ["  | +two"]);
 });

@@ -3,6 +3,7 @@
  * @module
  */
 import { formatDuration } from "../../../base/duration.ts";
+import { UnreachableError } from "../../../base/errors.ts";
 import { listContents } from "../../../model/content.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import type { ScheduleChange } from "../../schedule_output.ts";
@@ -23,13 +24,17 @@ export async function awaitCopies(plan: Plan, change: ScheduleChange): Promise<v
   const deadlineMs = context.clock.nowMs() + context.settings.timeoutMs;
   for (const root of new Set(listContents(present.checks).map(({ list }) => list))) {
     const problem = await ifInterrupted(
-      findProblem(plan, root, deadlineMs),
+      // The schedule is written, so no error here changes the exit status.
+      findProblem(plan, root, deadlineMs).catch((error) => {
+        if (error instanceof UnreachableError) return error.message;
+        throw error;
+      }),
       `interrupted; schedule ${name} is sent, but only its daemon may have its files yet`,
     );
     if (problem === undefined) continue;
     return warn(
       context,
-      `only this daemon has all files of schedule ${name}, since ${problem}: keep it up; ` +
+      `only this daemon may have all files of schedule ${name}, since ${problem}: keep it up; ` +
         "repeat the command to wait again",
     );
   }

@@ -4,7 +4,7 @@
  */
 import { checkOrder, SilenceChanges, type SilenceOrder } from "../../../api/silence_changes.ts";
 import { formatDuration } from "../../../base/duration.ts";
-import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { EXIT_STATUS, GossipcheckError, UsageError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
 import { foldNames } from "../../../status/name_list.ts";
 import {
@@ -124,7 +124,10 @@ async function planOrder(
       const done = await add();
       const status = printChange(context, done);
       if (given.kind === "silence" && hold !== "repairs" && given.check !== undefined) {
-        await warnOfUnwatched(context, done.silence);
+        // The silence is in place, whatever becomes of the warning.
+        await warnOfUnwatched(context, done.silence).catch((error) => {
+          if (!(error instanceof GossipcheckError)) throw error;
+        });
       }
       return status;
     },
