@@ -111,6 +111,7 @@ Deno.test("role check: what changes something, or might on a later release, is f
     [checking({ action: "", skip: true }), "has an action"],
     [checking({ ...COMMAND, skip: true }), "runs a command"],
     [sending({ type: "dry_run", checks: [{ ...FILE, ...COMMAND }] }), "runs a command"],
+    [sending({ type: "dry_run", checks: [FILE], showsFiles: true }), "has -diff"],
     ...["POST", "PUT", "PATCH", "DELETE", "{{tags.method}}"].map((method): [Request, string] => [
       checking(http(method)),
       `the method "${method}"`,
