@@ -118,7 +118,7 @@ Deno.test("role check: what changes something, or might on a later release, is f
     ]),
     [checking({ onlyIf: { type: "check", check: http("POST") } }), "has an only_if that sends"],
     [checking({ type: "later" }), 'unknown type "later"'],
-    [checking({ fields: { path: "/a", create: true } }), 'unknown field "create"'],
+    [checking({ fields: { path: "/a", wipe: true } }), 'unknown field "wipe"'],
     [sending(later), "a setting that this daemon does not know"],
     [sending(Uint8Array.of(1)), "cannot be read"],
     [sending({ type: "keys", operation: { type: "list" } }), "cluster keys"],
