@@ -96,6 +96,12 @@ export interface ChangeSubject {
   digest(): string;
 }
 
+/**
+ * How the change of a service has failed. `unplaced`: a file could not be put in place. `refused`: by
+ * `validate`. `harmful`: after a service had read it. `unreached`: no peer could connect, with or without it.
+ */
+export type FailureKind = "unplaced" | "refused" | "harmful" | "unreached";
+
 /** What a schedule adds to the changes of services. */
 export interface ChangeBrakes {
   /** Why a check is to be left as it is; undefined if no silence holds its repair. */
@@ -109,7 +115,7 @@ export interface ChangeBrakes {
   /** To be called after a change, with its failure if it was undone. Never rejects. */
   ended(
     change: ChangeSubject,
-    undone: { readonly cause: string; readonly mayRetry: boolean } | undefined,
+    undone: { readonly cause: string; readonly kind: FailureKind } | undefined,
   ): Promise<void>;
 }
 

@@ -225,6 +225,8 @@ export class RepairLog {
     if (history === undefined) return;
     const { startsMs, forWarning, tries } = history;
     const nowMs = this.#clock.nowMs();
+    // A crash says nothing against a change that was undone for it.
+    const isRepeatable = isUndone && action?.end.type === "interrupted";
     // The back-off before a refused repair was over.
     const counted = action?.end.type === "refused"
       ? {
@@ -233,8 +235,7 @@ export class RepairLog {
         tries: tries - 1,
         endMs: nowMs - BACK_OFF_MAX_MS,
       }
-      // An undone change has its own brake.
-      : { tries: isSettled(outcome) || isUndone ? 0 : tries, endMs: nowMs };
+      : { tries: isSettled(outcome) || isRepeatable ? 0 : tries, endMs: nowMs };
     void this.#store({ ...history, ...counted, running: undefined });
   }
 

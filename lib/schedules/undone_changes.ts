@@ -121,12 +121,14 @@ export class UndoneChanges {
       if (entry?.hash === overruled) await this.#publish(key, undefined);
       return;
     }
+    // That is a fault of this host, as of any other repair, and has the usual back-off.
+    if (failure.kind === "unplaced") return;
     const cause = truncateUtf8(failure.cause, REASON_MAX_BYTES).text;
     const atMs = Math.floor(this.#options.clock.wallMs()) +
       schedule.definition.brakes.repairWindowMs;
-    const retry = failure.mayRetry ? { version: schedule.entry.hash, atMs } : undefined;
+    const retry = failure.kind === "harmful" ? undefined : { version: schedule.entry.hash, atMs };
     await this.#store(key, { undone: { digest: change.digest(), cause, retry }, overruled });
-    if (!this.#isNew(schedule, change)) return;
+    if (failure.kind === "unreached" || !this.#isNew(schedule, change)) return;
     await this.#publish(key, { digest: digestDefinition(schedule, change), cause, retry });
   }
 

@@ -151,6 +151,18 @@ Deno.test("the files of a service that did not run stay, and fail until it has s
   assertEquals(service.starts, ["one refused", "one one"]);
 });
 
+Deno.test("a service that has crashed goes back too, and reads the old files", async () => {
+  using lab = await shop(1, { flags: "-every 1h" });
+  const { world, services: [service] } = lab;
+  service.stop();
+  await world.daemons[0].addSchedule("shop", "-every 1h", {
+    ...shopRole({ a: "sick", b: "one" }),
+    ...check("answers", { depends_on: "runs", title: "changed" }),
+  });
+  await world.pass(2 * MINUTE);
+  assertEquals([service.files, service.starts], ["one one", ["sick one", "one one"]]);
+});
+
 Deno.test("a dependent's own repair waits for the undo, and a silenced file is left alone", async () => {
   using lab = await shop(1, {
     flags: "-every 30s",

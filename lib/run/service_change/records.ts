@@ -3,8 +3,8 @@
  *
  * | state, durable before it is entered | an undo, also that of the next session |
  * | --- | --- |
- * | `placing`: files are replaced, and `validate` runs | puts the files back |
- * | `restarting`: services read them, and are verified | also reloads or restarts the services |
+ * | `open`: files are replaced, and `validate` runs | puts the files back |
+ * | a unit in `restarted`: it reads them, and is verified | also reloads or restarts that unit |
  * | `ended`: the change holds, or was undone | only removes what was kept |
  *
  * A change that nobody has verified is never trusted, so a crash always leads back.
@@ -45,13 +45,20 @@ import type { BootView } from "../reboots.ts";
 /** The start of the keys of the checks whose services have not started with them. */
 const UNSTARTED = "unstarted ";
 
+/** How a unit is made to read its files. */
+export interface UnitStep {
+  readonly unit: string;
+  readonly verb: Verb;
+}
+
 /** One change that has begun. */
 export interface ChangeRecord {
   /** Also the id of its processes, and of what its writers keep. */
   readonly id: string;
-  readonly state: "placing" | "restarting" | "ended";
-  /** The services that ran before it. */
-  readonly units: readonly { readonly unit: string; readonly verb: Verb }[];
+  readonly state: "open" | "ended";
+  /** The services that ran before it, and those that it has told to read the new files. */
+  readonly active: readonly UnitStep[];
+  readonly restarted: readonly UnitStep[];
   /** Whether systemd may have read a changed unit. */
   readonly changesUnits: boolean;
   /** The time for each step of its undo. */
@@ -59,10 +66,12 @@ export interface ChangeRecord {
   readonly boot?: string | undefined;
 }
 
+const UNIT_STEPS = list(row<UnitStep>({ unit: text({ max: 1024 }), verb: oneOf(VERBS) }));
 const CHANGE_RECORD = row<ChangeRecord>({
   id: text({ max: 64 }),
-  state: oneOf(["placing", "restarting", "ended"]),
-  units: list(row({ unit: text({ max: 1024 }), verb: oneOf(VERBS) })),
+  state: oneOf(["open", "ended"]),
+  active: UNIT_STEPS,
+  restarted: UNIT_STEPS,
   changesUnits: boolean,
   timeoutMs: count(ACTION_TIMEOUT_MAX_MS),
   boot: optional(text({ max: 256 })),
@@ -109,9 +118,7 @@ export class ChangeRecords {
     const problems = [await this.#run(record, this.#callWriter(record, "restore"))];
     const programs = [
       ...record.changesUnits ? [RELOAD_UNITS] : [],
-      ...record.state === "restarting"
-        ? record.units.map((it) => restartUnit(it.verb, it.unit))
-        : [],
+      ...record.restarted.map(({ verb, unit }) => restartUnit(verb, unit)),
     ];
     for (const each of programs) {
       problems.push(await this.#run(record, { shell: programShell(each) }));
@@ -148,10 +155,9 @@ export class ChangeRecords {
     const { boot, endActions } = this.#options;
     endActions?.([record.id]);
     // A boot has started the services with whatever files it found.
-    const hasRead = record.boot !== boot?.id;
-    if (record.state !== "ended") {
-      await this.undo(hasRead ? { ...record, state: "restarting" } : record);
-    }
+    const booted = record.boot === boot?.id ? [] : record.active;
+    const byUnit = new Map([...booted, ...record.restarted].map((each) => [each.unit, each]));
+    if (record.state === "open") await this.undo({ ...record, restarted: [...byUnit.values()] });
     await this.end(record).catch(() => {});
   }
 

@@ -47,7 +47,9 @@ export function describeEnd(
     }
     const own = changed.get(name)?.output ?? "";
     // The words of `validate` may quote a file, so they have a field of their own.
-    const failed = failure?.isRefused || own.includes(failure?.output ?? "") ? "" : failure!.output;
+    const failed = failure?.kind === "refused" || own.includes(failure?.output ?? "")
+      ? ""
+      : failure!.output;
     const whole = `${own}${failed}${failure ? "" : `${done.join(", ")}\n`}`;
     const { text: output, droppedBytes } = truncateUtf8(whole, ACTION_OUTPUT_MAX_BYTES);
     const end = { type: "exited", code: failure ? 1 : 0 } as const;
@@ -59,7 +61,7 @@ export function describeEnd(
     return {
       ...withCause(found, cause!),
       action,
-      ...failure.isRefused && { validateOutput: words },
+      ...failure.kind === "refused" && { validateOutput: words },
       ...failure.state === "undone" && { isUndone: true },
     };
   });

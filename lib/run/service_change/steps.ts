@@ -26,6 +26,7 @@ import { planAgain } from "../changing.ts";
 import { hasSucceeded, resultOfAction } from "../ended_action.ts";
 import { lookUntilRepaired } from "../judging.ts";
 import { type FailedResult, isClosed, makeProbe, type Task } from "../task.ts";
+import type { FailureKind } from "../types.ts";
 import type { ChangeRecord } from "./records.ts";
 import type { Witnesses } from "./witnesses.ts";
 
@@ -79,11 +80,9 @@ export interface ChangeFailure {
   readonly undoProblem?: string | undefined;
   /** The steps that no undo takes back. */
   readonly lasting: readonly string[];
-  /** Whether another try would harm no service, or may well end otherwise. */
-  readonly mayRetry: boolean;
+  readonly kind: FailureKind;
   /** What the failed step has written. */
   readonly output: string;
-  readonly isRefused: boolean;
 }
 
 class StepError extends HostError {
@@ -111,8 +110,11 @@ export class ChangeSteps {
     const id = crypto.randomUUID();
     this.#record = {
       id,
-      state: "placing",
-      units: [],
+      state: "open",
+      active: change.services.flatMap(({ unit, verbs, wasActive }) =>
+        wasActive ? { unit, verb: chooseVerb({ verbs }, [...verbs.keys()])! } : []
+      ),
+      restarted: [],
       changesUnits: false,
       timeoutMs,
       boot: boot?.id,
@@ -124,7 +126,7 @@ export class ChangeSteps {
     const { changes } = this.#first.pipeline;
     const end = { changed: this.#changed, done: this.#done };
     try {
-      await this.#enter({ units: this.#listActive(this.#change.followed.map(nameOf)) });
+      await this.#enter({});
       await this.#place();
       await this.#validate();
       await this.#restart();
@@ -180,15 +182,16 @@ export class ChangeSteps {
   async #restart(): Promise<void> {
     const [affected, names] = [this.#listAffected(), [...this.#changed.keys()]];
     if (affected.length === 0) return;
-    await this.#enter({ state: "restarting", units: this.#listActive(names) });
     if (this.#record.changesUnits || affected.some((each) => each.needsUnitReload)) {
       await this.#reloadUnits();
     }
     for (const service of affected) {
       const { task, unit, wasActive } = service;
+      const verb = chooseVerb(service, names)!;
+      const restarted = [...this.#record.restarted, { unit, verb }];
       // A package may have started it meanwhile.
       if (wasActive || (await lookAtFollower(task, service.verbs)).wasActive) {
-        const verb = chooseVerb(service, names)!;
+        await this.#enter({ restarted });
         const line = `systemctl ${verb} ${unit}`;
         this.#audit(task, line);
         await this.#run(
@@ -201,6 +204,7 @@ export class ChangeSteps {
       }
       const operations = wasActive ? undefined : await this.#plan(task);
       if (operations === undefined) continue;
+      if (task.check.fields.running !== false) await this.#enter({ restarted });
       await this.#carryOut(task, operations);
       if (followingAction(task.check)) await this.#runAction(task);
     }
@@ -227,13 +231,14 @@ export class ChangeSteps {
     const { canGoBack, recheckMs, witnesses } = this.#change;
     const { output = "", isRefused = false } = error instanceof StepError ? error : {};
     const cause = stopping.aborted ? `interrupted: ${abortReason(stopping)}` : messageOf(error);
-    const hasRestarted = this.#record.state === "restarting";
-    const failure = { cause, output, isRefused, lasting: this.#lasting, mayRetry: true };
+    const hasRestarted = this.#record.restarted.length > 0;
+    const failure = { cause, output, lasting: this.#lasting };
+    let kind: FailureKind = hasRestarted ? "harmful" : isRefused ? "refused" : "unplaced";
     if (!canGoBack) {
       const reason = `it is in place, but its service has not started with it: ${cause}`;
       await changes.setUnstarted(this.#listChanged().map((each) => each.check), reason);
       await changes.end(this.#record).catch(() => {});
-      return { ...failure, state: "left" };
+      return { ...failure, kind, state: "left" };
     }
     let undoProblem = await changes.undo(this.#record);
     const outcome = undoProblem ?? "exit 0";
@@ -246,10 +251,15 @@ export class ChangeSteps {
       await pause(SETTLE_MS, timers, stopping);
       const regression = await witnesses.askAfterUndo(recheckMs);
       // If the old state is not reached either, the peers are down.
-      failure.mayRetry = this.#isLockedOut && regression?.isLockout === true;
+      if (this.#isLockedOut && regression?.isLockout) kind = "unreached";
       if (!regression?.isLockout && !stopping.aborted) undoProblem ??= regression?.reason;
     }
-    return { ...failure, state: undoProblem === undefined ? "undone" : "broken", undoProblem };
+    return {
+      ...failure,
+      kind,
+      state: undoProblem === undefined ? "undone" : "broken",
+      undoProblem,
+    };
   }
 
   /** Looks at a check, and resolves with the operations of its repair; with `undefined` if it holds. */
@@ -359,13 +369,6 @@ export class ChangeSteps {
   #listAffected(): Follower[] {
     return this.#change.services.filter((each) => chooseVerb(each, [...this.#changed.keys()]));
   }
-
-  #listActive(changed: readonly string[]): ChangeRecord["units"] {
-    return this.#change.services.flatMap((each) => {
-      const verb = each.wasActive && chooseVerb(each, changed);
-      return verb ? { unit: each.unit, verb } : [];
-    });
-  }
 }
 
 /** What a service does after the repairs of these checks; undefined if it follows none of them. */
@@ -400,8 +403,4 @@ export async function lookAtFollower(task: Task, verbs: Follower["verbs"]): Prom
 function isSecret({ check }: Task): boolean {
   return check.fields.secret === true ||
     namesOf(check.source?.check ?? check, "secrets").length > 0;
-}
-
-function nameOf({ check }: Task): string {
-  return check.name;
 }

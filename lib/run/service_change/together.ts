@@ -226,7 +226,7 @@ class GroupChange {
       if (!first.stopping.aborted && end.failure?.state !== "left") {
         await run.brakes?.ended(
           subject,
-          cause && { cause, mayRetry: end.failure!.mayRetry } || undefined,
+          end.failure && { cause: cause!, kind: end.failure.kind },
         );
       }
       const before = new Map(differing.map((task) => [task.check.name, this.#found(task)]));
