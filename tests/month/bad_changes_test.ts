@@ -127,6 +127,13 @@ Deno.test(`a bad change takes nothing down, seed ${seed}${MISSING ? ` (needs ${M
     assertEquals(await pages(), []);
   });
 
+  await step("a service that stops is started again", async () => {
+    await webs[0].sh("systemctl stop nginx");
+    await gcheck("schedule run web");
+    await eventually(readStates, WAIT);
+    assertEquals(await pages(), []);
+  });
+
   const random = new SeededRandom(seed);
   const shuffle = (items) =>
     items.map((item) => [random.next(), item]).sort(([a], [b]) => a - b).map(([, item]) => item);
