@@ -282,7 +282,7 @@ export class ChangeSteps {
     const { pipeline: { writer = { command: [] } }, run: { sentAtMs }, check } = task;
     const options = { after: undefined, writer, sentAtMs, change: this.#record.id };
     const words = (operation: Operation) => task.revealed.reason(operation.words ?? "") || [];
-    this.#lasting.push(...operations.filter(isProgram).flatMap(words));
+    this.#lasting.push(...operations.filter(isLasting).flatMap(words));
     await this.#run(task, planShell({ operations }, options), `the repair of ${quote(check.name)}`);
     const done = operations.flatMap((each) =>
       each.done ?? ("path" in each ? `wrote ${each.path}` : [])
@@ -398,6 +398,11 @@ export async function lookAtFollower(task: Task, verbs: Follower["verbs"]): Prom
   });
   if (seen === undefined) throw new HostError(reason!);
   return { task, verbs, ...seen };
+}
+
+/** The writer keeps nothing of the files below a directory that only get another owner. */
+function isLasting(operation: Operation): boolean {
+  return isProgram(operation) || operation.kind === "attributes" && !!operation.isRecursive;
 }
 
 function isSecret({ check }: Task): boolean {

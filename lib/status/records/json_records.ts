@@ -299,6 +299,7 @@ export function outcomeRecord(result: CheckResult): OutcomeRecord {
     performance: performance === undefined ? undefined : parsePerformance(performance),
     ...(output && outputRecord(output)),
     validate_output: result.validateOutput,
+    undone: result.isUndone,
     duration_ms: round(durationMs),
     action: action && actionRecord(action),
   };

@@ -97,6 +97,8 @@ export interface OutcomeRecord {
   readonly exit_status?: Integer;
   /** What `validate` wrote, if it has refused the file; for the role `admin` only. */
   readonly validate_output?: string;
+  /** `true` if it fails because the change of its service was undone. */
+  readonly undone?: boolean;
   /** The member state of an `unreached` node: `failed`, `left`, `suspect` or `alive`. */
   readonly member_state?: string;
   /**
