@@ -74,7 +74,7 @@ export function testPackageRepair(
     });
     const installations = "grep ' install\\( .*\\)\\? \\(one\\|two\\|old\\|pinned\\)' /calls";
     assertEquals(
-      await host.sh(`${installations} | grep -cvE -e ' (-s|--assumeno|--dry-run)( |$)'`),
+      await host.sh(`${installations} | grep -cvE -e '(^| )(-s|--assumeno|--dry-run)( |$)'`),
       "1",
     );
     await assertRole(host, role, "pass");
