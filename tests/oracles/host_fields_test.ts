@@ -100,7 +100,7 @@ containerTest(
 );
 
 containerTest("the repairs of services name all units that they change", async (host) => {
-  await host.sh(`cd /lib/systemd/system; mkdir /opt/shop
+  await host.sh(`cd /lib/systemd/system; mkdir -p /opt/shop
     unit() { printf '%s\\n' '[Unit]' "$2" '[Service]' 'ExecStart=/bin/sleep 600' '[Install]' WantedBy=multi-user.target "$3" >$1.service; }
     unit db; unit web Requires=db.service; unit front BindsTo=web.service; unit printer '' Also=printer.socket
     unit /opt/shop/shop; unit old; unit new 'Conflicts=old.service\nWants=helper.service'; unit helper

@@ -164,7 +164,7 @@ containerTest("service and failed_units agree with a running systemd", async (co
   await assertRows(container, [
     ...rows,
     ...both("deleted", "enabled", false),
-    [service("many@"), /^error: the state of many@ is not known: \w/],
+    [service("many@"), /^error: .* it is a template; name an instance$/],
     [FAILED_UNITS, /^fail: failed: broken\.service$/],
     [{ ...FAILED_UNITS, except: "broken" }, "pass"],
   ]);
