@@ -39,3 +39,7 @@ schedules:
     job: true
     cron: 0 5 * * sun
     target: role=lb
+secrets:
+  # The certificate of the shop and its key, in one file that git ignores. A new web server gets it from
+  # the others.
+  tls: { target: role=web, file: shop.pem }

@@ -11,6 +11,7 @@ import { makeKernel, makeLibrary, preload } from "../support/hosts/patching.ts";
 import { bootSshHosts } from "../support/hosts/ssh_hosts.ts";
 import { eventually } from "../support/process.ts";
 import { PROJECT } from "../support/programs.ts";
+import { writeShopPem } from "../support/hosts/shop.ts";
 
 /** Options of `eventually` for what the company does. */
 export const WAIT = { timeoutMs: 240_000, intervalMs: 2_000 };
@@ -36,6 +37,7 @@ export async function bootCompany(webNames: readonly string[]) {
     systemd-run --quiet ${Deno.execPath()} run -A --no-config ${PROJECT}tests/month/office.ts`);
   await lb.sh(`cp -r ${PROJECT}examples/fleet /fleet; cd /fleet
     sed -Ei 's,https://(pager|chat).example.com/hook,http://laptop:9000/\\1,' values.yaml`);
+  await writeShopPem(lb, "/fleet/shop.pem");
 
   const gcheck = (words) => lb.sh(`cd /fleet; gcheck ${words}`);
   const install = (words) => laptop.sh(`${PROJECT}scripts/install-ssh.sh ${words}`);

@@ -7,6 +7,7 @@ import { startDaemon } from "../support/hosts/roles.ts";
 import { bootHosts, WAIT } from "../support/hosts/service_hosts.ts";
 import { eventually } from "../support/process.ts";
 import { commandOf, PROJECT } from "../support/programs.ts";
+import { writeShopPem } from "../support/hosts/shop.ts";
 
 const FLEET = `${PROJECT}examples/fleet`;
 const CONFIGURATION = JSON.stringify({
@@ -33,7 +34,7 @@ Deno.test("the role of a web host is short, and its only shell is validate", () 
   ]);
 });
 
-Deno.test(`a bare host joins with a tag, serves, and pages nobody${because}`, {
+Deno.test(`a bare host joins with a tag, gets its TLS key, serves, and pages nobody${because}`, {
   ignore: missing !== undefined,
 }, async () => {
   await using hosts = await bootHosts(["admin", "web-1"]);
@@ -41,7 +42,13 @@ Deno.test(`a bare host joins with a tag, serves, and pages nobody${because}`, {
   await admin.sh(
     `echo '${CONFIGURATION}' >/config.json; chmod 600 /config.json; touch /heard-all /heard-pager`,
   );
-  await startDaemon(admin, "-bind=192.0.2.1:3505", "-config=/config.json");
+  const key = new Uint8Array(32).fill(1).toBase64();
+  for (const host of hosts.all) await host.sh(`umask 077; echo ${key} >/key`);
+  const keyring = "-keyring-file=/key";
+  await startDaemon(admin, "-bind=192.0.2.1:3505", "-config=/config.json", keyring);
+  // The first member stands in for the web servers that have the key. It does not run their role.
+  await writeShopPem(admin, "/shop.pem");
+  await gcheck(admin, "secret", "set", "tls", "-file=/shop.pem", "-nodes=admin,web-*");
   const role = [`-file=${FLEET}/checks/web.yaml`, `-vars=${FLEET}/values.yaml`, "-target=role=web"];
   await gcheck(admin, "schedule", "add", "web", ...role, "-every=30s", "-max-repairing=1");
   // The root has the real nginx. A stand-in for the one package that it lacks takes as long as a download.
@@ -50,12 +57,20 @@ Deno.test(`a bare host joins with a tag, serves, and pages nobody${because}`, {
     echo 'deb [trusted=yes] file:/repository ./' >/etc/apt/sources.list`);
 
   const startedMs = performance.now();
-  await startDaemon(web, "-bind=192.0.2.2:3505", "-peers=192.0.2.1:3505", "-tags=role=web");
+  await startDaemon(
+    web,
+    "-bind=192.0.2.2:3505",
+    "-peers=192.0.2.1:3505",
+    "-tags=role=web",
+    keyring,
+  );
   await eventually(async () => {
     assertEquals(await admin.sh("curl -fsS 192.0.2.2:8080"), "<h1>The shop</h1>");
   }, { ...WAIT, intervalMs: 500 });
   const seconds = (performance.now() - startedMs) / 1_000;
   print(`from the start of the daemon to the first page: ${seconds.toFixed(1)} s`);
+  const overTls = "curl -fsS --cacert /shop.pem --resolve shop:8443:192.0.2.2 https://shop:8443";
+  assertEquals(await admin.sh(overTls), "<h1>The shop</h1>");
   assertLess(seconds, 60);
 
   await eventually(() => gcheck(admin, "status"), { ...WAIT, intervalMs: 1_000 });

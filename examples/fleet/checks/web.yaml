@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=../../../docs/checks.schema.json
 # Sets up a bare host as a web server, watches it, and mends it.
+include: tls.yaml
 nginx: { type: package, name: nginx, repair: true }
 account: { type: user, name: shop, shell: /usr/sbin/nologin, repair: true }
 site:
@@ -24,7 +25,7 @@ runs:
   running: true
   enabled: true
   repair: true
-  reload_after: [site, conf]
+  reload_after: [site, conf, "tls *"]
   validate: nginx -t
 page_answers:
   type: http

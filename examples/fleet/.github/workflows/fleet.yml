@@ -2,7 +2,8 @@
 #
 # The runners must reach a daemon with -cli-tls-cert, and have gcheck installed. The repository has the
 # variables GOSSIPCHECK_SERVER (tls://HOST) and GOSSIPCHECK_CA (the certificate), and the secret TOKEN
-# of the role view. The environment "production" has a TOKEN of the role admin: limit it to main.
+# of the role view. The environment "production" has a TOKEN of the role admin, and SHOP_PEM with the
+# certificate and the key of the shop: limit it to main.
 #
 # A pull request runs its own apply.sh and its own copy of this file. Its code could stay on a runner,
 # and read the admin token of a later job. So the jobs have separate runners, on separate machines. A
@@ -39,3 +40,4 @@ jobs:
       - run: ./apply.sh -batch-size 1,50% -comment="$(git log -1 --format='%h %an, %s')"
         env:
           TOKEN: ${{ secrets.TOKEN }}
+          SHOP_PEM: ${{ secrets.SHOP_PEM }}
