@@ -113,8 +113,7 @@ export type Looked =
 async function look(task: Task, probe: Probe, mode: Run["mode"]): Promise<Looked> {
   const { pipeline: { prober, self }, check, claims, stopping } = task;
   const ended = (outcome: Outcome) => ({ found: notRun(task, outcome) });
-  const isChange = mode === "repair" && !check.isOutputUnasked &&
-    findType(check)?.changesHost?.(check.fields);
+  const isChange = mode === "repair" && isChangingCommand(check);
   using turn = isChange ? claims.newTurn() : undefined;
   const blocked = turn && await turn.take();
   if (blocked !== undefined) return ended({ status: "skipped", reason: blocked });
@@ -182,6 +181,11 @@ async function preview(
   const action = previewAction(task, plan, before.assumed);
   if (!plan || !task.run.showsFiles) return { ...found, action };
   return { ...found, action: await withDifferences(task, plan, action) };
+}
+
+/** Whether the command of a check is meant to change the host, so that it must not run twice. */
+export function isChangingCommand(check: Check): boolean {
+  return !check.isOutputUnasked && !!findType(check)?.changesHost?.(check.fields);
 }
 
 function mayAct({ check }: Task): boolean {

@@ -4,11 +4,10 @@
  * @module
  */
 import { quote } from "../../base/quote.ts";
-import { findType } from "../../checks/registry.ts";
 import { type ChangeGroup, findWaiting } from "../../model/change_groups.ts";
 import { type Check, isAtMostWarning, isSettled, type Outcome } from "../../model/check.ts";
 import { pause } from "../../runtime/on_abort.ts";
-import { lookOnly } from "../deciding.ts";
+import { isChangingCommand, lookOnly } from "../deciding.ts";
 import type { RunnerParts, Task } from "../task.ts";
 
 /** The pause between two tries. */
@@ -119,8 +118,7 @@ export class Witnesses {
   #look(name: string): Promise<Outcome | undefined> {
     const look = async (check: Check | undefined): Promise<Outcome | undefined> => {
       if (check === undefined) return undefined;
-      // A command of `gcheck run` is no look.
-      if (check.skip || findType(check)?.changesHost?.(check.fields)) return { status: "pass" };
+      if (check.skip || isChangingCommand(check)) return { status: "pass" };
       for (const on of check.dependsOn?.filter((on) => !this.#group.members.has(on)) ?? []) {
         const outcome = await this.#look(on);
         if (outcome === undefined || !isSettled(outcome)) return undefined;
