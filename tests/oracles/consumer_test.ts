@@ -12,7 +12,7 @@ for (const seed of (Deno.env.get("GOSSIPCHECK_CONSUMER_SEEDS") ?? "1").split(","
   containerTest(
     `what passes works for its consumer, also after a reboot: seed ${seed}`,
     async (host) => {
-      console.log(await judgeByConsumer(host, { seed: Number(seed), rounds: ROUNDS }));
+      await judgeByConsumer(host, { seed: Number(seed), rounds: ROUNDS });
     },
     { boot: true, root: serverRoot },
   );

@@ -17,7 +17,7 @@ const HASH = /^(?:\*|\$\w+\$[\w$./=,+-]{20,500})$/;
 
 /** Succeeds if sshd works without PAM. `-T` needs its directory in /run, and `-G` a recent release. */
 const WITHOUT_PAM = `${TOOL_ENVIRONMENT}
-  { sshd -G || sshd -T; } 2>/dev/null | grep -qx 'usepam no'`;
+  { sshd -G || sshd -T; } 2>/dev/null | grep -qix 'usepam no'`;
 
 /** A hash as crypt(5) writes it. No message shows the value, which may be a password. */
 export const PASSWORD_HASH: Kind<string> = {

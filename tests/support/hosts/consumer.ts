@@ -7,7 +7,7 @@ import { assert } from "@std/assert";
 import { SeededRandom } from "../../sim/simulator/time.ts";
 import type { Container } from "./container.ts";
 import { succeeds } from "./container_checks.ts";
-import { assertRole, startDaemon } from "./roles.ts";
+import { describeRole, startDaemon } from "./roles.ts";
 
 const USERS = ["anna", "bert", "cleo"];
 const KEYS = [0, 1];
@@ -33,7 +33,7 @@ const SET_UP = `
     >/lib/systemd/system/printer.socket
   systemctl -q enable --now /opt/shop/linked.service shop printer.socket
   systemctl -q disable --now postgresql nginx 2>/dev/null || :
-  ! sshd -T | grep -q ^persourcepenalties || echo PerSourcePenalties no >/etc/ssh/sshd_config.d/tests.conf
+  ! sshd -T | grep -qi ^persourcepenalties || echo PerSourcePenalties no >/etc/ssh/sshd_config.d/tests.conf
   systemctl restart ssh`;
 
 /** A check, with the fields that the judge reads. */
@@ -47,11 +47,11 @@ const OPENING: readonly Record<string, Wanted>[] = [
   { anna: {}, bert: {} },
 ];
 
-/** Runs the roles of a seed. Rejects with the whole story at the first wrong result. Resolves with counts. */
+/** Runs the roles of a seed. Rejects with the whole story at the first wrong result. */
 export async function judgeByConsumer(
   host: Container,
   { seed, rounds }: { seed: number; rounds: number },
-): Promise<{ held: number; excused: number }> {
+): Promise<void> {
   const random = new SeededRandom(seed);
   const story: string[] = [];
   const expect = (holds: boolean, what: string) =>
@@ -59,7 +59,6 @@ export async function judgeByConsumer(
   await host.sh(SET_UP);
   const keys = (await host.sh("cat /keys/*.pub")).split("\n");
   await startDaemon(host, "-secrets-dir=/secrets");
-  const counts = { held: 0, excused: 0 };
   const shut = new Set<string>();
   let passed: Wanted[] = [];
   for (let round = 0; round < rounds; round++) {
@@ -69,13 +68,12 @@ export async function judgeByConsumer(
       else story.push(await disturb(host, name, { random, shut }));
     }
     const role = makeRole(random, keys, OPENING[round]);
-    const lines = await assertRole(host, role, /./, [], { withReasons: true });
+    const lines = await describeRole(host, role, { withReasons: true });
     story.push(...Object.keys(role).map((name) => `${JSON.stringify(role[name])}: ${lines[name]}`));
     passed = [];
     for (const [name, wanted] of Object.entries(role)) {
       const hasPassed = /^(?:pass|repaired)/.test(lines[name]);
       expect(hasPassed || EXCUSED.test(lines[name]), `${name} was not repaired`);
-      counts[hasPassed ? "held" : "excused"]++;
       if (hasPassed) passed.push(wanted);
       if (wanted.locked === false && hasPassed || wanted.absent && hasPassed) shut.delete(name);
       const wrong = wanted.type === "user"
@@ -95,7 +93,6 @@ export async function judgeByConsumer(
       : await tryUse(host, wanted, { hasBooted: true });
     expect(!wrong, `after a reboot, ${wanted.name ?? wanted.path} ${wrong}`);
   }
-  return counts;
 }
 
 function startProcess(user: string): string {

@@ -25,14 +25,30 @@ export async function startDaemon(container: Container, ...flags: string[]): Pro
 /**
  * Runs a role, and asserts a line for each check: `pass`, `repaired: LAST LINE OF OUTPUT`, `would WORDS`,
  * `refused: REASON`, `error: REASON`, or the status and `LAST LINE OF OUTPUT`. `expected` is for all
- * checks, or by name. `withReasons` appends the reason to a status. Returns the lines.
+ * checks, or by name. Returns the lines.
  */
 export async function assertRole(
   container: Container,
   role: Role,
   expected: string | RegExp | Readonly<Record<string, string | RegExp>>,
   flags: readonly string[] = [],
-  { withReasons = false } = {},
+): Promise<Record<string, string>> {
+  const lines = await describeRole(container, role, { flags });
+  const isForAll = typeof expected === "string" || expected instanceof RegExp;
+  const wrong = Object.entries(lines).flatMap(([name, line]) => {
+    const wanted = isForAll ? expected : expected[name];
+    if (wanted instanceof RegExp ? wanted.test(line) : wanted === line) return [];
+    return [`${name} ${JSON.stringify(role[name])} is "${line}"; expected ${wanted}`];
+  });
+  assert(wrong.length === 0, wrong.join("\n"));
+  return lines;
+}
+
+/** Runs a role, and returns the lines of `assertRole`. `withReasons` appends the reason to a status. */
+export async function describeRole(
+  container: Container,
+  role: Role,
+  { flags = [], withReasons = false }: { flags?: readonly string[]; withReasons?: boolean },
 ): Promise<Record<string, string>> {
   const checks = Object.entries(role)
     .map(([name, fields]) => [name, { repair: true, timeout: "2m", ...fields }]);
@@ -42,7 +58,7 @@ export async function assertRole(
   const results = stdout.split("\n").filter(Boolean).map((line) => JSON.parse(line))
     .filter(({ check }) => check);
   assertEquals(results.length, checks.length, stderr + stdout);
-  const lines = Object.fromEntries(results.map(({ check, status, reason, action }) => {
+  return Object.fromEntries(results.map(({ check, status, reason, action }) => {
     if (action?.end === "would_run") return [check, `would ${action.words}`];
     if (action?.end === "refused") return [check, `refused: ${action.reason}`];
     const detail = action ? action.output.trimEnd().split("\n").at(-1) || action.end : reason;
@@ -51,14 +67,6 @@ export async function assertRole(
       status === "pass" ? status : `${status}: ${detail}${withReasons ? `; ${reason}` : ""}`,
     ];
   }));
-  const isForAll = typeof expected === "string" || expected instanceof RegExp;
-  const wrong = Object.entries(lines).flatMap(([name, line]) => {
-    const wanted = isForAll ? expected : expected[name];
-    if (wanted instanceof RegExp ? wanted.test(line) : wanted === line) return [];
-    return [`${name} ${JSON.stringify(role[name])} is "${line}"; expected ${wanted}`];
-  });
-  assert(wrong.length === 0, wrong.join("\n"));
-  return lines;
 }
 
 /** A line of `authorized_keys` whose key follows from a number below 256. */
