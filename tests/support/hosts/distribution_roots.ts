@@ -70,10 +70,22 @@ set -- "$@" -o Dir::Etc::Preferences="$apt/preferences"
 
 /** The path of such a root that also has systemd, Perl and the tools for accounts. */
 export function bootingUnstableRoot(): Promise<string> {
+  return cachedRoot("sid-systemd", unpackBooting([]));
+}
+
+/** The path of a root like that one, in which sshd starts at the boot. */
+export function unstableServerRoot(): Promise<string> {
+  const setUp = `
+for kind in auth account session password; do echo "$kind required pam_unix.so" >etc/pam.d/common-$kind; done
+cp usr/share/openssh/sshd_config etc/ssh/
+ssh-keygen -q -t ed25519 -N '' -f etc/ssh/ssh_host_ed25519_key
+mkdir -p etc/systemd/system/multi-user.target.wants
+ln -s /usr/lib/systemd/system/ssh.service etc/systemd/system/multi-user.target.wants/`;
+  return cachedRoot("sid-sshd", unpackBooting(["openssh-server", "openssh-client"]) + setUp);
+}
+
+function unpackBooting(packages: readonly string[]): string {
   const more = ["systemd", "systemd-sysv", "mount", "passwd", "login.defs", "perl-base"];
   const accounts = ": >etc/shadow; : >etc/gshadow; : >etc/machine-id; chroot . systemd-sysusers";
-  return cachedRoot(
-    "sid-systemd",
-    unpackUnstable([...UNSTABLE_PACKAGES, ...more], OLDER_SYSTEMD) + accounts,
-  );
+  return unpackUnstable([...UNSTABLE_PACKAGES, ...more, ...packages], OLDER_SYSTEMD) + accounts;
 }
