@@ -132,7 +132,7 @@ containerTest(
       [updates({ pending: 0 }), "fail"],
       [updates({ security: 4 }), "pass"],
     ]);
-    await container.sh("rm /var/lib/apt/lists/*one-security*");
+    await container.sh("rm /var/lib/apt/lists/*one-security*Packages*");
     await assertRows(container, [[
       updates({ security: 0 }),
       /^error: .* no list .* one-security;/,

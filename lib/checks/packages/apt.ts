@@ -8,10 +8,25 @@ import { APT_CHANGES, APT_SCOPE, KEEP_NEEDED, KERNELS } from "./apt_changes.ts";
 import { listFiles, repositoryOf } from "./lists.ts";
 import { ask, captures, inScope, type PackageManager, type UpdateScope } from "./manager.ts";
 
-/** Prints the lists that the sources ask for, whether or not they were downloaded. */
+/** Follows a list that its repository offers, and that was not downloaded. */
+const ABSENT = " (absent)";
+
+/**
+ * Prints the lists that the sources ask for, whether or not they were downloaded. apt downloads no empty
+ * list, and often not that of the architecture `all`.
+ */
 const TARGETS_SCRIPT = `
-  apt-get indextargets --no-release-info --format '$(FILENAME) $(METAKEY) $(SITE) $(RELEASE)' \\
-    'Created-By: Packages'
+  targets=$(apt-get indextargets --no-release-info --format '$(FILENAME) $(METAKEY) $(SITE) $(RELEASE)' \\
+    'Created-By: Packages') || exit
+  echo "$targets" | while read -r file key name; do
+    set -- "$file"*
+    mark=
+    if [ ! -e "$1" ] && [ "\${key##*binary-all/}" = "$key" ]; then
+      prefix=\${file%_"$(echo "$key" | tr / _)"}
+      grep -qsE " [1-9][0-9]* $key\\$" "$prefix"_InRelease "$prefix"_Release && mark='${ABSENT}'
+    fi
+    echo "$file $key $name$mark"
+  done
 `;
 
 /** Prints the sources, then the versions of each installed package, the newest first. */
@@ -43,11 +58,13 @@ export const APT: PackageManager = {
 
   async repositories(context) {
     const names = new Map<string, string>();
+    const incomplete = new Set<string>();
     for (const line of nonBlankLines(await ask("apt", TARGETS_SCRIPT, [], context))) {
-      const [path = "", key = "", ...name] = line.split(" ");
+      const [path = "", key = "", ...name] = line.replace(ABSENT, "").split(" ");
       // The list main/binary-amd64/Packages is in PREFIX_main_binary-amd64_Packages.
       const prefix = path.split("_").slice(0, -key.split("/").length).join("_");
       if (!line.includes(" cdrom:")) names.set(prefix, name.join(" "));
+      if (line.endsWith(ABSENT)) incomplete.add(prefix);
     }
     const directories = new Set([...names.keys()].map((prefix) => prefix.replace(/\/[^/]*$/, "")));
     const files = await listFiles([...directories], context);
@@ -57,7 +74,7 @@ export const APT: PackageManager = {
       ...[...names.keys()].flatMap((prefix) => indexes(prefix, INDEX)).map(({ ageMs }) => ageMs),
     );
     return Array.from(names, ([prefix, name]) => {
-      const found = repositoryOf(name, indexes(prefix, INDEX));
+      const found = repositoryOf(name, incomplete.has(prefix) ? [] : indexes(prefix, INDEX));
       if (found.ageMs === undefined) return { ...found, hasSecurity: /security/i.test(name) };
       // A refresh leaves no trace on an unsigned repository that has not changed. Unless it is for
       // security, it counts as refreshed with the others.
