@@ -152,6 +152,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   CheckState: {
     open: "sinceMs runs recent flapping held repairs failedRepairs lastRepairAtMs",
     parts: { result: "Result", critical: "Series" },
+    admin: { news: "all", parts: "all" },
   },
   Series: { open: "runs recent flapping" },
   Repair: { open: "schedule atMs", parts: { result: "Result" } },

@@ -65,7 +65,7 @@ export interface Probe {
 /** What one attempt found. */
 export type Found = Pick<
   CheckResult,
-  "outcome" | "performance" | "compared" | "output" | "validateOutput"
+  "outcome" | "performance" | "compared" | "parts" | "output" | "validateOutput"
 >;
 
 /** What a `Prober` is made of. */
@@ -167,7 +167,7 @@ export class Prober {
     };
     host.pace(look).then(answer.resolve, (error) => answer.resolve(errorOutcome(error)));
     try {
-      const { performance, compared, output = readOutput?.(), validateOutput, ...outcome } =
+      const { performance, compared, parts, output = readOutput?.(), validateOutput, ...outcome } =
         await answer
           .promise;
       const weighed = check.severity === "warning" && outcome.status === "fail"
@@ -178,6 +178,7 @@ export class Prober {
         ...(performance && { performance }),
         ...(output && { output }),
         ...(compared !== undefined && { compared }),
+        ...(parts && { parts }),
         ...(validateOutput !== undefined && { validateOutput }),
       };
     } finally {

@@ -106,7 +106,7 @@ export interface ProbeContext {
 /** What a probe found, with what its command wrote and measured. */
 export type ProbeOutcome =
   & Outcome
-  & Pick<CheckResult, "performance" | "compared" | "output" | "validateOutput">;
+  & Pick<CheckResult, "performance" | "compared" | "parts" | "output" | "validateOutput">;
 
 /** An error in the fields of a check. */
 export interface FieldProblem {

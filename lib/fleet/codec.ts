@@ -26,6 +26,7 @@ import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
 import {
   type CheckState,
   type ComparedValue,
+  type FailedPart,
   type HistoryEvent,
   type HistoryQuery,
   MEMBER_CHANGES,
@@ -40,6 +41,8 @@ import { HOLD_REASONS, type ScheduleVersion } from "../status/schedule_model.ts"
 import { RECEIVER_KINDS, type ReceiverState } from "../status/receiver_model.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import { cutAction } from "../model/action_line.ts";
+import { FORMER_VALUES_MAX } from "./compared_values.ts";
+import { PARTS_MAX } from "./failed_parts.ts";
 import { SAME_VALUE_MAX_BYTES } from "../model/same.ts";
 
 /** Maximum length of the filter of a history query. */
@@ -61,6 +64,10 @@ export const CHECK_STATE: Codec<CheckState> = row<CheckState>({
   failedRepairs: count(),
   lastRepairAtMs: optional(TIME),
   critical: optional(row<Series>({ runs: count(), recent: count(), flapping: boolean })),
+  news: optional(count(2 ** 32)),
+  parts: optional(
+    list(row<FailedPart>({ id: count(), runs: count(), goodRuns: optional(count()) }), PARTS_MAX),
+  ),
 });
 
 /** The last run of one schedule. */
@@ -91,6 +98,8 @@ export const RUN_STATE: Codec<RunState> = row<RunState>({
       runs: count(),
       settling: count(),
       vote: optional(text({ max: SAME_VALUE_MAX_BYTES })),
+      firstS: optional(count()),
+      former: optional(list(row({ hash: count(), untilS: count() }), FORMER_VALUES_MAX)),
     }),
     CHECKS_MAX,
   )),
@@ -216,8 +225,15 @@ export function cutResult(
   maxBytes: number,
   checkBytes = maxBytes,
 ): CheckResult {
-  const { meta: _meta, description: _description, compared: _value, output, action, ...result } =
-    whole;
+  const {
+    meta: _meta,
+    description: _description,
+    compared: _value,
+    parts: _parts,
+    output,
+    action,
+    ...result
+  } = whole;
   const { outcome } = result;
   const short = (reason: string) => truncateUtf8(reason, REASON_MAX_BYTES).text;
   const cut = (text: string, before: number, bytes: number) => {

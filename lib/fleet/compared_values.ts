@@ -3,12 +3,15 @@
  * @module
  */
 import type { Clock } from "../runtime/runtime.ts";
-import { comparedKey } from "../status/fleet/differences.ts";
+import { comparedKey, hashValue } from "../status/fleet/differences.ts";
 import type { ComparedValue, OwnState, RunState } from "../status/fleet_model.ts";
 import type { ScheduleInfo, ScheduleRan, ScheduleView } from "../status/schedule_model.ts";
 
 /** The time that a run and its summary may take, beyond the interval of its schedule. */
 const RUN_MARGIN_MS = 30_000;
+
+/** Maximum earlier values of a check that a member remembers. */
+export const FORMER_VALUES_MAX = 3;
 
 /**
  * The values after a run. A new value settles for `alertAfter` runs, and after a change for at least
@@ -34,12 +37,21 @@ export function nextCompared(
     const settling = Math.max(0, before.settling - 1);
     const { vote = before.value } = before;
     const found = { key, value, ...(isInMaintenance && vote !== value && { vote }) };
+    const { firstS = before.sinceS, former } = before;
     if (before.value === value) {
       const runs = Math.min(before.runs + 1, steadyRuns);
-      return { ...found, sinceS: before.sinceS, runs, settling };
+      return { ...found, sinceS: before.sinceS, runs, settling, ...(former && { firstS, former }) };
     }
     const wasSteady = before.runs >= steadyRuns;
-    return { ...found, sinceS, runs: 1, settling: wasSteady ? steadyRuns - 1 : settling };
+    const ended = wasSteady || !former ? [{ hash: hashValue(before.value), untilS: sinceS }] : [];
+    return {
+      ...found,
+      sinceS,
+      runs: 1,
+      settling: wasSteady ? steadyRuns - 1 : settling,
+      firstS,
+      former: [...ended, ...former ?? []].slice(0, FORMER_VALUES_MAX),
+    };
   });
 }
 

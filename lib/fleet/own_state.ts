@@ -3,6 +3,7 @@
  * @module
  */
 import { type CheckResult, isFailure, isSuccess, type Outcome } from "../model/check.ts";
+import { LOSS_TEXT } from "../model/log_reason.ts";
 import { encodeMessage, tryDecode } from "../base/msgpack_codec.ts";
 import type { Records } from "../runtime/records.ts";
 import type { Clock } from "../runtime/runtime.ts";
@@ -28,6 +29,7 @@ import { criticalSeries, isCritical } from "../status/outcomes.ts";
 import { cutResult, REPAIRS, RUN_STATE } from "./codec.ts";
 import { nextCompared } from "./compared_values.ts";
 import type { CrashLoops } from "./crash_loops.ts";
+import { nextParts } from "./failed_parts.ts";
 import type { Past, Spans } from "./own_availability.ts";
 import { RepairNotes } from "./repair_notes.ts";
 import { isWithdrawn } from "./withdrawn.ts";
@@ -237,6 +239,7 @@ export class OwnChecks {
     const counts = { pass: 0, repaired: 0, warning: 0, fail: 0, error: 0, skipped: 0 };
     let isChanged = this.#beforeBoot.delete(schedule) || repairs.size > 0 ||
       this.#stored.get(schedule)?.version.hash !== version.hash;
+    const alertAfter = this.#applied.get(schedule)?.info.alertAfter ?? 1;
     const checks = results.map((found) => {
       const { check } = found;
       const before = earlier.get(check);
@@ -258,13 +261,15 @@ export class OwnChecks {
       const counted = this.#isAboutLines(schedule, result) || result.isUndone
         ? countLines(past, result, this.#runsOfLines(schedule))
         : countRun(past, result);
-      const state = { ...nextState(before, result, run), ...counted };
+      const parts = nextParts(past, { result, atMs, runs: counted.runs, alertAfter });
+      const state = { ...nextState(before, result, run), ...counted, ...parts };
       const type = eventType(before, state);
       if (type !== undefined) {
         const checkedAtMs = event.resumedAtMs?.get(check) ?? atMs;
         record({ type, atMs: checkedAtMs, node, schedule, result: withoutRepair(result) });
       }
-      isChanged ||= type !== undefined || state.runs === 1 || state.critical?.runs === 1;
+      isChanged ||= type !== undefined || state.runs === 1 || state.critical?.runs === 1 ||
+        state.news !== before?.news;
       return state;
     });
     for (const { result } of checks) {
@@ -273,7 +278,6 @@ export class OwnChecks {
     }
     this.#endFailures(schedule, [...earlier.values()], "the check was removed");
     this.#uncounted.set(schedule, [...pending ?? []].flatMap((check) => repairs.get(check) ?? []));
-    const alertAfter = this.#applied.get(schedule)?.info.alertAfter;
     const compared = nextCompared(last?.compared, event, {
       alertAfter,
       isInMaintenance: last?.compared !== undefined && this.#options.isInMaintenance?.(),
@@ -337,9 +341,10 @@ export class OwnChecks {
     }
   }
 
-  /** Whether a check has read its log, and does not pass. */
+  /** Whether a check has read its log, and has found lines or their loss. */
   #isAboutLines(schedule: string, { check, outcome, performance }: CheckResult): boolean {
-    if (outcome.status !== "fail" && outcome.status !== "warning" || !performance) return false;
+    const isLoss = outcome.status === "error" && outcome.reason.includes(LOSS_TEXT);
+    if (!isFailure(outcome) && !isLoss || !performance) return false;
     return countsLines(checkOf([this.#applied.get(schedule)?.info ?? []].flat(), schedule, check));
   }
 
@@ -433,9 +438,13 @@ function nextState(
 ): Omit<CheckState, keyof Series> {
   const helped = repairs.filter(({ result }) => isSuccess(result.outcome)).length;
   const lastRepairAtMs = repairs.at(-1)?.atMs ?? before?.lastRepairAtMs;
+  // A repair that a crash has interrupted ends before the first run that shows its failure.
+  const startMs = helped === 0 && !isSuccess(result.outcome)
+    ? Math.min(atMs, repairs[0]?.atMs ?? atMs)
+    : atMs;
   return {
     result: cutResult(result, OUTPUT_MAX_BYTES, CHECK_OUTPUT_MAX_BYTES),
-    sinceMs: before && hasSameVerdict(before, result) ? before.sinceMs : atMs,
+    sinceMs: before && hasSameVerdict(before, result) ? before.sinceMs : startMs,
     ...(held && { held }),
     repairs: (before?.repairs ?? 0) + helped,
     failedRepairs: (before?.failedRepairs ?? 0) + repairs.length - helped,

@@ -62,8 +62,8 @@ export function summaryOf(
   };
 }
 
-/** The state of a check without its measured values and the output of its command. */
-export function withoutValues(state: CheckState): CheckState {
+/** The state of a check without its measured values, its parts and the output of its command. */
+export function withoutValues({ parts: _parts, ...state }: CheckState): CheckState {
   const { performance: _performance, output: _output, ...result } = state.result;
   return { ...state, result };
 }

@@ -252,6 +252,8 @@ export interface CheckResult {
   readonly meta?: Meta;
   /** The value that `same` compares. It is not sent: a summary has it apart. */
   readonly compared?: string;
+  /** The names of the things that its outcome is about, such as the full disks. They are not sent. */
+  readonly parts?: readonly string[];
   /** Present if `validate` has refused its file: what that command wrote, which may quote the file. */
   readonly validateOutput?: string;
   /** Set if it fails because the change of its service was undone, in this run or before. */
@@ -507,7 +509,7 @@ const ACTION_END: Codec<ActionEnd> = tolerant(
 );
 
 /** One check's result as it travels in a report. */
-export const CHECK_RESULT: Codec<CheckResult> = row<Omit<CheckResult, "compared">>({
+export const CHECK_RESULT: Codec<CheckResult> = row<Omit<CheckResult, "compared" | "parts">>({
   check: checkName,
   outcome: OUTCOME,
   durationMs: count(),

@@ -14,8 +14,12 @@ const UNSPACED_NUMBER =
   /(?<=[\u0e00-\u0eff\u3040-\ud7ff])\d+|(?<!\d)\d+(?=[\u0e00-\u0eff\u3040-\ud7ff])/g;
 /** The start of a reason, and its first line, which may be cut off. */
 const FIRST_LINE = /^(\d+ lines? [^"]*): "((?:[^"\\]|\\.)*)/;
+const COUNT = /^\d+ lines? within /;
 const QUOTE = /"(?:[^"\\]|\\.)*"/g;
 const NO_NEWS = ", none with new words";
+
+/** Precedes the cause of a loss in a reason. */
+export const LOSS_TEXT = "lines may be lost";
 
 /** The lines that a reason quotes. */
 export interface QuotedLines {
@@ -51,6 +55,11 @@ export function describeLines(
   const quotes = lines.map((line) => JSON.stringify(line));
   if (omitted > 0) quotes.push(`and ${omitted} more with other words`);
   return `${head}${hasNews ? "" : NO_NEWS}: ${quotes.join(", ")}`;
+}
+
+/** Whether a reason is one of `describeLines`, from a schedule. */
+export function hasLines(reason: string): boolean {
+  return COUNT.test(reason);
 }
 
 /**

@@ -42,7 +42,9 @@ export interface Incident {
   readonly isShared?: true | undefined;
   /** Set if it is acknowledged, so that it causes no reminder. */
   readonly isAcknowledged?: true;
-  /** A hash of the words of its log line. Other words are news. */
+  /** Set if it has lines of a log, and a hold covers it. It is a warning, which is told after the hold. */
+  readonly isSilenced?: true;
+  /** A hash of the words of its log line, or the `news` of its check's state. Another value is news. */
   readonly news?: number | undefined;
   /** In an `overflow` alert: set if it stands for one of the unlisted alerts, and for no member. */
   readonly part?: Alert;
@@ -162,6 +164,12 @@ export function findStartMs(
 /** The worst severity of some incidents. */
 export function findWorst(incidents: readonly { readonly severity: Severity }[]): Severity {
   return incidents.some(({ severity }) => severity === "critical") ? "critical" : "warning";
+}
+
+/** The incidents of an alert that need a record: those that are told now, and those told after a hold. */
+export function listOwed({ incidents, held }: Alert): readonly Incident[] {
+  const silenced = held.filter(({ isSilenced }) => isSilenced);
+  return silenced.length === 0 ? incidents : [...incidents, ...silenced];
 }
 
 /** The alert with only some of its incidents; none if that leaves none, held or not. */

@@ -141,7 +141,7 @@ export class Notifier {
       self: members.self,
       stored,
       published: openMap(replication, "notify_logs", decodeLog),
-      otherSenders: (receiver) => this.#senders.others(receiver),
+      otherSenders: (receiver, which) => this.#senders.others(receiver, which),
       ledgers,
       turns,
       isolation,

@@ -158,7 +158,7 @@ Deno.test("repairs, brakes, and failed and overdue members share one message", a
     world.web.take().map((text) => text.replace(/ \(cluster \S+\)/, "").split("\n"));
   assertEquals(lines(), [[
     "[CRITICAL] base/c0 is not being repaired on n0: it was already repaired as often as " +
-    "-max-repairs allows",
+    '-max-repairs allows; "gcheck schedule resume base" allows more',
     "[CRITICAL] more runs no repairs after a failure on n4: its repair failed; all repairs are " +
     'halted until "gcheck schedule resume more"',
     FIRING,

@@ -34,6 +34,20 @@ export interface CheckState {
   readonly lastRepairAtMs?: number;
   /** Absent if `criticalSeries` finds the same without it. */
   readonly critical?: Series;
+  /** Changes when a further part of a lasting failure has lasted too, such as a second full disk. */
+  readonly news?: number;
+  /** The parts that have failed lately. No summary has them. */
+  readonly parts?: readonly FailedPart[];
+}
+
+/** One of the `parts` of the results of a check, at one severity. */
+export interface FailedPart {
+  /** A hash of its name and the severity. */
+  readonly id: number;
+  /** The runs in a row in which it has failed, until it is known. */
+  readonly runs: number;
+  /** Present once it is known: the runs since it has last failed. */
+  readonly goodRuns?: number;
 }
 
 /** What one check with `same` has found on one member. */
@@ -50,6 +64,10 @@ export interface ComparedValue {
   readonly settling: number;
   /** The value that it had before its present maintenance or drain, if that is another one. */
   readonly vote?: string;
+  /** If it has had other values: when it had the first one, in Unix seconds. */
+  readonly firstS?: number;
+  /** The last steady values before this one, the newest first: their `hashValue`, and their end. */
+  readonly former?: readonly { readonly hash: number; readonly untilS: number }[];
 }
 
 /** The counts of a check as in `CheckState`, but for its runs that were worse than a warning. */

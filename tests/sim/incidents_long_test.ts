@@ -297,3 +297,119 @@ Deno.test("Alertmanager gets a problem that was over before it was back, after a
   assertEquals([posts[0].labels.check, posts[0].endsAt], ["disk", undefined]);
   assert(posts.find(({ endsAt }) => endsAt).atMs - posts[0].atMs >= MINUTE);
 });
+
+for (const how of ["hangs", "is refused"]) {
+  Deno.test(`a sender whose connection ${how} while it is cut off repeats nothing`, async () => {
+    for (const restMs of [0, 700, 9_000]) {
+      using world = await watched(3);
+      await world.daemons[0].addSchedule("first", "-every 10s", check("first"));
+      world.daemons[0].break("first");
+      await world.passUntil(() => world.web.notifications.length > 0, MINUTE);
+      const sender = world.daemons.find(({ name }) => name === world.web.notifications[0].sender);
+      const others = world.daemons.filter((each) => each !== sender);
+      const syn = Promise.withResolvers();
+      let hasTried = false;
+      world.web.reachable = (from) => from !== sender.name || (hasTried = true) && how === "hangs";
+      world.web.connecting = (from) => from === sender.name ? syn.promise : undefined;
+      others[0].break("disk");
+      await world.passUntil(() => hasTried, MINUTE);
+      world.partition([sender], others);
+      const told = () => aboutDisk(world.web.notifications.flatMap(({ text }) => text.split("\n")));
+      await world.passUntil(() => told().length === 1, 2 * MINUTE);
+      others[0].mend("disk");
+      await world.passUntil(() => told().length === 2, 2 * MINUTE);
+      await world.pass(restMs);
+      world.heal();
+      Object.assign(world.web, { reachable: () => true, connecting: () => undefined });
+      syn.resolve();
+      await world.pass(3 * MINUTE);
+      assertEquals(told().slice(2), []);
+    }
+  });
+}
+
+Deno.test("a failure is told although its member crashes within notify-wait", async () => {
+  for (const size of [2, 4]) {
+    using world = await watched(size);
+    const n1 = world.daemons[1];
+    n1.break("disk");
+    const { length } = n1.runs;
+    await world.passUntil(() => n1.runs.length === length + 2, MINUTE);
+    await world.pass(3_000);
+    n1.kill();
+    assertEquals(aboutDisk(await world.after(2 * MINUTE)), [FAILS]);
+  }
+});
+
+Deno.test("a repair is told although its schedule is removed within notify-wait", async () => {
+  using world = await watched(3);
+  const [n0, n1] = world.daemons;
+  await n0.addSchedule("web", "-every 10s", repaired("motd"));
+  n1.break("motd");
+  await world.passUntil(() => !n1.machine.broken.has("motd"), MINUTE);
+  await world.pass(3_000);
+  await n0.gcheck("schedule remove web");
+  assertEquals((await world.after(2 * MINUTE)).map((line) => line.split(":")[0]), [
+    "[REPAIR] web/motd ran its repair on n1",
+  ]);
+});
+
+for (const end of ["timed out", "interrupted"]) {
+  Deno.test(`a pager is told that the repair of a check was ${end}`, async () => {
+    using world = await watched(3, { settings: notifying({ severity: "critical" }) });
+    const n1 = world.daemons[1];
+    n1.machine.repairMs = () => 10 * MINUTE;
+    await n1.addSchedule(
+      "base",
+      "-every 30s -max-repairs 1",
+      repaired("disk", { action_timeout: "5s" }),
+    );
+    await world.pass(MINUTE);
+    n1.break("disk");
+    await world.passUntil(() => n1.machine.repairs.length > 0, MINUTE);
+    if (end === "interrupted") {
+      n1.kill();
+      await n1.start();
+    }
+    const page = (await world.after(2 * MINUTE)).find((line) => line.includes("disk fails"));
+    assertEquals(page, FAILS.replace(": ", `: its repair failed (${end}); `));
+  });
+}
+
+Deno.test("a second full disk is an update once it has lasted, and its recovery is none", async () => {
+  using world = await DaemonWorld.of(1, { settings: notifying() });
+  const [{ machine }] = world.daemons;
+  const full = new Set();
+  machine.kernelText = () =>
+    Promise.resolve(
+      ["/a", "/b", "/c"].map((at, id) => `${id + 2} 1 8:${id} / ${at} rw - ext4 /dev/sda${id} rw`)
+        .join("\n"),
+    );
+  machine.fileSystem = (mountPoint) => {
+    const freeBytes = full.has(mountPoint) ? 0 : 50;
+    const inodes = { totalInodes: 0, freeInodes: 0 };
+    return Promise.resolve({
+      mountPoint,
+      totalBytes: 100,
+      freeBytes,
+      availableBytes: freeBytes,
+      ...inodes,
+    });
+  };
+  const disks = { type: "disk", all: true, free: ">10%" };
+  await world.daemons[0].addSchedule("base", "-every 1m", { disks });
+  const told = async (paths, minutes) => {
+    full.clear();
+    for (const path of paths) full.add(path);
+    await world.pass(minutes * MINUTE);
+    return world.web.notifications.splice(0).flatMap(({ alerts }) => alerts)
+      .map(({ state, reasons }) => `${state} ${reasons[0]?.reason.match(/\/[abc]/g) ?? ""}`);
+  };
+  assertEquals(await told(["/a"], 5), ["firing /a"]);
+  assertEquals([await told(["/a", "/c"], 1), await told(["/a"], 5)], [[], []]);
+  assertEquals(await told(["/a", "/b"], 5), ["update /a,/b"]);
+  assertEquals([await told(["/a"], 5), await told(["/a", "/b"], 5)], [[], []]);
+  assertEquals(await told(["/b"], 30), []);
+  assertEquals(await told(["/a", "/b"], 5), ["update /a,/b"]);
+  assertEquals(await told([], 5), ["resolved "]);
+});

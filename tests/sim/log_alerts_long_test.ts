@@ -1,12 +1,12 @@
 /** The lines of a log are events: each that makes a check fail is told, and none flaps. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { DaemonWorld, notifying } from "./simulator/daemons.ts";
 
 const MINUTE = 60_000;
 const PATH = "/var/log/app.log";
 
-async function watching(flags, fields) {
-  const world = await DaemonWorld.of(2, { settings: notifying() });
+async function watching(flags, fields, receiver = {}) {
+  const world = await DaemonWorld.of(2, { settings: notifying(receiver) });
   const [n0, n1] = world.daemons;
   for (const { machine } of world.daemons) {
     Object.assign(machine.services.clock, { nowMs: () => world.nowMs, wallMs: () => world.nowMs });
@@ -79,4 +79,49 @@ Deno.test("a line that has expired is not replaced by a later one while its mess
   await world.pass(10 * MINUTE);
   const told = JSON.stringify(world.web.notifications);
   assertEquals(lines.filter((words) => !told.includes(words)), []);
+});
+
+for (const severity of ["warning", "critical"]) {
+  Deno.test(`lines that expire under a silence are a warning after it, at severity ${severity}`, async () => {
+    using world = await watching("-every 5s", { within: "20s" }, { severity });
+    await world.n0.gcheck("silence add -for 5m -nodes n1");
+    for (const words of ["the database is corrupt", "mail bounced"]) {
+      world.write(`ERROR ${words}`);
+      assertEquals(await world.told(2 * MINUTE), []);
+    }
+    await world.pass(5 * MINUTE);
+    const texts = world.web.take();
+    assertEquals(texts.length, severity === "warning" ? 2 : 0);
+    if (severity === "critical") return;
+    assertMatch(
+      texts[0],
+      /^\[WARNING] app\/errors failed on n1 .*mail bounced.*database is corrupt/,
+    );
+    assertMatch(texts[1], /^\[RESOLVED]/);
+  });
+}
+
+Deno.test("a line under a silence is told in an alert that was open before it", async () => {
+  using world = await watching("-every 5s", { within: "1m" });
+  world.write("ERROR disk quota");
+  assertEquals(await world.told(30_000), ["firing disk quota"]);
+  await world.n0.gcheck("silence add -for 5m -nodes n1");
+  world.write("ERROR mail bounced");
+  assertEquals(await world.told(4 * MINUTE), []);
+  assertEquals(await world.told(5 * MINUTE), ["update mail bounced", "resolved"]);
+});
+
+Deno.test("a line that outlasts a silence is critical", async () => {
+  using world = await watching("-every 5s", { within: "5m" });
+  await world.n0.gcheck("silence add -for 1m -nodes n1");
+  world.write("ERROR disk quota");
+  await world.pass(3 * MINUTE);
+  assertMatch(world.web.take().join("\n"), /^\[CRITICAL] app\/errors fails on n1.*$/);
+});
+
+Deno.test("a loss of lines alerts in its only run", async () => {
+  using world = await watching("-every 30s", { within: "10s" });
+  world.daemons[1].machine.files.set(PATH, "other\n");
+  await world.pass(2 * MINUTE);
+  assertMatch(world.web.take().join(), /lines may be lost.*RESOLVED/);
 });

@@ -267,3 +267,22 @@ Deno.test("a bad value and too many checks are refused, and a batch says that it
   const { stderr } = await world.n0.gcheck("check -file c.json", { file: { conf } });
   assertStringIncludes(stderr, "only a schedule compares members");
 });
+
+Deno.test("a difference began when the majority formed, or when the member left it", async () => {
+  using world = await fleet("aaaaa");
+  const change = async (index, text) => {
+    await world.pass(10 * MINUTE);
+    world.write(index, text);
+    return world.n0.host.clock.wallMs();
+  };
+  const lateMinutes = async (index, ms) => {
+    await world.pass(5 * MINUTE);
+    const { members } = await world.n0.status();
+    return Math.round(Math.abs(members[index].runs[0].checks[0].sinceMs - ms) / MINUTE);
+  };
+  const leftMs = await change(0, "b");
+  await change(0, "c");
+  assertEquals(await lateMinutes(0, leftMs), 0);
+  await change(1, "c");
+  assertEquals(await lateMinutes(4, await change(2, "c")), 0);
+});

@@ -10,17 +10,20 @@
  * 2. A rotated file that repeats the start of the current one is a copy whose original is not yet
  *    truncated. Its lines are read in the original.
  * 3. A file with the digests of a mark that is left over continues that mark.
- * 4. Any other file is read from its start, unless it is older than the last run.
+ * 4. A current file that is an edit of the last one continues after its lines (`edited_log.ts`).
+ * 5. Any other file is read from its start, unless it is older than the last run.
  *
  * If the mark of the file that was current is then left over, lines may be lost, and the run says so.
  *
  * A job may write its log anew with the same bytes. Only the file's time shows that, see `isRewritten`.
+ * Nothing shows that it was written anew with further lines, so the check has a field that says it.
  * @module
  */
 import { createHash } from "node:crypto";
 import { concat } from "@std/bytes";
 import { HostError } from "../../base/errors.ts";
 import type { ProbeContext } from "../check_type.ts";
+import { type Anchors, type FilePart, findEditedPlace, makeAnchors } from "./edited_log.ts";
 import {
   alignOffset,
   findEncoding,
@@ -73,6 +76,8 @@ interface Mark extends Pick<LogFile, "identity" | "sizeBytes" | "modifiedMs"> {
   readonly isSettled?: boolean;
   /** Whether the current file has the same lines. */
   readonly isCopy?: boolean;
+  /** Of the current file, unless it is in UTF-16. */
+  readonly anchors?: Anchors | undefined;
 }
 
 /** The place in a log file. */
@@ -93,6 +98,8 @@ export interface FileLogOptions extends Omit<LogPaths, "lastTarget"> {
   readonly filter: LineFilter;
   /** `end`: reads nothing, and finds the place at the end. `trial`: reads the last `TRIAL_BYTES`. */
   readonly from: FilePlace | "end" | "trial";
+  /** Whether each change of the file gives it a new content, so that it has no rotated files. */
+  readonly isRewritten?: boolean;
   /** Whether the time for reading is over. Default: `startBudget`. */
   isSpent?(): boolean;
 }
@@ -133,7 +140,8 @@ export async function readFileLog(
   for (let attempt = 1;; attempt++) {
     const parts = new PartReader(context);
     try {
-      const files = await listLogFiles({ ...options, lastTarget }, context);
+      const listed = await listLogFiles({ ...options, lastTarget }, context);
+      const files = options.isRewritten ? { ...listed, rotated: [] } : listed;
       const run = new FileRun({ ...options, files, parts, isSpent }, context);
       if (from === "trial") return await run.tryEnd();
       const reading = await (from === "end" ? run.skipToEnd() : run.continueAt(from));
@@ -204,7 +212,10 @@ class FileRun {
   async continueAt(place: FilePlace): Promise<LogReading<FilePlace>> {
     const current = this.#current;
     this.#carry = Uint8Array.fromBase64(place.carry ?? "");
-    const left = new Set(place.marks);
+    const isKept = (mark: Mark) =>
+      !this.#options.isRewritten ||
+      current?.identity === mark.identity && isUnchanged(current, mark);
+    const left = new Set(place.marks.filter(isKept));
     const own = new Map<LogFile, Mark>();
     for (const file of this.#all) {
       const mark = [...left].find(({ identity }) => identity === file.identity);
@@ -232,7 +243,7 @@ class FileRun {
           copies.push(file);
           continue;
         }
-        mark ??= await this.#takeMark(file, left);
+        mark ??= await this.#takeMark(file, left) ?? await this.#takeEditedMark(file, left, place);
         const isOld = mark === undefined && file !== current && file.modifiedMs < place.sinceMs;
         if (!mark?.offset && !isOld && file !== current) fresh.push(file);
         // No writer continues a line in a file that is compressed, or after it has begun the next.
@@ -322,6 +333,25 @@ class FileRun {
     return undefined;
   }
 
+  /** A mark for a current file that is an edit of the last one, whose mark it removes from `left`. */
+  async #takeEditedMark(
+    file: LogFile,
+    left: Set<Mark>,
+    { identity }: FilePlace,
+  ): Promise<Mark | undefined> {
+    const mark = [...left].find((each) => each.identity === identity);
+    if (file !== this.#current || file.identity === identity || !mark?.anchors) return undefined;
+    const offset = Math.max(0, file.sizeBytes - BLOCK_BYTES);
+    const end = { bytes: await this.#parts.bytes(file, offset, BLOCK_BYTES), offset };
+    const found = findEditedPlace(mark.anchors, await this.#head(file), end);
+    if (found === undefined) return undefined;
+    left.delete(mark);
+    if (found === "lost") {
+      this.#loss = { reason: `${file.path} was edited, and lacks its last lines` };
+    }
+    return { ...mark, ...this.#describe(file), offset: found === "lost" ? file.sizeBytes : found };
+  }
+
   async #continues(file: LogFile, mark: Mark): Promise<boolean> {
     const { offset, head, tail } = mark;
     if (head === undefined) return false;
@@ -384,6 +414,7 @@ class FileRun {
       } else isDone = false;
     }
     if (!isDone) offset = Math.max(start, end - rest.length);
+    const hasGrown = start > 0 && (offset > start || mark?.anchors?.hasGrown);
     const held = end - offset;
     const tail = last.subarray(0, last.length - held).subarray(-DIGEST_BYTES);
     return {
@@ -391,6 +422,11 @@ class FileRun {
       offset,
       head: digest(head.subarray(0, offset)),
       tail: digest(tail),
+      anchors: await this.#findAnchors(
+        file,
+        { bytes: tail, offset: offset - tail.length },
+        hasGrown,
+      ),
       isDone,
       ...this.#isBehind && { isNeeded: true },
     };
@@ -456,7 +492,18 @@ class FileRun {
     if (file.decompressor !== undefined) return mark;
     if (file === this.#current) await this.#findEncoding(file);
     const [head, offset] = [digest(await this.#head(file)), file.sizeBytes];
-    return { ...mark, offset, head, tail: digest(await this.#before(file, offset)) };
+    const bytes = await this.#before(file, offset);
+    const anchors = await this.#findAnchors(file, { bytes, offset: offset - bytes.length }, false);
+    return { ...mark, offset, head, tail: digest(bytes), anchors };
+  }
+
+  async #findAnchors(
+    file: LogFile,
+    tail: FilePart,
+    hasGrown: boolean | undefined,
+  ): Promise<Anchors | undefined> {
+    if (file !== this.#current || this.#encoding !== undefined) return undefined;
+    return makeAnchors(await this.#head(file), tail, hasGrown);
   }
 
   #describe(file: LogFile): Omit<Mark, "offset" | "isDone"> {
@@ -519,11 +566,12 @@ function isUnchanged({ sizeBytes, modifiedMs }: LogFile, mark: Mark): boolean {
 }
 
 /**
- * Whether a file with the bytes of its mark has been written again. Not if it was only touched, or if it
- * still begins with the same time. Some hosts give the times of files in whole seconds.
+ * Whether a file with the bytes of its mark has been written again. Not if it was only touched, if it
+ * still begins with the same time, or if it is a copy of a log that grows, as `sed -i` makes one. Some hosts give the times of files in whole seconds.
  */
 function isRewritten(file: LogFile, mark: Mark, head: Uint8Array): boolean {
   return file.sizeBytes > 0 && file.sizeBytes === mark.sizeBytes && !file.isTouched &&
+    !(mark.anchors?.hasGrown && file.identity !== mark.identity) &&
     Math.floor(file.modifiedMs / 1_000) > Math.floor(mark.modifiedMs / 1_000) &&
     !TIME.test(new TextDecoder().decode(head));
 }

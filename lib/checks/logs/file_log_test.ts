@@ -233,3 +233,65 @@ Deno.test("log quotes the match of a long line, but no part of a secret", async 
   }
   assertMatch(await quoted(`${"word ".repeat(3_200)}ERROR 7 ${secret}`), /^(word ){60}$/);
 });
+
+Deno.test("log with rewritten counts all lines after each change, and loses none", async () => {
+  const disk = logBench({ rewritten: true, within: "1s" });
+  const night = async (text) => {
+    disk.wallMs += 60_000;
+    if (text) disk.write(text, Object.assign(disk.files.get(PATH), { text: "" }));
+    const outcome = await disk.run();
+    return `${outcome.status} ${countOf(outcome)}`;
+  };
+  assertEquals(await night("start\nERROR old\n"), "pass 0");
+  assertEquals(await night("start\nERROR old\nmore\n"), "fail 1");
+  assertEquals(await night(), "pass 0");
+  assertEquals(await night("fine\n"), "pass 0");
+});
+
+/** The count and the loss after an edit of a log that has grown, and a further line. */
+async function afterEdit(lines, edit, { isGrowing = true } = {}) {
+  const disk = logBench({ within: "1s" });
+  for (const line of isGrowing ? lines : [lines.join("\n")]) {
+    disk.write(`${line}\n`);
+    await disk.run();
+  }
+  disk.wallMs += 10_000;
+  disk.create(PATH, edit(disk.files.get(PATH).text));
+  const outcomes = [];
+  for (const more of ["", "", "ERROR new\n"]) {
+    if (more) disk.write(more);
+    outcomes.push(await disk.run());
+    disk.wallMs += 10_000;
+  }
+  const count = outcomes.reduce((sum, each) => sum + countOf(each), 0);
+  return `${count - 1}${outcomes.some(({ reason }) => /lost/.test(reason)) ? ", lost" : ""}`;
+}
+
+Deno.test("log counts no old line after sed -i, and every new one", async () => {
+  const plain = ["start", "ERROR key=abc", "noise", "ERROR disk", "noise"];
+  const stamped = plain.map((line, index) => `2026-01-31 12:00:0${index} ${line}`);
+  for (const lines of [plain, stamped]) {
+    for (
+      const [from, to] of [["abc", "a longer one"], [/.*noise\n/g, ""], [/.*\n/, ""], ["-x-", ""]]
+    ) {
+      const edit = (text) => text.replace(from, to);
+      assertEquals(await afterEdit(lines, edit), "0", `${from}`);
+      assertEquals(
+        await afterEdit(lines, (text) => `${edit(text)}ERROR at once\n`),
+        "1",
+        `${from}`,
+      );
+    }
+  }
+  const all = (text) => text.replace(/[a-z]+$/gm, "x");
+  assertEquals(await afterEdit(stamped, all, { isGrowing: false }), "0");
+  const noisy = [...stamped, ...Array(9).fill("2026-01-31 13:00:00 junk")];
+  assertEquals(await afterEdit(noisy, (text) => text.replace(/.*junk\n/g, "")), "0, lost");
+});
+
+Deno.test("log takes neither the new file of a job nor that of a rotation for an edit", async () => {
+  const job = () => "start\nERROR disk\ndone\n";
+  assertEquals(await afterEdit(["start", "done"], job, { isGrowing: false }), "1, lost");
+  const lines = ["Jan 31 12:00:00 start", "Jan 31 12:00:01 fine"];
+  assertEquals(await afterEdit(lines, () => "Jan 31 12:00:01 ERROR disk\n"), "1, lost");
+});

@@ -111,8 +111,15 @@ async function judgeAll(fields: DiskFields, context: ProbeContext): Promise<Prob
   );
   const data = performance === "" ? {} : { performance };
   if (problems[0] === undefined) return { status: "pass", ...data };
+  const { status } = problems[0];
+  // A disk that does not answer is as bad as a full one.
+  const counts = (each: ProbeOutcome) =>
+    each.status !== "pass" && (each.status !== "warning" || status === "warning");
   return {
-    status: problems[0].status,
+    status,
+    parts: disks.filter((_, index) => counts(outcomes[index]!)).map(({ mountPoints }) =>
+      mountPoints[0]!
+    ),
     reason: problems.map(({ reason }) => reason).join("; "),
     ...data,
   };

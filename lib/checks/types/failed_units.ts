@@ -25,6 +25,6 @@ export const FAILED_UNITS: CheckType = defineCheckType({
     const allowed = except.flatMap((name) => [name, `${name}.service`]);
     const failed = (await failedUnits(context)).filter((unit) => !allowed.includes(unit));
     if (failed.length === 0) return { status: "pass" };
-    return { status: "fail", reason: `failed: ${failed.join(", ")}` };
+    return { status: "fail", reason: `failed: ${failed.join(", ")}`, parts: failed };
   },
 });

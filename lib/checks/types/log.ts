@@ -9,7 +9,7 @@ import { createHash } from "node:crypto";
 import { bytesText } from "../../base/byte_size.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { encodeUtf8 } from "../../base/utf8.ts";
-import { describeLines } from "../../model/log_reason.ts";
+import { describeLines, LOSS_TEXT } from "../../model/log_reason.ts";
 import { formatPerformance } from "../../model/performance.ts";
 import {
   type CheckType,
@@ -73,6 +73,11 @@ const FIELDS = {
     summary: "The number of lines that still passes.",
   }),
   olddir: optional(PATH, "With `path`: the directory of the rotated files, if it is another one."),
+  rewritten: withDefault(BOOLEAN, {
+    default: false,
+    summary:
+      "With `path`: whether a job writes the file anew in each run, as with `>`. All its lines then count after each change.",
+  }),
   secret: withDefault(BOOLEAN, {
     default: false,
     summary: "Whether results have only the number of lines, and not their text.",
@@ -102,9 +107,13 @@ export const LOG: CheckType = defineCheckType({
     "searches the last 10 MiB of each file, whatever their age, or the journal of that time.",
   fields: FIELDS,
   atLeastOneOf: ["path", "unit"],
-  conflictIn({ path, unit, priority, olddir }) {
+  conflictIn({ path, unit, priority, olddir, rewritten }) {
     if (path === undefined) {
-      return olddir === undefined ? undefined : { field: "olddir", message: "needs path" };
+      const field = olddir !== undefined ? "olddir" : rewritten === true ? "rewritten" : undefined;
+      return field && { field, message: "needs path" };
+    }
+    if (rewritten === true && olddir !== undefined) {
+      return { field: "olddir", message: "excludes rewritten: such a log has no rotated files" };
     }
     if (unit !== undefined) return { field: "unit", message: "excludes path; give one of them" };
     const message = "needs unit: the lines of a file have no priority; use regex";
@@ -164,12 +173,12 @@ export const LOG: CheckType = defineCheckType({
 });
 
 function readLog(
-  { path, olddir, unit, priority, within }: LogFields,
+  { path, olddir, rewritten, unit, priority, within }: LogFields,
   { filter, from }: { filter: LineFilter; from: LogState["place"] | "end" | "trial" },
   context: ProbeContext,
 ): Promise<LogReading<LogState["place"]>> {
   if (path !== undefined) {
-    const options = { path: path.path, olddir, filter };
+    const options = { path: path.path, olddir, isRewritten: rewritten, filter };
     return path.isPattern
       ? readPatternLog({ ...options, from: from as PatternPlace | "end" | "trial" }, context)
       : readFileLog({ ...options, from: from as FilePlace | "end" | "trial" }, context);
@@ -229,7 +238,7 @@ function judgeLog(
   const performance = formatPerformance([{ label: "lines", value: count }]);
   const gaps = [
     ...isBehind ? [`${source} has more new lines than one run can read; raise timeout`] : [],
-    ...loss ? [`lines may be lost: ${loss.reason}`] : [],
+    ...loss ? [`${LOSS_TEXT}: ${loss.reason}`] : [],
     ...unseen ? [unseen.reason] : [],
   ];
   if (count > allowed) {

@@ -44,7 +44,7 @@ export interface IncidentGroup {
    * - `closed`: their record is closed.
    */
   readonly state: "shown" | "held" | "ending" | "unknown" | "closed";
-  /** The incidents in the status, if they are `shown`, or `closed` and back. */
+  /** The incidents in the status, if they are `shown`, or `closed` and back. Under a hold, those with `isSilenced`. */
   readonly incidents: readonly Incident[];
   /** That in the status if they are `shown`, and else that of the record. */
   readonly severity: Severity;
@@ -67,7 +67,7 @@ export interface ComparedAlert {
   readonly messageVersions: LoggedAlert["messageVersions"];
   /** Each incident that has a record is in one of these. */
   readonly groups: readonly IncidentGroup[];
-  /** The incidents that a receiver should know of, and that have no record. */
+  /** The incidents that a receiver should know of, now or after their hold, and that have no record. */
   readonly unrecorded: readonly Incident[];
 }
 
@@ -133,7 +133,9 @@ function divide(alert: Alert | undefined, logged: LoggedAlert | undefined): Divi
   ));
   const partOf = ({ id }: Incident) => parts[logged?.indexes.get(id) ?? -1];
   const unrecorded = alert?.incidents.filter((each) => !partOf(each)?.[each.severity].push(each));
-  for (const each of alert?.held ?? []) partOf(each)?.held.push(each);
+  for (const each of alert?.held ?? []) {
+    if (!partOf(each)?.held.push(each) && each.isSilenced) unrecorded!.push(each);
+  }
   const divisions = records.map((whole, index): Division => {
     const [ids, lists] = [listIds(whole), Object.entries(parts[index]!)];
     const present = lists.filter(([, some]) => some.length > 0).map(([part, some]) => {
@@ -142,7 +144,8 @@ function divide(alert: Alert | undefined, logged: LoggedAlert | undefined): Divi
         : narrowRecord(whole, some.map(({ id }) => id));
       const state = whole.resolution ? "closed" : part === "held" ? "held" : "shown";
       const { severity } = state === "shown" ? some[0]! : whole;
-      return { record, state, severity, incidents: part === "held" ? [] : some } as const;
+      const incidents = part === "held" ? some.filter(({ isSilenced }) => isSilenced) : some;
+      return { record, state, severity, incidents } as const;
     });
     const found = lists.reduce((sum, [, some]) => sum + some.length, 0);
     if (found === 0 || found === ids.length) return { present, absent: found === 0 ? ids : [] };

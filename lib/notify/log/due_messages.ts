@@ -72,10 +72,8 @@ export function findDueMessages(
   context: MessageContext,
 ): DueMessage[] {
   return compared.flatMap((each) => {
+    if (!context.isCurrent && !each.groups.some(isPresent)) return [];
     const unsent = each.groups.filter(isUnsent);
-    // A node that was cut off has yet to learn what the others have told.
-    const isBehind = !context.isCurrent || context.observation.isReturning && unsent.length > 0;
-    if (isBehind && !each.groups.some(isPresent)) return [];
     const due = findMessage(each, unsent, context);
     if (due === undefined) return [];
     // These were recorded at once, and have not waited yet.

@@ -62,6 +62,7 @@ function sender(writer = 1, perMember = 0) {
         isCurrent: true,
         repeatMs: 0,
         waitMs: 0,
+        opening: [],
         endingSinceMs: () => 0,
       };
       for (let pass = 0; pass < 2; pass++) edit(findIncidentChanges(compare(), context));
@@ -252,7 +253,12 @@ Deno.test("an isolated sender does not report members that are back by its next 
   }];
   const observation = { ...isolated, alerts, isIsolated: true };
   const compared = compareAlerts(placeAlerts(alerts, new Map()), new Map(), observation, AGES);
-  const changes = findIncidentChanges(compared, { observation, ages: AGES, isCurrent: true });
+  const changes = findIncidentChanges(compared, {
+    observation,
+    ages: AGES,
+    isCurrent: true,
+    opening: [],
+  });
   const one = sender();
   one.log = editLog(EMPTY_LOG, 1, changes);
   assertEquals([changes.length, one.round(observe({}))], [1, []]);
@@ -265,6 +271,6 @@ Deno.test("a sender that has not caught up closes nothing, since another one wou
   const compared = compareAlerts(new Map(), readLog(one.log), observation, AGES);
   const context = { observation, ages: AGES, endingSinceMs: () => 0 };
   const types = (isCurrent) =>
-    findIncidentChanges(compared, { ...context, isCurrent }).map(({ type }) => type);
+    findIncidentChanges(compared, { ...context, isCurrent, opening: [] }).map(({ type }) => type);
   assertEquals([types(false), types(true)], [[], ["closes"]]);
 });

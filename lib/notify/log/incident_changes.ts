@@ -2,11 +2,13 @@
  * Decides which incidents a notification log must open, close or delete. A pure function.
  *
  * An incident is opened whenever the status shows it and the log has no open record of it, and closed
- * only on proof. So a sender needs no memory of earlier rounds, and any other one computes the same.
+ * only on proof. So any other sender computes the same. Of earlier rounds, a sender remembers only the
+ * incidents that wait to be opened.
  * @module
  */
 import { truncateUtf8 } from "../../base/utf8.ts";
-import { withUntoldLines } from "../../model/log_reason.ts";
+import { hasLines, withUntoldLines } from "../../model/log_reason.ts";
+import { checkOf } from "../../status/schedule_model.ts";
 import {
   type Alert,
   ALERT_RECORDS_MAX,
@@ -21,7 +23,7 @@ import type { ComparedAlert, IncidentGroup, VersionAges } from "./comparison.ts"
 import { advance, type DeliveryState, isOwed } from "./deliveries.ts";
 import { RECORD_LINES_BYTES, RECORD_REASON_BYTES } from "./log_codec.ts";
 import { isFiring, isQuiet } from "./logged_alerts.ts";
-import type { IncidentRecord, LogEdit } from "./notification_log.ts";
+import { type IncidentRecord, listIds, type LogEdit, narrowRecord } from "./notification_log.ts";
 import { Shares } from "./shares.ts";
 
 /** The records of single incidents that the alerts share, beside `GUARANTEED_RECORDS` for each. */
@@ -44,6 +46,10 @@ export interface ChangeContext {
   readonly isCurrent: boolean;
   /** Whether the receiver gets the beginning and the end of each incident. */
   readonly tellsEach: boolean;
+  /** Whether the receiver gets warnings, such as the lines of a log from under a hold. */
+  readonly getsWarnings: boolean;
+  /** The changes of the last round that would open incidents, and still wait. */
+  readonly opening: readonly IncidentChange[];
   /** Since when a group of an alert has been `ending`, in Unix milliseconds. */
   readonly endingSinceMs: (key: string, group: IncidentGroup) => number;
 }
@@ -78,7 +84,36 @@ export function findIncidentChanges(
       ),
     ];
   });
-  return [...changes, ...tidyMessages(compared)];
+  return [...keepOpening(compared, context), ...changes, ...tidyMessages(compared)];
+}
+
+/**
+ * The incidents that go on waiting although the status can no longer open them. A repair has happened
+ * even if its check is then removed, and a failure is not over because its member has crashed.
+ */
+function keepOpening(
+  compared: readonly ComparedAlert[],
+  { opening, observation: { status } }: ChangeContext,
+): IncidentChange[] {
+  if (opening.length === 0) return [];
+  const byKey = new Map(compared.map((each) => [each.key, each]));
+  const unheard = new Set(status.members.filter(({ stale }) => stale).map(({ name }) => name));
+  return opening.flatMap((change) => {
+    const { subject, put: records = [] } = change;
+    const { groups = [], unrecorded = [] } = byKey.get(change.key) ?? {};
+    const isRemoved = isEvent(subject) &&
+      !checkOf(status.schedules, subject.schedule, subject.check);
+    const lost = isRemoved
+      ? new Set(records.flatMap(listIds)).difference(
+        new Set(groups.flatMap(({ record }) => listIds(record))),
+      )
+      : new Set(unrecorded.filter((it) => it.isStale && unheard.has(it.node)).map(({ id }) => id));
+    const put = lost.size === 0 ? [] : records.flatMap((record) => {
+      const ids = listIds(record).filter((id) => lost.has(id));
+      return ids.length > 0 ? narrowRecord(record, ids) : [];
+    });
+    return put.length > 0 ? { ...change, put } : [];
+  });
 }
 
 /** Whether further members that fail now are the same failure, which each finds in its next run. */
@@ -108,7 +143,8 @@ function openIncidents(
       // A receiver that has not been sent the end of an incident need not learn that it is back.
       const isKnown = before !== undefined && (isOwed(before.delivery) ||
         isFiring(message) && (!before.isLate || message.state === "flapping"));
-      const joins = isJoining && !before?.isLate && record.news === undefined;
+      const joins = isJoining && !before?.isLate && record.news === undefined &&
+        !incident.isSilenced;
       const delivery: DeliveryState = isKnown ? before.delivery : joins ? "joined" : "waiting";
       if (isOwed(delivery)) {
         return { ...record, reason: cutReason(incident, before), delivery, isTentative };
@@ -248,6 +284,9 @@ function closeIncidents(
   for (const group of groups) {
     const { record, resolution, isHeld } = group;
     if (resolution === undefined || resolution === "below_threshold" && hasUnknown) continue;
+    // The lines of a log are told when their hold ends.
+    const owesLines = context.getsWarnings && isOwed(record.delivery) && hasLines(record.reason);
+    if (isHeld && owesLines && resolution === "passed") continue;
     const isWithdrawn = isInDoubt(record) || isHeld;
     const delivery = isWithdrawn ? advance(record.delivery, "withdraw") : record.delivery;
     if (isWithdrawn && delivery === "waiting") drop.push(record);
@@ -275,8 +314,8 @@ function tidyIncidents(
   const [put, drop] = [[] as IncidentRecord[], [] as IncidentRecord[]];
   for (const { record, state, incidents: [first] } of groups) {
     if (state === "closed" && !isOwed(record.delivery) && needsNoEnd) drop.push(record);
-    if (state !== "shown") continue;
-    const next = findNews(record, first!, tellsEach);
+    if (state === "closed" || first === undefined) continue;
+    const next = findNews(record, first, tellsEach);
     if (next !== undefined) put.push(next);
     else if (isDoubtful && isOwed(record.delivery) && record.isTentative === undefined) {
       put.push({ ...record, isTentative: true });

@@ -11,6 +11,7 @@ import {
   findWorst,
   hashIncident,
   type Incident,
+  listOwed,
   narrowAlert,
 } from "../alert.ts";
 import { findRules } from "../kinds.ts";
@@ -55,7 +56,7 @@ function withOverflow(alerts: readonly Alert[], open: readonly LoggedAlert[]): A
   );
   const rest = [...critical, ...warning].filter((alert) => {
     const holder = { schedule: alert.schedule, severity: findWorst(alert.incidents) };
-    if (alert.incidents.length === 0 || shares.roomFor(holder) === 0) return true;
+    if (listOwed(alert).length === 0 || shares.roomFor(holder) === 0) return true;
     take(alert, holder.severity);
     listed.push(alert);
     return false;
@@ -104,7 +105,7 @@ function splitByMember(
     const nodesMax = findRules(alert).isUndivided ? 0 : perMember;
     const nodes = new Set(bySubject.get(alertKey(alert))?.map(({ node }) => node!));
     const inShared = shared.get(alertKey(alert));
-    for (const { id, node, isStale, isShared } of alert.incidents) {
+    for (const { id, node, isStale, isShared } of listOwed(alert)) {
       if (nodes.size >= nodesMax || free <= 0) break;
       if (isStale || isShared || nodes.has(node) || inShared?.has(id)) continue;
       nodes.add(node);

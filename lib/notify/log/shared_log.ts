@@ -50,8 +50,11 @@ export interface LogHost extends Runtime {
   /** The published copies, by the names of receivers. */
   readonly published: Pick<ReplicatedMap, "get" | "write">;
   readonly calls: Pick<PeerCalls, "call">;
-  /** The other senders of a receiver that are up. */
-  readonly otherSenders: (receiver: string) => readonly string[];
+  /** The other senders of a receiver that are up; `withLost` adds those that seem to be down. */
+  readonly otherSenders: (
+    receiver: string,
+    which: { readonly withLost?: boolean },
+  ) => readonly string[];
 }
 
 /** This node's copy of the log of one receiver. */
@@ -135,11 +138,11 @@ export class SharedLog implements VersionAges {
   }
 
   /** Waits until the disk and the other senders have this copy, and merges theirs. Never rejects. */
-  async exchange(): Promise<void> {
+  async exchange(which: { readonly withLost?: boolean } = {}): Promise<void> {
     const { calls, otherSenders, timers } = this.#host;
     const request = { receiver: this.#receiver, log: this.#log };
     this.#isExchanged = true;
-    const exchanges = otherSenders(this.#receiver).map(async (sender) => {
+    const exchanges = otherSenders(this.#receiver, which).map(async (sender) => {
       const asked = await calls.call(sender, EXCHANGE_LOG, request, RECORD_TIMEOUT_MS);
       if (asked.ok) this.merge(asked.response);
     });

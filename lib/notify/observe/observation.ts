@@ -4,11 +4,11 @@
  */
 import { weightOf } from "../../base/rendezvous.ts";
 import { actionLine } from "../../model/action_line.ts";
-import { endText, type Severity } from "../../model/check.ts";
+import { endText, isSuccess, type Severity } from "../../model/check.ts";
 import { withoutContent, withoutDifference } from "../../model/file_contents.ts";
-import { findNews } from "../../model/log_reason.ts";
+import { findNews, hasLines } from "../../model/log_reason.ts";
 import { findHold } from "../../silences/holds.ts";
-import { describeFailure } from "../../status/failure_text.ts";
+import { describeActionError, describeFailure } from "../../status/failure_text.ts";
 import { describeRetry } from "../../status/fleet/due.ts";
 import {
   type FleetStatus,
@@ -46,9 +46,12 @@ const CRON_SPREAD_MS = 30_000;
 /** Longest time in which further members count as having the same failure. */
 const SPREAD_MAX_MS = 5 * 60_000;
 
-const BRAKES: Readonly<Partial<Record<HoldReason, string>>> = {
-  max_repairs: "it was already repaired as often as -max-repairs allows",
-  no_lease: "gets no lease from the arbiters",
+/** The holds that alert, with their reasons for a schedule. */
+const BRAKES: Readonly<Partial<Record<HoldReason, (schedule: string) => string>>> = {
+  max_repairs: (schedule) =>
+    "it was already repaired as often as -max-repairs allows; " +
+    `"gcheck schedule resume ${schedule}" allows more`,
+  no_lease: () => "gets no lease from the arbiters",
 };
 
 /** What a sender needs of the status of the fleet. */
@@ -61,7 +64,6 @@ export interface Observation {
   readonly isHeld: (subject: AlertSubject, node: string) => boolean;
   /** As in `Isolation`. */
   readonly isIsolated: boolean;
-  readonly isReturning: boolean;
   /** Names of receivers that a node has failed to send to. */
   readonly downReceivers: readonly string[];
 }
@@ -96,7 +98,7 @@ export function findAlerts(
 /** Whether an alert is about the lines of a log. */
 export function isAboutLines(
   { kind, schedule, check }: AlertSubject,
-  { status }: Observation,
+  { status }: Pick<Observation, "status">,
 ): boolean {
   return kind === "check" && countsLines(checkOf(status.schedules, schedule, check));
 }
@@ -198,7 +200,7 @@ class AlertFinder {
       const { outcome, isLasting, held } = judged.found[index]!.finding;
       const isDue = isLasting && (outcome.status !== "skipped" || outcome.planned);
       (isDue ? lasting : early).push(incident);
-      const reason = held && BRAKES[held];
+      const reason = held && BRAKES[held]?.(schedule);
       if (reason === undefined) continue;
       const hasTurn = held === "no_lease" && this.#context.repairing.includes(schedule);
       const brake = { ...incident, reason, isFlapping: undefined, sinceMs: undefined };
@@ -238,12 +240,18 @@ class AlertFinder {
     const mayHold = silences.length > 0 || this.#hasDrain;
     if (!mayHold && !isDoubtful) return { ...subject, incidents: found, held };
     const about = { schedule, check, isEvent: isEvent(subject) };
+    const { alertWhen, failWhen } =
+      this.#verdict.status.schedules.find(({ name }) => name === schedule) ?? {};
+    // A member under a hold does not count towards these.
+    const keepsLines = isAboutLines(subject, this.#verdict) && !alertWhen && !failWhen;
     const incidents: Incident[] = [];
     for (const incident of found) {
       const { node, severity } = incident;
       const member = mayHold && !late.has(node) ? this.#byName.get(node) : undefined;
       const hold = mayHold && findHold(silences, member, { ...about, node, severity });
-      if (isDoubtful || hold === "alerts") held.push(incident);
+      if (hold === "alerts" && keepsLines && hasLines(incident.reason)) {
+        held.push({ ...incident, severity: "warning", isSilenced: true });
+      } else if (isDoubtful || hold === "alerts") held.push(incident);
       else incidents.push(hold === "reminders" ? { ...incident, isAcknowledged: true } : incident);
     }
     return { ...subject, incidents, held };
@@ -279,8 +287,9 @@ function makeIncident(
   { id, redact }: { readonly id: number; readonly redact: (reason: string) => string },
   info: ScheduleInfo,
   check: ScheduledCheck,
-  { member: { name: node, runs, stale, waiting }, finding }: MemberFinding,
+  found: MemberFinding,
 ): Incident {
+  const { member: { name: node, runs, stale, waiting }, finding } = found;
   const { outcome, state, isLasting, isCriticalLasting } = finding;
   const run = runs.find(({ schedule }) => schedule === info.name)!;
   const isStale = stale || run.version.hash !== scheduleOn(info, node).version.hash ||
@@ -293,10 +302,7 @@ function makeIncident(
     ? "warning"
     : last;
   const isFlapping = pages ? finding.isCriticalFlapping : finding.flapping;
-  // A job has no alert about its repairs, so this one has their error.
-  const cause = info.job && state?.result.action
-    ? describeFailure(state.result)
-    : outcome.reason ?? outcome.status;
+  const cause = describeCause(info, check, found);
   const reason = isFlapping ? "it is flapping" : redact(cause);
   const words = countsLines(check) ? findNews(cause) : "";
   const isRising = outcome.status !== "skipped" &&
@@ -312,8 +318,31 @@ function makeIncident(
     isFlapping: isFlapping || undefined,
     isStale: isStale || undefined,
     isShared: state?.result.isUndone || undefined,
-    news: words === "" ? undefined : weightOf("", words) * 2 ** 32,
+    news: words === "" ? state?.news : weightOf("", words) * 2 ** 32,
   };
+}
+
+/**
+ * The reason of a check, with the error of its last repair if that has failed. A job has no alert about
+ * its repairs, and a pager does not get that one.
+ */
+function describeCause(
+  info: ScheduleInfo,
+  check: ScheduledCheck,
+  { member: { repairs }, finding: { outcome, state } }: MemberFinding,
+): string {
+  const reason = outcome.reason ?? outcome.status;
+  if (state === undefined) return reason;
+  if (info.job && state.result.action) return describeFailure(state.result);
+  // The runs after a repair are held by its back-off, and have no action that ran.
+  const repair = repairs.findLast(({ schedule, atMs, result }) =>
+    schedule === info.name && result.check === check.name && atMs >= state.sinceMs
+  );
+  const error = repair && !isSuccess(outcome) && describeActionError(repair.result);
+  if (!error) return reason;
+  const failure = `its repair failed (${error})`;
+  // The lines of a log stay first, where senders look for new words.
+  return countsLines(check) ? `${reason}; ${failure}` : `${failure}; ${reason}`;
 }
 
 function isOverdue({ overdue, stale, standing }: MemberStatus, schedule: string): boolean {

@@ -127,7 +127,6 @@ export class Observer {
         return findHold(context.silences, byName.get(node), problem) === "alerts";
       },
       isIsolated,
-      isReturning: context.isReturning,
       downReceivers: [...new Set(down.map(({ name }) => name))],
     };
     const hasGaps = members.some(({ runs }) => runs.some((run) => run.omitted && !run.outcomes));

@@ -6,6 +6,7 @@ import { endText } from "../../model/check.ts";
 import { requiredCertificates } from "../../checks/probes/tls/pem_files.ts";
 import type { Host } from "../../runtime/host.ts";
 import type { Timers } from "../../runtime/runtime.ts";
+import type { Services } from "../../runtime/services.ts";
 import type { Notification } from "../alert.ts";
 import type { Endpoint, Receiver } from "../receiver_settings.ts";
 import { alertsEndpoint, testAlert } from "./alertmanager.ts";
@@ -24,45 +25,65 @@ import { type HttpDelivery, postWebhook, request, type Response } from "./http.t
 const REFUSED_STATUS = 65;
 const CONNECT_TIMEOUT_MS = 10_000;
 
+/**
+ * Is asked when the server of a receiver has accepted a connection, and before a command runs. If it
+ * resolves with false, the attempt fails and has sent nothing.
+ */
+export type IsStillDue = () => Promise<boolean>;
+
 /** The way out of a node. Each method makes one attempt, and never rejects. */
 export interface ReceiverClient {
   /** Sends a notification; Alertmanager gets only tests this way. Undefined if it was accepted. */
-  deliver(receiver: Receiver, notification: Notification): Promise<DeliveryFailure | undefined>;
+  deliver(
+    receiver: Receiver,
+    notification: Notification,
+    isStillDue?: IsStillDue,
+  ): Promise<DeliveryFailure | undefined>;
   /** Connects to the server of a receiver, and sends nothing. Undefined if that works, or it has none. */
   reach(receiver: Receiver): Promise<DeliveryFailure | undefined>;
   /** Sends a request of HTTP. */
-  request(to: Endpoint, request?: HttpDelivery): Promise<Response | DeliveryFailure>;
+  request(
+    to: Endpoint,
+    request?: HttpDelivery,
+    isStillDue?: IsStillDue,
+  ): Promise<Response | DeliveryFailure>;
 }
 
 /** Sends from a host; `signal` ends the attempts. */
 export function receiverClient(host: Host, timers: Timers, signal: AbortSignal): ReceiverClient {
   const attempt = async (
     { caFile, timeoutMs = SEND_TIMEOUT_MS }: Pick<Endpoint, "caFile" | "timeoutMs">,
+    isStillDue: IsStillDue | undefined,
   ): Promise<Attempt> => ({
-    services: host.services,
+    services: isStillDue ? askAfterConnect(host.services, isStillDue) : host.services,
     further: caFile === undefined ? [] : await requiredCertificates(caFile, { host, signal }),
     timeoutMs,
     signal,
   });
-  const send = async (receiver: Receiver, notification: Notification): Promise<unknown> => {
+  const send = async (
+    receiver: Receiver,
+    notification: Notification,
+    isStillDue?: IsStillDue,
+  ): Promise<unknown> => {
     switch (receiver.kind) {
       case "webhook":
-        return postWebhook(receiver, notification, await attempt(receiver));
+        return postWebhook(receiver, notification, await attempt(receiver, isStillDue));
       case "alertmanager": {
         const body = JSON.stringify([testAlert(notification)]);
-        return request(alertsEndpoint(receiver), { body }, await attempt(receiver));
+        return request(alertsEndpoint(receiver), { body }, await attempt(receiver, isStillDue));
       }
       case "email": {
         const { sendMail } = await import("./email.ts");
-        return sendMail(receiver, notification, { ...await attempt(receiver), timers });
+        return sendMail(receiver, notification, { ...await attempt(receiver, isStillDue), timers });
       }
       case "command":
+        if (await isStillDue?.() === false) throw outdated();
         return pipe(receiver, notification, host, signal);
     }
   };
   return {
-    deliver: (receiver, notification) =>
-      send(receiver, notification).then(() => undefined, toFailure),
+    deliver: (receiver, notification, isStillDue) =>
+      send(receiver, notification, isStillDue).then(() => undefined, toFailure),
     async reach(receiver) {
       if (receiver.kind === "command") return undefined;
       const to = findServer(
@@ -71,9 +92,29 @@ export function receiverClient(host: Host, timers: Timers, signal: AbortSignal):
       return await host.services.connect(to, { timeoutMs: CONNECT_TIMEOUT_MS, signal })
         .then((stream) => void stream.close(), toFailure);
     },
-    request: (to, content = {}) =>
-      attempt(to).then((each) => request(to, content, each)).catch(toFailure),
+    request: (to, content = {}, isStillDue) =>
+      attempt(to, isStillDue).then((each) => request(to, content, each)).catch(toFailure),
   };
+}
+
+function askAfterConnect(services: Services, isStillDue: IsStillDue): Services {
+  return {
+    clock: services.clock,
+    trustedCertificates: () => services.trustedCertificates(),
+    addresses: (hostname, call) => services.addresses(hostname, call),
+    ask: (to, question) => services.ask(to, question),
+    async connect(to, options) {
+      const stream = await services.connect(to, options);
+      if (await isStillDue()) return stream;
+      stream.close();
+      throw outdated();
+    },
+  };
+}
+
+function outdated(): DeliveryError {
+  const details = { type: "outage", isUnsent: true } as const;
+  return new DeliveryError("it was no longer due when the receiver could be reached", details);
 }
 
 /** Runs a command with the notification as one line of JSON on its stdin. */

@@ -29,6 +29,7 @@ import {
   readRecordOfSet,
   withEnd,
 } from "../text/label_sets.ts";
+import type { IsStillDue } from "../receivers/deliver.ts";
 import type { ChannelHost } from "./channel.ts";
 import type { ReceiverHealth } from "./receiver_health.ts";
 import type { FailedTransmission } from "./transmitter.ts";
@@ -110,6 +111,7 @@ export class AlertPoster {
     receiver: AlertmanagerReceiver,
     messages: readonly DueMessage[],
     view: LogView,
+    isStillDue?: IsStillDue,
   ): Promise<FailedTransmission | undefined> {
     this.track(view);
     const [before, { cluster }] = [this.#firing, this.#host];
@@ -124,7 +126,7 @@ export class AlertPoster {
       return mayMove ? [] : this.#end(withEnd(set, resolution));
     });
     const news = [...after.values()].filter(({ isNews }) => isNews).map(({ set }) => set);
-    const failed = await this.#post(receiver, news, ends, "info");
+    const failed = await this.#post(receiver, news, ends, { level: "info", isStillDue });
     if (failed !== undefined) return failed;
     for (const set of news) this.#ended.delete(labelKey(set));
     for (const end of ends) this.#ended.set(labelKey(end.set), end);
@@ -166,7 +168,7 @@ export class AlertPoster {
       !(Date.parse(fires?.get(key)?.annotations.started_at ?? "") > wallMs) &&
       !this.#waning.has(findSetId(alertKey(readSubject(set.labels)!), set))
     );
-    const failed = await this.#post(receiver, sets, ends.map(([, end]) => end), "debug");
+    const failed = await this.#post(receiver, sets, ends.map(([, end]) => end), { level: "debug" });
     if (failed?.isRefused) this.#health.rejected(failed.failure, { alerts: sets.length });
     this.#relabelled.clear();
     this.#hasFailed = failed?.isRefused === false;
@@ -261,7 +263,7 @@ export class AlertPoster {
     receiver: AlertmanagerReceiver,
     sets: readonly LabelSet[],
     ends: readonly Ended[],
-    level: "info" | "debug",
+    { level, isStillDue }: { level: "info" | "debug"; isStillDue?: IsStillDue | undefined },
   ): Promise<FailedTransmission | undefined> {
     const { client } = this.#host;
     const toJson = (each: { readonly set: LabelSet } | Ended) => {
@@ -276,7 +278,7 @@ export class AlertPoster {
     let refused: FailedTransmission | undefined;
     for (const batch of batches) {
       const body = JSON.stringify(batch.map(toJson));
-      const result = await client.request(alertsEndpoint(receiver), { body });
+      const result = await client.request(alertsEndpoint(receiver), { body }, isStillDue);
       const fields = { alerts: batch.length };
       if (!("reason" in result)) {
         this.#readClock(result);

@@ -26,6 +26,7 @@ import { placeAlerts } from "../log/places.ts";
 import type { Isolation } from "../observe/isolation.ts";
 import type { Observation } from "../observe/observation.ts";
 import type { Receiver } from "../receiver_settings.ts";
+import type { IsStillDue } from "../receivers/deliver.ts";
 import { describeMessage } from "../text/news.ts";
 import { composeNotification } from "../text/notification.ts";
 import { AlertPoster, type LogView } from "./alert_poster.ts";
@@ -40,6 +41,9 @@ import { RENEW_MS } from "./turns.ts";
 
 /** How much longer each rank waits than the one before. A slower attempt keeps its turn. */
 const TAKEOVER_MS = 20_000;
+
+/** If the connection to a receiver has taken this long, the network may have been down meanwhile. */
+const SLOW_CONNECT_MS = 1_000;
 
 /** Each retry edits the log, so during an outage it goes to all nodes only this often. */
 const OUTAGE_PUBLISH_MS = 5 * 60_000;
@@ -71,6 +75,8 @@ export class Dispatcher {
   /** What the poster has last followed. */
   #tracked: Placed | undefined;
   #compared: { round: SenderRound; log: NotificationLog; alerts: ComparedAlert[] } | undefined;
+  /** The changes that would open incidents, and have not waited for long enough. */
+  #opening: readonly IncidentChange[] = [];
   /** The messages that this node should send now. */
   #due: readonly DueMessage[] = [];
   /** The number of notifications that the receiver had accepted when this node last looked. */
@@ -142,7 +148,10 @@ export class Dispatcher {
     if (rank !== undefined || this.#log.log.seen.size > 0) this.#log.readPublished();
     this.#round = observation && rank !== undefined ? { ...input, observation, rank } : undefined;
     if (this.#round) this.#recordIncidents(this.#round);
-    else for (const each of [this.#waits.changes, this.#waits.ends]) each.keep([]);
+    else {
+      for (const each of [this.#waits.changes, this.#waits.ends]) each.keep([]);
+      this.#opening = [];
+    }
     this.#findDue();
     if (rank === undefined) this.health.reset();
     void this.#flush(rank ?? SENDERS_MAX);
@@ -165,6 +174,8 @@ export class Dispatcher {
         isCurrent,
         ages: this.#log,
         tellsEach: this.#tellsEach,
+        getsWarnings: this.#receiver.severity === "warning",
+        opening: this.#opening,
         endingSinceMs: (key, group) =>
           Math.floor(this.#host.clock.wallMs() - this.#waits.ends.read(nameGroup(key, group))),
       });
@@ -174,6 +185,7 @@ export class Dispatcher {
       each.type === "immediate" || this.#waits.changes.read(name(each)) >= waitMs
     );
     this.#log.edit(ripe);
+    this.#opening = changes.filter((each) => each.type === "opens" && !ripe.includes(each));
     this.#waits.changes.restart(ripe.map(name));
     const hadDue = this.#due.some(({ compared }) => !this.#refusals.has(compared.key));
     if (ripe.length === changes.length || hadDue) return;
@@ -181,7 +193,9 @@ export class Dispatcher {
     // The end of an event tells nothing, so no change goes early with it.
     const tells = ({ compared, reported }: DueMessage) =>
       reported.length > 0 || !isEvent(compared.subject);
-    if (this.#nextNotification().some(tells)) this.#log.edit(findChanges());
+    if (!this.#nextNotification().some(tells)) return;
+    this.#log.edit(findChanges());
+    this.#opening = [];
   }
 
   /** Alertmanager groups incidents itself. */
@@ -240,8 +254,8 @@ export class Dispatcher {
     this.#due = isOwn ? ready : [];
     this.#refusals.retain(new Set(ready.map(({ compared }) => compared.key)));
     // An incident that is about to be closed is due again then.
-    const isEnding = ({ state, record }: IncidentGroup) =>
-      state === "ending" && isOwed(record.delivery);
+    const isEnding = ({ state, record, isHeld }: IncidentGroup) =>
+      state === "ending" && !isHeld && isOwed(record.delivery);
     if (ready.length > 0 || compared.some(({ groups }) => groups.some(isEnding))) return;
     if (!this.#poster.isRetrying) this.health.reset();
   }
@@ -335,19 +349,38 @@ export class Dispatcher {
       cancel = timers.after(RENEW_MS, renew);
     };
     let cancel = timers.after(RENEW_MS, renew);
+    const isStillDue = this.#watchDue(messages);
     try {
       if (receiver.kind === "alertmanager") {
-        const failed = await this.#poster.send(receiver, messages, view);
+        const failed = await this.#poster.send(receiver, messages, view, isStillDue);
         return { failed, counts: [], fields: { alerts: messages.length } };
       }
       const alerts = messages.map((due) => describeMessage(due, view.observation));
       const envelope = { cluster, receiver, sender, wallMs: clock.wallMs() };
       const notification = composeNotification(alerts, serial - 1, envelope);
-      const failed = await this.#transmitter.send(receiver, notification);
+      const failed = await this.#transmitter.send(receiver, notification, isStillDue);
       return { failed, counts: alerts.map(({ count }) => count), fields: { id: notification.id } };
     } finally {
       cancel();
     }
+  }
+
+  /**
+   * A node that has just reached its receiver after a retry or a slow connection may have been cut off,
+   * while the other senders have told the same messages and their ends. Its network works now, so it asks
+   * them before it writes, also those that it lists as failed.
+   */
+  #watchDue(messages: readonly DueMessage[]): IsStillDue {
+    const { clock } = this.#host;
+    let [askedMs, isRetry] = [clock.nowMs(), this.health.isRetrying];
+    return async () => {
+      if (!isRetry && clock.nowMs() - askedMs < SLOW_CONNECT_MS) return true;
+      await this.#log.exchange({ withLost: true });
+      [askedMs, isRetry] = [clock.nowMs(), false];
+      this.#findDue();
+      const states = new Map(this.#due.map(({ compared, state }) => [compared.key, state]));
+      return messages.every(({ compared, state }) => states.get(compared.key) === state);
+    };
   }
 
   /** Takes over what fires in an Alertmanager. A message needs that to end the alerts that it replaces. */

@@ -85,9 +85,12 @@ export class Senders {
     return up.length;
   }
 
-  /** The senders of a receiver that are up, without this node. */
-  others(key: string): string[] {
-    return this.#up(key).filter((name) => name !== this.#members.self);
+  /** The senders of a receiver without this node: those that are up, or all that are not forgotten. */
+  others(key: string, { withLost = false } = {}): string[] {
+    const names = withLost
+      ? this.#listed(key).filter((name) => this.#members.member(name))
+      : this.#up(key);
+    return names.filter((name) => name !== this.#members.self);
   }
 
   /** The sender with the first rank; undefined if none is up. */

@@ -9,6 +9,7 @@ import { listForms } from "../text/notification.ts";
 import type { ReceiverHealth } from "./receiver_health.ts";
 import type { Receiver } from "../receiver_settings.ts";
 import type { DeliveryFailure } from "../receivers/attempt.ts";
+import type { IsStillDue } from "../receivers/deliver.ts";
 
 /** How a transmission has failed: the receiver is down, or has refused all forms of the message. */
 export interface FailedTransmission {
@@ -39,6 +40,7 @@ export class Transmitter {
   async send(
     receiver: Receiver,
     notification: Notification,
+    isStillDue: IsStillDue,
   ): Promise<FailedTransmission | undefined> {
     const health = this.#health;
     const { id } = notification;
@@ -46,7 +48,7 @@ export class Transmitter {
     const first = this.#shortened.id === id ? Math.min(this.#shortened.form, forms.length - 1) : 0;
     for (let index = first;; index++) {
       const form = forms[index]!;
-      const failure = await this.#host.client.deliver(receiver, form);
+      const failure = await this.#host.client.deliver(receiver, form, isStillDue);
       if (failure === undefined || failure.type === "partial") {
         health.accepted({ id });
         if (failure) health.refused(failure.reason, { id });

@@ -46,7 +46,7 @@ export const END_TEXTS: Readonly<Record<Resolution, string | undefined>> = {
 };
 
 /** A member with its problem. */
-export type Named = Pick<Incident, "node" | "reason" | "severity">;
+export type Named = Pick<Incident, "node" | "reason" | "severity" | "news">;
 
 /** Groups members by their reason. Critical ones come first, so that warnings do not crowd them out. */
 export function groupReasons(incidents: readonly Named[]): ReasonGroup[] {
@@ -60,8 +60,10 @@ export function groupReasons(incidents: readonly Named[]): ReasonGroup[] {
     .slice(0, REASONS_MAX).map(({ reason, group }) => {
       const names = new Set(group.map(({ node }) => node));
       return {
-        // Each line of a log with new words must be told, and its check has bounded their size.
-        reason: findNews(reason) === "" ? truncateUtf8(reason, REASON_BYTES).text : reason,
+        // What is new must be told, such as each line of a log with new words. Its member has bounded that.
+        reason: group[0]!.news !== undefined || findNews(reason)
+          ? reason
+          : truncateUtf8(reason, REASON_BYTES).text,
         count: names.size,
         nodes: foldNames(names).slice(0, NAMES_MAX),
       };

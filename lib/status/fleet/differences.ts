@@ -53,6 +53,11 @@ export function comparedKey(check: string): number {
   return weightOf("same", check) * 2 ** 32;
 }
 
+/** Stands for an earlier value of a member. It is part of the protocol between nodes. */
+export function hashValue(value: string): number {
+  return weightOf("value", value) * 2 ** 32;
+}
+
 /** The differences in a status of all members. */
 export function findDifferences(
   { members, schedules }: FleetStatus,
@@ -165,21 +170,22 @@ function compare(ballots: readonly Ballot[], comparison: Comparison): [string, C
   );
   // The absent members may only have missed a change, so their votes alone begin no alert.
   const isDisputed = groups.filter((group) => group.some(({ isPresent }) => isPresent)).length > 1;
-  // A majority began with its oldest value, and the lack of one with the last change.
-  const othersSinceS = (majority ?? groups.flat()).map(({ compared }) => compared.sinceS)
-    .reduce((one, other) => majority ? Math.min(one, other) : Math.max(one, other));
+  const othersSinceS = findStartS(ballots, majority);
+  const usual = majority && hashValue(majority[0]!.vote);
   const explain = explainer(groups, majority, comparison);
   return ballots.filter(({ compared }) => compared.value !== majority?.[0]?.vote)
     .map(({ member, compared, isPresent }) => {
-      const sinceS = Math.max(compared.sinceS, othersSinceS);
+      const { former, firstS = compared.sinceS } = compared;
+      // A member that goes from one wrong value to another has differed since it left the usual one.
+      const leftS = former?.find(({ hash }) => hash === usual)?.untilS ?? firstS;
       const isLasting = isPresent && isDisputed && !isSpreading && compared.settling === 0 &&
-        sinceS < plannedFromS;
+        Math.max(compared.sinceS, othersSinceS) < plannedFromS;
       const status = severity === "warning" ? "warning" : "fail";
       const outcome = { status, reason: explain(compared.value) } as const;
       const about = { ...(title && { title }), ...(description && { description }) };
       return [member.name, {
         result: { check, outcome, durationMs: 0, ...about },
-        sinceMs: 1_000 * sinceS,
+        sinceMs: 1_000 * Math.max(leftS, othersSinceS),
         runs: isLasting ? info.alertAfter : 0,
         recent: 0,
         flapping: false,
@@ -187,6 +193,23 @@ function compare(ballots: readonly Ballot[], comparison: Comparison): [string, C
         failedRepairs: 0,
       }];
     });
+}
+
+/**
+ * Since when a value has had the majority of the members that had a value at that time, or since when none
+ * has: that began with the last change. In Unix seconds.
+ */
+function findStartS(ballots: readonly Ballot[], majority: readonly Ballot[] | undefined): number {
+  const listStarts = (some: readonly Ballot[]) => some.map(({ compared }) => compared.sinceS);
+  if (majority === undefined) return listStarts(ballots).reduce((a, b) => Math.max(a, b));
+  const ascending = (a: number, b: number) => a - b;
+  const starts = listStarts(majority).sort(ascending);
+  const joins = ballots.map(({ compared }) => compared.firstS ?? compared.sinceS).sort(ascending);
+  let members = 0;
+  return starts.find((startS, index) => {
+    while (joins[members]! <= startS) members++;
+    return 2 * (index + 1) > members;
+  })!;
 }
 
 /** Gives the reason for a value. No reason has a digest, against which a file could be guessed. */

@@ -27,6 +27,7 @@ export function fingerprintOf(
       state.result.check,
       state.result.outcome,
       state.held,
+      state.news,
       ...[state, criticalSeries(state)]
         .map(({ runs, flapping }) => [Math.min(runs, alertAfter(schedule)), flapping]),
     ]),

@@ -141,6 +141,17 @@ Deno.test("each line of a log is told at once, and none flaps", async () => {
   assertEquals(pages(trace), Array(4).fill(["firing", "resolved"]).flat());
 });
 
+Deno.test("a line under a silence is told after it, but not to a pager", async () => {
+  const web = { checks: ["app"], everyMs: 20_000, alertAfter: 1 };
+  const steps = [
+    { type: "silence", kind: "silence add", node: "n1", forMs: 70_000, afterMs: 0 },
+    { type: "outcomes", node: "n1", check: "web/app", runs: "pfp", afterMs: 0 },
+  ];
+  const story = { ...twoMembers(1), isMeasured: true, schedules: { web }, steps, restMs: 150_000 };
+  const trace = await assertAgrees(story);
+  assertEquals([pages(trace), trace.messages.length, findUnmissed(story, trace)], [[], 6, []]);
+});
+
 Deno.test("a voter that stops pages no member that agrees with it", async () => {
   const steps = [
     { type: "content", node: "n2", text: "b", afterMs: 0 },

@@ -10,11 +10,15 @@ import { isLog, type Story } from "./story.ts";
 import { type Course, followCourses, type Span, type Timeline } from "./timeline.ts";
 import { checkTimes } from "./times.ts";
 import { type Finding, type Level, type Message, names, type Trace } from "./trace.ts";
-import type { Verdict } from "./truth.ts";
+import { hasLines, type Verdict } from "./truth.ts";
 import { ROUNDS_MS, Windows } from "./windows.ts";
 
 const UPDATE_WAITS = 6;
 const FLAP_WINDOW_MS = 600_000;
+/** For how long Alertmanager has an incident that was over when it was sent. */
+const LATE_MS = 60_000;
+/** A sender waits this long with a record of another one that the status no longer shows. */
+const SETTLE_MS = 20_000;
 /** An older repair is no news. */
 const REPAIR_NEWS_MS = 3_600_000;
 /** An alert that begins for this time in a row keeps returning. */
@@ -107,6 +111,8 @@ const isRemoved = (it: Verdict) => it.is === "over" && it.how === "removed";
 const isDeliberate = (it: Verdict) => it.is === "over" && ["removed", "accepted"].includes(it.how);
 const levelIn = (verdict: Verdict): Level => verdict.is === "due" ? verdict.level : 0;
 
+const isHeldLog = (it: Verdict) => hasLines(it) || it.is === "over" && it.isHeld === true;
+const isOrWillBeDue = (it: Verdict) => isDue(it) || hasLines(it);
 const lastKnown = (it: Verdict): Level => it.is === "undecided" && it.lastKnown || 0;
 
 /** One alert of one receiver, from the start of the story to its end. */
@@ -116,6 +122,9 @@ class AlertAudit {
   /** Those of all members, also if the alert is about one alone. */
   readonly #lines: readonly Timeline[];
   readonly #messages: readonly Message[];
+  /** In Alertmanager, expired lines from under a hold fire as a warning for a minute. `#messages` lacks that. */
+  readonly #late: readonly Message[];
+  readonly #all: readonly Message[];
   readonly #story: Story;
   readonly #trace: Trace;
   readonly #windows: Windows;
@@ -134,7 +143,16 @@ class AlertAudit {
     this.#course = { ...course, members: own };
     this.#members = [...own];
     this.#lines = [...course.members.values()];
-    this.#messages = messages;
+    const isLate = ({ state, level }: Message) =>
+      course.receiver.isAlertmanager && isLog(story, course.subject) && state === "firing" &&
+      level === 1;
+    this.#late = messages.filter(isLate);
+    this.#messages = messages.flatMap((message, index) => {
+      if (isLate(message)) return [];
+      if (index === 0 || !isLate(messages[index - 1]!)) return message;
+      return message.state === "resolved" ? [] : { ...message, state: "firing" as const };
+    });
+    this.#all = messages;
     this.#story = story;
     this.#trace = trace;
     this.#windows = new Windows(story, trace, without !== "takeover");
@@ -165,6 +183,41 @@ class AlertAudit {
     }
     for (const [node, line] of this.#members) yield* this.#expectIncidents(node, line);
     for (const [node, line] of this.#members) yield* this.#expectWords(node, line);
+    for (const [node, line] of this.#members) yield* this.#expectHeldLines(node, line);
+  }
+
+  /** The lines of a log under a hold are told after its end, also if they have expired. */
+  *#expectHeldLines(node: string, line: Timeline): Iterable<Finding> {
+    for (const message of this.#late) {
+      const { atMs } = message;
+      const isFree = line.during(this.#windows.seenFrom(atMs), atMs).some((it) => !isHeldLog(it));
+      if (!isFree || !line.during(0, atMs).some(hasLines)) {
+        yield [atMs, "tells of lines that no past hold had", node];
+      }
+      const dueMs = this.#windows.deadline(this.#countedFrom(atMs, LATE_MS), 0);
+      const nextMs = this.#all[this.#all.indexOf(message) + 1]?.atMs ?? this.#trace.endMs;
+      if (nextMs > dueMs && line.during(atMs, dueMs).every(isOver)) {
+        yield [dueMs, "its end is not told", node];
+      }
+    }
+    for (const hold of line.spans(isHeldLog)) {
+      const lines = line.spans(hasLines).find(({ fromMs, untilMs }) =>
+        fromMs >= hold.fromMs && untilMs <= hold.untilMs && this.#lasts({ fromMs, untilMs })
+      );
+      // An open alert has told the lines from before the hold.
+      if (lines === undefined || this.#since(lines.fromMs).some((it) => names(it, node))) continue;
+      const openedMs = this.#windows.deadline(hold.untilMs, this.#story.waitMs);
+      const last = this.#since(openedMs).at(-1);
+      const dueMs = last ? this.#updateDeadline(openedMs, last.atMs) : openedMs;
+      const isOwed = dueMs < this.#trace.endMs &&
+        line.during(hold.untilMs, dueMs).every((it) =>
+          it.is === "over" && it.how === "passed" && !it.isHeld
+        );
+      const isTold = this.#all.some((it) =>
+        it.atMs > hold.untilMs && it.atMs <= dueMs && names(it, node)
+      );
+      if (isOwed && !isTold) yield [dueMs, "lines under a hold are not told after it", node];
+    }
   }
 
   /** The times in which a log of a member has lines with other words than before. */
@@ -252,35 +305,49 @@ class AlertAudit {
   }
 
   /**
-   * The windows for the repairs of a member. These follow each other so closely that a wide window hides
-   * a lost message, so a start counts only for that member and for those that have sent to the receiver.
+   * The windows for a repair. Repairs follow each other so closely that a wide window hides a lost message,
+   * so a start counts only for the member of the repair, and for the sender of the receiver's next message.
    */
   #findOwnWindows(node: string): Windows {
-    const { receiver } = this.#course;
-    if (receiver.isAlertmanager) return this.#windows;
     const { facts, messages } = this.#trace;
-    const senders = messages.filter((it) => it.receiver === receiver.name).map((it) => it.sender!);
-    if (senders.length === 0) return this.#windows;
-    const own = facts.filter((it) => it.type !== "started" || [node, ...senders].includes(it.node));
+    const received = messages.filter((it) => it.receiver === this.#course.receiver.name);
+    const own = facts.filter((fact) => {
+      if (fact.type !== "started" || fact.node === node) return true;
+      const sender = received.find(({ atMs }) => atMs > fact.atMs)?.sender;
+      return sender === undefined ? this.#story.senders.includes(fact.node) : sender === fact.node;
+    });
+    const senders = received.length > 0 ? received.map((it) => it.sender!) : this.#story.senders;
     return new Windows(
       { ...this.#story, senders },
       { ...this.#trace, facts: own },
       this.#allows("takeover"),
+      received,
     );
   }
 
-  /** A repair is told at the pace of updates, and one under a hold from the end of that. */
+  /**
+   * A repair is told at the pace of updates, and one under a hold from the end of that. Once a sender has
+   * seen it, it is told also if its check is removed.
+   */
   *#expectRepair(node: string, line: Timeline, atMs: number): Iterable<Finding> {
     const [{ waitMs }, { isAlertmanager }] = [this.#story, this.#course.receiver];
     const windows = this.#findOwnWindows(node);
-    for (const span of line.spans(isDue).filter(({ untilMs }) => untilMs > atMs)) {
+    const wasSeen = line.spans(isDue).some(({ fromMs, untilMs }) =>
+      fromMs <= atMs && untilMs > windows.deadline(atMs, -ROUNDS_MS / 2)
+    );
+    const isOwed = (it: Verdict) => isDue(it) || wasSeen && it.is === "over" && it.isSelected;
+    for (const span of line.spans(isOwed).filter(({ untilMs }) => untilMs > atMs)) {
       const fromMs = Math.max(span.fromMs, atMs);
-      if (fromMs - atMs > REPAIR_NEWS_MS / 2 || line.during(atMs, fromMs).some(isOver)) return;
+      const isDropped = line.during(atMs, fromMs).some((it) => isOver(it) && !isOwed(it));
+      if (fromMs - atMs > REPAIR_NEWS_MS / 2 || isDropped) return;
       const openedMs = windows.deadline(fromMs, waitMs);
       const last = this.#messages.findLast((each) => each.atMs <= openedMs);
-      const dueMs = last === undefined || isAlertmanager
+      const pacedMs = last === undefined || isAlertmanager
         ? openedMs
         : Math.max(openedMs, windows.deadline(last.atMs, UPDATE_WAITS * waitMs));
+      const dueMs = line.during(fromMs, pacedMs).some(isOver)
+        ? windows.deadline(pacedMs, SETTLE_MS)
+        : pacedMs;
       if (dueMs >= Math.min(span.untilMs, this.#trace.endMs)) continue;
       const isTold = this.#messages.some((it) =>
         names(it, node) && it.atMs > atMs && it.atMs <= dueMs &&
@@ -318,7 +385,9 @@ class AlertAudit {
       } else if (past.includes(node)) {
         const toldMs = this.#messages.findLast((it) => it.atMs < atMs && names(it, node))?.atMs;
         const untold = line.during(toldMs ?? 0, atMs);
-        if (!untold.some(isDue)) yield [atMs, "tells of a past that was not, or is known", node];
+        if (!untold.some(isOrWillBeDue)) {
+          yield [atMs, "tells of a past that was not, or is known", node];
+        }
         if (nodes.length === 0) most = Math.max(most, ...untold.map(levelIn));
       }
       // What the receiver has been told of a member stays, while nothing newer is known.
@@ -337,7 +406,8 @@ class AlertAudit {
       (this.#messages[index - 1]?.atMs ?? 0) - this.#story.waitMs,
     );
     const hasWaited = this.#members.some(([, line]) =>
-      line.during(sinceMs, atMs - this.#story.waitMs).some(isDue)
+      line.during(sinceMs, atMs - this.#story.waitMs).some(isOrWillBeDue) ||
+      line.during(0, atMs).some(hasLines) && line.during(sinceMs, atMs).some(isHeldLog)
     );
     const hasCompany = this.#allows("company") &&
       this.#trace.messages.some((each) =>

@@ -69,6 +69,7 @@ function readAlertmanager(changes: readonly AlertChange[], crowd: number): Messa
         messages.push({
           atMs,
           receiver: "alertmanager",
+          sender,
           subject: isFlawed ? `${subject} (expired, or with both severities)` : subject,
           node,
           state: names.length === 0 ? "resolved" : wasFiring && !isRepair ? "update" : "firing",

@@ -5,7 +5,7 @@
  */
 import type { Timeline } from "./timeline.ts";
 import { type Finding, type Message, names } from "./trace.ts";
-import type { Verdict } from "./truth.ts";
+import { hasLines, type Verdict } from "./truth.ts";
 import type { Windows } from "./windows.ts";
 
 /** A run states the time of its start, and the model has that of its end. */
@@ -83,7 +83,11 @@ export function* checkTimes(
 function findLongest(line: Timeline | undefined, atMs: number, windows: Windows): number {
   let [longestMs, fromMs, untilMs] = [0, 0, -Infinity];
   for (const span of line?.spans(isUnwell).filter((it) => it.fromMs < atMs) ?? []) {
-    if (span.fromMs > windows.deadline(untilMs, windows.waitMs)) fromMs = span.fromMs;
+    // The lines under one hold are one incident.
+    const isHeld = line!.during(untilMs, span.fromMs - 1).some((it) =>
+      it.is === "over" && it.isHeld
+    );
+    if (span.fromMs > windows.deadline(untilMs, windows.waitMs) && !isHeld) fromMs = span.fromMs;
     untilMs = Math.min(span.untilMs, atMs);
     longestMs = Math.max(longestMs, windows.deadline(untilMs, 0) - fromMs);
   }
@@ -96,7 +100,9 @@ function isUnwell(verdict: Verdict): unknown {
 
 /** The episodes that were due by a time. */
 function findEpisodes(line: Timeline, atMs: number, windows: Windows): Episode[] {
-  const due = line.spans(({ is }) => is === "due").filter(({ fromMs }) => fromMs <= atMs);
+  const due = line.spans((it) => it.is === "due" || hasLines(it)).filter(({ fromMs }) =>
+    fromMs <= atMs
+  );
   const unwell = line.spans(isUnwell);
   return line.spans(({ is }) => is !== "over").flatMap(({ fromMs, untilMs }) => {
     const own = due.filter((it) => it.fromMs >= fromMs && it.fromMs < untilMs);

@@ -25,11 +25,22 @@ const FLAPPING = { runs: 20, begins: 6, ends: 1 };
 export type Verdict =
   /** It has the problem. */
   | { is: "due"; level: Level; flaps?: boolean; isAcknowledged?: boolean }
-  /** No news: it is held, not known, or has not lasted. An incident neither begins nor ends. While its member has crashed, messages go on naming it, with the `lastKnown` level.
+  /** No news: it is held, not known, or has not lasted. An incident neither begins nor ends. While its member has crashed, messages go on naming it, with the `lastKnown` level. A log that `hasLines` under a hold owes them afterwards.
    */
-  | { is: "undecided"; lastKnown?: Level; isYoung?: true }
-  /** `passed` is a recovery. After `removed`, an alert cannot return. It `hovers` if it flaps as a warning. */
-  | { is: "over"; how: "passed" | "ended" | "removed" | "accepted"; hovers?: boolean };
+  | { is: "undecided"; lastKnown?: Level; isYoung?: true; hasLines?: true }
+  /** `passed` is a recovery. After `removed`, an alert cannot return. It `hovers` if it flaps as a warning. A removed repair `isSelected` if the `match` still has its name. A log `isHeld` under a hold. */
+  | {
+    is: "over";
+    how: "passed" | "ended" | "removed" | "accepted";
+    hovers?: boolean;
+    isSelected?: boolean;
+    isHeld?: true;
+  };
+
+/** Whether a log has lines under a hold. */
+export function hasLines(verdict: Verdict): boolean {
+  return verdict.is === "undecided" && verdict.hasLines === true;
+}
 
 const UNDECIDED: Verdict = { is: "undecided" };
 const PASSED: Verdict = { is: "over", how: "passed" };
@@ -175,7 +186,7 @@ export class Truth {
     if (kind === "repair") return this.#judgeRepair(receiver, node, check!);
     if (!this.#selects(check)) return REMOVED;
     if (check === undefined) return this.#judgeMember(kind, node, member);
-    const { alertAfter, isPaused } = this.#schedules.get(scheduleOf(check))!;
+    const { alertAfter, isPaused, alertWhen, failWhen } = this.#schedules.get(scheduleOf(check))!;
     const state = member.checks.get(check);
     if (state === undefined) return UNDECIDED;
     const isShown = member.state === "failed" && !isPaused && !this.#isHeld(node, check);
@@ -190,6 +201,9 @@ export class Truth {
     }
     const flaps = ([1, 2] as const).some((it) => it >= receiver.level && series[it].flaps);
     if (kind === "brake" && (last.level === 0 || state.isRepaired)) return PASSED;
+    const isHeldLog = receiver.level === 1 && isLog(this.#story, subject) &&
+      this.#isHeld(node, check);
+    if (last.level === 0 && isHeldLog) return { is: "over", how: "passed", isHeld: true };
     if (last.level === 0 && !flaps) return { is: "over", how: "passed", hovers: series[1].flaps };
     if (!isUp) return unknown;
     if (last.level < receiver.level && !flaps) return ENDED;
@@ -206,6 +220,7 @@ export class Truth {
     const level = Math.min(findLevel(state, alertAfter), counts[2].staysOpen ? 2 : 1) as Level;
     if (level < receiver.level) return { is: "undecided", isYoung: true };
     const mayBegin = counts[1].mayBegin && counts[level as 1 | 2].mayBegin;
+    if (isHeldLog && !alertWhen && !failWhen) return { is: "undecided", hasLines: true };
     if (!mayBegin || isPaused || this.#isHeld(node, check)) return UNDECIDED;
     if (kind === "brake" && last.held !== "max_repairs") return UNDECIDED;
     const isAcknowledged = this.#holds.values().some((it) =>
@@ -251,7 +266,8 @@ export class Truth {
     const isHeld = this.#covering(node, check, HOLDS_ALERTS) ||
       this.#members.get(node)!.drain?.isChanging;
     if (this.#matches(check) && isHeld) return UNDECIDED;
-    return this.#selects(check) ? { is: "due", level: 1 } : REMOVED;
+    if (this.#selects(check)) return { is: "due", level: 1 };
+    return { is: "over", how: "removed", isSelected: this.#matches(check) };
   }
 
   #matches(check: string): boolean {

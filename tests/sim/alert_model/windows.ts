@@ -4,7 +4,7 @@
  */
 import type { Story } from "./story.ts";
 import type { Span } from "./timeline.ts";
-import type { Trace } from "./trace.ts";
+import type { Message, Trace } from "./trace.ts";
 
 /** A sender sees a change in its next round of 2 s, and ends its wait in another one. */
 export const ROUNDS_MS = 5_000;
@@ -22,13 +22,21 @@ export class Windows {
   /** The times in which a sender takes over, or waits for a collector that has crashed. */
   readonly #delays: readonly Span[];
 
-  constructor({ senders, waitMs }: Story, { facts }: Trace, allowsTakeover = true) {
+  /** `received` are the messages of one receiver: a sender that has started has taken over at its first one. */
+  constructor(
+    { senders, waitMs }: Story,
+    { facts }: Trace,
+    allowsTakeover = true,
+    received: readonly Message[] = [],
+  ) {
     this.waitMs = waitMs;
     this.runMs = Math.max(0, ...facts.map((it) => it.type === "run" && it.slowMs || 0));
     this.#delays = (allowsTakeover ? facts : []).flatMap((fact) => {
       if (fact.type !== "stopped" && fact.type !== "started" || fact.atMs < 5_000) return [];
       const forMs = senders.includes(fact.node) ? TAKEOVER_MS : DETECTION_MS;
-      return { fromMs: fact.atMs, untilMs: fact.atMs + forMs };
+      const first = received.find((it) => it.sender === fact.node && it.atMs > fact.atMs);
+      const sendsMs = fact.type === "started" && first?.atMs || Infinity;
+      return { fromMs: fact.atMs, untilMs: Math.min(fact.atMs + forMs, sendsMs) };
     });
   }
 

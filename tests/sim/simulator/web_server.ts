@@ -34,6 +34,8 @@ export class WebServer {
   readonly notifications: (Notification & { readonly atMs: number })[] = [];
   /** Whether a daemon can connect. */
   reachable: (from: string) => boolean = () => true;
+  /** A connection of a daemon is made when this resolves, as after a lost SYN. */
+  connecting: (from: string) => Promise<void> | undefined = () => undefined;
   /** The response to a request. */
   respond: (request: WebRequest) => { status: number; headers?: string[]; body?: string } = () => ({
     status: 200,
@@ -59,6 +61,8 @@ export class WebServer {
   /** For daemons: a connection for one request, which is written at once. */
   connect(from: string, timers: Timers): Promise<ServiceStream> {
     if (!this.reachable(from)) return Promise.reject(new HostError("the receiver is down"));
+    const delay = this.connecting(from);
+    if (delay) return delay.then(() => this.connect(from, timers));
     const response = Promise.withResolvers<Uint8Array>();
     const chunks = [response.promise];
     return Promise.resolve({

@@ -1,0 +1,58 @@
+/**
+ * Notices a further part of a failure, such as a second full disk, which is an update of its alert.
+ * @module
+ */
+import { weightOf } from "../base/rendezvous.ts";
+import { type CheckResult, isSuccess } from "../model/check.ts";
+import type { CheckState, FailedPart } from "../status/fleet_model.ts";
+import { isCritical } from "../status/outcomes.ts";
+
+/** Maximum parts that a check remembers. */
+export const PARTS_MAX = 200;
+/** A part stays known for this many runs after its last failure, so one that comes and goes is news once. */
+const KNOWN_RUNS = 20;
+
+/** A run of one check. */
+export interface PartsRun {
+  readonly result: CheckResult;
+  readonly atMs: number;
+  /** The runs in a row, with this one, in which the check has not passed. */
+  readonly runs: number;
+  readonly alertAfter: number;
+}
+
+/**
+ * The parts after a run. A part is news when it has failed in `alertAfter` runs in a row, unless it was
+ * already in the reason when the failure of the check had lasted that long.
+ */
+export function nextParts(
+  before: CheckState | undefined,
+  { result: { outcome, parts: names }, atMs, runs, alertAfter }: PartsRun,
+): Pick<CheckState, "news" | "parts"> {
+  if (isSuccess(outcome) || names === undefined && before?.parts === undefined) return {};
+  // A failure is a warning too, so it is no news if it becomes one.
+  const severities = isCritical(outcome) ? ["critical", "warning"] : ["warning"];
+  const failing = new Set(
+    names?.slice(0, PARTS_MAX / 2).flatMap((name) =>
+      severities.map((it) => weightOf(it, name) * 2 ** 32)
+    ),
+  );
+  const earlier = new Map(before?.parts?.map((part) => [part.id, part]));
+  // The alert has the parts of this run. So it is if an earlier release, which kept none, has begun it.
+  const areTold = runs === alertAfter ||
+    runs > alertAfter && before?.parts === undefined &&
+      before?.result.outcome.status === outcome.status;
+  let news = before?.news;
+  const present = Array.from(failing, (id): FailedPart => {
+    const { runs: last = 0, goodRuns } = earlier.get(id) ?? {};
+    if (goodRuns === undefined && !areTold) {
+      if (last + 1 < alertAfter) return { id, runs: last + 1 };
+      news = weightOf(String(id), String(atMs)) * 2 ** 32;
+    }
+    return { id, runs: 0, goodRuns: 0 };
+  });
+  const known = earlier.values().flatMap(({ id, goodRuns = KNOWN_RUNS }) =>
+    failing.has(id) || goodRuns >= KNOWN_RUNS ? [] : [{ id, runs: 0, goodRuns: goodRuns + 1 }]
+  );
+  return { parts: [...present, ...known].slice(0, PARTS_MAX), ...(news !== undefined && { news }) };
+}
