@@ -90,7 +90,7 @@ const STATE =
   find /etc /srv /var/lib/gossipcheck -name '.gcheck*'
   nft list ruleset; systemctl is-active nginx nftables; systemctl show -p NeedDaemonReload nginx
   systemctl show -p ExecStart nginx | grep -o 'path=[^ ]*'
-  curl -fsS 127.0.0.1:8080 127.0.0.1:3507/healthz/web -o /dev/stdout -o /dev/null`;
+  curl -fsS 127.0.0.1:8080; curl -fsS 127.0.0.1:3507/healthz/web`;
 
 const seed = Deno.env.get("SEED") ?? "1";
 
