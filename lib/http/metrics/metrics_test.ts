@@ -130,8 +130,8 @@ Deno.test("health: a warning keeps a node in its pool, an undecided critical che
     ["critical", { status: "repaired" }, true],
     ["critical", { status: "skipped", planned: true }, true],
     ["critical", { status: "skipped" }, false, "critical"],
-    ["critical", { status: "error" }, false, "critical"],
-    ["warning", { status: "error" }, true, "warning"],
+    ["critical", { status: "error", reason: "timed out" }, false, "critical"],
+    ["warning", { status: "error", reason: "timed out" }, true, "warning"],
   ];
   for (const [severity, outcome, isHealthy, failing] of cases) {
     const node = nodeWith({ motd: severity });
