@@ -44,12 +44,12 @@ export async function decide(task: Task, parts: SharedByRun): Promise<CheckResul
     const reason = `it waits for the change of ${JSON.stringify(awaited)}: ${found.outcome.reason}`;
     return { ...found, outcome: withShortReason({ status: "skipped", reason }) };
   }
-  if (mode === "look" || !mayAct(task)) return withUnstarted(task, found);
+  if (mode === "look" || !mayAct(task)) return withDebt(task, found);
   const refused = findRefusal(task);
   if (mode === "dry_run") {
     if (refused !== undefined) return { ...found, action: refusedAction(refused) };
     using slot = task.pipeline.checkSlots.slot(task.run.schedule);
-    return withUnstarted(task, await preview(task, makeProbe(task, slot), { found, dependencies }));
+    return withDebt(task, await preview(task, makeProbe(task, slot), { found, dependencies }));
   }
   if (!hasFailed(found)) return found;
   if (refused !== undefined) return endAction(task, found, refusedAction(refused));
@@ -83,9 +83,9 @@ export async function lookOnly(original: Task): Promise<Outcome> {
     (await look(task, makeProbe(task, slot), "look")).found!.outcome;
 }
 
-/** A check that holds still fails while its service has not started with it. */
-export function withUnstarted({ pipeline, check }: Task, found: CheckResult): CheckResult {
-  const reason = found.outcome.status === "pass" && pipeline.changes.findUnstarted(check);
+/** A check that holds still fails while its service has not read it. */
+export function withDebt({ pipeline, check }: Task, found: CheckResult): CheckResult {
+  const reason = found.outcome.status === "pass" && pipeline.changes.findDebt(check);
   const status = check.severity === "warning" ? "warning" : "fail";
   return reason ? { ...found, outcome: withShortReason({ status, reason }) } : found;
 }

@@ -247,7 +247,10 @@ export class Runs {
     const { unrepaired: _, queued, ...joint } = whole;
     serving.ran(schedule, whole);
     const uncounted = new Set([
-      ...whole.due ? [] : queued.values().filter((check) => serving.isNew(schedule, check)),
+      ...whole.due ? [] : queued.values().filter((check) =>
+        serving.isNew(schedule, check) ||
+        schedule.definition.checks.some((it) => it.name === check && it.isFollowed)
+      ),
       ...listEchoes(schedule, whole.results),
     ]);
     const { results, held, pending, due } = joint;

@@ -331,6 +331,11 @@ export class Schedules implements ScheduleView {
     return this.#host.serving.isExcused(name, check);
   }
 
+  /** Whether this node was healthy by its last results, also if a rollback has withdrawn them. */
+  wasHealthy(name: string): boolean {
+    return this.#host.serving.wasHealthy(name);
+  }
+
   /** Whether a run of a job was due on this node, and has not happened. */
   isJobOverdue(name: string): boolean {
     const schedule = this.#catalog.get(name);

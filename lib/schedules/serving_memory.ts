@@ -82,6 +82,11 @@ export class ServingMemory {
     return hash === undefined || !present || !hashCheck(present).startsWith(hash);
   }
 
+  /** Whether this member was healthy by its last results. */
+  wasHealthy(schedule: string): boolean {
+    return this.#states.get(schedule)?.isHealthy ?? false;
+  }
+
   /** Whether the failure of a check does not count for the health of this member. */
   isExcused(schedule: string, check: string): boolean {
     return this.#states.get(schedule)?.excused.has(check) ?? false;

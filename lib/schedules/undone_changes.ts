@@ -33,6 +33,8 @@ interface OwnRecord {
   readonly undone?: UndoneChange | undefined;
   /** The hash of the entry that an operator has overruled. */
   readonly overruled?: string | undefined;
+  /** The digest of the last content that has held here. */
+  readonly good?: string | undefined;
 }
 
 /** The encoding of an `UndoneChange`. */
@@ -41,7 +43,11 @@ export const UNDONE_CHANGE = row<UndoneChange>({
   cause: text({ max: REASON_MAX_BYTES }),
   retry: optional(row({ version: TOKEN, atMs: count() })),
 });
-const OWN_RECORD = row<OwnRecord>({ undone: optional(UNDONE_CHANGE), overruled: optional(TOKEN) });
+const OWN_RECORD = row<OwnRecord>({
+  undone: optional(UNDONE_CHANGE),
+  overruled: optional(TOKEN),
+  good: optional(TOKEN),
+});
 
 /** Options of `UndoneChanges`. */
 export interface UndoneChangesOptions {
@@ -87,6 +93,9 @@ export class UndoneChanges {
     const { clock, self, serving } = this.#options;
     const key = makeKey(schedule, change);
     const [{ undone, overruled } = {}, entry] = [this.#own.get(key), this.#map.get(key)];
+    if (change.differing.length === 0 && this.#own.get(key)?.good !== change.digest()) {
+      void this.#update(key, { good: change.digest() });
+    }
     const holds = ({ retry }: UndoneChange) =>
       !retry || retry.version === schedule.entry.hash && clock.wallMs() < retry.atMs;
     const describe = (member: string, { cause }: UndoneChange) => ({
@@ -95,7 +104,7 @@ export class UndoneChanges {
     });
     if (undone && undone.digest !== change.digest()) {
       const isOwn = entry?.writer === self;
-      void this.#store(key, { overruled: isOwn ? entry.hash : overruled });
+      void this.#update(key, { undone: undefined, overruled: isOwn ? entry.hash : overruled });
       if (isOwn) return void this.#publish(key, undefined);
     } else if (undone && holds(undone)) return describe(self, undone);
     if (!entry?.value || entry.hash === overruled) return undefined;
@@ -117,7 +126,7 @@ export class UndoneChanges {
     const key = makeKey(schedule, change);
     const [{ overruled } = {}, entry] = [this.#own.get(key), this.#map.get(key)];
     if (failure === undefined) {
-      await this.#store(key, undefined);
+      await this.#store(key, { good: change.digest() });
       if (entry?.hash === overruled) await this.#publish(key, undefined);
       return;
     }
@@ -127,7 +136,7 @@ export class UndoneChanges {
     const atMs = Math.floor(this.#options.clock.wallMs()) +
       schedule.definition.brakes.repairWindowMs;
     const retry = failure.kind === "harmful" ? undefined : { version: schedule.entry.hash, atMs };
-    await this.#store(key, { undone: { digest: change.digest(), cause, retry }, overruled });
+    await this.#update(key, { undone: { digest: change.digest(), cause, retry } });
     if (failure.kind === "unreached" || !this.#isNew(schedule, change)) return;
     await this.#publish(key, { digest: digestDefinition(schedule, change), cause, retry });
   }
@@ -136,7 +145,7 @@ export class UndoneChanges {
   retry(schedule: string): void {
     const keys = [...this.#own.keys(), ...this.#map.entries().map(({ key }) => key)];
     for (const key of new Set(keys.filter((key) => key.startsWith(`${schedule}/`)))) {
-      void this.#store(key, { overruled: this.#map.get(key)?.hash });
+      void this.#update(key, { undone: undefined, overruled: this.#map.get(key)?.hash });
     }
   }
 
@@ -147,8 +156,15 @@ export class UndoneChanges {
     }
   }
 
-  #isNew(schedule: Schedule, { differing }: ChangeSubject): boolean {
-    return differing.some((check) => this.#options.serving.isNew(schedule, check));
+  /** A content is also new if a secret or a template gives another text. */
+  #isNew(schedule: Schedule, change: ChangeSubject): boolean {
+    const { good = change.digest() } = this.#own.get(makeKey(schedule, change)) ?? {};
+    return good !== change.digest() ||
+      change.differing.some((check) => this.#options.serving.isNew(schedule, check));
+  }
+
+  #update(key: string, fields: OwnRecord): Promise<void> {
+    return this.#store(key, { ...this.#own.get(key), ...fields });
   }
 
   /** If the disk is full, the record lasts for this session. */

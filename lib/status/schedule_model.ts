@@ -254,6 +254,8 @@ export interface ScheduleView {
   hasMissedRun(name: string, atMs: number): boolean;
   /** Whether the failure of a check is only a change on its way, and leaves this node healthy. */
   isExcused(name: string, check: string): boolean;
+  /** Whether this node was healthy by its last results, also if a rollback has withdrawn them. */
+  wasHealthy(name: string): boolean;
   /** Whether a run of a job was due on this node, and has not happened. */
   isJobOverdue(name: string): boolean;
   /** Whether no operator has chosen the `alertAfter` of a schedule. */

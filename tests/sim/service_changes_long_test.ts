@@ -100,7 +100,8 @@ Deno.test("a check that changes with the files takes no waiting member out, and 
   const send = (a) =>
     world.daemons[0].addSchedule("shop", IN_TURNS, {
       ...shopRole({ ...OLD, a }),
-      answers: { type: "file_exists", path: "/checks/new port", depends_on: "runs" },
+      answers: undefined,
+      "new port": { type: "file_exists", path: "/checks/new port", depends_on: "runs" },
     });
   for (const [a, expected, pages] of [["typo", "one", 1], ["moved", "moved", 1]]) {
     await send(a);
@@ -161,6 +162,44 @@ Deno.test("a service that has crashed goes back too, and reads the old files", a
   });
   await world.pass(2 * MINUTE);
   assertEquals([service.files, service.starts], ["one one", ["sick one", "one one"]]);
+});
+
+Deno.test("a repair that no undo takes back still gets its restart", async () => {
+  using world = await DaemonWorld.of(1);
+  const [member] = world.daemons;
+  const service = new WorldService(member, world, OLD);
+  member.break("package");
+  const run = (texts) =>
+    member.gcheck("check checks.json", {
+      file: { ...shopRole(texts, { reload_after: "package" }), ...repaired("package") },
+    });
+  assertMatch(
+    (await run({ a: "refused", b: "one" })).stdout,
+    /not undone: the action of "package"/,
+  );
+  assertEquals([service.files, service.starts], ["one one", []]);
+  for (let times = 0; times < 2; times++) assertEquals((await run(OLD)).status, 0);
+  assertEquals(service.starts, ["one one"]);
+});
+
+Deno.test("a bad secret is tried on one member only, and its successor on all", async () => {
+  const encryptionKey = new Uint8Array(32).fill(1).toBase64();
+  using world = await DaemonWorld.of(3, { settings: { encryptionKey } });
+  const services = world.daemons.map((member) =>
+    new WorldService(member, world, { a: "first-value" })
+  );
+  const set = async (value) => {
+    const readInput = () => Promise.resolve({ bytes: new TextEncoder().encode(value) });
+    await world.daemons[0].gcheck("secret set db -nodes *", { context: { readInput } });
+    await world.pass(5 * MINUTE);
+  };
+  await set("first-value");
+  await world.daemons[0].addSchedule("shop", IN_TURNS, shopRole({ a: "{{secrets.db}}" }));
+  await world.pass(MINUTE);
+  await set("sick-value");
+  assertEquals(services.flatMap(({ starts }) => starts), ["sick-value", "first-value"]);
+  await set("third-value");
+  assertEquals(states(services), Array(3).fill("third-value/third-value"));
 });
 
 Deno.test("a dependent's own repair waits for the undo, and a silenced file is left alone", async () => {

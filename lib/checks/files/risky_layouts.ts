@@ -4,7 +4,7 @@
  * @module
  */
 import { quote } from "../../base/quote.ts";
-import { findWaiting } from "../../model/change_groups.ts";
+import { findChangeGroups, findWaiting } from "../../model/change_groups.ts";
 import type { Check } from "../../model/check.ts";
 import { findKeptPath, followingAction } from "../repairs/traits.ts";
 
@@ -40,6 +40,15 @@ export function findRiskyLayouts(checks: readonly Check[]): LayoutWarning[] {
     const services = checks.filter(({ type, fields, skip }) =>
       type === "service" && !skip && plainUnit(String(fields.name)) === unit
     );
+    const follows = (service: Check, { name }: Check) =>
+      findChangeGroups(checks).some((group) => group.services.get(service.name)?.has(name));
+    const followed = files.find((file) => services.some((service) => follows(service, file)));
+    if (followed !== undefined) {
+      const message =
+        `makes ${quote(unit)} read this file before "validate" has accepted it, and ` +
+        "its service follows the file anyway: remove this action";
+      return { check: followed.name, message };
+    }
     const dependents = findWaiting(checks, files.map(({ name }) => name), { inGroups: false });
     const skipped = services.find(({ name }) => dependents.has(name));
     const isShared = files.some((one) => files.some((other) => runTogether(one, other)));

@@ -35,7 +35,12 @@ function nodeWith(severities = { motd: "critical" }) {
   const node = { clock, own, infos: [], silences: [], stopping: false, commit: (_: Commit) => {} };
   const source = {
     peers: { self: { name: "a", state: "alive", runsGossipcheck: true }, peers: () => [] },
-    schedules: { list: () => node.infos, overdueAfterMs, isExcused: () => false },
+    schedules: {
+      list: () => node.infos,
+      overdueAfterMs,
+      isExcused: () => false,
+      wasHealthy: () => node.wasHealthy,
+    },
     fleet: { own: () => own.state() },
     events,
     clock,
@@ -122,6 +127,14 @@ Deno.test("metrics: a check passes only by a recent run of the present version",
   await expect("current", "pass", [1], true);
   node.stopping = true;
   await expect("current", "pass", [1], false);
+});
+
+Deno.test("health: a node that served stays in its pool while a rollback withdraws its run", () => {
+  for (const wasHealthy of [true, false]) {
+    const node = Object.assign(nodeWith({ motd: "critical" }), { wasHealthy });
+    node.infos[0].isRollback = true;
+    assertEquals(node.isHealthy(), wasHealthy);
+  }
 });
 
 Deno.test("health: a warning keeps a node in its pool, an undecided critical check does not", async () => {

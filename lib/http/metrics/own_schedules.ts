@@ -83,8 +83,12 @@ export class OwnSchedules {
     // one before, or a load balancer would lose its whole pool.
     const isRecent = state === "current" || state === "waiting" && run !== undefined &&
         clock.wallMs() - run.atMs <= schedules.overdueAfterMs(info.name, run.durationMs);
+    // A rollback withdraws a run with failures, also one of a member that has undone the change and serves.
+    const isRolledBack = state === "waiting" && run === undefined && !!info.isRollback &&
+      !info.awaitsRun && schedules.wasHealthy(info.name);
     const counted = results.values().filter(({ check }) => !schedules.isExcused(info.name, check));
-    const isHealthy = isRecent && !isStopping() && !healthProblem(counted, info.checks);
+    const isHealthy = (isRecent || isRolledBack) && !isStopping() &&
+      !healthProblem(counted, info.checks);
     return { info, state, run, checks, isHealthy };
   }
 }

@@ -42,8 +42,14 @@ import type { Records } from "../../runtime/records.ts";
 import { hasSucceeded } from "../ended_action.ts";
 import type { BootView } from "../reboots.ts";
 
-/** The start of the keys of the checks whose services have not started with them. */
-const UNSTARTED = "unstarted ";
+/**
+ * Why a check fails although it holds. `unstarted`: its service has never started with it. `unread`: its
+ * repair cannot be undone, as that of a package, and its service has not restarted since.
+ */
+const DEBTS = ["unstarted", "unread"] as const;
+
+/** One of `DEBTS`. */
+export type Debt = typeof DEBTS[number];
 
 /** How a unit is made to read its files. */
 export interface UnitStep {
@@ -91,7 +97,7 @@ export interface ChangeRecordsOptions {
 export class ChangeRecords {
   readonly #options: ChangeRecordsOptions;
   readonly #records: Records | undefined;
-  readonly #unstarted = new Map<string, string>();
+  readonly #debts = new Map<string, string>();
   /** Resolves when the changes of an earlier session have been undone. */
   readonly recovered: Promise<unknown>;
 
@@ -101,8 +107,9 @@ export class ChangeRecords {
     this.#records = options.serviceChanges;
     const open: ChangeRecord[] = [];
     for (const [key, bytes] of this.#records?.list() ?? []) {
-      if (key.startsWith(UNSTARTED)) this.#unstarted.set(key, new TextDecoder().decode(bytes));
-      else open.push(...[tryDecode(CHANGE_RECORD, bytes) ?? []].flat());
+      if (DEBTS.some((debt) => key.startsWith(debt))) {
+        this.#debts.set(key, new TextDecoder().decode(bytes));
+      } else open.push(...[tryDecode(CHANGE_RECORD, bytes) ?? []].flat());
     }
     this.recovered = Promise.all(open.map((record) => this.#recover(record)));
   }
@@ -133,22 +140,20 @@ export class ChangeRecords {
     if (problem === undefined) await this.#records?.put(record.id, undefined, { lazy: true });
   }
 
-  /** Why a check fails although it holds: its service has not started with it. */
-  findUnstarted(check: Check): string | undefined {
-    return this.#unstarted.size > 0 && check.isFollowed
-      ? this.#unstarted.get(unstartedKey(check))
-      : undefined;
+  /** The reason of a check's debt, of one of these kinds; undefined if it has none. */
+  findDebt(check: Check, kinds: readonly Debt[] = DEBTS): string | undefined {
+    if (this.#debts.size === 0 || !check.isFollowed) return undefined;
+    return kinds.map((kind) => this.#debts.get(debtKey(kind, check))).find(Boolean);
   }
 
-  /** Sets that reason, or without one ends it. Never rejects. */
-  async setUnstarted(checks: readonly Check[], reason: string | undefined): Promise<void> {
-    await Promise.all(
-      checks.map(unstartedKey).map(async (key) => {
-        if (reason !== undefined) this.#unstarted.set(key, reason);
-        else if (!this.#unstarted.delete(key)) return;
-        await this.#records?.put(key, reason === undefined ? undefined : encodeUtf8(reason));
-      }),
-    );
+  /** Sets the reason of a debt of some checks, or without one ends it. Never rejects. */
+  async setDebt(kind: Debt, checks: readonly Check[], reason: string | undefined): Promise<void> {
+    await Promise.all(checks.map(async (check) => {
+      const key = debtKey(kind, check);
+      if (reason !== undefined) this.#debts.set(key, reason);
+      else if (!this.#debts.delete(key)) return;
+      await this.#records?.put(key, reason === undefined ? undefined : encodeUtf8(reason));
+    }));
   }
 
   async #recover(record: ChangeRecord): Promise<void> {
@@ -182,6 +187,6 @@ export class ChangeRecords {
   }
 }
 
-function unstartedKey(check: Check): string {
-  return UNSTARTED + sha256Of(findRepair(check)?.subject(check.fields) ?? check.name);
+function debtKey(kind: Debt, check: Check): string {
+  return `${kind} ${sha256Of(findRepair(check)?.subject(check.fields) ?? check.name)}`;
 }

@@ -70,7 +70,7 @@ export function describeEnd(
 /** The result of the check that stood for a change of an earlier session, which has been ended. */
 export async function describeInterrupted(task: Task, found: CheckResult): Promise<CheckResult> {
   const action = INTERRUPTED;
-  if (isSettled(await lookOnly(task)) && !task.pipeline.changes.findUnstarted(task.check)) {
+  if (isSettled(await lookOnly(task)) && !task.pipeline.changes.findDebt(task.check)) {
     return { ...found, outcome: { status: "repaired", reason: found.outcome.reason! }, action };
   }
   const cause = "the change was undone: the daemon went down before it was verified";

@@ -132,7 +132,11 @@ export class ChangeSteps {
       await this.#restart();
       await this.#verify();
       await changes.end(this.#record);
-      await changes.setUnstarted(this.#listChanged().map(({ check }) => check), undefined);
+      const checks = this.#listChanged().map(({ check }) => check);
+      await Promise.all([
+        changes.setDebt("unstarted", checks, undefined),
+        changes.setDebt("unread", checks, undefined),
+      ]);
       return end;
     } catch (error) {
       return { ...end, failure: await this.#fail(error) };
@@ -147,13 +151,20 @@ export class ChangeSteps {
       const { check } = task;
       const operations = await this.#plan(task);
       if (operations === undefined) {
-        const unstarted = changes.findUnstarted(check);
-        const outcome = { status: "fail", reason: unstarted ?? "" } as const;
+        const debt = changes.findDebt(check);
+        const outcome = { status: "fail", reason: debt ?? "" } as const;
         const found = { check: check.name, outcome, durationMs: 0 };
-        if (unstarted) this.#changed.set(check.name, { found, output: "" });
+        if (debt) this.#changed.set(check.name, { found, output: "" });
         continue;
       }
       if (changesUnits(operations)) await this.#enter({ changesUnits: true });
+      if (operations.some(isLasting) || !findRepair(check)) {
+        await changes.setDebt(
+          "unread",
+          [check],
+          "it was repaired, but its service has not restarted since",
+        );
+      }
       await owed.starting(check);
       await this.#carryOut(task, operations);
       if (followingAction(check)) withAction.push(task);
@@ -236,7 +247,7 @@ export class ChangeSteps {
     let kind: FailureKind = hasRestarted ? "harmful" : isRefused ? "refused" : "unplaced";
     if (!canGoBack) {
       const reason = `it is in place, but its service has not started with it: ${cause}`;
-      await changes.setUnstarted(this.#listChanged().map((each) => each.check), reason);
+      await changes.setDebt("unstarted", this.#listChanged().map((each) => each.check), reason);
       await changes.end(this.#record).catch(() => {});
       return { ...failure, kind, state: "left" };
     }
@@ -345,7 +356,9 @@ export class ChangeSteps {
     if (hasSucceeded({ end })) return;
     // A service that refuses a file may quote it.
     const line = this.#listChanged().some(isSecret) ? "" : failureLine(output);
-    const message = `${name} failed with ${endText(end)}${line && `: ${line}`}`;
+    const message = `${name} ${end.type === "timed_out" ? "" : "failed with "}${endText(end)}${
+      line && `: ${line}`
+    }`;
     throw Object.assign(new StepError(message), { output });
   }
 

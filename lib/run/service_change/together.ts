@@ -16,7 +16,7 @@ import { dependencyOrder } from "../../model/dependencies.ts";
 import { heldReason } from "../../model/held_reason.ts";
 import { endAction } from "../acting.ts";
 import { planAhead } from "../changing.ts";
-import { decide, examine, findRefusal, type SharedByRun, withUnstarted } from "../deciding.ts";
+import { decide, examine, findRefusal, type SharedByRun, withDebt } from "../deciding.ts";
 import { hasFailed, type Task } from "../task.ts";
 import type { ChangeSubject } from "../types.ts";
 import { describeEnd, describeFailure, withCause } from "./results.ts";
@@ -83,7 +83,7 @@ class GroupChange {
     const tasks = await Promise.all(ordered.filter((name) => members.has(name)).map(taskOf));
     const all = tasks.filter(({ check }) => !services.has(check.name));
     await Promise.all(all.map(async (task) => {
-      this.#results.set(task.check.name, withUnstarted(task, await this.#examine(task)));
+      this.#results.set(task.check.name, withDebt(task, await this.#examine(task)));
     }));
     const { brakes } = tasks[0]!.run;
     this.#followed = all.filter((task) => {
@@ -106,7 +106,7 @@ class GroupChange {
     for (const task of differing) task.run.onRepair?.(this.#found(task));
     if (await this.#fetch(differing)) await this.#change(differing, followers, subject);
     // Only a change may start a service whose files are not known to be valid.
-    if (!all.some(({ check, pipeline }) => pipeline.changes.findUnstarted(check))) return;
+    if (!all.some(({ check, pipeline }) => pipeline.changes.findDebt(check, ["unstarted"]))) return;
     for (const { task } of followers) this.#results.set(task.check.name, await this.#examine(task));
   }
 
@@ -158,7 +158,7 @@ class GroupChange {
     let outlook: Outlook = PRESENT;
     for (const task of differing) {
       const found = this.#found(task);
-      if (!hasFailed(found) || task.pipeline.changes.findUnstarted(task.check)) continue;
+      if (!hasFailed(found) || task.pipeline.changes.findDebt(task.check)) continue;
       task.outlook = outlook;
       const { plan, result } = await planAhead(task, found);
       outlook = {
@@ -197,11 +197,7 @@ class GroupChange {
       if (undone) return this.#holdUndone(differing, undone);
       if (held !== undefined) return this.#refuse(differing, held);
       const witnesses = new Witnesses(this.group, this.#run, first);
-      // The old form of a check that has changed with the files can no longer be asked.
-      const { brakes } = run;
-      await witnesses.askBefore(
-        this.#dependents.filter((name) => brakes?.hasPassed(name) && brakes.isNew(name)),
-      );
+      await witnesses.askBefore(this.#listExpected(first));
       const services = await Promise.all(
         followers.map(({ task, verbs }) => lookAtFollower(task, verbs)),
       );
@@ -209,7 +205,7 @@ class GroupChange {
       const affected = services.filter((each) => chooseVerb(each, names));
       const hasRun = ({ task, wasActive }: Follower) =>
         wasActive || run.brakes?.hasPassed(task.check.name);
-      const canGoBack = !followed.some(({ check }) => changes.findUnstarted(check)) &&
+      const canGoBack = !followed.some(({ check }) => changes.findDebt(check, ["unstarted"])) &&
         (affected.length === 0 || affected.some(hasRun));
       await run.journal?.actionStarting(whole, found);
       const startMs = clock.nowMs();
@@ -243,10 +239,23 @@ class GroupChange {
     }
   }
 
+  /**
+   * The new checks that have to pass after the change of a service that has run here, such as one of a new
+   * port. What they replace can no longer be asked. One that may need a repair of its own is left out.
+   */
+  #listExpected({ run: { brakes } }: Task): string[] {
+    const { members, services } = this.group;
+    if (!services.keys().some((name) => brakes?.hasPassed(name))) return [];
+    return this.#run.checks.filter(({ name, action, dependsOn = [] }) =>
+      this.#dependents.includes(name) && brakes!.isNew(name) && action === undefined &&
+      dependsOn.every((on) => members.has(on))
+    ).map(({ name }) => name);
+  }
+
   /** Looks again, since another change may have done the work meanwhile. */
   async #isRepaired(differing: readonly Task[]): Promise<boolean> {
     for (const task of differing) {
-      const found = withUnstarted(task, await this.#examine(task));
+      const found = withDebt(task, await this.#examine(task));
       if (!isSettled(found.outcome)) return false;
       this.#results.set(task.check.name, found);
     }
@@ -304,7 +313,7 @@ class GroupChange {
 function findObstacle(task: Task): string | undefined {
   if (task.check.action === undefined) return withOther(task, "belongs to another run");
   const refusal = findRefusal(task);
-  return refusal && withOther(task, `is refused: ${refusal}`);
+  return refusal && `the change needs ${quote(task.check.name)}, which is refused: ${refusal}`;
 }
 
 function withOther({ check }: Task, what: string): string {

@@ -3,6 +3,7 @@
  * The hosts of a drill are no booted machines, so a script stands in for systemd.
  * @module
  */
+import { mustRun } from "../../support/process.ts";
 import type { Feature } from "../feature.ts";
 import type { Failure } from "../judge/evidence.ts";
 import { Truth } from "../judge/truth.ts";
@@ -66,18 +67,18 @@ export function services(lab: Lab): Feature {
     }
   };
   return {
-    prepare() {
+    async prepare() {
       setInterval(noticeChanges, 250);
       Deno.mkdirSync("/run/systemd/system");
-      Deno.mkdirSync(lab.path("bin"));
+      // Only the drill's own namespace has these mounts.
       const scripts = {
         systemctl: systemctl(lab.path("host")),
         "systemd-run": "#!/bin/sh\nexit 1",
       };
       for (const [name, text] of Object.entries(scripts)) {
-        Deno.chmodSync(lab.write(`bin/${name}`, text), 0o755);
+        Deno.chmodSync(lab.write(name, text), 0o755);
+        await mustRun({ program: "mount", args: ["--bind", lab.path(name), `/usr/bin/${name}`] });
       }
-      Deno.env.set("PATH", `${lab.path("bin")}:${Deno.env.get("PATH")}`);
       lab.evidence.bounds.push({ schedule: "site", maxRepairs: 1000, windowMs: 3_600_000 });
       // A host that joins later comes with the newest files, and has not read a bad one.
       lab.provisions.push((member) => {

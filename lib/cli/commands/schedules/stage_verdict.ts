@@ -151,8 +151,9 @@ export async function judgeMember(
   const { events } = isRetried ? await apiOf(context).history(query) : { events: [] };
   const repairs = events.toSorted((a, b) => a.atMs - b.atMs)
     .flatMap((event) => event.type === "repair" ? event.result : []);
-  return failing.map(({ result, held }) => {
-    const repair = held && repairs.findLast(({ check }) => check === result.check);
+  return failing.filter((each) => !isPending(each)).map(({ result, held }) => {
+    const repair = held && !result.isUndone &&
+      repairs.findLast(({ check }) => check === result.check);
     const shown = repair && !isSuccess(repair.outcome) ? repair : result;
     return { node, check: result.check, reason: failureText(shown) };
   });
