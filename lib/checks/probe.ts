@@ -140,6 +140,7 @@ export class Prober {
       host: check.confinedTo ? this.#confinement.hostFor(check.confinedTo) : host,
       isConfined: check.confinedTo !== undefined,
       wholeHost: host,
+      ownPaths: this.#options.ownPaths,
       signal: ended.signal,
       stalled: () => slot.release(),
       isStarting: () => options.onStarting?.(),

@@ -90,6 +90,8 @@ export interface ProbeContext {
   readonly isConfined?: boolean;
   /** The host without that confinement, for the directories above a path that the check may see. */
   readonly wholeHost?: Host;
+  /** The absolute paths of the daemon's files and directories. */
+  readonly ownPaths?: (() => readonly string[]) | undefined;
   /** Whether this is the first look after the check's action. */
   readonly followsAction?: boolean | undefined;
   /** Whether a later check of the run restarts the services with replaced code, and names the rest. */

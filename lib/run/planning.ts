@@ -7,7 +7,7 @@ import { utf8Length } from "../base/utf8.ts";
 import type { CheckType } from "../checks/check_type.ts";
 import { plannedAction, refusedAction, withShortReason } from "../checks/outcomes.ts";
 import type { Probe } from "../checks/probe.ts";
-import { foresee, PRESENT } from "../checks/repairs/outlook.ts";
+import { cutAtLack, foresee, PRESENT } from "../checks/repairs/outlook.ts";
 import { describePlan } from "../checks/repairs/plan_text.ts";
 import { type RepairPlan, RepairRefusal } from "../checks/repairs/repair.ts";
 import { actionText, findRepair, shownAction } from "../checks/repairs/traits.ts";
@@ -35,11 +35,10 @@ export async function makePlan(
   let plan: RepairPlan | undefined;
   const look: CheckType["probe"] = async (fields, context) => {
     try {
-      plan = repair.plan(fields, await repair.look(fields, { ...context, seen, hasNewLists }));
-      const after = await foresee(plan, context, {
-        before: outlook ?? PRESENT,
-        isDryRun: !!outlook,
-      });
+      const before = outlook ?? PRESENT;
+      const looked = await repair.look(fields, { ...context, seen, hasNewLists });
+      plan = cutAtLack(repair.plan(fields, looked), before);
+      const after = await foresee(plan, context, { before, isDryRun: !!outlook });
       if (outlook) task.outlook = after;
       if (plan.operations.length > 0 || owed.has(check)) return { status: "pass" };
       return { status: "fail", reason: "the repair has no step for this" };

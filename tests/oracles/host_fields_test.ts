@@ -85,6 +85,22 @@ containerTest(
       "gina\n1",
     );
 
+    await host.sh(`for name in hugo ida jan kim; do useradd -G adm $name; done
+      chage -d 2020-01-01 -M 90 -I 30 hugo; usermod -s /bin/gone kim`);
+    await assertRole(host, {
+      hugo: user("hugo", { locked: false }),
+      ida: user("ida", { groups: ["sudoo"], only_these_groups: true }),
+      jan: user("jan", { uid: 1800, groups: [], only_these_groups: true }),
+      kim: user("kim", { shell: "/bin/gone" }),
+      lea: user("lea", { shell: "/bin/bsah" }),
+    }, {
+      hugo: "repaired: unlocked the account hugo (its password counts as changed today)",
+      ida: "fail: removed ida from group adm, but no such group: sudoo",
+      jan: /^fail: removed jan from group adm, but usermod: UID '1800' already exists/,
+      kim: "pass",
+      lea: /^refused: the shell \/bin\/bsah does not exist/,
+    });
+
     await host.sh("useradd -m left; userdel left");
     const input = JSON.stringify({
       heir: user("heir", { repair: true }),
@@ -167,7 +183,10 @@ containerTest(
       tree: path("/srv/tree", { owner: "games", gid: 4, recursive: true }),
       empty: path("/srv/new/empty", { create: true, mode: "0640", owner: "games" }),
       kept: path("/srv/kept", { create: true, mode: "0600" }),
-      cache: mount("/srv/my cache", { ...memory, options: ["size=2m", "nodev", "nofail"] }),
+      cache: mount("/srv/my cache", {
+        ...memory,
+        options: ["size=2m", "nodev", "nofail", "mode=0750", "uid=1"],
+      }),
       small: mount("/srv/small", { options: ["defaults", "size=3m"] }),
       bound: mount("/srv/view", { source: "/srv/data", options: ["bind", "ro"] }),
       self: mount("/srv/tree/a", {
@@ -180,13 +199,19 @@ containerTest(
     await assertRole(host, role, /^would /, ["-dry-run"]);
     await assertRole(host, role, /^repaired/);
     await assertRole(host, role, "pass");
+    await host.sh("mount -o remount,ro,size=50m /srv/small");
+    await assertRole(host, { small: role.small }, "repaired: remounted /srv/small with rw,size=3m");
     await assertRole(host, {
+      state: path("/var/lib/node", { owner: "games", recursive: true }),
+      cache: mount("/srv/my cache", { options: ["mode=0700"] }),
       odd: path("/srv/odd", { owner: "games", recursive: true }),
       system: path("/usr", { owner: "games", recursive: true }),
       full: mount("/srv/full", memory),
       taken: mount("/srv/taken", memory),
       wrong: mount("/srv/wrong", { ...memory, options: ["no-such-option"] }),
     }, {
+      state: /^refused: .* holds files of the daemon/,
+      cache: /^refused: a tmpfs takes mode=0700 only when it is mounted/,
       odd: /^fail: .*1 more have kept their owner/,
       system: /^refused: \/usr is a folder of the system/,
       full: /^refused: .* which the mount would hide/,
@@ -206,7 +231,7 @@ containerTest(
         "size=3072k",
         "/srv/data /srv/view none bind,ro 0 0",
         "/srv/tree/a /srv/tree/a none bind,noexec 0 0",
-        "tmpfs /srv/my\\040cache tmpfs size=2m,nodev,nofail 0 0",
+        "tmpfs /srv/my\\040cache tmpfs size=2m,nodev,nofail,mode=0750,uid=1 0 0",
         "tmpfs /srv/small tmpfs defaults,size=3m 0 0 # ours",
       ].join("\n"),
     );

@@ -103,6 +103,8 @@ containerTest("repairs set up a host, mend it, and then change nothing", async (
     masked: service("masked"),
     own: service("gossipcheck", { enabled: false }),
     invalid: { type: "kernel_param", name: "net.ipv4.ip_default_ttl", value: 999 },
+    partly: { type: "kernel_param", name: "net.ipv4.tcp_wmem", value: "4096 77777 abc" },
+    octal: { type: "kernel_param", name: "net.ipv4.tcp_keepalive_probes", value: "0100" },
   }, {
     edited: "repaired: reloaded the units of systemd, started edited",
     broken: /^fail: Job for broken.service failed/,
@@ -110,7 +112,12 @@ containerTest("repairs set up a host, mend it, and then change nothing", async (
     masked: /^refused: masked.service is masked/,
     own: "refused: a repair never stops or disables gossipcheck",
     invalid: /^fail: .* was not set: Invalid argument$/,
+    partly: /^fail: .* was not set: Invalid argument$/,
+    octal: /^fail: the kernel shows the value as "64"; write it in that form$/,
   });
+  await host.sh(
+    "cd /proc/sys/net/ipv4 && ! grep -x -e 64 -e '.*77777.*' tcp_wmem tcp_keepalive_probes",
+  );
   await host.sh("pgrep -f 'sleep 777[7]'; ! grep -r default_ttl /etc/sysctl.d");
 
   const absent = { absent: true };

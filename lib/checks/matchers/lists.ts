@@ -75,7 +75,9 @@ const CONSIST_OF: MatcherType = {
   compile(value, compile) {
     const elements = requireList(value, this.name).map(compile);
     return {
-      expected: `a list of just ${elements.map(({ expected }) => expected).join(", ")}`,
+      expected: elements.length === 0
+        ? "an empty list"
+        : `a list of just ${elements.map(({ expected }) => expected).join(", ")}`,
       matches(actual) {
         const list = toList(actual);
         return list.length === elements.length && allPaired(elements, list);

@@ -4,7 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { resolve } from "@std/path";
-import { optionsOf, unescaped } from "../../base/mount_table.ts";
+import { type Mount, optionsInForce, optionsOf, unescaped } from "../../base/mount_table.ts";
 
 /** The file that says what a boot mounts. */
 export const FSTAB = "/etc/fstab";
@@ -21,6 +21,15 @@ const FLAGS: Readonly<Record<string, string>> = {
 };
 const ACCESS_TIMES = ["noatime", "relatime", "strictatime"];
 const NOT_FOR_KERNEL = /^(?:defaults|auto|nofail|_netdev|r?bind|(?:no)?users?|comment=.*|[xX]-.*)$/;
+/** Beside the flags above, what `mount` takes for a bind mount. It ignores all else without a word. */
+const FOR_BIND =
+  /^(?:(?:no)?(?:atime|relatime|strictatime|owner|group)|r?(?:private|shared|slave|unbindable))$/;
+/** The options with which `mount` itself adds flags such as `nosuid`. */
+const BRINGS_FLAGS = /^(?:users?|owner|group)$/;
+const NEVER_WRITABLE = ["iso9660", "udf", "squashfs", "erofs", "cramfs"];
+/** The options whose values the mount table shows as they were given. */
+const VERBATIM = ["errors", "data", "commit"];
+const PAGE_SIZES = [4096, 16384, 65536];
 
 /** What is mounted at a path. */
 export interface FstabEntry {
@@ -74,9 +83,32 @@ export function listUndoing(before: readonly string[], after: readonly string[])
   );
 }
 
+/** The options that `defaults` stands for, other than those which the list itself decides. */
+export function listDefaults(options: readonly string[], { filesystem }: Mount): string[] {
+  if (!options.includes("defaults") || isBind(options)) return [];
+  const hasFlags = options.some((each) => BRINGS_FLAGS.test(each)) || filesystem.startsWith("fuse");
+  return listUndoing([
+    ...NEVER_WRITABLE.includes(filesystem) ? [] : ["ro"],
+    ...hasFlags ? [] : ["nosuid", "nodev", "noexec"],
+  ], options);
+}
+
+/** Whether these are the options of a bind mount. */
+export function isBind(options: readonly string[]): boolean {
+  return options.includes("bind") || options.includes("rbind");
+}
+
+/** Whether an option means anything to a bind mount. */
+export function isForBind(option: string): boolean {
+  return !isForKernel(option) || FOR_BIND.test(option) ||
+    Object.entries(FLAGS).flat().includes(option);
+}
+
 /** Whether an option is in force; undefined if the mount table may spell it otherwise, or not show it. */
-export function isInForce(option: string, shown: readonly string[]): boolean | undefined {
+export function isInForce(option: string, mount: Mount): boolean | undefined {
+  const shown = optionsInForce(mount);
   if (shown.includes(option)) return true;
+  if (option.includes("=")) return hasValue(option, mount);
   if (option === "strictatime") return !shown.some((each) => ACCESS_TIMES.includes(each));
   if (Object.hasOwn(FLAGS, option) || ACCESS_TIMES.includes(option)) return false;
   const flag = Object.keys(FLAGS).find((each) => FLAGS[each] === option);
@@ -86,6 +118,25 @@ export function isInForce(option: string, shown: readonly string[]): boolean | u
 /** Whether an option changes a mount, and is not only for `mount` or the boot. */
 export function isForKernel(option: string): boolean {
   return !NOT_FOR_KERNEL.test(option);
+}
+
+function hasValue(option: string, { filesystem, shared }: Mount): boolean | undefined {
+  const [key = "", value = ""] = option.split("=");
+  const shown = shared.find((each) => each.startsWith(`${key}=`))?.slice(key.length + 1);
+  if (VERBATIM.includes(key)) return shown === undefined ? undefined : false;
+  const amount = readAmount(value);
+  if (filesystem !== "tmpfs" || amount === undefined) return undefined;
+  // The table leaves out only the default, which depends on the memory of the host.
+  const found = readAmount(shown ?? "");
+  if (key === "nr_inodes") return found === amount;
+  if (key !== "size") return undefined;
+  return PAGE_SIZES.some((page) => Math.ceil(amount / page) * page === found);
+}
+
+/** A number as tmpfs(5) reads it; undefined for a percentage. */
+function readAmount(text: string): number | undefined {
+  const [, digits, unit = ""] = /^(0|[1-9]\d*)([kmgt])?$/.exec(text.toLowerCase()) ?? [];
+  return digits === undefined ? undefined : Number(digits) * 1024 ** " kmgt".indexOf(unit);
 }
 
 /** Options with the same key exclude each other. */

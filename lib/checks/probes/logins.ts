@@ -51,7 +51,11 @@ export interface Login {
   readonly hash: string;
   readonly isPasswordLocked: boolean;
   readonly hasExpired: boolean;
-  /** Whether sshd takes no key of the account, because of these two. */
+  /** The date on which the account expires or has expired; absent without one, and for the mark of a lock. */
+  readonly expiryDate?: string | undefined;
+  /** Present if its password expired so long ago that the account is disabled: the number of today. */
+  readonly inactiveOnDay?: number | undefined;
+  /** Whether sshd takes no key of the account, because of these. */
   readonly refusesKeys: boolean;
 }
 
@@ -80,23 +84,37 @@ export async function findLogin(
     if (isAsked) throw new HostError(`user ${wanted.name} is not in /etc/shadow`);
     return undefined;
   }
-  const [, password = "", , , , , , expiry = ""] = line.split(":");
-  const hasExpired = /^\d+$/.test(expiry) &&
-    Number(expiry) * DAY_MS <= context.host.services.clock.wallMs();
+  const [, password = "", ...days] = line.split(":");
+  const [changed = NaN, , maximum = NaN, , inactivity = NaN, expiry = NaN] = days
+    .map((each) => /^\d+$/.test(each) ? Number(each) : NaN);
+  const today = Math.floor(context.host.services.clock.wallMs() / DAY_MS);
+  const hasExpired = expiry <= today;
+  // The day 0 only asks for a new password at the next login.
+  const isInactive = changed > 0 && changed + maximum + inactivity <= today;
   const isPasswordLocked = password.startsWith("!");
   const lacksPam = async () => (await context.host.inspect(WITHOUT_PAM, context)).code === 0;
-  const refusesKeys = hasKeys && (hasExpired || isPasswordLocked && await lacksPam());
-  return { hash: password.replace(/^!+/, ""), isPasswordLocked, hasExpired, refusesKeys };
+  const refusesKeys = hasKeys &&
+    (hasExpired ||
+      (isPasswordLocked || isInactive) && (await lacksPam() ? isPasswordLocked : isInactive));
+  return {
+    hash: password.replace(/^!+/, ""),
+    isPasswordLocked,
+    hasExpired,
+    expiryDate: expiry > 1 ? new Date(expiry * DAY_MS).toJSON()?.split("T")[0] : undefined,
+    inactiveOnDay: isInactive ? today : undefined,
+    refusesKeys,
+  };
 }
 
 /** How a login differs from the wanted one. */
 export function describeLogin(wanted: WantedLogin, login: Login): string[] {
   const { locked, password_hash: hash = login.hash } = wanted;
   const { hasExpired, isPasswordLocked } = login;
+  const isShut = hasExpired || isPasswordLocked || login.inactiveOnDay !== undefined;
   return [
     locked === true && !hasExpired && "is not locked",
     locked === true && hasExpired && !isPasswordLocked && "its password is not locked",
-    locked === false && (hasExpired || isPasswordLocked) && describeLock(login),
+    locked === false && isShut && describeLock(login),
     hash !== login.hash && "has another password",
     findLockInTheWay(wanted, login),
   ].filter((each) => typeof each === "string");
@@ -109,15 +127,19 @@ export function findLockInTheWay(wanted: WantedLogin, login: Login): string | un
   // A first password takes the place of the `!` that `useradd` writes.
   const isLocked = login.isPasswordLocked &&
     (login.hash !== "" || wanted.password_hash === undefined);
-  const blocks = login.hasExpired
-    ? hasPassword || login.refusesKeys
-    : isLocked && (hasPassword || login.refusesKeys);
+  // A new password ends the inactivity.
+  const isInactive = login.inactiveOnDay !== undefined &&
+    (wanted.password_hash ?? login.hash) === login.hash;
+  const blocks = (login.hasExpired || isLocked || isInactive) && (hasPassword || login.refusesKeys);
   if (!blocks) return undefined;
   return `${
     describeLock(login)
   }, so it cannot log in; add "locked: false" to unlock it, or "locked: true"`;
 }
 
-function describeLock({ hasExpired }: Login): string {
-  return hasExpired ? "the account has expired" : "its password is locked";
+function describeLock({ hasExpired, inactiveOnDay }: Login): string {
+  if (hasExpired) return "the account has expired";
+  return inactiveOnDay === undefined
+    ? "its password is locked"
+    : "the account is inactive, since its password expired too long ago";
 }

@@ -5,7 +5,7 @@
 import { parseGroups, parseUsers, type User } from "../../runtime/accounts.ts";
 import type { FieldProblem, FieldValues, ProbeContext } from "../check_type.ts";
 import { readAccountFile } from "../probes/logins.ts";
-import { type Lack, type Operation, type RepairPlan, RepairRefusal } from "./repair.ts";
+import { isProgram, type Lack, type Operation, type RepairPlan, RepairRefusal } from "./repair.ts";
 import { wording } from "./steps.ts";
 
 const REFUSE = { name: "refuse", text: `printf '%s\\n' "$1" >&2; exit 3` };
@@ -17,7 +17,7 @@ export interface OwnIds {
 
 /**
  * A plan whose first operations take access away. Nothing that is wrong with the rest keeps them from
- * running: a refusal becomes a last step that fails, and a tool finds out itself what it lacks.
+ * running: a refusal becomes a last step that fails, and each failure also says what was taken away.
  */
 export function revokeFirst(
   revoking: readonly Operation[],
@@ -25,14 +25,24 @@ export function revokeFirst(
 ): RepairPlan {
   if (revoking.length === 0) return { operations: planRest() };
   try {
-    return { operations: [...revoking, ...planRest().map(({ lacks: _, ...rest }) => rest)] };
+    const doneBefore = describeDone(revoking);
+    const rest = planRest().map((each) => isProgram(each) ? { ...each, doneBefore } : each);
+    return { operations: [...revoking, ...rest], revoking };
   } catch (error) {
     if (!(error instanceof RepairRefusal)) throw error;
-    const done = revoking.flatMap(({ done }) => done ?? []).join(", ");
-    const command = [`${done}, but ${error.message}`];
-    const words = `and then fail: ${error.message}`;
-    return { operations: [...revoking, { kind: "run", words, script: REFUSE, command }] };
+    return revokeAndFail(revoking, error.message);
   }
+}
+
+/** A plan that takes access away, and then fails with the refusal of the rest. */
+export function revokeAndFail(revoking: readonly Operation[], refusal: string): RepairPlan {
+  const command = [`${describeDone(revoking)}, but ${refusal}`];
+  const words = `and then fail: ${refusal}`;
+  return { operations: [...revoking, { kind: "run", words, script: REFUSE, command }] };
+}
+
+function describeDone(operations: readonly Operation[]): string {
+  return operations.flatMap(({ done }) => done ?? []).join(", ");
 }
 
 /** Takes a user out of a group. */

@@ -6,6 +6,7 @@ import type { FileStatus } from "../../runtime/host.ts";
 import type { FieldValues, ProbeContext } from "../check_type.ts";
 import type { FieldProblem } from "../fields.ts";
 import { PATH } from "../kinds.ts";
+import { holdsOwnFiles } from "../own_files.ts";
 import { findOtherOwner, type WantedOwners } from "../probes/owners_below.ts";
 import { belowHome } from "../probes/users.ts";
 import { isSystemFolder } from "../system_folders.ts";
@@ -51,6 +52,8 @@ export interface SeenPath {
   readonly group?: string | undefined;
   /** With `recursive`: the real path of the directory, if something below it has another owner or group. */
   readonly mixedFolder?: string | undefined;
+  /** Whether that directory holds files of the daemon. */
+  readonly hasOwnFiles?: boolean;
   /** For `absent`: the names in the directory, and whether the file is this program. */
   readonly names?: readonly string[] | undefined;
   readonly isOwnProgram?: boolean;
@@ -90,7 +93,9 @@ export const FILE_EXISTS_REPAIR: RepairType<SeenPath> = {
     const isMixed = fields.recursive === true && file?.type === "directory" &&
       await findOtherOwner(path, wantedOwners(fields), context) !== undefined;
     const mixedFolder = isMixed ? await host.realPath(path, context) : undefined;
-    return { path, own, file, owner, group, mixedFolder };
+    const hasOwnFiles = mixedFolder !== undefined &&
+      await holdsOwnFiles(mixedFolder, context.ownPaths?.() ?? [], context);
+    return { path, own, file, owner, group, mixedFolder, hasOwnFiles };
   },
   plan(fields, seen) {
     const { path, own, file, mixedFolder } = seen;
@@ -103,6 +108,9 @@ export const FILE_EXISTS_REPAIR: RepairType<SeenPath> = {
       throw new RepairRefusal(
         `${mixedFolder} is a folder of the system, whose files keep their owners`,
       );
+    }
+    if (seen.hasOwnFiles) {
+      throw new RepairRefusal(`${mixedFolder} holds files of the daemon, which keep their owners`);
     }
     const changes = attributeChanges(fields, made ? { ...seen, file: undefined } : seen);
     const refusal =

@@ -93,7 +93,8 @@ function planGroup(fields: FieldValues, seen: SeenGroup): Operation[] {
   } else if (gid !== undefined && gid !== String(group.id)) {
     requireOther("group", { id: group.id, verb: "renumbers" }, seen);
     const command = ["groupmod", "-g", gid, "--", name];
-    operations.push({ kind: "run", ...wording("change", `group ${name} (gid ${gid})`), command });
+    const words = wording("change", `group ${name} (gid ${gid}, files keep the id ${group.id})`);
+    operations.push({ kind: "run", ...words, command });
   }
   const exact = exactMembers(fields.members);
   const [wanted, members] = [wantedNames(exact ?? fields.members), group?.members ?? []];

@@ -25,11 +25,22 @@ const VALUE = {
     Number.isSafeInteger(value) || typeof value === "string" && /^(?!\s)[\P{Cc}\t]*$/u.test(value),
 };
 
-/** Arguments: the file below /proc/sys, and the value. The kernel may take a part of it, or round it. */
+/**
+ * Arguments: the file below /proc/sys, and the value. The kernel may take a part of it, or round it, so a
+ * failure puts the old value back.
+ */
 const SET = {
   name: "set-parameter",
   text: `${TOOL_ENVIRONMENT}
-refuse() { printf '%s\\n' "$1" >&2; exit 3; }
+file=$1
+old=$(cat "$file") || exit
+is_old() { [ "$(cat "$file")" = "$old" ]; }
+refuse() {
+  is_old || printf '%s\\n' "$old" 2>/dev/null >"$file"
+  is_old || set -- "$1; the old value \\"$old\\" could not be put back"
+  printf '%s\\n' "$1" >&2
+  exit 3
+}
 problem=$(printf '%s\\n' "$2" | tee "$1" 2>&1 >/dev/null) || refuse "$1 was not set: \${problem##*: }"
 now=$(tr -s '\\t ' ' ' <"$1") || exit
 [ "\${now% }" = "$2" ] || refuse "the kernel shows the value as \\"$now\\"; write it in that form"`,

@@ -7,6 +7,7 @@ import { Buffer } from "node:buffer";
 import { resolve } from "@std/path";
 import { type Mount, mountHolding, optionsInForce, parseMounts } from "../../base/mount_table.ts";
 import { quote } from "../../base/quote.ts";
+import type { FileStatus } from "../../runtime/host.ts";
 import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import type { FieldValues, ProbeContext, ProbeOutcome } from "../check_type.ts";
 import { PATH } from "../kinds.ts";
@@ -15,8 +16,11 @@ import { sha256Of } from "../probes/command_input.ts";
 import {
   FSTAB,
   type FstabEntry,
+  isBind,
+  isForBind,
   isForKernel,
   isInForce,
+  listDefaults,
   listEntries,
   listUndoing,
   mergeOptions,
@@ -62,6 +66,9 @@ const IS_SOURCE = `${TOOL_ENVIRONMENT}
   findmnt -n --mountpoint "$1" --source "$2" >/dev/null ||
     { [ -f "$2" ] && losetup -n -O NAME -j "$2" | grep -qxF -- "$3"; }`;
 
+/** The options of a tmpfs for its top directory. A remount ignores them. */
+const OF_TOP = /^(?:mode=[0-7]+|[ug]id=\d+)$/;
+
 const IS_APART =
   `own=$(readlink /proc/self/ns/mnt) && first=$(readlink /proc/1/ns/mnt) && [ "$own" != "$first" ]`;
 
@@ -81,6 +88,8 @@ export interface SeenMount {
   readonly mount: Mount | undefined;
   /** Whether the mount has another source or type than the wanted one. */
   readonly isOther: boolean;
+  /** The top directory of a tmpfs, if a wanted option is about it. */
+  readonly top?: FileStatus | undefined;
   /** Why the repair can do nothing. */
   readonly obstacle?: string | undefined;
   /** Whether the directory has files, which a mount would hide. */
@@ -137,7 +146,9 @@ export async function probeKeptMount(
     : [
       mount === undefined && "is not mounted",
       mount && seen.isOther && `is ${describeMount(mount)}`,
-      ...listMissing(wanted, mount).map((option) => `lacks the option ${option}`),
+      ...[...listMissing(wanted, mount), ...listMissingAtTop(wanted, seen)]
+        .map((option) => `lacks the option ${option}`),
+      describeIgnored(wanted, entries),
       describeEntries(wanted, entries),
     ];
   return outcomeOf(`mount ${wanted.path}`, differences.map((each) => each || undefined));
@@ -163,7 +174,9 @@ async function lookAtMount(wanted: WantedMount, context: ProbeContext): Promise<
   const mount = holding?.mountPoint === wanted.path ? holding : undefined;
   const entry = mergeEntry(wanted, listEntries(fstab ?? "", wanted.path));
   const isOther = !!mount && !!entry && !wanted.absent && !await isMountOf(entry, mount, context);
-  return { fstab, mount, isOther };
+  const asksTop = mount?.filesystem === "tmpfs" && wanted.options.some((each) => OF_TOP.test(each));
+  const top = asksTop ? await context.host.fileStatus(wanted.path, context) : undefined;
+  return { fstab, mount, isOther, top };
 }
 
 async function isMountOf(
@@ -188,10 +201,6 @@ async function isMountOf(
   if (context.isConfined && source.startsWith("/")) await host.fileStatus(source, context);
   return (await runScript(IS_SOURCE, [mount.mountPoint, source, mount.source || "none"], context))
     .code === 0;
-}
-
-function isBind(options: readonly string[]): boolean {
-  return options.includes("bind") || options.includes("rbind");
 }
 
 /** The entry that /etc/fstab must have: the present one with what is wanted. Undefined without a source. */
@@ -226,7 +235,44 @@ function describeMount({ source, filesystem }: Mount): string {
 }
 
 function listMissing({ options }: WantedMount, mount: Mount | undefined): string[] {
-  return mount ? options.filter((each) => isInForce(each, optionsInForce(mount)) === false) : [];
+  if (mount === undefined) return [];
+  return [...listDefaults(options, mount), ...options]
+    .filter((each) => isInForce(each, mount) === false);
+}
+
+/** The directory itself decides: in a user namespace, the mount table shows the ids of the outer host. */
+function listMissingAtTop({ options }: WantedMount, { mount, top }: SeenMount): string[] {
+  if (mount === undefined || top === undefined) return [];
+  return options.filter((each) => OF_TOP.test(each)).filter((option) => {
+    const [key, value = ""] = option.split("=");
+    if (key === "mode") return parseInt(value, 8) !== top.mode;
+    return Number(value) !== (key === "uid" ? top.userId : top.groupId);
+  });
+}
+
+/** Names the wanted options that a bind mount would ignore; undefined if there are none. */
+function describeIgnored(wanted: WantedMount, entries: readonly FstabEntry[]): string | undefined {
+  if (!isBind(mergeEntry(wanted, entries)?.options ?? [])) return undefined;
+  const ignored = wanted.options.filter((each) => !isForBind(each)).map((each) => quote(each));
+  return ignored.length === 0 ? undefined : `a bind mount has no option ${ignored.join(" or ")}`;
+}
+
+/** What becomes of the present entries, such as `drops noauto`. */
+function listChanges([present, ...further]: readonly FstabEntry[], entry: FstabEntry): string[] {
+  if (present === undefined) return [];
+  const only = (verb: string, some: FstabEntry, other: FstabEntry) => {
+    const options = some.options.filter((each) => !other.options.includes(each));
+    return options.length === 0 ? [] : [`${verb} ${options.join()}`];
+  };
+  return [
+    ...(["source", "filesystem"] as const).filter((field) => present[field] !== entry[field])
+      .map((field) => `${field} ${present[field]} -> ${entry[field]}`),
+    ...only("adds", entry, present),
+    ...only("drops", present, entry),
+    ...further.map(({ source, filesystem, options }) =>
+      `drops the further entry ${quote(`${source} ${filesystem} ${options.join()}`)}`
+    ),
+  ];
 }
 
 function planMount(wanted: WantedMount, seen: SeenMount): Operation[] {
@@ -243,6 +289,17 @@ function planMount(wanted: WantedMount, seen: SeenMount): Operation[] {
   }
   if (seen.hasFiles && entries.length === 0 && resolve("/", entry.source) !== path) {
     throw new RepairRefusal(`${path} has files, which the mount would hide; move them away`);
+  }
+  const ignored = describeIgnored(wanted, entries);
+  if (ignored !== undefined) {
+    throw new RepairRefusal(`${ignored}; it takes flags such as ro, nodev, nosuid and noexec`);
+  }
+  const late = listMissingAtTop(wanted, seen);
+  if (late.length > 0) {
+    throw new RepairRefusal(
+      `a tmpfs takes ${late.join()} only when it is mounted; set that of ${path} with ` +
+        "file_exists first, or unmount it",
+    );
   }
   const isKept = describeEntries(wanted, entries) === undefined;
   const keep = isKept ? [] : planEntry(path, entry, seen);
@@ -263,18 +320,16 @@ function planMount(wanted: WantedMount, seen: SeenMount): Operation[] {
   ];
 }
 
-/** An option that the mount table spells otherwise, such as `size=1g`, counts as set once /etc/fstab has it. */
+/** An option of which the mount table cannot tell, such as `size=10%`, counts as set once /etc/fstab has it. */
 function planRemount(
   { path, options }: WantedMount,
   entry: FstabEntry,
   { mount, present }: { readonly mount: Mount; readonly present: FstabEntry | undefined },
 ): Operation[] {
-  const changed = [...listUndoing(present?.options ?? [], entry.options), ...options].filter((
-    each,
-  ) =>
-    isForKernel(each) &&
-    !(isInForce(each, optionsInForce(mount)) ?? present?.options.includes(each))
-  );
+  const undoing = listUndoing(present?.options ?? [], entry.options);
+  const changed = [...new Set([...undoing, ...listDefaults(options, mount), ...options])]
+    .filter((each) => isForKernel(each) && !(mount.filesystem === "tmpfs" && OF_TOP.test(each)))
+    .filter((each) => !(isInForce(each, mount) ?? present?.options.includes(each)));
   if (changed.length === 0) return [];
   const flags = optionsInForce(mount).filter((each) => each === "ro" || mount.own.includes(each));
   const all = [
@@ -301,11 +356,12 @@ function planUnmount({ path }: WantedMount, seen: SeenMount): Operation[] {
 
 function planEntry(path: string, entry: FstabEntry | undefined, { fstab }: SeenMount): Operation[] {
   const toBytes = (text: string) => Buffer.from(text, "latin1");
+  const changes = entry ? listChanges(listEntries(fstab ?? "", path), entry).join("; ") : "";
   return [
     {
       kind: "write",
       ...entry
-        ? wording("keep", `${path} in ${FSTAB}`)
+        ? wording("keep", `${path} in ${FSTAB}${changes && ` (${changes})`}`)
         : wording("remove", `${path} from ${FSTAB}`),
       path: FSTAB,
       follow: true,

@@ -9,6 +9,7 @@ import type { Attributes, FileOperation } from "../../writer/operations.ts";
 import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { runScript } from "../probes/programs.ts";
+import { revokeAndFail } from "./accounts.ts";
 import { findPlace } from "./places.ts";
 import { isProgram, type Provision, type RepairPlan, RepairRefusal } from "./repair.ts";
 
@@ -35,6 +36,13 @@ export function joinOutlooks(outlooks: readonly Outlook[]): Outlook {
     expected: [...new Set(outlooks.flatMap(({ expected }) => expected))],
     isOpen: outlooks.some(({ isOpen }) => isOpen),
   };
+}
+
+/** The plan, or only its part that takes access away if the rest lacks what nothing before could provide. */
+export function cutAtLack(plan: RepairPlan, before: Outlook): RepairPlan {
+  const lack = plan.operations.flatMap(({ lacks = [] }) => lacks)
+    .find((each) => !mayExist(each, before));
+  return plan.revoking && lack ? revokeAndFail(plan.revoking, lack.refusal) : plan;
 }
 
 /**

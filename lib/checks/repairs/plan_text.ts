@@ -60,10 +60,16 @@ export function describeCall(operation: Operation): string {
 }
 
 /** The shell command of a program. */
-export function programShell({ script, command, operands = [], input }: ProgramOperation): string {
+export function programShell(operation: ProgramOperation): string {
+  const { script, command, operands = [], input, doneBefore } = operation;
   const pipe = input === undefined ? "" : `printf '%s\\n' ${quoteWord(input)} | `;
   const words = [...command, ...operands].map(quoteWord).join(" ");
-  return `${pipe}(set -- ${words}\n${script?.text ?? `${TOOL_ENVIRONMENT}; exec "$@"`}\n)`;
+  const call = `${pipe}(set -- ${words}\n${script?.text ?? `${TOOL_ENVIRONMENT}; exec "$@"`}\n)`;
+  if (doneBefore === undefined) return call;
+  return `(said=$( ${call} 2>&1); status=$?
+[ -z "$said" ] || printf '%s\\n' "$said"
+[ $status = 0 ] || printf '%s, but %s\\n' ${quoteWord(doneBefore)} "\${said##*\n}"
+exit $status)`;
 }
 
 /**

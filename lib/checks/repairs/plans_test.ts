@@ -5,10 +5,11 @@ import { FakeHost } from "../../../tests/support/fakes/fake_host.ts";
 import { HostError, UsageError } from "../../base/errors.ts";
 import { Confinement } from "../confined_host.ts";
 import { readBootLines } from "../probes/boot_parameters.ts";
-import { findLogin } from "../probes/logins.ts";
+import { describeLogin, findLogin } from "../probes/logins.ts";
 import { findOtherOwner } from "../probes/owners_below.ts";
 import { checkType } from "../registry.ts";
-import { describeCall } from "./plan_text.ts";
+import { cutAtLack, PRESENT } from "./outlook.ts";
+import { describeCall, describePlan } from "./plan_text.ts";
 import { RepairRefusal } from "./repair.ts";
 
 /** A line for each operation, with what it lacks; or why there is no plan. */
@@ -73,6 +74,11 @@ table("user", { name: "app" }, {
   ]],
   [{ groups: ["app", "adm"] }, {}, ["usermod -a -G adm -- app"]],
   [{ uid: 1500, shell: "/bin/bash" }, {}, ["usermod -s /bin/bash -- app"]],
+  [{ shell: "/bin/bsah" }, { lacksShell: true }, [
+    "usermod -s /bin/bsah -- app after path /bin/bsah",
+  ]],
+  [{ locked: false }, { login: { ...OPEN, inactiveOnDay: 20000 } }, ["chage -d 20000 -- app"]],
+  [{ password_hash: "$6$a" }, { login: { ...OPEN, inactiveOnDay: 20000 } }, /is inactive/],
   [{ uid: 9 }, { ownIds: [1500] }, /never renumbers the daemon's own user/],
   [{ absent: true }, {}, ["usermod -e 1 -- app", "userdel -- app"]],
   [{ home: "/nonexistent" }, { user: undefined, home: "/nonexistent" }, [
@@ -96,7 +102,7 @@ table("user", { name: "app" }, {
     "usermod -L -e 1 -- app",
     "usermod -s /bin/false -- app",
     "gpasswd -d app -- sudo",
-    "usermod -u 9 -a -G ops -- app",
+    "usermod -u 9 -a -G ops -- app after group ops",
   ]],
   [{}, { otherGroups: ["sudo"], obstacle: "no" }, [
     "gpasswd -d app -- sudo",
@@ -158,7 +164,7 @@ table("group", { name: "ops" }, {
   [{ system: true }, { group: undefined }, ["groupadd -r -- ops"]],
   [{ members: { "consist-of": ["a", "c"] } }, { unknownUsers: ["c"] }, [
     "gpasswd -d b -- ops",
-    "gpasswd -a c -- ops",
+    "gpasswd -a c -- ops after user c",
   ]],
   [{ gid: 60 }, {}, ["groupmod -g 60 -- ops"]],
   [{ gid: 60 }, { ownIds: [50] }, /never renumbers the daemon's own group/],
@@ -194,6 +200,11 @@ table("file_exists", { path: "/a" }, { path: "/a", owner: "root" }, [
     { owner: "app", recursive: true },
     { ...both(DIRECTORY), mixedFolder: "/usr" },
     /folder of the system/,
+  ],
+  [
+    { owner: "app", recursive: true },
+    { ...both(DIRECTORY), mixedFolder: "/a", hasOwnFiles: true },
+    /holds files of the daemon/,
   ],
   [{ mode: "0600" }, { own: LINK }, /leads nowhere/],
   [{ owner: "app" }, both(status("file", 0o4755)), /would clear its set-ID bits/],
@@ -265,6 +276,7 @@ table("service", { name: "a" }, { unit: "a.service", isBooted: true }, [
   [{ running: false }, { ...unit("active"), isOwn: true }, /never stops or disables gossipcheck/],
   [{}, unit("inactive", { unitFileState: "masked" }), /is masked/],
   [{ enabled: true }, unit("active", { unitFileState: "static" }), /is static/],
+  [{ running: false }, {}, /there is no unit a.service/],
   [{ masked: true }, unit("active"), [systemctl("mask")]],
   [{ masked: true }, {}, [`${systemctl("mask")} after unit a.service`]],
   [{ masked: true, optional: true }, {}, [systemctl("mask")]],
@@ -285,6 +297,12 @@ table("service", { name: "a" }, { unit: "a.service", isBooted: true }, [
 
 const MOUNTED = { source: "/dev/b", filesystem: "ext4", own: ["rw", "nodev"], shared: ["rw"] };
 const ENTRY = "/dev/b /a ext4 nodev 0 2\n";
+const memory = (options: string, ...shared: string[]) => ({
+  fstab: `tmpfs /a tmpfs ${options} 0 0\n`,
+  mount: { source: "tmpfs", filesystem: "tmpfs", own: ["rw"], shared },
+  top: DIRECTORY,
+});
+const remount = (options: string) => [`mount -o remount,${options} --source tmpfs --target /a`];
 const FSTAB = ["write /etc/fstab", "reload-units"];
 
 table("mount", { path: "/a/" }, { fstab: "" }, [
@@ -311,6 +329,18 @@ table("mount", { path: "/a/" }, { fstab: "" }, [
     "mount -o remount,nodev,ro --source /dev/b --target /a",
     ...FSTAB,
   ]],
+  [{ options: "size=10m" }, memory("size=10m", "size=51200k"), remount("rw,size=10m")],
+  [{ options: "size=10m" }, memory("size=10m"), remount("rw,size=10m")],
+  [{ options: "size=10M" }, memory("size=10M", "size=10240k"), []],
+  [{ options: "size=5000" }, memory("size=5000", "size=8k"), []],
+  [{ options: "size=10%" }, memory("size=10%", "size=8k"), []],
+  [{ options: "nr_inodes=1k" }, memory("nr_inodes=1k", "nr_inodes=9"), remount("rw,nr_inodes=1k")],
+  [{ options: ["mode=0700", "uid=1", "gid=0"] }, memory("rw"), /takes mode=0700,uid=1 only when/],
+  [{ options: "mode=0755" }, memory("rw"), FSTAB],
+  [{ options: "defaults" }, memory("defaults", "ro"), remount("rw")],
+  [{ options: ["defaults", "ro"] }, memory("defaults,ro", "ro"), []],
+  [{ source: "/b", options: ["bind", "noexce"] }, {}, /bind mount has no option "noexce"/],
+  [{ options: "read-only" }, { fstab: "/b /a none bind" }, /no option "read-only"/],
   [{ source: "/dev/c" }, { mount: MOUNTED, isOther: true }, /does not replace/],
   [{ absent: true }, { fstab: ENTRY, mount: MOUNTED }, ["umount -- /a", ...FSTAB]],
   [{ absent: true, path: "/var" }, { mount: MOUNTED }, /folder of the system/],
@@ -340,6 +370,53 @@ Deno.test("the repair of mount changes one entry of fstab, and keeps the rest", 
   for (const [fstab, fields, after] of rows) {
     const { operations } = checkType("mount")!.repair!.plan({ path: "/a", ...fields }, { fstab });
     assertEquals(atob(operations.at(-2).content.base64), after);
+  }
+});
+
+Deno.test("the words of a plan name what else it changes, and what cannot work", () => {
+  const words = (type: string, fields: object, seen: object, before = PRESENT) =>
+    describePlan(cutAtLack(checkType(type)!.repair!.plan(fields, seen), before), undefined);
+  const user = (fields: object, seen: object, before = PRESENT) =>
+    words("user", { name: "app", ...fields }, {
+      user: APP,
+      ownIds: [],
+      groups: [],
+      knownGroups: [],
+      ...seen,
+    }, before);
+  const fstab = "x /a ext4 noauto,ro\ny /a xfs rw\n";
+  const typo = [{ groups: ["sudoo"] }, { otherGroups: ["sudo"] }] as const;
+  assertEquals([
+    words("mount", { path: "/a", source: "z", options: "nodev" }, { fstab, mount: MOUNTED }),
+    words("group", { name: "ops", gid: 6 }, { group: { id: 5 }, ownIds: [] }),
+    user({ locked: true }, { login: { ...OPEN, expiryDate: "2030-01-01" } }),
+    user({ password_hash: "*" }, { login: OPEN }),
+    user(...typo),
+    user(...typo, { expected: [{ kind: "group", name: "sudoo" }], isOpen: false }),
+  ], [
+    'keep /a in /etc/fstab (source x -> z; adds nodev; drops noauto; drops the further entry "y xfs rw")',
+    "change group ops (gid 6, files keep the id 5)",
+    "lock the account app (which erases its expiry date 2030-01-01)",
+    "disable the login by password of app",
+    "remove app from group sudo, and then fail: no such group: sudoo",
+    "remove app from group sudo, change user app (in group sudoo)",
+  ]);
+});
+
+Deno.test("an account whose password expired too long ago is not unlocked", async () => {
+  const [host, wanted] = [new FakeHost(), { name: "app", locked: false }];
+  host.services.clock.wallMs = () => Date.UTC(2026, 0);
+  const rows = {
+    "1:0:1:7:1:": 1,
+    "0:0:1:7:1:": 0,
+    "1:0:1:7::": 0,
+    "1:0::7:1:": 0,
+    "1:0:99999:7:1:": 0,
+  };
+  for (const [days, count] of Object.entries(rows)) {
+    host.files.set("/etc/shadow", new TextEncoder().encode(`app:$6$a:${days}:\n`));
+    const login = await findLogin(wanted, { host, signal: new AbortController().signal });
+    assertEquals(describeLogin(wanted, login!).length, count, days);
   }
 });
 

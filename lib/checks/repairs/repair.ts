@@ -38,6 +38,8 @@ export interface ProgramOperation {
   readonly script?: { readonly name: string; readonly text: string };
   /** A line for its standard input, which is neither in a command line nor in the audit log. */
   readonly input?: string;
+  /** What the plan has done before it. If it fails, its last line begins with that. */
+  readonly doneBefore?: string;
   /**
    * Further arguments. If this is the only operation of its plan, it shares one call with those of its
    * run.
@@ -65,6 +67,8 @@ export type Operation = (FileOperation | ProgramOperation) & {
 export interface RepairPlan {
   /** In order; the first that fails ends the repair. Without any, the action runs only if it is owed. */
   readonly operations: readonly Operation[];
+  /** The first of them, which take access away, and so run also if the rest lacks something. */
+  readonly revoking?: readonly Operation[];
   /** Set if the plan is to be made again after the lists of packages were renewed. */
   readonly needsNewLists?: boolean;
   /** Present if the present lists lack a package. If new lists will hardly have it, `refusal` says why. */

@@ -109,6 +109,11 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
     const verbs = listVerbs(fields, seen);
     const refusal = findRefusal(verbs, seen);
     if (refusal !== undefined) throw new RepairRefusal(refusal);
+    if (verbs.length === 0 && seen.status === undefined && fields.optional !== true) {
+      throw new RepairRefusal(
+        `there is no unit ${seen.unit}; if it may be missing, add "optional: true"`,
+      );
+    }
     const operations = verbs.map((verb) => planStep(verb, fields, seen));
     if (operations.length === 0 || seen.status?.unit?.NeedDaemonReload !== "yes") {
       return { operations };

@@ -2,6 +2,7 @@
  * The repair of `user`, with the tools of shadow-utils. What takes access away comes first.
  * @module
  */
+import { HostError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import { parseUsers, type User } from "../../runtime/accounts.ts";
 import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
@@ -79,6 +80,8 @@ export interface SeenUser extends SeenRemoval {
   readonly home: string;
   /** Whether that is missing, and the check names it. */
   readonly lacksHome?: boolean;
+  /** Whether the wanted shell is new to the user, and is no file. */
+  readonly lacksShell?: boolean;
   /** For a new user: the id that owns its home, if no account has it. */
   readonly formerId?: number | undefined;
   /** The name of its present primary group. */
@@ -193,10 +196,22 @@ async function lookAtUser(fields: FieldValues, context: ProbeContext): Promise<S
     home,
     obstacle,
     lacksHome: isMissing,
+    lacksShell: changed.includes("shell") && await lacksShell(String(fields.shell), context),
     formerId: user || "uid" in fields ? undefined : await findFormerId(home, fields, context),
     keys: wanted ? await compareKeys({ ...user, home }, wanted, context) : undefined,
     login: user && await findLogin(readLogin(fields), context),
   };
+}
+
+/** A shell such as `nologin` does its work also if it is missing. A confined check may be unable to tell. */
+async function lacksShell(shell: string, context: ProbeContext): Promise<boolean> {
+  if (NO_LOGIN_SHELL.test(shell)) return false;
+  try {
+    return (await context.host.fileStatus(shell, context))?.type !== "file";
+  } catch (error) {
+    if (error instanceof HostError && context.isConfined) return false;
+    throw error;
+  }
 }
 
 async function lookAtProcesses({ name, id }: User, context: ProbeContext) {
@@ -332,6 +347,11 @@ function planAccount(fields: FieldValues, seen: SeenUser): Operation[] {
   ];
   const needed = [...set.includes("group") ? [String(fields.group)] : [], ...groups];
   const lacks = lackAll("group", needed.filter((group) => !knownGroups.includes(group)));
+  if (seen.lacksShell) {
+    const refusal =
+      `the shell ${fields.shell} does not exist; correct it, or depend on its package`;
+    lacks.push({ kind: "path", name: String(fields.shell), refusal });
+  }
   if (user === undefined) {
     return planCreation(fields, seen, { options, attributes, lacks, makesGroup });
   }

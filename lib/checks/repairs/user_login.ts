@@ -77,7 +77,8 @@ export function planLock({ name, id }: User, login: Login, seen: OwnIds): Operat
   }
   requireOther("user", { id, verb: "locks" }, seen);
   const command = ["usermod", "-L", "-e", "1", "--", name];
-  return [{ kind: "run", ...wording("lock", `the account ${name}`), command }];
+  const note = login.expiryDate ? ` (${describeErasure(login)})` : "";
+  return [{ kind: "run", ...wording("lock", `the account ${name}${note}`), command }];
 }
 
 /** Sets the wanted password. A lock stays, other than the `!` of an account that has never had a password. */
@@ -85,20 +86,35 @@ export function planPassword(wanted: WantedLogin, login: Login): Operation[] {
   const { name, password_hash: hash = login.hash, locked } = wanted;
   if (hash === login.hash) return [];
   const isLocked = locked === true || login.isPasswordLocked && login.hash !== "";
-  const words = wording(hash === NO_PASSWORD ? "remove" : "set", `the password of ${name}`);
+  const words = hash === NO_PASSWORD
+    ? wording("disable", `the login by password of ${name}`)
+    : wording("set", `the password of ${name}`);
   return [{ ...setPassword(name, `${isLocked ? "!" : ""}${hash}`), ...words }];
 }
 
 /** Unlocks an account, unless it is open. It never leaves an empty password, which would let anybody in. */
 export function planUnlock({ name, password_hash: hash }: WantedLogin, login: Login): Operation[] {
+  const { inactiveOnDay: today } = login;
   const steps: Operation[] = [
+    ...today === undefined
+      ? []
+      : [{ kind: "run", command: ["chage", "-d", String(today), "--", name] } as const],
     ...login.isPasswordLocked ? [setPassword(name, hash ?? (login.hash || NO_PASSWORD))] : [],
     ...login.hasExpired
       ? [{ kind: "run", command: ["usermod", "-e", "", "--", name] } as const]
       : [],
   ];
   const last = steps.pop();
-  return last ? [...steps, { ...last, ...wording("unlock", `the account ${name}`) }] : [];
+  const notes = [
+    ...login.hasExpired && login.expiryDate ? [describeErasure(login)] : [],
+    ...today === undefined ? [] : ["its password counts as changed today"],
+  ].join("; ");
+  const words = wording("unlock", `the account ${name}${notes && ` (${notes})`}`);
+  return last ? [...steps, { ...last, ...words }] : [];
+}
+
+function describeErasure({ expiryDate }: Login): string {
+  return `which erases its expiry date ${expiryDate}`;
 }
 
 function setPassword(name: string, hash: string): Operation {

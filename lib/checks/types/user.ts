@@ -54,7 +54,7 @@ export const USER: CheckType = defineCheckType({
     locked: optional(
       BOOLEAN,
       "true: the account has expired and its password is locked, so it has no login, also " +
-        "not by a key. false: neither is the case.",
+        "not by a key. false: neither is the case, nor has a password that is too old disabled it.",
     ),
     password_hash: optional(
       PASSWORD_HASH,

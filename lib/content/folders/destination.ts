@@ -6,6 +6,7 @@ import { HostError } from "../../base/errors.ts";
 import { parseMounts } from "../../base/mount_table.ts";
 import { isWithin } from "../../base/paths.ts";
 import type { FolderRequest } from "../../checks/content_access.ts";
+import { holdsOwnFiles } from "../../checks/own_files.ts";
 import { isSystemFolder, refuseDeletion } from "../../checks/system_folders.ts";
 import type { Host } from "../../runtime/host.ts";
 import type { WantedFolder } from "./compare.ts";
@@ -25,9 +26,7 @@ export async function admitDestination(
 ): Promise<Omit<WantedFolder, "list">> {
   const refusal = deletes ? refuseDeletion(path) : undefined;
   if (refusal !== undefined) throw new HostError(refusal);
-  for (const own of deletes || isConfined ? ownPaths() : []) {
-    const real = await host.realPath(own, { signal }).catch(() => undefined) ?? own;
-    if (![own, real].some((each) => isWithin(each, path) || isWithin(path, each))) continue;
+  if ((deletes || isConfined) && await holdsOwnFiles(path, ownPaths(), { host, signal })) {
     const what = deletes ? "nothing is deleted there" : "that needs the role admin";
     throw new HostError(`${path} holds files of the daemon: ${what}`);
   }
