@@ -19,6 +19,7 @@ Deno.test("a slip in a source at a URL gets the right form", () => {
       [{ url, checksum: sha256 }, 'unknown key "checksum"; expected sha256'],
       [{ url, sha256: sha256.slice(1) }, "expected 64 hexadecimal digits"],
       [{ url: "file:///etc/shadow", sha256 }, "expected a URL"],
+      [{ url: "htp://a/b?token=x", sha256 }, 'is "htp://a/b?…"; expected a URL'],
       [{ url, sha256, extract: true }, 'or "." for all of it'],
       [{ url, sha256, extract: "../a" }, "expected one path in the archive"],
     ] as const

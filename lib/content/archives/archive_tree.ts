@@ -79,8 +79,16 @@ export class ArchiveTree {
     const [found, ...others] = new Set(
       targets.flatMap((node) => node?.entry.type === type ? [node] : []),
     );
-    if (found !== undefined && others.length === 0) return readerAt(found, this.#data);
     const what = `extract ${quote(pattern)} matches`;
+    if (found !== undefined && others.length === 0) {
+      const { parent } = matches[targets.indexOf(found)]!;
+      const beside = matches.filter((node, at) => node.parent === parent && targets[at] !== found);
+      if (type === "file" || beside.length === 0) return readerAt(found, this.#data);
+      throw new HostError(
+        `${what} the folder ${quote(found.path || ".")} and also ${listPaths(beside)}; write ` +
+          `${quote(parent!.path || ".")} for all of them, or name the folder`,
+      );
+    }
     const noun = type === "file" ? "file" : "folder";
     if (found !== undefined) {
       throw new HostError(`${what} several ${noun}s: ${listPaths([found, ...others])}; name one`);

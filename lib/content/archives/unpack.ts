@@ -15,6 +15,7 @@ import { type ArchiveEntry, ArchiveTree } from "./archive_tree.ts";
 /** The most that the files of one archive may have together. */
 export const UNPACKED_MAX_BYTES: number = 4 * 2 ** 30;
 const CHUNK_BYTES = 256 * 1024;
+const TAR_BLOCK_BYTES = 512;
 
 /** Formats that are not unpacked, by their first bytes in hexadecimal digits. */
 const OTHER_FORMATS: readonly (readonly [string, string])[] = [
@@ -79,6 +80,12 @@ function gunzip(file: SizedFile): AsyncIterable<Uint8Array> {
   return pipeline(input, createGunzip({ chunkSize: CHUNK_BYTES }), () => {});
 }
 
+/** The zeros at the end of a stream after this chunk, if it had `before` without it. */
+function countLastZeros(chunk: Uint8Array, before: number): number {
+  const last = chunk.findLastIndex((byte) => byte !== 0);
+  return last < 0 ? before + chunk.length : chunk.length - 1 - last;
+}
+
 class Unpacker {
   readonly tree: ArchiveTree;
   readonly #scratch: ScratchFile;
@@ -92,13 +99,26 @@ class Unpacker {
   }
 
   async readTar(input: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void> {
-    for await (const entry of readTarEntries(input, { strict: true })) {
+    // The reader takes the end of its input for the end of the archive, which is a block of zeros.
+    let [zeros, zerosOfEntry] = [0, 0];
+    const counted = async function* () {
+      for await (const chunk of input) {
+        zeros = countLastZeros(chunk, zeros);
+        yield chunk;
+      }
+    };
+    for await (const entry of readTarEntries(counted(), { strict: true })) {
+      zerosOfEntry = 0;
       const { path, type, mode, size, linkpath: target = "" } = entry;
       this.hasEntries = true;
       this.#requireRoom(size);
       if (type === "File" || type === "OldFile" || type === "ContiguousFile") {
         const offset = this.#scratch.sizeBytes;
-        for await (const chunk of entry.body) this.#scratch.append(chunk);
+        for await (const chunk of entry.body) {
+          this.#scratch.append(chunk);
+          zerosOfEntry = countLastZeros(chunk, zerosOfEntry);
+        }
+        zerosOfEntry += (TAR_BLOCK_BYTES - size % TAR_BLOCK_BYTES) % TAR_BLOCK_BYTES;
         this.tree.add(path, { type: "file", mode, offset, size });
       } else if (type === "Directory" || type === "GNUDumpDir") {
         this.tree.add(path, { type: "directory", mode });
@@ -109,6 +129,7 @@ class Unpacker {
         this.tree.add(path, { type: "unsupported", what });
       }
     }
+    if (zeros - zerosOfEntry < TAR_BLOCK_BYTES) throw new Error("it lacks the mark of its end");
   }
 
   async readZip(archive: SizedFile): Promise<void> {

@@ -102,3 +102,22 @@ Deno.test("another format is named, and a damaged archive gives nothing", async 
     ] as const
   ) await assertRejects(() => unpack(bytes), Error, message);
 });
+
+Deno.test("a pattern for a folder must not match files beside it", async () => {
+  const flat = makeTar(["README", "tool", "docs/a"]);
+  await assertRejects(() => listFolder(flat, "*"), Error, 'also "README", "tool"; write "." for');
+  assertEquals(await listFolder(flat, "d*"), ["/ 755", "/a 644"]);
+  assertEquals(await listFolder(makeTar(["t-1/a", "t -> t-1"]), "*"), ["/ 755", "/a 644"]);
+});
+
+Deno.test("a tar archive that is cut between two entries is damaged", async () => {
+  const whole = makeTar(["a/", "a/b", "a/zeros"]);
+  whole.fill(0, 2048, 2560);
+  await unpack(whole);
+  for (const end of [512, 1536, 2560]) {
+    const cut = whole.subarray(0, end);
+    for (const bytes of [cut, gzipSync(cut)]) {
+      await assertRejects(() => unpack(bytes), Error, "it is a damaged archive");
+    }
+  }
+});

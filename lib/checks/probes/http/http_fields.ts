@@ -20,7 +20,7 @@ export const HTTP_URL: Kind<URL> = {
     if (hasCutPassword(text, true)) throw new UsageError(CUT_PASSWORD);
     const url = URL.parse(text);
     if (url !== null && /^https?:$/.test(url.protocol)) return url;
-    const shown = quote(text.replace(/^(\w+:\/\/)?[^]*@/, "$1…@"));
+    const shown = quote(text.replace(/^(\w+:\/\/)?[^]*@/, "$1…@").replace(/([?#])[^]+/, "$1…"));
     throw new UsageError(`is ${shown}; expected a URL such as https://example.com/status`);
   },
 };
