@@ -35,6 +35,14 @@ export function readMemberValues(text: string): MemberValues | undefined {
   }
 }
 
+/** The keys of all values by target in a value. */
+export function listKeys(value: FieldValue): string[] {
+  if (typeof value === "object" && value !== null) return Object.values(value).flatMap(listKeys);
+  if (typeof value !== "string" || !value.includes("{{")) return [];
+  return [...value.matchAll(EXPRESSION)].flatMap(([all]) => [...all.matchAll(TERM)])
+    .flatMap(([, inside = ""]) => Object.keys(readMemberValues(inside) ?? {}));
+}
+
 /** Forms of a value that together have each of its values by target; none if it has no such values. */
 export function* listForms(value: FieldValue): Generator<FieldValue, void, undefined> {
   if (typeof value === "string" && value.includes("{{")) yield* listTextForms(value);

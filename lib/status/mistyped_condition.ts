@@ -41,13 +41,37 @@ export function mistypedCondition(
     if (NO_SINGLE_VALUE.test(value) || values.has(value.split(/\s/, 1)[0]!)) {
       return `${excludesNone}: put a comma between conditions, or use !~ with a regular expression`;
     }
-    // A value that differs in a number, as eu-3 from eu-1, is another value and no typing error.
-    const others = [...values].filter((other) => withoutDigits(other) !== withoutDigits(value));
-    const nearest = nearWord(value, others);
+    const nearest = nearValue(value, values);
     if (nearest === undefined) continue;
     return `${excludesNone}: the nearest known one is ${JSON.stringify(nearest)}`;
   }
   return undefined;
+}
+
+/** Names the first tag, fact or value of a condition that no member has, if one is near it. */
+export function findNearMiss(
+  where: string,
+  members: readonly Pick<MemberInfo, "tags" | "facts">[],
+): string | undefined {
+  const known = valuesByName(members);
+  for (const [{ name, operator, value }] of conditionsOf(parseExpression(where))) {
+    const values = known.get(name);
+    if (values && (values.has(value) || operator !== "=" && operator !== "!=")) continue;
+    const nearest = values ? nearValue(value, values) : nearWord(name, [...known.keys()]);
+    if (nearest === undefined) continue;
+    const what = values ? `the value ${JSON.stringify(value)} of` : "a tag or fact";
+    return `no member has ${what} ${JSON.stringify(name)}: the nearest known one is ` +
+      JSON.stringify(nearest);
+  }
+  return undefined;
+}
+
+/** A value that differs in a number, as eu-3 from eu-1, is another value and no typing error. */
+function nearValue(value: string, values: ReadonlySet<string>): string | undefined {
+  return nearWord(
+    value,
+    [...values].filter((each) => withoutDigits(each) !== withoutDigits(value)),
+  );
 }
 
 /** The values that members have, by each name that a condition can use. */

@@ -6,13 +6,19 @@ import type { Language } from "../../model/format_names.ts";
 import { parseJson, parseJsonc } from "./json.ts";
 import type { SourceNode, SourceText } from "./source.ts";
 
+/** How a file is parsed. */
+export interface ParseOptions {
+  /** Whether its values may be passwords, which no message may quote. */
+  readonly isPrivate?: boolean;
+}
+
 /** Parses a file. Raises `CheckFileError`, or rejects with it. */
-type Parse = (source: SourceText) => SourceNode | Promise<SourceNode>;
+type Parse = (source: SourceText, options: ParseOptions) => SourceNode | Promise<SourceNode>;
 
 const PARSERS: Readonly<Record<Language, Parse>> = {
   json: parseJson,
   jsonc: parseJsonc,
-  yaml: async (source) => (await import("./yaml.ts")).parseYaml(source),
+  yaml: async (source, options) => (await import("./yaml.ts")).parseYaml(source, options),
   toml: async (source) => (await import("./toml.ts")).parseToml(source),
 };
 
@@ -25,8 +31,12 @@ const EXTENSIONS: Readonly<Record<string, Language>> = {
 };
 
 /** Parses a file in a format. Rejects with `CheckFileError`. */
-export async function parseSource(source: SourceText, format: Language): Promise<SourceNode> {
-  return await PARSERS[format](source);
+export async function parseSource(
+  source: SourceText,
+  format: Language,
+  options: ParseOptions = {},
+): Promise<SourceNode> {
+  return await PARSERS[format](source, options);
 }
 
 /** The format that the extension of a path stands for; `undefined` if it is none of ours. */

@@ -14,7 +14,7 @@ import { Expansion } from "../variables/expansion.ts";
 import type { Scope, ScopeVariables } from "../variables/names.ts";
 import { type ValueReader, VariableLayers } from "../variables/parameters.ts";
 import { SECTION_KEY } from "../variables/sections.ts";
-import { findSectionSlips } from "../variables/slips.ts";
+import { findSectionSlips, listLoneNames, type LoneName } from "../variables/slips.ts";
 import { formatOfPath, formatOfText, parseSource } from "./formats.ts";
 import { type FileParts, type Include, readInclude, splitFile } from "./includes.ts";
 import { type Mistake, mistakesIn } from "./mistakes.ts";
@@ -96,6 +96,8 @@ export class IncludeReader {
   readonly uses: FileUse[] = [];
   /** The variables that any file names. */
   readonly named: Set<string> = new Set();
+  /** Those of `defaults` that only sections set, by the path of their file. */
+  readonly loneNames: Map<string, readonly LoneName[]> = new Map();
   /** Bytes of the files that were read. */
   bytes = 0;
 
@@ -236,6 +238,9 @@ export class IncludeReader {
     const reader = this.#valueReader(open, "defaults");
     if (second !== undefined) reader.refuse(second.offset, "appears twice; remove one");
     this.#report([...mistakesIn(defaults), ...findSectionSlips(defaults)], open, "defaults");
+    const { path, positions } = open;
+    const placeOf = (offset: number) => ({ file: shownPath(path), ...positions.position(offset) });
+    this.loneNames.set(path, listLoneNames(defaults, placeOf));
     return { ...open, layers: open.layers.withDefaults(defaults, reader) };
   }
 

@@ -20,6 +20,7 @@ import { type CheckSource, DIFFERS_BY_INCLUDE, formatProblem, readCheckSources }
 import { escapedTexts } from "../variables/fill.ts";
 import { loadVariables, type VariableSources } from "../variables/load.ts";
 import { NO_VARIABLES, type Scope, type Variables } from "../variables/names.ts";
+import { type LoneName, warnOfLoneNames } from "../variables/slips.ts";
 import type { WrittenCheck } from "./extend.ts";
 import { fieldValueOf } from "./field_value.ts";
 import { type FileUse, IncludeReader } from "./include_reader.ts";
@@ -71,7 +72,10 @@ export async function loadWritten(
 }
 
 async function loaded(options: LoadOptions, access: FileAccess): Promise<Loader> {
-  const loader = new Loader(options, { access, variables: await loadVariables(options, access) });
+  const loneNames: (readonly LoneName[])[] = [];
+  const onLoneNames = (names: readonly LoneName[]) => void loneNames.push(names);
+  const variables = await loadVariables({ ...options, onLoneNames }, access);
+  const loader = new Loader(options, { access, variables, loneNames: loneNames.flat() });
   for (const path of options.paths) {
     const files = await filesAt(path, access);
     if (files.length === 0) {
@@ -94,6 +98,8 @@ class Loader {
   readonly #options: LoadOptions;
   readonly #access: FileAccess;
   readonly #files: IncludeReader;
+  /** Those of the user's variables. */
+  readonly #loneNames: readonly LoneName[];
   /** Several includes of one file can make the same check. */
   readonly #makers = new Map<Check, Maker[]>();
   readonly #problems: Problem[] = [];
@@ -102,8 +108,13 @@ class Loader {
 
   constructor(
     options: LoadOptions,
-    { access, variables }: { readonly access: FileAccess; readonly variables: Written<Variables> },
+    { access, variables, loneNames }: {
+      readonly access: FileAccess;
+      readonly variables: Written<Variables>;
+      readonly loneNames: readonly LoneName[];
+    },
   ) {
+    this.#loneNames = loneNames;
     this.#options = options;
     this.#access = options.isOffline ? { ...access, download: undefined } : access;
     this.#files = new IncludeReader({
@@ -226,7 +237,7 @@ class Loader {
       }
     }
     if (this.#problems.length === 0) await this.#spreadTemplates(given, checks);
-    if (this.#problems.length === 0) this.#files.warnOfUnusedParameters();
+    if (this.#problems.length === 0) this.#warnOfUnusedNames();
     this.#mustUseVariables();
     if (this.#problems.length === 0) {
       const { forBatch, warn } = this.#options;
@@ -266,6 +277,13 @@ class Loader {
         return [variables === undefined ? escapedTexts(check) as typeof check : check];
       });
     });
+  }
+
+  #warnOfUnusedNames(): void {
+    this.#files.warnOfUnusedParameters();
+    const names = [this.#loneNames, ...this.#files.loneNames.values()].flat();
+    const warnings = warnOfLoneNames(names, this.#files.named);
+    for (const warning of warnings.slice(0, CHECK_PROBLEMS_MAX)) this.#warn(warning);
   }
 
   /** A misspelt variable would leave the default of another one in force. */

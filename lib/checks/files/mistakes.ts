@@ -16,17 +16,17 @@ export interface Mistake {
   readonly isWarning?: true;
 }
 
-/** The mistakes in a value and in all that it holds. */
-export function mistakesIn(node: SourceNode): readonly Mistake[] {
+/** The mistakes in a value and in all that it holds. With `isPrivate`, they quote no value. */
+export function mistakesIn(node: SourceNode, { isPrivate = false } = {}): readonly Mistake[] {
   const found: Mistake[] = [];
-  collect(node, found);
+  collect(node, found, isPrivate);
   return found;
 }
 
-function collect(node: SourceNode, found: Mistake[]): void {
+function collect(node: SourceNode, found: Mistake[], isPrivate: boolean): void {
   const { offset, value, lost, children = [] } = node;
   if (lost === "!") {
-    const whole = typeof value === "string" ? quote(`! ${value}`) : "the whole text";
+    const whole = typeof value === "string" && !isPrivate ? quote(`! ${value}`) : "the whole text";
     const message = `has a "!" that YAML drops as a tag; put ${whole} in quotes`;
     found.push({ offset, message });
   } else if (lost === '! "') {
@@ -34,12 +34,13 @@ function collect(node: SourceNode, found: Mistake[]): void {
     const message = 'has a "!" that YAML drops as a tag; remove it, or move it into the quotes';
     found.push({ offset, message, isWarning: true });
   } else if (lost !== undefined) {
-    const message = `ends before ${quote(lost)}, which YAML drops as a comment; ` +
+    const message =
+      `ends before ${quote(isPrivate ? "#" : lost)}, which YAML drops as a comment; ` +
       "put the whole text in quotes if it goes on";
     found.push({ offset, message, isWarning: true });
   }
   if (node.type === "object") collectRepeatedKeys(children, found);
-  for (const child of children) collect(child, found);
+  for (const child of children) collect(child, found, isPrivate);
 }
 
 /** A key that is repeated with the same value loses nothing. */

@@ -33,10 +33,10 @@ import { numberNode, type SourceNode, type SourceText, valueOf } from "./source.
 
 /**
  * Parses one document; empty ones beside it are ignored. Raises `CheckFileError` with the position of
- * the first error.
+ * the first error. With `isPrivate`, that quotes no value.
  */
-export function parseYaml(source: SourceText): SourceNode {
-  const [first, second] = new Reader(source, { isData: false }).documents();
+export function parseYaml(source: SourceText, { isPrivate = false } = {}): SourceNode {
+  const [first, second] = new Reader(source, { isData: false, isPrivate }).documents();
   if (second === undefined) return first;
   throw source.refusal("has several YAML documents; expected one", second.offset);
 }
@@ -46,7 +46,7 @@ export function parseYaml(source: SourceText): SourceNode {
  * `CheckFileError`.
  */
 export function parseYamlData(source: SourceText): readonly SourceNode[] {
-  return new Reader(source, { isData: true }).documents();
+  return new Reader(source, { isData: true, isPrivate: false }).documents();
 }
 
 /** A line whose value YAML reads as something else than a text: `free: >10%`, `command: echo a: b`. */
@@ -72,11 +72,16 @@ class Reader {
   /** The values that have an anchor, by their index. */
   readonly #values = new Map<number, SourceNode>();
   readonly #isData: boolean;
+  readonly #isPrivate: boolean;
   #next = 0;
 
-  constructor(source: SourceText, { isData }: { readonly isData: boolean }) {
+  constructor(
+    source: SourceText,
+    { isData, isPrivate }: { readonly isData: boolean; readonly isPrivate: boolean },
+  ) {
     this.#source = source;
     this.#isData = isData;
+    this.#isPrivate = isPrivate;
     this.#events = this.#parse();
     this.#findAnchors();
     this.#checkSize();
@@ -119,7 +124,9 @@ class Reader {
     const value = this.#isData ? undefined : NEEDS_QUOTES.exec(line.slice(0, 200))?.[1];
     const hint = value === undefined
       ? ""
-      : `; if ${quote(value.trimEnd())} is a text, put it in quotes`;
+      : `; if ${
+        this.#isPrivate ? "the value" : quote(value.trimEnd())
+      } is a text, put it in quotes`;
     return this.#source.syntaxError(message + hint, offset);
   }
 
@@ -131,7 +138,9 @@ class Reader {
       if (!(error instanceof YAMLException)) throw error;
       const offset = error.mark?.position ?? 0;
       if (error.reason.includes("maxDepth")) throw this.#source.tooDeep(offset);
-      throw this.#refusal(`is not YAML: ${error.reason}`, offset);
+      // The parser quotes a tag or a name in quotes, or after a colon.
+      const reason = this.#isPrivate ? error.reason.replace(/(?: "|: )[^]*/, "") : error.reason;
+      throw this.#refusal(`is not YAML: ${reason}`, offset);
     }
   }
 
@@ -146,7 +155,7 @@ class Reader {
       }
       const anchored = anchors.get(name);
       if (anchored === undefined) {
-        const message = `has no anchor &${name} before this alias`;
+        const message = `has no anchor ${this.#isPrivate ? "" : `&${name} `}before this alias`;
         throw this.#refusal(message, offsetOf(event));
       }
       this.#anchored.set(index, anchored);
@@ -273,7 +282,8 @@ class Reader {
   }
 
   #wrongTag(event: ScalarEvent | MappingEvent | SequenceEvent): Error {
-    const message = `has the tag ${this.#tagOf(event)}, which does not fit its value or is unknown`;
+    const tag = this.#isPrivate ? "a tag" : `the tag ${this.#tagOf(event)}`;
+    const message = `has ${tag}, which does not fit its value or is unknown`;
     return this.#refusal(message, event.tagStart);
   }
 }

@@ -11,7 +11,13 @@ import { mistakesIn } from "../files/mistakes.ts";
 import type { FileAccess } from "../files/paths.ts";
 import { asWritten, SourceText, type Written } from "../files/source.ts";
 import { mergeVariables } from "./sections.ts";
-import { findNamesInValues, findSectionSlips, warnOfNameInValue } from "./slips.ts";
+import {
+  findNamesInValues,
+  findSectionSlips,
+  listLoneNames,
+  type LoneName,
+  warnOfNameInValue,
+} from "./slips.ts";
 import { NO_VARIABLES, type Variables } from "./names.ts";
 
 /** Where variables come from. */
@@ -24,6 +30,8 @@ export interface VariableSources {
   readonly variables?: Variables;
   /** Gets each warning as it is found, also if the files are then refused. */
   readonly warn?: (warning: Problem) => void;
+  /** Gets the variables that only sections of their file set. */
+  readonly onLoneNames?: (names: readonly LoneName[]) => void;
 }
 
 /**
@@ -31,19 +39,24 @@ export interface VariableSources {
  * names the file, and with `UsageError` for a file that cannot be read.
  */
 export async function loadVariables(
-  { variableFiles = [], inlineVariables = [], variables = {}, warn }: VariableSources,
+  { variableFiles = [], inlineVariables = [], variables = {}, warn, onLoneNames }: VariableSources,
   access: Pick<FileAccess, "read">,
 ): Promise<Written<Variables>> {
   const found: Written<Variables>[] = [];
   for (const path of variableFiles) {
     const content = await access.read(path);
-    const from = { file: shownPath(path), format: formatOfPath(path), warn };
+    const from = { file: shownPath(path), format: formatOfPath(path), warn, onLoneNames };
     found.push(await variablesIn(() => SourceText.decode(content), from));
   }
   for (const text of inlineVariables) {
     // JSON is YAML too, and scripts for Goss rely on what only YAML allows.
     found.push(
-      await variablesIn(() => new SourceText(text), { file: "-vars-inline", format: "yaml", warn }),
+      await variablesIn(() => new SourceText(text), {
+        file: "-vars-inline",
+        format: "yaml",
+        warn,
+        onLoneNames,
+      }),
     );
   }
   for (const [name, value] of Object.entries(variables)) {
@@ -61,6 +74,7 @@ interface Origin {
   readonly file: string;
   readonly format: Language | undefined;
   readonly warn: VariableSources["warn"];
+  readonly onLoneNames: VariableSources["onLoneNames"];
 }
 
 /** Parses variables, and names their file in each error. */
@@ -77,10 +91,10 @@ async function variablesIn(decode: () => SourceText, origin: Origin): Promise<Wr
 
 async function parseVariables(
   source: SourceText,
-  { file, format, warn }: Origin,
+  { file, format, warn, onLoneNames }: Origin,
 ): Promise<Written<Variables>> {
   if (source.text.trim() === "") return NO_VARIABLES;
-  const root = await parseSource(source, format ?? formatOfText(source.text));
+  const root = await parseSource(source, format ?? formatOfText(source.text), { isPrivate: true });
   if (root.type === "null") return NO_VARIABLES;
   if (root.type !== "object") {
     throw source.refusal(`is no object; expected variables by name, such as "port: 80"`);
@@ -91,11 +105,16 @@ async function parseVariables(
     names.add(key?.value);
   }
   let warnings = 0;
-  const mistakes = [...mistakesIn(root), ...findSectionSlips(root), ...findNamesInValues(root)];
+  const mistakes = [
+    ...mistakesIn(root, { isPrivate: true }),
+    ...findSectionSlips(root),
+    ...findNamesInValues(root),
+  ];
   for (const { offset, message, isWarning } of mistakes) {
     if (!isWarning) throw source.refusal(message, offset);
     if (++warnings > CHECK_PROBLEMS_MAX) continue;
     warn?.({ file, ...source.position(offset), message: `the file ${message}` });
   }
+  onLoneNames?.(listLoneNames(root, (offset) => ({ file, ...source.position(offset) })));
   return asWritten(root) as Written<Variables>;
 }

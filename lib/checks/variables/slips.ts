@@ -2,6 +2,8 @@
  * Finds what a file of variables has in a nearly right form, and would ignore or pass on as text.
  * @module
  */
+import type { Problem } from "../../base/errors.ts";
+import { nearWord } from "../../base/near_word.ts";
 import { quote } from "../../base/quote.ts";
 import type { Mistake } from "../files/mistakes.ts";
 import { warnOfOperator } from "../files/slips.ts";
@@ -38,7 +40,11 @@ function whyUnused(key: string, { type }: SourceNode): string | undefined {
   const [, kind, text = ""] = SECTION_KEY.exec(key) ?? [];
   const section = `has the section ${quote(key)}`;
   if (kind === undefined) {
-    const [, target, member, rest] = SECTION_LIKE.exec(key) ?? [];
+    const corrected = key.replace(
+      /^[a-z]+(?= +\S)/i,
+      (word) => SECTION_LIKE.test(key) ? word : nearWord(word, ["target", "member"]) ?? word,
+    );
+    const [, target, member, rest] = SECTION_LIKE.exec(corrected) ?? [];
     const isCondition = CONDITION.test(rest ?? key);
     if (type !== "object" || !target && !member && !isCondition) return undefined;
     const form = isCondition
@@ -60,6 +66,51 @@ function whyUnused(key: string, { type }: SourceNode): string | undefined {
   const names = text.trim().split(/\s*,\s*|\s+/);
   if (!/[^\s,]\s+[^\s,]/.test(text) || /["']/.test(text)) return undefined;
   return `${section}, which is for one name with a blank; write "member ${names.join(",")}"`;
+}
+
+/** A variable that a section sets, and that has no plain value in the same file. */
+export interface LoneName {
+  readonly name: string;
+  readonly section: string;
+  /** All variables of that section. */
+  readonly siblings: ReadonlySet<string>;
+  place(): Omit<Problem, "message">;
+}
+
+/** The lone names of an object of variables. `placeOf` finds the place of an offset. */
+export function listLoneNames(
+  { children = [] }: SourceNode,
+  placeOf: (offset: number) => Omit<Problem, "message">,
+): LoneName[] {
+  const nameOf = ({ children: [key] = [] }: SourceNode) => String(key?.value);
+  const plain = new Set(children.map(nameOf));
+  return children.flatMap((property) => {
+    const [section, body] = [nameOf(property), property.children?.[1]];
+    const own = SECTION_KEY.test(section) && body?.type === "object" && body.children || [];
+    const siblings = new Set(own.map(nameOf));
+    return own.filter((each) => !plain.has(nameOf(each)))
+      .map((each) => ({
+        name: nameOf(each),
+        section,
+        siblings,
+        place: () => placeOf(each.offset),
+      }));
+  });
+}
+
+/** Warns of the names that nothing uses and that are near a used one, whose default stays in force. */
+export function warnOfLoneNames(names: readonly LoneName[], used: ReadonlySet<string>): Problem[] {
+  const nearest = new Map(
+    new Set(names.map(({ name }) => name)).difference(used).values()
+      .map((name) => [name, nearWord(name, [...used])]),
+  );
+  return names.flatMap(({ name, section, siblings, place }) => {
+    const meant = nearest.get(name);
+    if (meant === undefined || siblings.has(meant)) return [];
+    const message = `the section ${quote(section)} sets ${quote(name)}, which no check uses; ` +
+      `the nearest is ${quote(meant)}`;
+    return { ...place(), message };
+  });
 }
 
 /** A warning about a name such as `{{secrets.db}}` in a value, which is never filled in. */

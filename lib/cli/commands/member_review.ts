@@ -6,12 +6,14 @@ import { firstReleaseWith, supports } from "../../base/features.ts";
 import { quote } from "../../base/quote.ts";
 import { isPackedTemplate, unpackTemplate } from "../../checks/file_templates/packed.ts";
 import { checkType } from "../../checks/registry.ts";
+import { readTarget } from "../../checks/variables/sections.ts";
 import type { Check, FieldValue } from "../../model/check.ts";
 import { readTemplateText } from "../../model/content.ts";
 import { isFollower } from "../../model/change_groups.ts";
-import { listForms } from "../../model/member_values.ts";
+import { listForms, listKeys } from "../../model/member_values.ts";
 import type { Target } from "../../model/target.ts";
 import { isTargeted } from "../../status/member_selection.ts";
+import { findNearMiss } from "../../status/mistyped_condition.ts";
 import { foldNames } from "../../status/name_list.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
 import { mistypedCondition } from "../slips.ts";
@@ -23,6 +25,7 @@ const NEW_FACT = /\bos_(?:family|codename)\b/;
 export function needsReview(checks: readonly Check[]): boolean {
   return checks.some((check) =>
     check.onlyIf?.type === "target" || findNewFeature(check) !== undefined ||
+    listSectionTargets(check).length > 0 ||
     listTemplates(check).some(({ text }) => text.includes("tags."))
   );
 }
@@ -37,6 +40,7 @@ export async function reviewForMembers(
   if (members.length === 0) return [];
   return [
     ...warnOfLeftOut(checks, members, all),
+    ...warnOfMistypedSections(checks, all),
     ...warnOfOldMembers(checks, members),
     ...await warnOfFalseTags(checks, members),
   ];
@@ -64,6 +68,27 @@ function warnOfLeftOut(
     const why = mistypedCondition(where, all, condition) ?? `none meets ${condition}`;
     return `${subject} left out on every member: ${why}`;
   });
+}
+
+/** A file of variables may have sections for members that are yet to come, so only a near miss counts. */
+function warnOfMistypedSections(checks: readonly Check[], all: readonly MemberInfo[]): string[] {
+  return [...new Set(checks.flatMap(listSectionTargets))].flatMap((where) => {
+    const why = findNearMiss(where, all);
+    return why === undefined
+      ? []
+      : `the section ${quote(`target ${where}`)} of the variables: ${why}`;
+  });
+}
+
+/** The conditions of the sections whose values a check has. */
+function listSectionTargets(check: Check): string[] {
+  const { fields, action = null, onlyIf, templates } = check;
+  const inner = onlyIf?.type === "check" ? onlyIf.check.fields : null;
+  const keys = templates ? listKeys([fields, action, inner]) : [];
+  return [
+    ...keys.filter((key) => key.startsWith("target ")).map(readTarget),
+    ...listTemplates(check).flatMap(({ variables }) => variables.map(({ target }) => target)),
+  ].flatMap(({ where }) => where ?? []);
 }
 
 function warnOfOldMembers(checks: readonly Check[], members: readonly MemberInfo[]): string[] {

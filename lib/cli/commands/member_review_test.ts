@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { packTemplate } from "../../checks/file_templates/packed.ts";
 import { needsReview, reviewForMembers } from "./member_review.ts";
 
 const member = (name, version, tags = {}) => ({ name, version, tags, runsGossipcheck: true });
@@ -44,4 +45,29 @@ Deno.test("a member of 0.5.0 is named for each thing that it lacks", async () =>
     'check "new" has the field latest, which needs gossipcheckd 0.6.0 or later: upgrade old',
   ]);
   assertEquals(await reviewForMembers(checks, { nodes: ["new"] }, members), []);
+});
+
+Deno.test("a section is named if its tag or value is near one that members have", async () => {
+  const members = [member("a", "0.6.0", { role: "web", zone: "eu-1" })];
+  const review = async (where) => {
+    const name = `{{vars.a ("default": "b", "target ${where}": "c")}}`;
+    const variables = [{ target: { where }, values: { a: 1 } }];
+    const content = packTemplate({ file: "t", text: "{{vars.a}}", variables });
+    const [inField, inTemplate] = await Promise.all(
+      [{ fields: { name }, templates: ["name"] }, { fields: { content } }]
+        .map((more) => [check("x", more)])
+        .map((checks) => needsReview(checks) && reviewForMembers(checks, {}, members)),
+    );
+    assertEquals(inField, inTemplate);
+    return inField;
+  };
+  assertEquals(await review("rol=web"), [
+    'the section "target rol=web" of the variables: no member has a tag or fact "rol": the nearest known one is "role"',
+  ]);
+  assertEquals(await review("role=wbe"), [
+    'the section "target role=wbe" of the variables: no member has the value "wbe" of "role": the nearest known one is "web"',
+  ]);
+  for (const where of ["role=web", "role=db", "zone=eu-2", "gpu=yes"]) {
+    assertEquals(await review(where), []);
+  }
 });
