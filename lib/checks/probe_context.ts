@@ -101,6 +101,8 @@ export interface ProbeContext {
   readonly seen?: unknown;
   /** The paths that the checks of the same file keep by their repairs. */
   keptPaths?(): readonly string[];
+  /** For the plan of a repair: the fields of the checks of the same file that want packages absent. */
+  unwantedPackages?(): Promise<readonly Readonly<Record<string, FieldValue>>[]>;
   /** By field: matchers that take the place of the check's own, to see what is there. */
   readonly observers?: Readonly<Record<string, Matcher>>;
 }

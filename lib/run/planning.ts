@@ -13,6 +13,7 @@ import { type RepairPlan, RepairRefusal } from "../checks/repairs/repair.ts";
 import { actionText, findRepair, shownAction } from "../checks/repairs/traits.ts";
 import type { ActionResult, CheckResult } from "../model/check.ts";
 import type { Task } from "./task.ts";
+import { listUnwantedPackages } from "./unwanted_packages.ts";
 
 /** The plan, which an action without a repair lacks; or the result of a check that cannot be repaired. */
 export type Planned =
@@ -33,10 +34,11 @@ export async function makePlan(
     return found.output ? { result: found } : { plan: repair.plan(check.fields, seen) };
   }
   let plan: RepairPlan | undefined;
+  const unwantedPackages = () => listUnwantedPackages(task, probe);
   const look: CheckType["probe"] = async (fields, context) => {
     try {
       const before = outlook ?? PRESENT;
-      const looked = await repair.look(fields, { ...context, seen, hasNewLists });
+      const looked = await repair.look(fields, { ...context, seen, hasNewLists, unwantedPackages });
       plan = cutAtLack(repair.plan(fields, looked), before);
       const after = await foresee(plan, context, { before, isDryRun: !!outlook });
       if (outlook) task.outlook = after;

@@ -75,7 +75,8 @@ export class Runner {
     const dependencies = new Dependencies(checks, run.isAccepted);
     const calls = new SharedCalls(this.#pipeline.timers, { isDryRun: mode === "dry_run" });
     const parts = { mode, dependencies, calls };
-    const keptPaths = () => listKeptPaths(run.allChecks?.() ?? checks);
+    const allChecks = () => run.allChecks?.() ?? checks;
+    const keptPaths = () => listKeptPaths(allChecks());
     const decided = new Map(run.decided?.map((result) => [result.check, result]));
     const results: CheckResult[] = [];
     // Each claims now and in the order of the dependencies, so none depends on one behind it in a queue.
@@ -87,7 +88,7 @@ export class Runner {
         return [
           sent.name,
           this.#makeTask(sent, mayChange, {
-            ...{ run, index, claims, stopping, keptPaths },
+            ...{ run, index, claims, stopping, keptPaths, allChecks },
             precedesRestart: mode === "repair" && precedesRestart(sent, checks),
             leavesRestarts: leavesRestarts(sent, checks),
             sequel: mode === "dry_run" ? describeSequel(sent, checks) : undefined,

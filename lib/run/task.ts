@@ -93,6 +93,8 @@ export interface Task {
   /** Whether needrestart must restart nothing after its action. */
   readonly leavesRestarts?: boolean;
   readonly keptPaths?: () => readonly string[];
+  /** The checks of its file, also those that are not in this run. */
+  readonly allChecks?: () => readonly Check[];
   /** In a dry run: what its services would do after its repair, such as `, then reload nginx`. */
   readonly sequel?: string | undefined;
   /** Whether its action was started in an earlier boot. */

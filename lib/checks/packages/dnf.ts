@@ -83,6 +83,7 @@ const CHANGES = `
       step dnf "$@" --disablerepo='*' --setopt=clean_requirements_on_remove=0 remove $removals
       return
     fi
+    for each in $omitted; do set -- "$@" "--exclude=$each"; done
     step dnf "$@" \${dry:+-C} --setopt=allow_downgrade=0 --setopt=clean_requirements_on_remove=0 \\
       \${recommends:+--setopt=install_weak_deps=$recommends} install \${removals:+--allowerasing} \\
       $(echo "$installs" | tr = -)
@@ -118,7 +119,8 @@ const CHANGES = `
   }
   # dnf 4 calls the mark "install".
   mark() { step dnf -y --disablerepo='*' mark user "$@" || step dnf -y --disablerepo='*' mark install "$@"; }
-  transact() {
+  transact() { purging apply; }
+  apply() {
     change -y || return
     set --
     for each in $removals; do ! rpm -q "$each" >/dev/null 2>&1 || set -- "$@" "$each"; done

@@ -62,6 +62,7 @@ export interface PackageManager {
    * - `upgrade`, and `upgrade_security NAME…` with the answer of `security`.
    * - `resolve`: writes to `$work/plan` what `transact` would do, as `install|downgrade|remove NAME
    *   ARCHITECTURE VERSION`. It ends with `refuse_with` (see `RESOLVER`) if there is no solution.
+   *   Both leave out the packages of `$omitted`, if the manager can.
    * - `dependents`: prints the packages that need one of `$removals`.
    * - `transact`: installs `$installs`, removes `$removals`, and purges `$purges`, which are among them.
    * - `mark NAME…`: marks packages as manually installed.

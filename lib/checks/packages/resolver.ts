@@ -67,7 +67,37 @@ refuse_needed() {
   [ -s "$work/dependents" ] || return 0
   refuse "it is needed by $(sort -u "$work/dependents" | xargs | sed 's/ /, /g'), which a repair does not remove"
 }
+# Prints the new packages of the plan that match $forbidden, other than those of $installs.
+find_forbidden() {
+  while read -r _ name architecture version; do
+    grep -qxF "$name $version (new)" "$work/foreseen" || continue
+    own=\${name%%:*}
+    case "$installs " in *" $name"[\\ =:]* | *" $own.$architecture"[\\ =]*) continue ;; esac
+    case $name:$architecture in
+    *:*:*) architecture=\${name#*:} ;;
+    *:-) architecture=$(dpkg --print-architecture) ;;
+    esac
+    for pattern in $forbidden; do
+      for label in "$own" "$own:$architecture" "$own.$architecture"; do
+        case $pattern in *=*) label="$label=\${version#*:}" ;; esac
+        case $label in $pattern) echo "$name"; continue 3 ;; esac
+      done
+    done
+  done <"$work/plan"
+}
+# The resolver is asked again without each forbidden package, which may be recommended, or one of several.
 foresee() {
+  judge_plan || return
+  while [ -n "$forbidden" ] && brought=$(find_forbidden | xargs) && [ -n "$brought" ]; do
+    earlier=$omitted
+    omitted=$(printf '%s\\n' $omitted $brought | sort -u | xargs)
+    [ "$omitted" != "$earlier" ] && judge_plan && continue
+    names=$(echo $installs | sed 's/=[^ ]*//g; s/ /, /g')
+    refuse "$names would bring $(echo $omitted | sed 's/ /, /g'), which another check wants absent"
+    return
+  done
+}
+judge_plan() {
   compares=
   : >"$work/alone"
   if [ -z "$installs" ]; then

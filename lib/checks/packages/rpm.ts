@@ -51,6 +51,14 @@ export const RPM_CHANGES: string = `
     step rpm -e --test --allmatches $removals ||
       sed -n -E 's/^[[:space:]]*(.*) is needed by (\\(installed\\) )?(.*)-[^-]+-[^-]+$/\\3 \\1/p' "$work/step"
   }
+  # Runs a transaction, and deletes the edited files of $purges, which rpm has only renamed.
+  purging() {
+    { [ -z "$purges" ] || rpm -qc $purges; } | grep ^/ >"$work/configuration"
+    "$@" || return
+    while read -r file; do
+      [ -e "$file" ] || step rm -f "$file.rpmsave" || return
+    done <"$work/configuration"
+  }
   dependents() { needs | cut -d ' ' -f 1; }
   autoremove() {
     step unneeded_into "$work/unneeded" && step removable_from "$work/unneeded" || return

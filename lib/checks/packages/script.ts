@@ -28,7 +28,8 @@ const CHANGING = MANAGERS.filter(({ changes }) => changes !== undefined);
  * - `refresh` renews the lists of packages.
  * - `all` and `security` install these updates. With `--autoremove`, unneeded packages go too.
  * - `install NAME[=VERSION]…` installs or upgrades packages. `--recommends=0` or `=1` overrides the host,
- *   and `--manual=NAME` marks an installed package as wanted.
+ *   and `--manual=NAME` marks an installed package as wanted. No package that matches
+ *   `--without=PATTERN[=VERSION]` comes with them.
  * - `remove NAME…` removes only these, and `purge NAME…` also their configuration.
  *
  * `--and` joins the last three into one transaction. That is refused if the resolver would remove or
@@ -48,7 +49,7 @@ export LC_ALL=C PATH="$PATH:/usr/sbin:/usr/bin:/sbin:/bin" ZYPP_LOCK_TIMEOUT=-1
 export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none UCF_FORCE_CONFFOLD=1
 umask 022
 operation=$1 exclude= unavailable= skips= removes=
-installs= removals= purges= marks= recommends= dry=
+installs= removals= purges= marks= recommends= dry= forbidden= omitted=
 shift
 while :; do
   case \${1-} in
@@ -64,6 +65,7 @@ for each; do
   case $verb:$each in
   *:--recommends=*) recommends=\${each#*=} ;;
   *:--manual=*) marks="$marks \${each#*=}" ;;
+  *:--without=*) forbidden="$forbidden \${each#*=}" ;;
   *:--dry-run) dry=1 ;;
   *:--and) verb= ;;
   :*) verb=$each ;;

@@ -104,7 +104,8 @@ END
       mv $marked.new $marked
   }
   marked=/var/lib/zypp/AutoInstalled
-  transact() { if [ -n "$installs" ]; then change install; else remove $removals; fi; }
+  transact() { purging apply; }
+  apply() { if [ -n "$installs" ]; then change install; else remove $removals; fi; }
   remove() { step rpm -e --test --allmatches "$@" && transaction remove --no-clean-deps --name "$@"; }
 `;
 

@@ -24,11 +24,14 @@ export const FIND_MANAGER = `
   }
 `;
 
-/** Prints the manager, then a line for each package: name, version, architecture, dpkg's state. */
+/**
+ * Prints the manager, dpkg with its architecture; then a line for each package: name, version,
+ * architecture, dpkg's state.
+ */
 const LIST_SCRIPT = `
   ${FIND_MANAGER}
   manager=$(manager)
-  echo "$manager"
+  if [ "$manager" = dpkg ]; then echo dpkg "$(dpkg --print-architecture)"; else echo "$manager"; fi
   case $manager in
   dpkg)
     dpkg-query -W -f '\${Package} \${Version} \${Architecture} \${Status}\\n'
@@ -90,6 +93,8 @@ export interface InstalledPackage {
   readonly name: string;
   readonly version: string;
   readonly architecture: string;
+  /** For the architecture `all` of dpkg: that of the host, by which apt names the package too. */
+  readonly hostArchitecture?: string;
   /** The state in which dpkg stopped to install or remove it, such as `half-configured`. */
   readonly unfinished?: string;
 }
@@ -105,11 +110,13 @@ export interface InstalledPackages {
 }
 
 const parseList = keepingLastResult((text): InstalledPackages => {
-  const [manager = "", ...lines] = nonBlankLines(text);
+  const [first = "", ...lines] = nonBlankLines(text);
+  const [manager = "", hostArchitecture] = first.split(" ");
   const leftovers: InstalledPackage[] = [];
   const packages = lines.flatMap((line) => {
     const [name = "", version = "", architecture = "", , flag, state] = line.split(" ");
-    const found = { name, version, architecture };
+    const host = architecture === "all" && !!hostArchitecture && { hostArchitecture };
+    const found = { name, version, architecture, ...host };
     if (state === undefined) return [found];
     if (state === "config-files") leftovers.push(found);
     if (REMOVED.includes(state)) return [];

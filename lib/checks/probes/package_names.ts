@@ -26,7 +26,9 @@ export const PACKAGE_NAME: Kind<PackageName> = {
     return {
       text,
       matches: (installed, manager) =>
-        (isName(installed.name) && isArchitecture(installed.architecture)) ||
+        (isName(installed.name) &&
+          (isArchitecture(installed.architecture) ||
+            rest[0] === (installed.hostArchitecture ?? null))) ||
         (manager === "rpm" && isRpmLabel(text, installed)),
     };
   },

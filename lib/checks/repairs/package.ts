@@ -7,11 +7,11 @@ import type { FieldValue } from "../../model/check.ts";
 import type { FieldValues, ProbeContext } from "../check_type.ts";
 import { findUpdates } from "../packages/latest.ts";
 import { findAutomatic } from "../packages/marks.ts";
-import { CATALOGS, type PackageOffer } from "../packages/offers.ts";
+import { CATALOGS, type PackageCatalog, type PackageOffer } from "../packages/offers.ts";
 import { packageManager } from "../packages/registry.ts";
 import { PACKAGE_SCRIPT } from "../packages/script.ts";
 import { compareVersions, installedPackages } from "../probes/package_managers.ts";
-import { PACKAGE_NAMES } from "../probes/package_names.ts";
+import { hasWildcards, PACKAGE_NAMES } from "../probes/package_names.ts";
 import { VERSION, withVersion } from "../probes/wanted_version.ts";
 import { type RepairPlan, RepairRefusal, type RepairType } from "./repair.ts";
 import { wording } from "./steps.ts";
@@ -19,6 +19,9 @@ import { OWES_AFTER_CHANGE, textRule, unrepairable, valueProblems } from "./want
 
 /** apt removes a package whose name is followed by a hyphen. */
 const ONE_NAME = /^\w[\w.+-]*(?<!-)(?::[a-z0-9_]+)?$/;
+
+/** A name, perhaps with wildcards, that is one word for a shell. */
+const PATTERN = /^[\w*?[][\w.+:*?[\]!^-]*$/;
 
 /** The most versions or providers that a refusal names. */
 const NAMED_MAX = 5;
@@ -59,6 +62,8 @@ export interface SeenPackages {
   readonly tool: string;
   readonly hasNewLists: boolean;
   readonly packages: readonly SeenPackage[];
+  /** What an installation must not bring, as `PATTERN[=VERSION]`. */
+  readonly unwanted?: readonly string[];
 }
 
 /** What happens to one name. */
@@ -125,10 +130,11 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
       const providers = offers.length > 0 || present ? [] : await catalog.providers(name, context);
       return { ...each.seen, choice: { offers, chosen, present, isDowngrade, providers } };
     }));
-    return { tool: tool.name, hasNewLists: context.hasNewLists, packages: all };
+    const unwanted = open.length === 0 ? [] : await listUnwanted(catalog, manager, context);
+    return { tool: tool.name, hasNewLists: context.hasNewLists, packages: all, unwanted };
   },
   plan(fields, seen) {
-    const { tool, packages, hasNewLists } = seen;
+    const { tool, packages, hasNewLists, unwanted = [] } = seen;
     if (fields.absent === true) {
       const verb = fields.purge === true ? "purge" : "remove";
       return planOf([verb], packages.flatMap((each) => planRemoval(each, verb, tool)));
@@ -147,9 +153,33 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
     // By old lists, a repository may no longer have the file.
     const needsNewLists = !hasNewLists && packages.some(({ choice }) => choice);
     const notInLists = unknown.length > 0 && { notInLists: { refusal } };
-    return { ...planOf(["install", ...options], steps), needsNewLists, ...notInLists };
+    const without = unwanted.map((each) => `--without=${each}`);
+    return { ...planOf(["install", ...options], steps, without), needsNewLists, ...notInLists };
   },
 };
+
+/** The packages that other checks want absent; of a check with a version, the offers that have it. */
+async function listUnwanted(
+  catalog: PackageCatalog,
+  manager: string,
+  context: ProbeContext,
+): Promise<string[]> {
+  const found: string[] = [];
+  for (const { name, version, versions } of await context.unwantedPackages?.() ?? []) {
+    if (versions !== undefined) continue;
+    const names = [name].flat().map(String).filter((each) => PATTERN.test(each));
+    if (version === undefined) {
+      found.push(...names);
+      continue;
+    }
+    for (const each of names.filter((each) => !hasWildcards(each))) {
+      const offers = await catalog.offers([each], context);
+      const fitting = await withVersion(offers, VERSION.read(version), manager, context);
+      found.push(...fitting.map((offer) => `${each}=${offer.version.replace(/^\d+:/, "")}`));
+    }
+  }
+  return [...new Set(found)];
+}
 
 function planRemoval(
   { name, installed, right, leftovers = [] }: SeenPackage,
@@ -160,6 +190,14 @@ function planRemoval(
   if (all.length === 0) return [];
   if (all.some((each) => each.name === "gossipcheck")) {
     throw new RepairRefusal("a repair never removes gossipcheck");
+  }
+  // rpm reads gcc-12 as a version of gcc, but it may be meant as the name of another package.
+  const other = all.find((each) => name.startsWith(`${each.name}-`));
+  if (other !== undefined) {
+    throw new RepairRefusal(
+      `${name} is no installed package, but a version of ${other.name}; to remove that, write ` +
+        `name: ${other.name} and version: "${other.version}"`,
+    );
   }
   if (right.length < installed.length) {
     throw new RepairRefusal(`other versions of ${name} are installed too, which would go with it`);
@@ -241,7 +279,11 @@ function explainUnknown({ name, choice }: SeenPackage, fields: FieldValues): str
 }
 
 /** One call for all steps, in words such as `install a 1, b 2, upgrade c from 1 to 2`. */
-function planOf(command: readonly string[], steps: readonly PackageStep[]): RepairPlan {
+function planOf(
+  command: readonly string[],
+  steps: readonly PackageStep[],
+  more: readonly string[] = [],
+): RepairPlan {
   if (steps.length === 0) return { operations: [] };
   const groups = [...Map.groupBy(steps, ({ verb }) => verb)];
   const say = (when: "words" | "done") =>
@@ -256,7 +298,7 @@ function planOf(command: readonly string[], steps: readonly PackageStep[]): Repa
       done: say("done"),
       script: { name: "packages", text: PACKAGE_SCRIPT },
       command,
-      operands: [...new Set(steps.flatMap(({ operands }) => operands))],
+      operands: [...new Set(steps.flatMap(({ operands }) => operands)), ...more],
     }],
   };
 }

@@ -67,7 +67,7 @@ export const PACKAGE: CheckType = defineCheckType({
     }),
     purge: withDefault(BOOLEAN, {
       summary: "With `absent`: if true, the configuration that dpkg keeps of a removed package " +
-        "must be gone too. Other package managers keep none.",
+        "must be gone too. With rpm, the repair deletes the `.rpmsave` files of what it removes.",
       default: false,
     }),
     recommends: optional(

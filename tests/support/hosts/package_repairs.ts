@@ -160,6 +160,26 @@ export function testResolver(tool: Tool, name: string, options: ContainerOptions
       app,
       provided: "pass",
     });
+    const absent = (name: string, fields = {}) => named(name, { absent: true, ...fields });
+    for (const flags of [["-dry-run"], []]) {
+      await assertRole(host, { no: absent("data"), app: named("app", { depends_on: "no" }) }, {
+        no: "pass",
+        app: /^(refused|fail): .*app would bring data, which another check wants absent/,
+      }, flags);
+    }
+    const elsewhere = { only_if: { type: "file_exists", path: "/none" } };
+    await assertRole(host, {
+      no: absent("docs", { version: "1" }),
+      newer: absent("data", { version: ">=2" }),
+      other: absent("data", elsewhere),
+      app: named("app"),
+    }, {
+      no: "pass",
+      newer: "pass",
+      other: /^skipped/,
+      app: tool === "zypper" ? /^refused: app would bring docs,/ : /^would install .*, data 1-1$/,
+    }, ["-dry-run"]);
+
     const dependencies = "with lib 2-1 -> 3-1, data 1-1, docs 1-1$";
     await assertRole(
       host,
@@ -175,8 +195,7 @@ export function testResolver(tool: Tool, name: string, options: ContainerOptions
 
     // The check that would make room is for other hosts.
     const [old, next] = [named("mail-a", { absent: true }), named("mail-b")];
-    const only_if = { type: "file_exists", path: "/none" };
-    await assertRole(host, { old: { ...old, only_if }, next }, {
+    await assertRole(host, { old: { ...old, ...elsewhere }, next }, {
       old: /^skipped/,
       next: /^fail: .*mail-a/,
     });
@@ -191,5 +210,19 @@ export function testResolver(tool: Tool, name: string, options: ContainerOptions
       reports: "pass",
     });
     await assertRole(host, { next, reports: named("reports") }, "pass");
+
+    await host.sh("echo edited >/etc/app.conf");
+    const native = tool === "apt" ? `:${await host.sh("dpkg --print-architecture")}` : "";
+    if (tool !== "apt") {
+      await assertRole(host, { app: absent("app-1") }, /^refused: app-1 is .* a version of app;/);
+    }
+    const purged = { app: absent(`app${native}`, { purge: true }), docs: absent("docs") };
+    await assertRole(host, purged, /^repaired: (purged app|removed docs)/);
+    await host.sh("! ls /etc/app.conf*");
+    if (tool === "zypper") return;
+    await assertRole(host, { app: named("app"), no: absent("doc?", { repair: false }) }, {
+      app: /^repaired: installed app( 1-1)?$/,
+      no: "pass",
+    });
   }, options);
 }

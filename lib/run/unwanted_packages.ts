@@ -1,0 +1,35 @@
+/**
+ * Finds the packages that the other checks of a file want absent on this node, so that an installation
+ * does not bring them.
+ * @module
+ */
+import type { FieldValues } from "../checks/check_type.ts";
+import type { Probe } from "../checks/probe.ts";
+import type { Check } from "../model/check.ts";
+import { unmetCondition } from "./preconditions.ts";
+import type { Task } from "./task.ts";
+
+/** The fields of the checks of `package` with `absent` that are not left out here. Never rejects. */
+export async function listUnwantedPackages(task: Task, probe: Probe): Promise<FieldValues[]> {
+  const { prober, self } = task.pipeline;
+  const checks = new Map(task.allChecks?.().map((check) => [check.name, check]));
+  const decided = new Map<string, boolean>();
+  const applies = async (check: Check | undefined): Promise<boolean> => {
+    if (check === undefined || check.skip) return false;
+    if (decided.has(check.name)) return decided.get(check.name)!;
+    decided.set(check.name, false);
+    // A command must not run out of its turn.
+    if (check.onlyIf?.type === "check" && check.onlyIf.check.type === "command") return false;
+    const options = { ...probe.options, memory: undefined, keepSeen: undefined };
+    if (await unmetCondition({ ...probe, check, options }, prober, self)) return false;
+    for (const name of check.dependsOn ?? []) if (!await applies(checks.get(name))) return false;
+    decided.set(check.name, true);
+    return true;
+  };
+  const found: FieldValues[] = [];
+  for (const check of checks.values()) {
+    const isAbsence = check.type === "package" && check.fields.absent === true;
+    if (isAbsence && await applies(check)) found.push(check.fields);
+  }
+  return found;
+}
