@@ -354,6 +354,7 @@ export const SECRET_INFO = record<SecretInfo>({
     version: optional(count()),
     reason: optional(text({ max: REASON_MAX_BYTES })),
     untilMs: optional(count(8.64e15)),
+    changedAtMs: optional(count(8.64e15)),
   })),
 });
 

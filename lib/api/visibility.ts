@@ -200,7 +200,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     open: "name version fleetFile origin isSigned signer",
     parts: { target: "Target", author: "Author", members: "SecretMember" },
   },
-  SecretMember: { open: "node state version reason untilMs" },
+  SecretMember: { open: "node state version reason untilMs changedAtMs" },
   Silence: {
     open: "id nodes schedule check createdAtMs endsAtMs author comment kind hold target " +
       "startsAtMs matched nextAtMs untilMs",

@@ -6,6 +6,8 @@ import type { CheckResult, FieldValue, Outcome } from "../model/check.ts";
 import { formatPerformance, type PerformanceValue } from "../model/performance.ts";
 import { bytesText } from "../base/byte_size.ts";
 import { HostError } from "../base/errors.ts";
+import { HIDDEN } from "../model/passwords.ts";
+import { currentProbe } from "./check_type.ts";
 import { compare } from "./comparison.ts";
 import { type Matcher, shown } from "./matcher.ts";
 import type { Measured, Quantity } from "./quantity.ts";
@@ -23,6 +25,8 @@ export interface Attribute {
   text?(actual: FieldValue): string;
   /** Whether messages show neither what was read nor what is expected. Default false. */
   readonly secret?: boolean;
+  /** Whether what was read is hidden. Default: if the field of this name has a secret. */
+  readonly isHidden?: boolean | undefined;
   /** Whether it is the text of a file: messages then quote it only as `withoutContent` expects. */
   readonly isContent?: boolean;
   /** Whether it is a `Measured`, which goes into the performance data: if it is `expected`, or `always`. */
@@ -119,12 +123,17 @@ export async function judge(
   const warnings: string[] = [];
   const values: PerformanceValue[] = [];
   for (const attribute of attributes) {
-    const { name, expected, warn, read, text = shown, secret, isContent, reported } = attribute;
+    const { name, expected, warn, read, secret, isContent, reported } = attribute;
     if (expected === undefined && reported !== "always") continue;
+    // What differs from a secret is often its version before, or another password.
+    const isHidden = attribute.isHidden ?? currentProbe()?.hasSecret?.(name);
+    const text = isHidden ? () => HIDDEN : attribute.text ?? shown;
     let actual: FieldValue | undefined;
     try {
       actual = await read();
-      if (reported !== undefined) values.push(...performanceOf(name, actual as Measured));
+      if (reported !== undefined && !isHidden) {
+        values.push(...performanceOf(name, actual as Measured));
+      }
       if (expected === undefined || await compare(expected, actual)) {
         if (warn === undefined || await compare(warn, actual)) continue;
         const missed = secret ? "not as expected" : `${text(actual)}, expected ${warn.expected}`;
@@ -137,8 +146,9 @@ export async function judge(
       differences.push(`${name} is ${difference}`);
     } catch (error) {
       // Any error of a parser may quote what it has read.
-      if (secret) differences.push(new HostError(`${subject}: ${name} cannot be compared`));
-      else if (!(error instanceof HostError)) throw error;
+      if (secret || isHidden && actual !== undefined) {
+        differences.push(new HostError(`${subject}: ${name} cannot be compared`));
+      } else if (!(error instanceof HostError)) throw error;
       else if (isContent && actual !== undefined) {
         differences.push(new HostError(`${subject}: ${name} cannot be compared: ${error.message}`));
       } else differences.push(error);

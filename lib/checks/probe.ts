@@ -147,6 +147,8 @@ export class Prober {
       passToAction: options.passToAction,
       keepOutput: (read: () => CommandOutput) => void (readOutput = read),
       redactor: revealed,
+      hasSecret: (field: string, key?: string) => revealed?.hasSecret(check, field, key) ?? false,
+      isOutputUnasked: check.isOutputUnasked,
       timeoutMs,
       environment: environmentOf({ check, options }),
       origin: options.origin,

@@ -76,6 +76,10 @@ export interface ProbeContext {
   keepOutput?(read: () => CommandOutput): void;
   /** For what a command writes. The prober redacts the reason. */
   readonly redactor?: OutputRedactor | undefined;
+  /** Whether a field, or one entry of it, has a secret. No result may show what is compared with it. */
+  hasSecret?(field: string, key?: string): boolean;
+  /** As in `Check`. */
+  readonly isOutputUnasked?: boolean | undefined;
   /** The timeout of the check. */
   readonly timeoutMs?: number;
   /** What the commands of the check have in their environment beside what actions have. */

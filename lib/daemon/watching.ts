@@ -26,7 +26,7 @@ const STATUS_EVENTS = [
 /** Starts the schedules and the fleet. Raises `StoreError` and `WireError`. */
 export function startWatching(
   { node, events, common, forgotten, resources: { name, runtime, trust } }: Core,
-  { silences, drains, catalog, boot }: Stores,
+  { silences, drains, catalog, boot, secrets }: Stores,
   { runner, memories, detached, values }: Running,
   service: ServiceLock,
 ): { readonly schedules: Schedules; readonly fleet: Fleet } {
@@ -40,6 +40,7 @@ export function startWatching(
     runner,
     detached,
     fill: (checks) => fillChecks(checks, values()),
+    secretVersions: () => secrets.keeper.versions(),
     holdsRepairs: (schedule, check) => silences.matches({ node: name, schedule, check }),
     isAccepted: (schedule, check) => silences.matches({ node: name, schedule, check }, "accept"),
     publish: (event) => events.publish(event),
@@ -85,6 +86,7 @@ export function startWatching(
   events.on("holds_changed", () => fleet.holdsChanged());
   events.on("batch_accepted", () => fleet.holdsChanged());
   events.on("tags_changed", () => schedules.refresh());
+  secrets.keeper.onChange((secret) => schedules.secretChanged(secret));
   events.on("holds_changed", () => schedules.holdsChanged());
   return { schedules, fleet };
 }

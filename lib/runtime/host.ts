@@ -287,6 +287,8 @@ export interface SecretFiles {
   readonly directories: readonly string[];
   /** By name: the text without a byte order mark and its last line end, or why it cannot be used. */
   readonly files: ReadonlyMap<string, string | HostError>;
+  /** By name: the value before the present one, if it is known. */
+  readonly former?: ReadonlyMap<string, string>;
   /** Why files may be missing. */
   readonly problem?: string | undefined;
 }

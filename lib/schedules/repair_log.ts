@@ -174,9 +174,9 @@ export class RepairLog {
   }
 
   /**
-   * Notes what a check stands for on this node: its filled template, or the change of its service. Another
-   * content is a changed check, and ends both brakes: a list of members may change more often than
-   * `-max-repairs` allows.
+   * Notes what a check stands for on this node: its filled template, the versions of its secrets, or
+   * the change of its service. Another content is a changed check, and ends both brakes: a list of
+   * members may change more often than `-max-repairs` allows.
    */
   noteFilled(schedule: Schedule, check: string, content: unknown): void {
     const history = this.#current(schedule, check);

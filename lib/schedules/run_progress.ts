@@ -53,6 +53,8 @@ export interface RunProgressOptions {
   readonly isBooting: boolean;
   /** Whether the run starts no actions. */
   readonly looksOnly: boolean;
+  /** The versions of the secrets of the schedule. Other ones count as another version of it. */
+  readonly secrets: string;
   readonly undecided: UndecidedChecks;
   /** The run that has started before this one. */
   readonly previous: RunProgress | undefined;
@@ -75,6 +77,7 @@ export interface JointResults {
 /** One run. */
 export class RunProgress {
   readonly #undecided: UndecidedChecks;
+  readonly #secrets: string;
   /** The newest results by check; all runs of a version share this map. */
   readonly #latest: Map<string, LatestResult>;
   /** The checks whose actions have run; all runs of a version share this set. */
@@ -101,13 +104,15 @@ export class RunProgress {
   /** Claims the checks that belong to no other run. */
   constructor(
     schedule: Schedule,
-    { atMs, isBooting, looksOnly, undecided, previous }: RunProgressOptions,
+    { atMs, isBooting, looksOnly, secrets, undecided, previous }: RunProgressOptions,
   ) {
     this.schedule = schedule;
     this.atMs = atMs;
     this.isBooting = isBooting;
     this.#undecided = undecided;
-    const isSameVersion = previous?.schedule.entry === schedule.entry;
+    this.#secrets = secrets;
+    const isSameVersion = previous?.schedule.entry === schedule.entry &&
+      previous.#secrets === secrets;
     this.#latest = isSameVersion ? previous.#latest : new Map();
     this.#repaired = isSameVersion ? previous.#repaired : new Set();
     const blocked = withDependents(schedule.definition.checks, undecided.acting);

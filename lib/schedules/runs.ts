@@ -16,6 +16,7 @@
  */
 import { type CheckResult, isFailure, isSuccess } from "../model/check.ts";
 import { isUpgradeStep } from "../checks/repairs/traits.ts";
+import { mayUseSecret } from "../checks/secrets/named.ts";
 import type { HeldRepair, ScheduleRan } from "../status/schedule_model.ts";
 import type { Boot } from "./boot.ts";
 import type { Schedule } from "./catalog.ts";
@@ -175,7 +176,9 @@ export class Runs {
     const { looksOnly } = options;
     const isBooting = await boot.isBooting();
     const [atMs, startMs] = [Math.floor(clock.wallMs()), clock.nowMs()];
-    const shared = { undecided: this.#undecided, previous: this.#last };
+    const secrets = [...this.#host.secretVersions()]
+      .filter(([name]) => mayUseSecret(schedule.definition, name)).join();
+    const shared = { secrets, undecided: this.#undecided, previous: this.#last };
     const run = this.#last = new RunProgress(schedule, { atMs, isBooting, looksOnly, ...shared });
     const publication = new Publication(run, timers, () => {
       if (run === this.#last) run.durationMs = Math.round(clock.nowMs() - startMs);

@@ -4,7 +4,14 @@
  * @module
  */
 import { templateField } from "../checks/file_templates/packed.ts";
-import { actionId, type Check, type CheckResult, isSettled, resultOf } from "../model/check.ts";
+import {
+  actionId,
+  type Check,
+  type CheckResult,
+  isSettled,
+  namesOf,
+  resultOf,
+} from "../model/check.ts";
 import { isDetached } from "../checks/repairs/traits.ts";
 import { findChangeGroups } from "../model/change_groups.ts";
 import { heldReason } from "../model/held_reason.ts";
@@ -52,6 +59,8 @@ export interface RunHost {
   readonly endActions?: ((ids: readonly string[]) => ReadonlyMap<string, string>) | undefined;
   /** Fills the values of this node into checks. */
   readonly fill: (checks: readonly Check[]) => readonly Check[];
+  /** By name: the versions of the secrets of the cluster that this node has. */
+  readonly secretVersions: () => ReadonlyMap<string, number>;
   /** Returns why this node refuses to run a schedule; `undefined` if it trusts the schedule. */
   readonly refusalReason: (schedule: Schedule) => string | undefined;
   /** Creates the restrictions and the audit log of a run. */
@@ -207,10 +216,7 @@ export class ScheduledRun {
       const how = this.#isAccepted(broken) ? "fails and is accepted" : "has failed meanwhile";
       return heldReason(`it depends on ${JSON.stringify(broken)}, which ${how}`);
     }
-    const sent = this.#schedule.definition.checks.find(({ name }) => name === check.name);
-    if (sent && !sent.isFollowed && templateField(sent) === "content") {
-      this.#host.repairs.noteFilled(this.#schedule, check.name, check.fields.content);
-    }
+    this.#noteFilled(check);
     const { drain, lease } = this.#plan;
     // A halt or a silence may arrive while the arbiters are asked, and during the drain.
     const hold = this.#localHold(check) ?? await this.#leaseHold(check) ?? this.#localHold(check) ??
@@ -218,6 +224,18 @@ export class ScheduledRun {
     if (hold === undefined) return undefined;
     this.#waits.set(check.name, { held: hold.why, isQueued: hold.isQueued });
     return heldReason(hold.reason);
+  }
+
+  /** A secret counts by its version, since guesses could be tested against a digest of its value. */
+  #noteFilled(check: Check): void {
+    const { repairs, secretVersions } = this.#host;
+    const sent = this.#schedule.definition.checks.find(({ name }) => name === check.name);
+    if (sent === undefined || sent.isFollowed) return;
+    const content = templateField(sent) === "content" ? check.fields.content : undefined;
+    const held = secretVersions();
+    const versions = namesOf(check.source?.check ?? sent, "secrets").map((name) => held.get(name));
+    const filled = versions.length > 0 ? [content, versions] : content;
+    if (filled !== undefined) repairs.noteFilled(this.#schedule, check.name, filled);
   }
 
   #isAccepted(check: string): boolean {

@@ -5,6 +5,7 @@
  */
 import type { Check } from "../model/check.ts";
 import { isDetached } from "../checks/repairs/traits.ts";
+import { mayUseSecret } from "../checks/secrets/named.ts";
 import { healthSchedules } from "../model/guard.ts";
 import { matchesTarget, type TargetedMember } from "../model/target.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
@@ -76,7 +77,7 @@ export interface SchedulerMembership extends ArbiterMembers {
 export interface SchedulesOptions
   extends
     Runtime,
-    Pick<RunHost, "runner" | "detached" | "endActions" | "fill">,
+    Pick<RunHost, "runner" | "detached" | "endActions" | "fill" | "secretVersions">,
     Pick<JobsOptions, "hasFailedMember">,
     Pick<BootOptions, "bootId"> {
   readonly catalog: Catalog;
@@ -340,6 +341,16 @@ export class Schedules implements ScheduleView {
   isJobOverdue(name: string): boolean {
     const schedule = this.#catalog.get(name);
     return schedule !== undefined && this.#host.jobs.isOverdue(schedule);
+  }
+
+  /** To be called when this node has got or lost a version of a secret: its schedules have changed. */
+  secretChanged(secret: string): void {
+    for (const name of this.#applying) {
+      const schedule = this.#host.active(name);
+      if (schedule && mayUseSecret(schedule.definition, secret)) {
+        this.#planner(name).update("changed");
+      }
+    }
   }
 
   /** To be called when the tags, the facts or the trusted keys of this node have changed. */

@@ -78,6 +78,11 @@ export class SecretKeeper {
   readonly #outsideSinceMs = new Map<string, number>();
   /** By name: why the last value could not be stored. */
   readonly #failures = new Map<string, string>();
+  /** By name: when this session has last got or lost a version, in Unix milliseconds. */
+  readonly #changedAtMs = new Map<string, number>();
+  /** By name: the value before the present one. It is only in memory, and only to be redacted. */
+  readonly #former = new Map<string, string>();
+  readonly #listeners: ((name: string) => void)[] = [];
   #cancelReview = () => {};
 
   /** Reads the stored values. Raises `StoreError`. */
@@ -109,6 +114,16 @@ export class SecretKeeper {
       this.#delete(secret, "this node was moved to another cluster");
     }
     this.review();
+  }
+
+  /** Calls back when this node has got or lost a version of a secret. */
+  onChange(listener: (name: string) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** The names and versions of the values that this node has. They say nothing about the values. */
+  versions(): ReadonlyMap<string, number> {
+    return new Map(this.#held.all().map(({ key, counter }) => [key, counter]));
   }
 
   /** Deletes and pulls what is due. Call it after a change of this node's tags, facts or policy. */
@@ -144,7 +159,8 @@ export class SecretKeeper {
       return [entry.key, new HostError(why)] as const;
     });
     const values = this.#held.all().map(({ key, value }) => [key, value] as const);
-    return { ...own, files: new Map([...errors, ...values, ...own.files]) };
+    const files = new Map([...errors, ...values, ...own.files]);
+    return { ...own, files, former: new Map(this.#former) };
   }
 
   /** Ends its timers. The values stay. */
@@ -190,7 +206,10 @@ export class SecretKeeper {
     }
     try {
       trust.secretMoving({ event: "secret_received", ...fields });
+      const before = this.#held.get(secret)?.value;
       await this.#held.put({ ...entry, ...salted });
+      if (before !== undefined && before !== salted.value) this.#former.set(secret, before);
+      this.#noteChange(secret);
       this.#failures.delete(secret);
       log.write("info", "secret_received", "stored the value of a secret", fields);
       this.review();
@@ -233,17 +252,19 @@ export class SecretKeeper {
   }
 
   async #holdings(versions: readonly Version[]): Promise<Holding[]> {
-    const { map, readOwnFiles } = this.#options;
+    const { clock, map, readOwnFiles } = this.#options;
     const targeted = versions.filter(({ key }) => this.#isTargeted(map.get(key)));
     const own = targeted.length > 0 ? await readOwnFiles?.([]) : undefined;
     await this.#held.settled;
     return versions.map((version) => {
       const { reason, ...holding } = this.#holding(version);
+      const changedAtMs = this.#changedAtMs.get(version.key);
       return {
         ...holding,
         version: this.#held.get(version.key)?.counter,
         reason: reason && truncateUtf8(reason, REASON_MAX_BYTES).text,
         hasOwnFile: targeted.includes(version) && own?.files.has(version.key) || undefined,
+        changedAtMs: changedAtMs && Math.min(changedAtMs, Math.floor(clock.wallMs())),
         isUndeleted: this.#held.undeleted.has(version.key) || undefined,
       };
     });
@@ -285,6 +306,11 @@ export class SecretKeeper {
       : undefined;
   }
 
+  #noteChange(name: string): void {
+    this.#changedAtMs.set(name, Math.floor(this.#options.clock.wallMs()));
+    for (const listener of this.#listeners) listener(name);
+  }
+
   #noteOutside(name: string, sinceMs: number | undefined): void {
     if (this.#outsideSinceMs.get(name) === sinceMs) return;
     if (sinceMs === undefined) this.#outsideSinceMs.delete(name);
@@ -298,7 +324,9 @@ export class SecretKeeper {
   #delete({ key: secret, counter: version }: HeldSecret, reason: string): void {
     const { trust, log } = this.#options;
     this.#held.delete(secret);
+    this.#former.delete(secret);
     this.#noteOutside(secret, undefined);
+    this.#noteChange(secret);
     trust.secretDeleted({ secret, version, reason });
     log.write("info", "secret_deleted", `deleted a secret: ${reason}`, { secret, version });
   }

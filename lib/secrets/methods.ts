@@ -43,6 +43,8 @@ export interface Holding {
   readonly hasOwnFile?: boolean | undefined;
   /** Whether it no longer uses a value whose file it cannot remove. */
   readonly isUndeleted?: boolean | undefined;
+  /** When it has last got or lost a version, by its own clock. Absent if that was before its start. */
+  readonly changedAtMs?: number | undefined;
 }
 
 const VERSION = row<Version>({
@@ -59,6 +61,7 @@ const HOLDING = row<Holding>({
   untilMs: optional(count(8.64e15)),
   hasOwnFile: optional(boolean),
   isUndeleted: optional(boolean),
+  changedAtMs: optional(count(8.64e15)),
 });
 
 /** Asks a member about some versions. The answers are in their order. */

@@ -73,15 +73,20 @@ export class SecretSurvey {
     this.#complete.delete(name);
   }
 
-  /** All secrets in the order of their names; or the one with a name, also if it is removed. */
+  /**
+   * All secrets in the order of their names, and the removed ones that a member says it still has; or
+   * the one with a name, also if it is removed.
+   */
   async list(name?: string): Promise<SecretInfo[]> {
     const entries = name === undefined
-      ? this.#present()
+      ? this.#entries()
       : [this.#options.map.get(name) ?? []].flat();
     if (entries.length === 0) return [];
     const question = { entries, members: this.#members(), answers: new Map() };
     await this.#ask(question);
-    return this.#describe(question);
+    return this.#describe(question).filter(({ target, members }) =>
+      name !== undefined || target !== undefined || members.some(({ state }) => state === "refused")
+    );
   }
 
   /** Gives the value of a stored entry to the members of its target. */
@@ -115,29 +120,32 @@ export class SecretSurvey {
   }
 
   /**
-   * The lines of a status about the members of a target that lack a secret. While nothing changes and
-   * nobody lacks one, it asks nobody. It leaves out a member that is down or slow, which the status shows.
+   * The lines of a status about the members of a target that lack a secret, or keep a removed one.
+   * While nothing changes and there is none, it asks nobody. It leaves out a member that is down or
+   * slow, which the status shows.
    */
   async findGaps(selection: Target = {}): Promise<string[]> {
-    const [entries, complete] = [this.#present(), this.#complete];
+    const [entries, complete] = [this.#entries(), this.#complete];
     if (entries.length === 0) return [];
-    const targets = entries.map((entry) => readSecretDefinition(entry)!.target);
+    const targets = entries.map((entry) => readSecretDefinition(entry)?.target ?? {});
     const members = this.#members().filter((member) =>
       member.state === "alive" && !complete.has(member.name) && matchesTarget(selection, member) &&
       targets.some((target) => matchesTarget(target, member))
     );
     const question = { entries, members, answers: new Map<string, Answer>() };
-    const asking = this.#ask(question, ({ name }, holdings) => {
-      if (holdings.every(({ state }) => COMPLETE.includes(state))) complete.add(name);
+    const asking = this.#ask(question, (member, holdings) => {
+      const needsNothing = (holding: Holding, index: number) =>
+        COMPLETE.includes(holding.state) ||
+        entries[index]!.value === undefined && hasNoValue(holding);
+      if (holdings.every(needsNothing)) complete.add(member.name);
       return holdings;
     });
     await within(asking, STATUS_WAIT_MS, this.#options.timers);
     return this.#describe(question).flatMap(describeGaps);
   }
 
-  #present(): Entry[] {
-    return this.#options.map.entries().filter(({ value }) => value !== undefined)
-      .sort((a, b) => compareNames(a.key, b.key));
+  #entries(): Entry[] {
+    return this.#options.map.entries().toSorted((a, b) => compareNames(a.key, b.key));
   }
 
   #members(): Peer[] {
@@ -225,23 +233,28 @@ export class SecretSurvey {
   }
 }
 
+function hasNoValue({ version, isUndeleted }: Omit<Holding, "state">): boolean {
+  return version === undefined && !isUndeleted;
+}
+
 /** Undefined if a member has nothing to do with a secret. One that is removed has no target, and concerns all. */
 function describeMember(
   member: Peer,
   holding: Omit<Holding, "state"> & { readonly state: Holding["state"] | Extract<Answer, string> },
   target: Target | undefined,
 ): SecretMember | undefined {
-  const { state, version, reason, untilMs, hasOwnFile } = holding;
+  const { state, version, reason, untilMs, changedAtMs, hasOwnFile } = holding;
   const node = member.name;
   if (target === undefined) {
     // A member that refuses the removal, or is too old, may never have had the value.
     const hasNone = ["none", "too_old"].includes(state) ||
-      state === "refused" && version === undefined && !holding.isUndeleted;
+      state === "refused" && hasNoValue(holding);
     if (hasNone) return { node, state: "removed" };
   }
   const isConcerned = target === undefined || matchesTarget(target, member) ||
     version !== undefined || holding.isUndeleted;
   if (state === "none" || !isConcerned) return undefined;
   if (hasOwnFile) return { node, state: "own_file", version };
-  return { node, state: state === "behind" ? "unreached" : state, version, reason, untilMs };
+  const shown = state === "behind" ? "unreached" : state;
+  return { node, state: shown, version, reason, untilMs, changedAtMs };
 }

@@ -38,6 +38,8 @@ export interface SecretMember {
   readonly reason?: string | undefined;
   /** For `outside`: when it will delete the value, in Unix milliseconds. */
   readonly untilMs?: number | undefined;
+  /** When it has last got or lost a version, by its own clock. Absent if that was before its start. */
+  readonly changedAtMs?: number | undefined;
 }
 
 /** A secret, without its value. */
@@ -89,7 +91,7 @@ export function describeSecretMember(
       return `lacks version ${secret.version}${reason ? `: ${reason}` : ""}${uses}; ` +
         `to send it, repeat "${formatRepeatCommand(secret)}"`;
     case "refused":
-      return `refused: ${reason}${uses}`;
+      return `refused${secret.target ? "" : " the removal"}: ${reason}${uses}`;
     case "outside":
       return `outside the target; keeps version ${version}` +
         (untilMs ? ` until ${timeText(untilMs)}` : "");

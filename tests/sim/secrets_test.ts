@@ -233,11 +233,65 @@ Deno.test("apply sends only the secrets that differ, and prunes only its own", a
   assertMatch(await apply("-prune", FIRST), /^0 secret db added, version 1: on 2 of 2 members\n$/);
   assertMatch(await apply("", FIRST), /^0 secret db unchanged, version 1/);
   assertMatch(await apply("-dry-run -strict", SECOND), /^1 secret db would be changed, for n1, n2/);
-  assertMatch(await apply("-dry-run -strict", ""), /^0 .*\n.*its value was not compared/);
+  assertMatch(
+    await apply("-dry-run -strict", ""),
+    /^0 .*\n.*has the same target; its value was not compared/,
+  );
   const mistyped = { secrets: { db: { target: "role=wbe", env: "DB" } } };
   assertMatch(await apply("", FIRST, mistyped), /^2 .*so all would lose the secret/);
   assertEquals([holders(world, FIRST), holders(world, SECOND)], ["n1,n2", ""]);
   assertMatch(await apply("-prune", "", { schedules: {} }), /^0 schedule base removed[^\n]*\n$/);
   assertMatch(await apply("-prune", "", { secrets: {} }), /^0 secret db removed: on 3 of 3/);
   assertEquals([holders(world, FIRST), holders(world, "by-hand")], ["", "n0"]);
+});
+
+/** A fleet file whose schedule `k` keeps the secret `k` in a file on the members with the role web. */
+function keeping(key = "k", check: object = { repair: true, mode: "0600" }) {
+  return {
+    input: {
+      schedules: { k: { file: "c.json", every: "1h", target: "role=web", "max-repairs": 1 } },
+      secrets: { [key]: { target: "role=web", env: "K" } },
+    },
+    file: { env: { type: "file_equals", path: "/srv/env", content: "{{secrets.k}}", ...check } },
+  };
+}
+
+Deno.test("each rotation is repaired at once, and -wait counts only the runs after it", async () => {
+  using world = await cluster();
+  const [n0, ...web] = world.daemons;
+  for (const value of [FIRST, SECOND, "third-value"]) {
+    const { status, stdout, stderr } = await run(n0, "apply f.json -wait", value, keeping());
+    assertEquals(status, 0, stdout + stderr);
+    const kept = web.map(({ machine }) => machine.folders.entries.get("/srv/env")?.bytes);
+    assertEquals(kept.map((bytes) => new TextDecoder().decode(bytes)), [value, value]);
+  }
+  const looking = keeping("k", {});
+  assertEquals((await run(n0, "apply f.json -wait", "third-value", looking)).status, 0);
+  assertEquals((await run(n0, "apply f.json -wait", FIRST, looking)).status, 1);
+  // The outcomes stay the same, so no summary shows this run.
+  assertEquals((await run(n0, "apply f.json -wait", SECOND, looking)).status, 1);
+
+  const typo = await run(n0, "apply f.json -prune", FIRST, keeping("kk"));
+  assertEquals([typo.status, typo.stdout], [2, ""]);
+  assertStringIncludes(typo.stderr, "would remove the secret k, but schedule k uses it");
+  assertStringIncludes((await run(n0, "secret remove k")).stderr, "schedule k uses it");
+  await world.pass(5_000);
+  const { stdout } = await n0.gcheck("status k -o json");
+  assertStringIncludes(stdout, "gcheck secret set k");
+  assert(!stdout.includes("write a default"));
+});
+
+Deno.test("a member that refuses a removal stays in the list and in the status", async () => {
+  using world = await cluster();
+  const [n0] = world.daemons;
+  const n3 = await join(world, "web", { trustedKeysFile: "trusted" });
+  const unsigned = await run(n0, "secret set t -nodes n3", FIRST);
+  assertEquals([unsigned.status, n3.secretFiles.size], [1, 0]);
+  assertEquals((await run(n0, "secret set t -nodes n3 -sign key", FIRST)).status, 0);
+  assertEquals((await run(n0, "secret remove t")).status, 1);
+  assertMatch((await n0.gcheck("secret list")).stdout, /t +3 +\(removed\) +1 of 0 +n3\n/);
+  assertStringIncludes((await n0.gcheck("status")).stdout, "secret t on n3: refused the removal");
+  assertEquals((await run(n0, "secret remove t -sign key")).status, 0);
+  assertMatch((await n0.gcheck("secret list")).stdout, /^no secrets/);
+  assert(!(await n0.gcheck("status")).stdout.includes("secret"));
 });

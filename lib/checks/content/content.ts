@@ -45,6 +45,7 @@ function withPatterns(patterns: readonly LinePattern[]): WantedContent {
   return (path, context) => ({
     name: "content",
     expected,
+    isHidden: false,
     read: () => wrongPatterns(path, patterns, context),
     text: (wrong) => `not as in ${Array.isArray(wrong) ? wrong.map(shown).join(", ") : ""}`,
   });

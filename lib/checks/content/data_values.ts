@@ -3,6 +3,7 @@
  * @module
  */
 import type { FieldValue, Outcome } from "../../model/check.ts";
+import { HIDDEN } from "../../model/passwords.ts";
 import { CheckFileError, HostError, type Problem } from "../../base/errors.ts";
 import type { Computation } from "../../runtime/host.ts";
 import { findInDocuments, parseData } from "../files/data.ts";
@@ -17,7 +18,12 @@ export interface DataCheck {
   readonly format: "json" | "yaml" | "toml";
   readonly text: string;
   /** Paths in the file, with the notations of their matchers; without one, no value may be there. */
-  readonly wanted: readonly { readonly path: string; readonly notation?: FieldValue }[];
+  readonly wanted: readonly {
+    readonly path: string;
+    readonly notation?: FieldValue;
+    /** Whether the matcher has a secret: no message then shows the value. */
+    readonly isHidden?: boolean | undefined;
+  }[];
   readonly secret: boolean;
 }
 
@@ -25,7 +31,8 @@ export interface DataCheck {
 export const JUDGE_DATA: Computation<DataCheck, Outcome> = {
   name: "judge_data",
   async prepare({ path, format, text, wanted, secret }) {
-    const documents = await parse(text.replaceAll("\r\n", "\n"), { path, format, secret });
+    const file = { path, format, secret: secret || wanted.some(({ isHidden }) => isHidden) };
+    const documents = await parse(text.replaceAll("\r\n", "\n"), file);
     return () =>
       outcomeOf(path, wanted.map((each) => differenceAt(documents, each, { file: path, secret })));
   },
@@ -33,7 +40,7 @@ export const JUDGE_DATA: Computation<DataCheck, Outcome> = {
 
 function differenceAt(
   documents: readonly FieldValue[],
-  { path, notation }: DataCheck["wanted"][number],
+  { path, notation, isHidden }: DataCheck["wanted"][number],
   { file, secret }: { readonly file: string; readonly secret: boolean },
 ): Difference {
   const expected = notation === undefined ? undefined : MATCHER.read(notation);
@@ -41,10 +48,10 @@ function differenceAt(
     const value = findInDocuments(documents, { path, find: compileJsonPath(path) });
     if (value === undefined ? expected === undefined : expected?.matches(value)) return undefined;
     if (secret) return `${path} is not as expected`;
-    const actual = value === undefined ? "missing" : shown(value);
+    const actual = value === undefined ? "missing" : isHidden ? HIDDEN : shown(value);
     return `${path} is ${actual}, expected ${expected?.expected ?? "no value"}`;
   } catch (error) {
-    if (secret) return new HostError(`${file}: ${path} cannot be compared`);
+    if (secret || isHidden) return new HostError(`${file}: ${path} cannot be compared`);
     if (error instanceof HostError) return error;
     throw error;
   }

@@ -17,6 +17,7 @@ import {
   type Probed,
 } from "../../model/check.ts";
 import { HIDDEN, hiddenUrls } from "../../model/passwords.ts";
+import { isObject } from "../json_values.ts";
 import { privateValues, withheldCheck } from "../private_fields.ts";
 import { checkType } from "../registry.ts";
 import type { ReadSecrets, SecretFiles } from "../../runtime/host.ts";
@@ -68,6 +69,8 @@ export class SecretValues {
   readonly #files: SecretFiles;
   /** What is redacted of every check. */
   readonly #redacted = new Map<string, { value: string; redacted: Redacted }>();
+  /** By name: the value before the present one, which a file or a service may still have. */
+  readonly #former = new Map<string, string>();
 
   constructor(files: SecretFiles) {
     this.#files = files;
@@ -80,6 +83,10 @@ export class SecretValues {
       if (files.problem !== undefined || files.files.has(name)) next.#redacted.set(name, known);
     }
     for (const [name, value] of files.files) {
+      const last = this.#redacted.get(name)?.value;
+      const changed = typeof value === "string" && value !== last ? last : undefined;
+      const former = changed ?? this.#former.get(name) ?? files.former?.get(name);
+      if (former !== undefined) next.#former.set(name, former);
       if (typeof value !== "string" || next.#redacted.get(name)?.value === value) continue;
       const searched = value.length < OTHER_LEAST_LENGTH ? "" : value;
       const redacted = new Redacted(searched, placeholderOf(name), OTHER_LEAST_LENGTH, {
@@ -143,11 +150,17 @@ export class SecretValues {
         new Redacted(text, placeholderOf(name), NAMED_LEAST_LENGTH)
       )
     );
+    const former = names.flatMap((name) => {
+      const value = this.#former.get(name) ?? "";
+      return [value, ...urlForms(value)]
+        .filter((text) => text.length >= NAMED_LEAST_LENGTH)
+        .map((text) => new Redacted(text, `(former ${placeholderOf(name)})`, NAMED_LEAST_LENGTH));
+    });
     const patterns = rewrittenPatterns(probedValues(real), probedValues(shown));
     return new Revealed({
       check: shown,
       real,
-      redacted: [...patterns, ...named, ...redacted],
+      redacted: [...patterns, ...named, ...former, ...redacted],
       note,
     });
   }
@@ -178,6 +191,14 @@ export class Revealed {
     const { onlyIf } = this.real;
     const isCondition = fields !== this.check.fields && onlyIf?.type === "check";
     return isCondition ? onlyIf.check.fields : this.real.fields;
+  }
+
+  /** Whether a field of the check or of its `only_if` has a secret; with `key`, that entry of a map. */
+  hasSecret({ fields }: Probed, field: string, key?: string): boolean {
+    if (this.real === this.check) return false;
+    const whole = fields[field] ?? null;
+    const value = key !== undefined && isObject(whole) ? whole[key] ?? whole : whole;
+    return JSON.stringify(value).includes("{{secrets.");
   }
 
   /** A reason of at most `REASON_MAX_BYTES`, also without the queries of URLs. */

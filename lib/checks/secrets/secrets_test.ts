@@ -234,3 +234,35 @@ Deno.test("a request is not sent if its header would lose blanks of a secret", (
   }
   assertEquals([filled("a b", S), filled(" a ", `"${S}"`)], ["a b", '" a "']);
 });
+
+Deno.test("a value that is compared with a secret is hidden, and other values are not", async () => {
+  const text = '{"password": "hunter2", "port": 80}';
+  const cases: [string, Check["fields"]][] = [
+    ["json", { values: { password: S } }],
+    ["yaml", { values: { password: { "have-prefix": S } } }],
+    ["file_exists", { content: S }],
+    ["file_exists", { content: { gjson: { password: S } } }],
+    ["file_exists", { content: { or: [{ "match-regexp": S }] } }],
+  ];
+  for (const [type, fields] of cases) {
+    const { status, reason } = await outcomeWith("new-word", text, type, fields);
+    assert(status === "fail" && !reason.includes("hunter2"), `${type}: ${reason}`);
+  }
+  const { reason } = await outcomeWith("new-word", text, "json", {
+    values: { password: S, port: 1 },
+  });
+  assertEquals(reason, `/f: password is (hidden), expected "${S}"; port is 80, expected 1`);
+});
+
+Deno.test("the value before a rotation is redacted in the checks that name the secret", () => {
+  const read = (value: string) => ({ directories: [], files: new Map([["s", value]]) });
+  const sent = { name: "a", type: "command", fields: { command: S }, templates: ["command"] };
+  const [check] = fillChecks([sent], {});
+  const rotated = new SecretValues(read("")).after(read("word")).after(read("word-2"));
+  const restarted = new SecretValues(read(""))
+    .after({ ...read("word-2"), former: new Map([["s", "word"]]) });
+  for (const values of [rotated.after(read("word-2")), restarted]) {
+    const output = values.reveal(check, { acts: false }).output("a word, a word-2.");
+    assertEquals(output, `a (former ${S}), a ${S}.`);
+  }
+});

@@ -105,8 +105,12 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
     const { redactor } = context;
     const capture = fields.output && !secret ? new OutputCapture() : undefined;
     const follower = fields.follow && !secret ? context.origin?.follow?.() : undefined;
+    const isHidden = (stream: OutputStream) =>
+      context.hasSecret?.(stream) || stream === "stdout" && context.hasSecret?.("value");
     const passOn = (stream: OutputStream) => {
+      const isDropped = context.isOutputUnasked && isHidden(stream);
       const write = (chunk: Uint8Array) => {
+        if (isDropped) return;
         capture?.write(chunk, stream);
         follower?.write(chunk, stream);
       };
@@ -135,8 +139,9 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
     };
     // Redacted before it is split into lines and fields.
     const shown = () => {
-      const show = (text: string) => secret ? "" : redactor?.output(text) ?? text;
-      return { ...end, stdout: show(end.stdout), stderr: show(end.stderr) };
+      const show = (stream: OutputStream) =>
+        secret || isHidden(stream) ? "" : redactor?.output(end[stream]) ?? end[stream];
+      return { ...end, stdout: show("stdout"), stderr: show("stderr") };
     };
     const verdict = plugin ? verdictOf(shown(), secret) : undefined;
     if (verdict !== undefined && verdict.status !== "pass") return { ...verdict, ...output };

@@ -106,7 +106,11 @@ export const DATA_FILES: readonly CheckType[] = FORMATS.map((format) =>
     async probe({ path, values = [], absent = [], secret }, context) {
       const text = await readText(path, { maxBytes: format.maxBytes, context });
       if (text === undefined) return { status: "fail", reason: `${path} does not exist` };
-      const wanted = [...values, ...absent.map((path) => ({ path }))];
+      const compared = values.map((each) => ({
+        ...each,
+        isHidden: context.hasSecret?.("values", each.path),
+      }));
+      const wanted = [...compared, ...absent.map((path) => ({ path }))];
       const steps = values.reduce(
         (sum, { notation }) => sum + comparisonSteps(notation, text.length),
         text.length * (PARSE_STEPS + wanted.length),

@@ -26,10 +26,15 @@ export const MATCHING: CheckType = defineCheckType({
     matches: required(MATCHER, "What it must be."),
   },
   example: { content: ["10.0.0.1", "10.0.0.2"], matches: { "have-len": 2 } },
-  probe: ({ content, matches }) =>
+  probe: ({ content, matches }, { hasSecret }) =>
     judge({
       subject: "the check",
       exists: true,
-      attributes: [{ name: "content", expected: matches, read: () => content }],
+      attributes: [{
+        name: "content",
+        expected: matches,
+        read: () => content,
+        isHidden: hasSecret?.("matches"),
+      }],
     }),
 });

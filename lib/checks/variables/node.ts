@@ -37,7 +37,9 @@ const MISSING: { readonly [S in NodeSource]: (name: string) => string } = {
   tags: (name) => `but this node has no tag ${name}; give it one with -tags of its daemon`,
   facts: (name) => `but this node could not find out its ${name}`,
   env: (name) => `but its daemon has no variable ${name}, or -check-env does not name it`,
-  secrets: (name) => `but this node has no file ${name} in -secrets-dir`,
+  secrets: (name) =>
+    `but this node has no such secret, and no file ${name} in -secrets-dir; give it one by ` +
+    `"gcheck secret set ${name}", and see "gcheck secret list"`,
 };
 
 /** What follows a name that has no value on this node, in a message. */
@@ -45,6 +47,8 @@ export function whyMissing(values: NodeValues, source: NodeSource, rest: string)
   const reason = values[source] === undefined
     ? "which only the daemon of a node knows"
     : MISSING[source](rest);
+  // A default would be a password in the check file.
+  if (source === "secrets") return reason;
   return `${reason}; or write a default, {{${source}.${rest} | default "x"}}`;
 }
 

@@ -41,6 +41,7 @@ export const SECRET_COMMANDS = {
         flags: {
           file: {
             ...SHARED_FLAGS.file,
+            value: { ...SHARED_FLAGS.file.value, repeated: "Give it once." },
             unset: "stdin",
             meaning: "File with the value: text of at most 64 KiB. It may be a FIFO.",
           },

@@ -13,6 +13,8 @@ export interface SecretRecord {
   /** Rises each time that it is sent or removed. */
   readonly version: Integer;
   readonly target: SecretTargetRecord;
+  /** True if it is removed, and a member still has its value. */
+  readonly removed?: true;
   /** The fleet file that has set it, as `gcheck apply` named it. */
   readonly fleet_file?: string;
   /** The node through which this version was set. */
@@ -24,7 +26,7 @@ export interface SecretRecord {
   readonly members: readonly SecretMemberRecord[];
 }
 
-/** The members that a secret is for. It has at least one field. */
+/** The members that a secret is for. It has at least one field, unless the secret is removed. */
 export interface SecretTargetRecord {
   /** The conditions, as in `-target`. */
   readonly where?: string;
@@ -84,6 +86,7 @@ export function secretRecord(secret: SecretInfo): SecretRecord {
     name,
     version,
     target,
+    removed: secret.target === undefined || undefined,
     fleet_file: fleetFile,
     origin,
     signer,
@@ -93,6 +96,8 @@ export function secretRecord(secret: SecretInfo): SecretRecord {
 }
 
 /** The record of a member. */
-export function secretMemberRecord({ untilMs, ...member }: SecretMember): SecretMemberRecord {
+export function secretMemberRecord(
+  { untilMs, changedAtMs: _, ...member }: SecretMember,
+): SecretMemberRecord {
   return { ...member, until: untilMs === undefined ? undefined : isoTime(untilMs) };
 }

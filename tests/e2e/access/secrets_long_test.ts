@@ -154,7 +154,10 @@ Deno.test(`a secret stays on its node (SECRET_SEED=${SEED})`, async (t) => {
     assertEquals(of("plugin").reason, PW);
     assertEquals(of("hidden").reason, "the command: status is 1, expected 0");
     assertStringIncludes(of("query").reason, `/a/${PW}?q=${PW}: body is "q=${PW}…`);
-    assertMatch(of("missing").reason, /this node has no file none in \/.*\/secrets; or write/);
+    assertMatch(
+      of("missing").reason,
+      /and no file none in \/.*\/secrets; give it one by "gcheck secret set/,
+    );
     assertStringIncludes(await gcheck("run", "-nodes=b", "-follow", `cat ${file}`), PW);
   });
 

@@ -296,7 +296,7 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
       signer: "ada",
       author: { user: "root", atMs: 5 },
       members: [
-        { node: "a", state: "outside", version: 1, untilMs: 9 },
+        { node: "a", state: "outside", version: 1, untilMs: 9, changedAtMs: 8 },
         { node: "b", state: "refused", reason: "not signed" },
       ],
     },

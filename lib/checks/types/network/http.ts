@@ -134,6 +134,7 @@ export const HTTP: CheckType = defineCheckType({
           ...Object.entries(fields.headers ?? {}).map(([name, expected]) => ({
             name: `header ${name}`,
             expected,
+            isHidden: context.hasSecret?.("headers", name),
             read: () => headerValue(answer, name),
           })),
           { name: "header_lines", expected: fields.header_lines, read: () => headerLines(answer) },

@@ -82,7 +82,6 @@ export async function planApply(context: CommandContext): Promise<PlannedChange>
   }
   const plans = await planSchedules(context, wanted, cluster);
   const signer = await signerOf(context);
-  const secrets = values && await planFleetSecrets(context, values, { ...cluster, signer });
   const writes = plans.map((plan): Step => {
     // Several operators may apply one file, each with a key that the cluster trusts.
     const isTrusted = cluster.schedules.some(({ name, signer }) => name === plan.name && signer);
@@ -99,6 +98,8 @@ export async function planApply(context: CommandContext): Promise<PlannedChange>
     ...plans.map(({ name, next }) => ({ name, ...next.present! })),
     ...staying.flatMap(({ name, versions: { present } }) => present ? { name, ...present } : []),
   ];
+  const secrets = values &&
+    await planFleetSecrets(context, values, { ...cluster, signer, remaining });
   const steps = withinLimit(writes, removals, cluster).map((step): Step => {
     const others = remaining.filter(({ name }) => name !== step.name);
     return { ...step, plan: { ...step.plan, otherChecks: others.flatMap(({ checks }) => checks) } };

@@ -2,7 +2,9 @@
  * `-wait` of `schedule add` and `apply`: waits until the members have run a version with its repairs.
  * @module
  */
+import { mayUseSecret } from "../../../checks/secrets/named.ts";
 import { pause } from "../../../runtime/on_abort.ts";
+import type { Definition } from "../../../schedules/definition.ts";
 import { changeMs, guardMs, runMs } from "../../../schedules/timing.ts";
 import { sortNames } from "../../../status/name_list.ts";
 import { isUp } from "../../../status/read_model.ts";
@@ -12,7 +14,8 @@ import type {
 } from "../../../status/records/schedule_records.ts";
 import { resultsText, type ScheduleChange } from "../../schedule_output.ts";
 import { warn } from "../../slips.ts";
-import { apiOf } from "../daemon_replies.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf, repliesIfKnown } from "../daemon_replies.ts";
 import { ifInterrupted } from "../interrupted.ts";
 import type { Plan } from "./schedule_plan.ts";
 import { countingFailures, judgeMember, pollMs, type WrittenVersion } from "./stage_verdict.ts";
@@ -32,6 +35,22 @@ export async function withFirstResults(
   return { ...change, results };
 }
 
+/** By member: when it has last got or lost a secret of a schedule, by its own clock. */
+async function findSecretChanges(
+  context: CommandContext,
+  definition: Definition,
+): Promise<Map<string, number>> {
+  const changes = new Map<string, number>();
+  if (!mayUseSecret(definition)) return changes;
+  for (const reply of await repliesIfKnown(context, { type: "secrets" }) ?? []) {
+    if (reply.type !== "secret" || !mayUseSecret(definition, reply.secret.name)) continue;
+    for (const { node, changedAtMs = 0 } of reply.secret.members) {
+      changes.set(node, Math.max(changedAtMs, changes.get(node) ?? 0));
+    }
+  }
+  return changes;
+}
+
 /** Gives up if no member is decided within `-timeout` plus the time that its repairs may take. */
 async function awaitResults(
   { context, name, next }: Plan,
@@ -42,7 +61,11 @@ async function awaitResults(
   const { checks, guard } = definition;
   const patienceMs = settings.timeoutMs + Math.max(runMs(checks), changeMs(checks)) +
     guardMs(guard);
-  let status = await apiOf(context).status();
+  const [first, notBeforeMs] = await Promise.all([
+    apiOf(context).status(),
+    findSecretChanges(context, definition),
+  ]);
+  let status = first;
   const nodes = status.members.filter((each) => each.schedules.includes(name))
     .map((each) => each.name);
   const holders = new Set(receipts.filter(({ state }) => state === "held").map(({ node }) => node));
@@ -57,7 +80,7 @@ async function awaitResults(
       break;
     }
     const { hash } = info.version;
-    const written: WrittenVersion = { name, definition, hash, members: nodes };
+    const written: WrittenVersion = { name, definition, hash, members: nodes, notBeforeMs };
     for (const member of status.members.filter((each) => open.has(each.name))) {
       // A member that is down may be in a reboot that its repair has asked for.
       if (member.drain?.isChanging || !isUp(member) && member.repairing.length > 0) continue;

@@ -38,6 +38,8 @@ export interface WrittenVersion {
   readonly members: readonly string[];
   /** Whether a check is unchanged, and did not pass on that member before. Default: none is. */
   isKnownFailure?(node: string, check: string): boolean;
+  /** By member: the time by its own clock before which its runs do not count. */
+  readonly notBeforeMs?: ReadonlyMap<string, number>;
 }
 
 /** A stage that was written. */
@@ -133,10 +135,13 @@ export async function judgeMember(
   const runOf = ({ stale, runs }: MemberStatus) =>
     runs.find((run) => !stale && run.schedule === stage.name && run.version.hash === hash);
   const isRepairing = member.repairing.some(({ schedule }) => schedule === stage.name);
-  const run = runOf(member)?.omitted
+  const isEarly = ({ atMs }: RunState) => atMs < (stage.notBeforeMs?.get(node) ?? 0);
+  const summary = runOf(member);
+  // A summary does not show a later run with the same outcomes.
+  const run = summary && (summary.omitted || isEarly(summary))
     ? runOf(await apiOf(context).withDetails(member, (error) => error instanceof UnreachableError))
-    : runOf(member);
-  if (run === undefined || run.provisional || isRepairing) return undefined;
+    : summary;
+  if (run === undefined || isEarly(run) || run.provisional || isRepairing) return undefined;
   const failing = run.checks.filter(({ result }) =>
     stopsRollout(result) && !stage.isKnownFailure?.(node, result.check)
   );

@@ -6,6 +6,8 @@ import { UsageError } from "../../../base/errors.ts";
 import { withSource } from "../../../base/flag_errors.ts";
 import { SECRET_MAX_BYTES } from "../../../base/secret_text.ts";
 import { encodeUtf8 } from "../../../base/utf8.ts";
+import { namesSecret } from "../../../checks/secrets/named.ts";
+import type { Check } from "../../../model/check.ts";
 import { SECRETS } from "../../../secrets/entry.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import type { SecretChangeRecord } from "../../../status/records/secret_records.ts";
@@ -17,6 +19,7 @@ import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { sendAhead } from "../send_ahead.ts";
 import {
+  describeUsers,
   secretChangeRecord,
   secretChangeStatus,
   secretChangeText,
@@ -106,10 +109,15 @@ export async function readFleetSecrets(
 export async function planFleetSecrets(
   given: CommandContext,
   wanted: readonly FleetSecret[],
-  { members, signer }: { members: readonly MemberInfo[]; signer: Signer | undefined },
+  { members, signer, remaining }: {
+    members: readonly MemberInfo[];
+    signer: Signer | undefined;
+    /** The schedules that the cluster has afterwards. */
+    remaining: readonly { readonly name: string; readonly checks: readonly Check[] }[];
+  },
 ): Promise<FleetSecrets> {
   const context = sendAhead(given, (api) => wanted.map(({ name }) => api.entry(SECRETS, name)));
-  const existing = await apiOf(context).secrets();
+  const existing = (await apiOf(context).secrets()).filter(({ target }) => target !== undefined);
   const writes: SecretPlan[] = [];
   for (const each of wanted) {
     const present = existing.find(({ name }) => name === each.name);
@@ -125,6 +133,14 @@ export async function planFleetSecrets(
   const pruned = existing.filter(({ name, fleetFile }) =>
     given.settings.prunes && fleetFile !== undefined && !wanted.some((each) => each.name === name)
   );
+  for (const { name } of pruned) {
+    const users = remaining.filter(({ checks }) => namesSecret(checks, name));
+    if (users.length === 0) continue;
+    throw new UsageError(
+      `-prune would remove the secret ${name}, but ${describeUsers(users)}: list it under ` +
+        `"secrets", or take it out of the checks; nothing was sent`,
+    );
+  }
   return new FleetSecrets(given, writes, pruned.map((it) => planSecretRemoval(given, it, signer)));
 }
 

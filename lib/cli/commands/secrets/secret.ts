@@ -4,15 +4,18 @@
  */
 import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import { SECRET_MAX_BYTES } from "../../../base/secret_text.ts";
+import { namesSecret } from "../../../checks/secrets/named.ts";
 import { isSecretName, SECRET_NAME_RULE, SECRETS } from "../../../secrets/entry.ts";
 import { printOutput } from "../../output.ts";
 import { signerOf } from "../../signed_submission.ts";
-import { mistypedCondition } from "../../slips.ts";
+import { mistypedCondition, warn } from "../../slips.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { requireKnownNames } from "../members/list_members.ts";
+import { readSchedules, readStored, type Stored } from "../schedules/schedule_plan.ts";
 import { sendAhead } from "../send_ahead.ts";
 import {
+  describeUsers,
   secretChangeRecord,
   secretChangeStatus,
   secretChangeText,
@@ -76,7 +79,22 @@ async function planSet(given: CommandContext, name: string): Promise<SecretPlan>
 async function planRemove(given: CommandContext, name: string): Promise<SecretPlan> {
   const signer = await signerOf(given);
   const context = sendAhead(given, (api) => api.entry(SECRETS, name));
-  const [known] = await apiOf(context).secrets(name);
-  if (known !== undefined) return planSecretRemoval(context, known, signer);
-  throw new UsageError(`there is no secret "${name}": "gcheck secret list" shows all`);
+  const [[known], stored] = await Promise.all([
+    apiOf(context).secrets(name),
+    readSchedules(context, { all: true }),
+  ]);
+  if (known === undefined) {
+    throw new UsageError(`there is no secret "${name}": "gcheck secret list" shows all`);
+  }
+  const users: Stored[] = [];
+  for (const schedule of stored.schedules) {
+    const each = await readStored(context, schedule.name, stored);
+    const { present, stage } = each.versions;
+    const checks = [...present?.checks ?? [], ...stage?.definition.checks ?? []];
+    if (namesSecret(checks, name)) users.push(each);
+  }
+  if (users.length > 0) {
+    warn(context, `secret ${name}: ${describeUsers(users)}; a check that lacks it gives an error`);
+  }
+  return planSecretRemoval(context, known, signer);
 }

@@ -33,13 +33,14 @@ export function secretsOutput(secrets: readonly SecretInfo[]): Output {
   const lines = secrets.map(secretRecord);
   const none = 'no secrets: add one with "gcheck secret set NAME -target CONDITIONS"\n';
   const text = (options: TextOptions) => {
-    const rows = secrets.map(({ name, version, target = {}, members }) => {
-      const holders = members.filter(({ state }) => state === "held").map(({ node }) => node);
+    const rows = secrets.map(({ name, version, target, members }) => {
+      const holders = members.filter(({ state }) => state === (target ? "held" : "refused"))
+        .map(({ node }) => node);
       return [
         name,
         String(version),
-        [target.where, target.nodes?.join(",")].filter(Boolean).join("; "),
-        `${holders.length} of ${members.filter(isCounted).length}`,
+        target ? [target.where, target.nodes?.join(",")].filter(Boolean).join("; ") : "(removed)",
+        `${holders.length} of ${target ? members.filter(isCounted).length : 0}`,
         formatNames(holders, options),
       ].map((text) => ({ text: printable(text) }));
     });
@@ -54,6 +55,12 @@ export function secretsOutput(secrets: readonly SecretInfo[]): Output {
     document: { secrets: lines },
     lines,
   };
+}
+
+/** Such as `schedule shop uses it`. */
+export function describeUsers(schedules: readonly { readonly name: string }[]): string {
+  const names = schedules.map(({ name }) => name).join(", ");
+  return schedules.length === 1 ? `schedule ${names} uses it` : `the schedules ${names} use it`;
 }
 
 /** A change for people. */
@@ -108,7 +115,8 @@ function summarize(shown: ShownChange, options: TextOptions): string {
   const done = change === "resent" ? "sent again" : change;
   if (dryRun) {
     const to = targeted.length > 0 ? `, for ${formatNames(targeted, options)}` : "";
-    const effect = change === "unchanged" ? "is unchanged" : `would be ${done}${to}`;
+    const same = uncompared ? "has the same target" : "is unchanged";
+    const effect = change === "unchanged" ? same : `would be ${done}${to}`;
     return `${effect}${uncompared ? "; its value was not compared" : ""}; nothing was sent`;
   }
   const reached = members.filter(({ state }) => ["held", "own_file", "removed"].includes(state));
