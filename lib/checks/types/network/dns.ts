@@ -114,7 +114,12 @@ export const DNS: CheckType = defineCheckType({
         subject,
         exists: records.length > 0,
         absent,
-        attributes: [{ name: "answer", expected: matcher, read: () => records }, took],
+        attributes: [{
+          name: "answer",
+          expected: matcher,
+          read: () => records,
+          isHidden: context.hasSecret?.("answers"),
+        }, took],
       });
     };
     if (!absent) return await judgeService(probe);
