@@ -34,6 +34,8 @@ function everyField(url: string): Record<string, unknown> {
     // The client reads a source or a template, and in a script the secret would be code.
     const names = Object.keys(fields).filter((name) =>
       !/^(source|template|script|warn|repair|validate|create)$/.test(name) &&
+      // Without a repair the client refuses these.
+      !/^(system|create_home|end_processes|recommends)$/.test(name) &&
       !(type === "directory_equals" && /^(content|exclude|(file|directory)_mode)$/.test(name))
     );
     return names.flatMap((field) =>
