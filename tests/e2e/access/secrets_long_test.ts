@@ -34,8 +34,8 @@ function everyField(url: string): Record<string, unknown> {
     // The client reads a source or a template, and in a script the secret would be code.
     const names = Object.keys(fields).filter((name) =>
       !/^(source|template|script|warn|repair|validate|create)$/.test(name) &&
-      // Without a repair the client refuses these.
-      !/^(system|create_home|end_processes|recommends)$/.test(name) &&
+      // The client refuses these without a repair, or without the name of a check.
+      !/^(system|create_home|end_processes|recommends|(reload|restart)_after)$/.test(name) &&
       !(type === "directory_equals" && /^(content|exclude|(file|directory)_mode)$/.test(name))
     );
     return names.flatMap((field) =>
