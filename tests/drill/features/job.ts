@@ -2,11 +2,11 @@
  * A job, whose work is due on every member in each round.
  * @module
  */
-import { statSync } from "node:fs";
 import type { Feature } from "../feature.ts";
 import type { Failure } from "../judge/evidence.ts";
 import type { Lab } from "../lab.ts";
 import { loggedAction } from "./action_log.ts";
+import { noticeRepairs } from "./repairs.ts";
 import { addSchedule } from "./trust.ts";
 
 /** Each round takes the next one, so that none is flapping. */
@@ -15,12 +15,6 @@ const CHECKS = Array.from({ length: 12 }, (_, index) => `chore_${index}`);
 /** The members take turns, and at each calm all have done the work, once. */
 export function job(lab: Lab): Feature {
   const open = new Map<Failure, string>();
-  const noticeWork = () => {
-    for (const [failure, path] of open) {
-      const file = statSync(path, { throwIfNoEntry: false });
-      if (file && open.delete(failure)) failure.untilMs ??= file.mtimeMs;
-    }
-  };
   return {
     prepare() {
       lab.provisions.push((member) => {
@@ -28,7 +22,7 @@ export function job(lab: Lab): Feature {
       });
       const bound = { maxRepairing: 2, maxRepairs: 1000, windowMs: 3_600_000 };
       lab.evidence.bounds.push({ schedule: "chores", ...bound });
-      setInterval(noticeWork, 250);
+      setInterval(() => noticeRepairs(open), 250);
     },
     start() {
       const checks = CHECKS.map((name) => {

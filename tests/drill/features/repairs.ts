@@ -38,12 +38,6 @@ export function repairs(lab: Lab): Feature {
     open.set(member.fails({ check: `${schedule}/${name}`, critical: true, repairable }), path);
     Deno.removeSync(path);
   };
-  const noticeRepairs = () => {
-    for (const [failure, path] of open) {
-      const file = statSync(path, { throwIfNoEntry: false });
-      if (file && open.delete(failure)) failure.untilMs ??= file.mtimeMs;
-    }
-  };
   return {
     prepare() {
       lab.provisions.push((member) => {
@@ -56,7 +50,7 @@ export function repairs(lab: Lab): Feature {
         { schedule: "stubborn", maxRepairs: 2, windowMs: WINDOW_MS },
         { schedule: "harmful", maxRepairing: 1, maxRepairs: 3, windowMs: WINDOW_MS, maxMembers: 2 },
       );
-      setInterval(noticeRepairs, 250);
+      setInterval(() => noticeRepairs(open), 250);
     },
     async start() {
       const healed = HEALED.map((name) => check("heal", name, `touch '${lab.path("host", name)}'`));
@@ -92,4 +86,12 @@ export function repairs(lab: Lab): Feature {
       }
     },
   };
+}
+
+/** Ends the failures whose files are there again. */
+export function noticeRepairs(open: Map<Failure, string>): void {
+  for (const [failure, path] of open) {
+    const file = statSync(path, { throwIfNoEntry: false });
+    if (file && open.delete(failure)) failure.untilMs ??= file.mtimeMs;
+  }
 }
