@@ -27,7 +27,7 @@ export function signed(lab: Lab, ...args: readonly string[]): string[] {
   return ["-sign", lab.path("operator.key"), ...args];
 }
 
-/** Adds a schedule on all members. `flags` are separated by spaces. */
+/** Adds a schedule. A busy member may get it later, before the next calm. `flags` are separated by spaces. */
 export async function addSchedule(
   lab: Lab,
   name: string,
@@ -37,5 +37,6 @@ export async function addSchedule(
   const file = lab.write(`${name}.json`, checks);
   await lab.members[0]!.gcheck(
     signed(lab, "schedule", "add", name, "-file", file, ...flags.split(" ")),
+    [0, 3],
   );
 }
