@@ -99,6 +99,9 @@ export function services(lab: Lab): Feature {
       lab.note(`site/${service} gets a version that is ${word}`);
       words.set(service, word);
       for (const member of lab.members) {
+        // A failed change is one alert, that of its first check.
+        const echo = { node: member.name, fromMs: Date.now(), scope: `site/${service}_conf` };
+        lab.evidence.holds.push({ ...echo, effects: ["alerts"] });
         for (const check of [`site/${service}_page`, `site/${service}_conf`]) {
           const failure = member.fails({ check, critical: true, repairable: word !== "sick" });
           if (failure.repairable) open.set(failure, { member, service });
