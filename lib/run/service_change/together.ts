@@ -5,7 +5,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { ACTION_TIMEOUT_MAX_MS, CHECK_TIMEOUT_MS } from "../../base/limits.ts";
+import { ACTION_TIMEOUT_MAX_MS } from "../../base/limits.ts";
 import { quote } from "../../base/quote.ts";
 import { messageOf, refusedAction } from "../../checks/outcomes.ts";
 import { type Outlook, PRESENT } from "../../checks/repairs/outlook.ts";
@@ -22,6 +22,9 @@ import type { ChangeSubject } from "../types.ts";
 import { describeEnd, describeFailure, withCause } from "./results.ts";
 import { ChangeSteps, chooseVerb, type Follower, lookAtFollower } from "./steps.ts";
 import { type RunChecks, Witnesses } from "./witnesses.ts";
+
+/** What the looks and the connections from other members may take beyond `recheck`. */
+const VERIFY_MARGIN_MS = 60_000;
 
 /** The changes of the groups of one run. */
 export class GroupChanges {
@@ -322,6 +325,6 @@ function withOther({ check }: Task, what: string): string {
 
 /** A check with the time of the whole change and of its undo, for which a lease must last. */
 function asWholeChange(check: Check, times: { timeoutMs: number; recheckMs: number }): Check {
-  const wholeMs = 2 * (times.timeoutMs + times.recheckMs + 2 * CHECK_TIMEOUT_MS);
+  const wholeMs = 2 * (times.timeoutMs + times.recheckMs + VERIFY_MARGIN_MS);
   return { ...check, actionTimeoutMs: Math.min(wholeMs, ACTION_TIMEOUT_MAX_MS) };
 }

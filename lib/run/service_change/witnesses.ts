@@ -12,6 +12,8 @@ import type { RunnerParts, Task } from "../task.ts";
 
 /** The pause between two tries. */
 const RETRY_MS = 1_000;
+/** The least time for which the members are asked: busy ones must not make a good change look bad. */
+const REACH_MS = 30_000;
 /** At most this many members are asked for a connection. */
 const PEERS_MAX = 5;
 
@@ -76,7 +78,7 @@ export class Witnesses {
   /** Tries all that fail for `periodMs`, since a service may be slow to answer. */
   async #ask(periodMs: number, required: readonly string[]): Promise<Regression | undefined> {
     const { clock, timers } = this.#pipeline;
-    const untilMs = clock.nowMs() + periodMs;
+    const startMs = clock.nowMs();
     let [stale, isReached] = [this.#names, this.#peers.length === 0];
     for (;;) {
       for (const name of stale) this.#outcomes.delete(name);
@@ -87,7 +89,8 @@ export class Witnesses {
       isReached ||= peers.length > 0;
       stale = [...failing.keys()];
       if (failing.size === 0 && isReached) return undefined;
-      if (clock.nowMs() < untilMs && !this.#stopping.aborted) {
+      const limitMs = failing.size > 0 ? periodMs : Math.max(periodMs, REACH_MS);
+      if (clock.nowMs() - startMs < limitMs && !this.#stopping.aborted) {
         await pause(RETRY_MS, timers, this.#stopping);
         continue;
       }

@@ -10,10 +10,12 @@ import { Truth } from "../judge/truth.ts";
 import type { Lab } from "../lab.ts";
 import type { Member } from "../member.ts";
 import { loggedAction } from "./action_log.ts";
-import { addSchedule } from "./trust.ts";
+import { addSchedule, signed } from "./trust.ts";
 
 /** By round, from 1: the service that gets a new version. With the word `sick`, its dependent check fails. */
 const CHANGES = [{ service: "mail", word: "sick" }, { service: "web", word: "fine" }];
+
+const RETRY_MS = 45_000;
 
 /** All units run. A restart reads the two files of the unit. */
 function systemctl(folder: string): string {
@@ -66,8 +68,16 @@ export function services(lab: Lab): Feature {
       if (isDone && open.delete(failure)) failure.untilMs ??= Date.now();
     }
   };
+  // A fault that cuts a member off makes it undo the good change too. An operator then tries again.
+  const retry = () => {
+    for (const member of new Set(open.values().map(({ member }) => member))) {
+      const line = signed(lab, "schedule", "run", "site", "-retry", `-nodes=${member.name}`);
+      if (member.isUp) member.gcheck(line, [0, 3]).catch(() => {});
+    }
+  };
   return {
     async prepare() {
+      setInterval(retry, RETRY_MS);
       setInterval(noticeChanges, 250);
       Deno.mkdirSync("/run/systemd/system");
       // Only the drill's own namespace has these mounts.
