@@ -89,12 +89,12 @@ export class Witnesses {
       isReached ||= peers.length > 0;
       stale = [...failing.keys()];
       if (failing.size === 0 && isReached) return undefined;
-      const limitMs = failing.size > 0 ? periodMs : Math.max(periodMs, REACH_MS);
+      const broken = required.filter((name) => failing.has(name));
+      const limitMs = isReached || broken.length > 0 ? periodMs : Math.max(periodMs, REACH_MS);
       if (clock.nowMs() - startMs < limitMs && !this.#stopping.aborted) {
         await pause(RETRY_MS, timers, this.#stopping);
         continue;
       }
-      const broken = required.filter((name) => failing.has(name));
       // One that has not run only waits for another.
       const name = broken.find((name) => failing.get(name) !== undefined) ?? broken[0];
       if (name !== undefined) {
