@@ -126,7 +126,11 @@ export class ServingMemory {
       (excused.has(check) ? pending.has(check) : this.isNew(schedule, check))
     );
     const behind = findWaiting(checks, onItsWay).keys().filter((check) => skipped.has(check));
-    for (const check of [...onItsWay, ...behind]) excused.add(check);
+    // The checks behind a repair that has ended are pending until they have looked again.
+    const unseen = before?.isHealthy
+      ? skipped.intersection(pending).intersection(before.excused)
+      : [];
+    for (const check of [...onItsWay, ...behind, ...unseen]) excused.add(check);
     const isHealthy = !findUnhealthy(results.filter(({ check }) => !excused.has(check)), checks);
     const wasEverHealthy = isHealthy || !!before?.wasEverHealthy;
     this.#set(name, { wasEverHealthy, isHealthy, passed, excused });

@@ -79,6 +79,24 @@ for (
   });
 }
 
+Deno.test("without a drain, a member stays healthy until its service has been looked at again", async () => {
+  using lab = await shop(1, { flags: "-every 30s" });
+  const { world, services: [service], send } = lab;
+  const { machine, daemon } = service.member;
+  const inspect = machine.inspect;
+  machine.inspect = async (...call) => {
+    await new Promise((resolve) => world.network.schedule.after(100, resolve));
+    return inspect(...call);
+  };
+  const seen = new Set();
+  daemon.events.on("schedule_ran", () => seen.add(daemon.schedules.wasHealthy("shop")));
+  for (const b of ["refused", "two"]) {
+    await send({ a: "two", b });
+    await world.pass(MINUTE);
+  }
+  assertEquals([service.loaded, [...seen]], ["two two", [true]]);
+});
+
 Deno.test("bare hosts that wait for their turn page nobody", async () => {
   using world = await DaemonWorld.of(4, { settings: notifying(PAGER) });
   const services = world.daemons.map((member) => new WorldService(member, world));
