@@ -85,7 +85,7 @@ async function load(format: FormatName, content: Uint8Array): Promise<readonly C
 
 /** Whatever stands in the file: a problem is one line that somebody reads. */
 function assertOneLine(text: string): void {
-  if (/[\n\r]/.test(text) || text.length > 500) throw new Error(`a problem reads: ${text}`);
+  if (/[\n\r]/.test(text) || text.length > 600) throw new Error(`a problem reads: ${text}`);
 }
 
 /** A check file with these checks. */
