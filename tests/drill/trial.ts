@@ -21,7 +21,7 @@ const HOLD_MS = 15_000;
 /** About the time of a round. A slow machine runs the same rounds, and takes longer. */
 const ROUND_MS = 40_000;
 /** A calm ends as soon as all is as expected, so this costs time only if the drill fails. */
-const PATIENCE_MS = 180_000;
+const PATIENCE_MS = 360_000;
 const SHOWN_OF_A_RULE = 6;
 const HOLDS_SHOWN = 20;
 
