@@ -241,7 +241,7 @@ Deno.test("old releases are named only where an upgrade or the protocol is descr
   const found = pages.flatMap((path) =>
     text(path).split("\n").filter((line) => pattern.test(line)).map((line) => `${path}: ${line}`)
   );
-  assertEquals(found, [], "move these to docs/guide/upgrading.md");
+  assertEquals(found, [], "move these to CHANGELOG.md");
 });
 
 Deno.test("every task that a document names is there", () => {
