@@ -13,7 +13,7 @@ const { program, args } = calledProgram(process.argv0, Deno.args);
 const { [program]: needed, gossipcheck: granted } = configuration.permissions;
 keepPermissions(needed, { granted });
 if (args[0] === WRITE_FILES) {
-  const { runWriter } = await import("./writer.ts");
+  const { runWriter } = await import("./lib/workers/writer.ts");
   await runWriter();
 } else if (program === "gossipcheckd") {
   // SIGHUP would end the program while it loads. No reload is lost: nothing has been read yet.

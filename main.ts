@@ -313,7 +313,7 @@ async function main(args: readonly string[], output: LogOutput): Promise<void> {
 
 /** Runs the writer, on an order of this release or of the one before. */
 async function runAsWriter(argument: string): Promise<never> {
-  const { runWriter } = await import("./writer.ts");
+  const { runWriter } = await import("./lib/workers/writer.ts");
   if (argument === WRITE_FILES) return await runWriter();
   const { translateFolderOrder } = await import("./lib/content/folders/write_order.ts");
   const { makeFolderReader } = await import("./lib/deno/storage/folder_reader.ts");

@@ -10,7 +10,7 @@ import { WireError } from "../base/errors.ts";
 import { encodeContent, entryOf, HASH_BYTES } from "../cluster/replication/entry.ts";
 import type { CommandOutput } from "../model/check.ts";
 import { withoutContent, withoutDifference } from "../model/file_contents.ts";
-import { withheldCheck } from "../checks/private_fields.ts";
+import { withheldCheck } from "../checks/language/private_fields.ts";
 import { hiddenCommand } from "../model/passwords.ts";
 import { decodeReport, encodeReport } from "../model/report.ts";
 import {

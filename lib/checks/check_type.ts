@@ -5,8 +5,8 @@
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { FieldValue } from "../model/check.ts";
-import type { Kind } from "./kinds.ts";
-import { withWarnField, withWarnThresholds } from "./warn.ts";
+import type { Kind } from "./language/kinds.ts";
+import { withWarnField, withWarnThresholds } from "./language/warn.ts";
 import type { FieldValues, ProbeContext, ProbeOutcome } from "./probe_context.ts";
 import type { RepairType } from "./repairs/repair.ts";
 

@@ -3,12 +3,12 @@
  * @module
  */
 import type { Computation } from "../runtime/host.ts";
-import { MATCH, VALIDATE_EXPRESSION } from "./comparison.ts";
-import { JUDGE_DATA } from "./content/data_values.ts";
-import { MATCH_LINES } from "./content/line_matches.ts";
-import { FIND_LINES } from "./content/text_search.ts";
-import { RENDER_FILE } from "./file_templates/computation.ts";
-import { COUNT_LINES } from "./logs/matching_lines.ts";
+import { MATCH, VALIDATE_EXPRESSION } from "./matching/comparison.ts";
+import { JUDGE_DATA } from "./probes/text/data_values.ts";
+import { MATCH_LINES } from "./probes/text/line_matches.ts";
+import { FIND_LINES } from "./probes/text/text_search.ts";
+import { RENDER_FILE } from "./templates/computation.ts";
+import { COUNT_LINES } from "./probes/logs/matching_lines.ts";
 import { MATCH_VERSIONS } from "./probes/package_versions.ts";
 
 /** All computations that are passed to `Host.compute`. */

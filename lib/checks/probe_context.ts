@@ -6,7 +6,7 @@ import type { CheckResult, CommandOutput, FieldValue, Outcome } from "../model/c
 import type { ClockOffset } from "../runtime/clock_offset.ts";
 import type { Host, OutputStream } from "../runtime/host.ts";
 import type { ContentAccess } from "./content_access.ts";
-import type { Matcher } from "./matcher.ts";
+import type { Matcher } from "./matching/matcher.ts";
 
 /** The values of a check's fields, as in its file. */
 export type FieldValues = Readonly<Record<string, FieldValue>>;

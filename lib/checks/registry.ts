@@ -4,7 +4,7 @@
  */
 import type { Probed } from "../model/check.ts";
 import type { CheckType } from "./check_type.ts";
-import { COPY_TRAITS, isCopy } from "./copy.ts";
+import { COPY_TRAITS, isCopy } from "./repairs/copy.ts";
 import { CERT_FILE } from "./types/network/cert_file.ts";
 import { CLOCK } from "./types/network/clock.ts";
 import { COMMAND_TYPE } from "./types/command.ts";

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { GossipcheckError, UsageError } from "../base/errors.ts";
-import { loadVariables } from "../checks/variables/load.ts";
-import { SourceText } from "../checks/files/source.ts";
+import { loadVariables } from "../checks/language/variables/load.ts";
+import { SourceText } from "../checks/language/files/source.ts";
 import { parseClientArguments } from "./client_settings.ts";
 import { fleetSchema, parseFleetFile } from "./fleet_file.ts";
 

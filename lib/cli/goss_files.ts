@@ -2,8 +2,12 @@
  * Connects the translator of Goss files to the settings and the machine of `gcheck`.
  * @module
  */
-import type { ReadFile, Translator, TranslatorContext } from "../checks/files/translator.ts";
-import type { CheckSource } from "../checks/parse.ts";
+import type {
+  ReadFile,
+  Translator,
+  TranslatorContext,
+} from "../checks/language/files/translator.ts";
+import type { CheckSource } from "../checks/language/parse.ts";
 import { readTemplateFile } from "../deno/storage/check_file.ts";
 import { isGossFile } from "../checks/goss/recognize.ts";
 import type { ClientSettings } from "./client_flags.ts";

@@ -4,9 +4,9 @@
  * @module
  */
 import type { CheckType } from "../checks/check_type.ts";
-import { COMMON_FIELDS } from "../checks/fields.ts";
-import { writeYaml } from "../checks/files/yaml.ts";
-import { MATCHERS } from "../checks/matchers/registry.ts";
+import { COMMON_FIELDS } from "../checks/language/fields.ts";
+import { writeYaml } from "../checks/language/files/yaml.ts";
+import { MATCHERS } from "../checks/matching/matchers/registry.ts";
 import { CHECK_TYPES, checkType } from "../checks/registry.ts";
 import { definitionList, type HelpEntry, wrap } from "../config/help.ts";
 import type { HelpTopic } from "./definitions/help_topics.ts";

@@ -6,8 +6,8 @@
 import { printable } from "../base/printable.ts";
 import { quote } from "../base/quote.ts";
 import { decodeText, diffLines } from "../base/text_difference.ts";
-import { isPackedTemplate, unpackTemplate } from "../checks/file_templates/packed.ts";
-import { keptInPrunedFolder, keptTwice } from "../checks/files/kept_twice.ts";
+import { isPackedTemplate, unpackTemplate } from "../checks/templates/packed.ts";
+import { keptInPrunedFolder, keptTwice } from "../checks/language/files/kept_twice.ts";
 import { checkType } from "../checks/registry.ts";
 import { INPUT } from "../checks/probes/command_input.ts";
 import type { Check } from "../model/check.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { packTemplate } from "../checks/file_templates/packed.ts";
+import { packTemplate } from "../checks/templates/packed.ts";
 import { fileDifferences } from "./kept_files.ts";
 
 function kept(text, port) {

@@ -4,7 +4,7 @@
  */
 import { isAbsolute, join } from "@std/path";
 import { findExclusionProblem } from "../base/path_patterns.ts";
-import type { UrlSource } from "../checks/url_source.ts";
+import type { UrlSource } from "../checks/language/url_source.ts";
 import type { Downloader } from "../content/archives/downloader.ts";
 import type { FingerprintOptions } from "../content/fingerprints.ts";
 import { showUrl } from "../base/url_password.ts";
@@ -12,7 +12,7 @@ import { SourceListing, type SourceOptions } from "../content/source_listing.ts"
 import type { FolderReader } from "../runtime/folders.ts";
 import { HostError, UsageError } from "../base/errors.ts";
 import { type Inspect, requireDecodableNames } from "../base/undecodable_names.ts";
-import type { WantedSource } from "../checks/files/paths.ts";
+import type { WantedSource } from "../checks/language/files/paths.ts";
 import { CONTENT_DEFAULT_MAX_BYTES, type ContentName } from "../model/content.ts";
 
 const DELETES_ALL = "has no file, so all would be deleted: name the right folder";

@@ -3,9 +3,9 @@
  * @module
  */
 import { dirname, isAbsolute, join } from "@std/path";
-import { formatOfPath, formatOfText, parseSource } from "../checks/files/formats.ts";
-import { mistakesIn } from "../checks/files/mistakes.ts";
-import { type SourceNode, SourceText, valueOf } from "../checks/files/source.ts";
+import { formatOfPath, formatOfText, parseSource } from "../checks/language/files/formats.ts";
+import { mistakesIn } from "../checks/language/files/mistakes.ts";
+import { type SourceNode, SourceText, valueOf } from "../checks/language/files/source.ts";
 import { CheckFileError, UsageError } from "../base/errors.ts";
 import { nearWord } from "../base/near_word.ts";
 import { contentLines } from "../base/text_encoding.ts";

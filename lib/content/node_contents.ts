@@ -5,7 +5,7 @@
 import { concat } from "@std/bytes";
 import { HostError, WireError } from "../base/errors.ts";
 import { requireDecodableNames } from "../base/undecodable_names.ts";
-import { readBlocks } from "../checks/content/file_blocks.ts";
+import { readBlocks } from "../checks/probes/text/file_blocks.ts";
 import type {
   ContentAccess,
   ContentPull,

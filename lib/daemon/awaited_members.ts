@@ -3,7 +3,7 @@
  * left meanwhile and must not alert. A list of members keeps them as long as it would keep a failed one.
  * @module
  */
-import type { ListedMember } from "../checks/file_templates/render.ts";
+import type { ListedMember } from "../checks/templates/render.ts";
 import { EPHEMERAL_KEPT_MS } from "../cluster/swim/failed_members.ts";
 import { decodeMeta } from "../cluster/swim/meta.ts";
 import type { FormerMember } from "../cluster/swim/types.ts";

@@ -3,7 +3,7 @@
  * upgraded, while a daemon runs.
  * @module
  */
-import { gatherFacts } from "../checks/facts.ts";
+import { gatherFacts } from "../checks/probes/facts.ts";
 import { errorText } from "../base/errors.ts";
 import type { Facts } from "../model/facts.ts";
 import type { Host } from "../runtime/host.ts";

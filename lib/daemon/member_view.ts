@@ -3,7 +3,7 @@
  * @module
  */
 import type { Peer } from "../batches/types.ts";
-import type { ListedMember } from "../checks/file_templates/render.ts";
+import type { ListedMember } from "../checks/templates/render.ts";
 import { isUpMember, type OwnClaim } from "../members/own_claim.ts";
 import type { TargetedMember } from "../model/target.ts";
 import type { Node } from "../node/node.ts";

@@ -1,7 +1,7 @@
 /**
  * The lines of a log in the reason of a check: how they are written, and which change of them is news.
  *
- * The member decides which lines have new words (`lib/checks/logs/wordings.ts`), and quotes the first of
+ * The member decides which lines have new words (`lib/checks/probes/logs/wordings.ts`), and quotes the first of
  * them first. A sender only notices that the words of the first quote have changed.
  * @module
  */

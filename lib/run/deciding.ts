@@ -3,7 +3,7 @@
  * its change, or to that change.
  * @module
  */
-import { validateExpressions } from "../checks/comparison.ts";
+import { validateExpressions } from "../checks/matching/comparison.ts";
 import { errorOutcome, refusedAction, withShortReason } from "../checks/outcomes.ts";
 import type { Probe } from "../checks/probe.ts";
 import { findType } from "../checks/registry.ts";

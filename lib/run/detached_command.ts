@@ -7,7 +7,7 @@ import { HostError } from "../base/errors.ts";
 import { quote } from "../base/quote.ts";
 import { encodeUtf8 } from "../base/utf8.ts";
 import type { CheckType } from "../checks/check_type.ts";
-import { COMMAND_LINE, scriptCommand, statusText } from "../checks/command_line.ts";
+import { COMMAND_LINE, scriptCommand, statusText } from "../checks/probes/command_line.ts";
 import { withShortReason } from "../checks/outcomes.ts";
 import type { Probe, Prober } from "../checks/probe.ts";
 import { INPUT, readInputBytes, SCRIPT } from "../checks/probes/command_input.ts";

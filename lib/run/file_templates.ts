@@ -9,17 +9,13 @@ import { type ContentName, readTemplateText } from "../model/content.ts";
 import { BoundedMap } from "../base/bounded_map.ts";
 import { CHECK_TIMEOUT_MS, REASON_MAX_BYTES, TEMPLATE_FILE_MAX_BYTES } from "../base/limits.ts";
 import { encodeUtf8, truncateUtf8 } from "../base/utf8.ts";
-import { RENDER_FILE } from "../checks/file_templates/computation.ts";
-import {
-  type PackedTemplate,
-  templateField,
-  unpackTemplate,
-} from "../checks/file_templates/packed.ts";
-import type { MemberListing, Rendering } from "../checks/file_templates/render.ts";
+import { RENDER_FILE } from "../checks/templates/computation.ts";
+import { type PackedTemplate, templateField, unpackTemplate } from "../checks/templates/packed.ts";
+import type { MemberListing, Rendering } from "../checks/templates/render.ts";
 import { messageOf } from "../checks/outcomes.ts";
 import { sha256Of } from "../checks/probes/command_input.ts";
-import { fillChecks, type NodeValues } from "../checks/variables/node.ts";
-import { type Part, writeTemplate } from "../checks/variables/template.ts";
+import { fillChecks, type NodeValues } from "../checks/language/variables/node.ts";
+import { type Part, writeTemplate } from "../checks/language/variables/template.ts";
 import type { Check, FieldValue, Probed } from "../model/check.ts";
 import type { Host } from "../runtime/host.ts";
 import { pause } from "../runtime/on_abort.ts";

@@ -5,7 +5,7 @@
  */
 import type { Check } from "../model/check.ts";
 import { type CheckType, optional, type RebootOptions } from "../checks/check_type.ts";
-import { BOOLEAN } from "../checks/kinds.ts";
+import { BOOLEAN } from "../checks/language/kinds.ts";
 import { findType } from "../checks/registry.ts";
 import { HostError } from "../base/errors.ts";
 import type { Host } from "../runtime/host.ts";

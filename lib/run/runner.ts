@@ -11,7 +11,7 @@
  * @module
  */
 import { join } from "@std/path";
-import { hasFileTemplate } from "../checks/file_templates/packed.ts";
+import { hasFileTemplate } from "../checks/templates/packed.ts";
 import { Prober } from "../checks/probe.ts";
 import {
   findKeptPath,

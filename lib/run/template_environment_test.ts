@@ -1,8 +1,8 @@
 /** The template of a file, and the variables of the daemon. */
 import { assert, assertEquals } from "@std/assert";
 import { FakeHost } from "../../tests/support/fakes/fake_host.ts";
-import { packTemplate } from "../checks/file_templates/packed.ts";
-import { fillChecks } from "../checks/variables/node.ts";
+import { packTemplate } from "../checks/templates/packed.ts";
+import { fillChecks } from "../checks/language/variables/node.ts";
 import { FileTemplates } from "./file_templates.ts";
 
 Deno.test("the role check cannot read the daemon's environment through a template", async () => {

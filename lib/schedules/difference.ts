@@ -3,7 +3,7 @@
  * @module
  */
 import type { Check, FieldName } from "../model/check.ts";
-import { hiddenCheck, withheldCheck } from "../checks/private_fields.ts";
+import { hiddenCheck, withheldCheck } from "../checks/language/private_fields.ts";
 import { formatDuration } from "../base/duration.ts";
 import { describeSettings, type ScheduleSettings } from "../model/schedule_settings.ts";
 import { type Definition, hasNamedArbiters } from "./definition.ts";

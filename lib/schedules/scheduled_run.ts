@@ -3,7 +3,7 @@
  * passes the brakes first.
  * @module
  */
-import { templateField } from "../checks/file_templates/packed.ts";
+import { templateField } from "../checks/templates/packed.ts";
 import {
   actionId,
   type Check,

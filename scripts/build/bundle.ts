@@ -28,9 +28,14 @@ const BUNDLES = [
   ["--format=cjs", ...LIBRARIES.map((path) => `lib/${path}.ts`)],
   ["--format=cjs", ...LIBRARIES.map(external), "lib/http/server.ts"],
   ["lib/deno/startup/bundled_script.ts"],
-  ["writer.ts"],
-  ["--format=cjs", "worker.ts", "folder_worker.ts"],
-  ["--external=./main.ts", "--external=./cli.ts", "--external=./writer.ts", "gossipcheck.ts"],
+  ["lib/workers/writer.ts"],
+  ["--format=cjs", "lib/workers/worker.ts", "lib/workers/folder_worker.ts"],
+  [
+    "--external=./main.ts",
+    "--external=./cli.ts",
+    "--external=./lib/workers/writer.ts",
+    "gossipcheck.ts",
+  ],
 ];
 
 const NAMES = ["main", "cli", ...LAZY_LIBRARIES];
@@ -93,7 +98,7 @@ export async function bundlePrograms(directory: string): Promise<void> {
   const entry = join(folder, "gossipcheck.js");
   // The bundler leaves the names of external modules as they are.
   const text = (await Deno.readTextFile(entry)).replaceAll(/"\.\/(main|cli)\.ts"/g, '"./$1.mjs"')
-    .replace('"./writer.ts"', '"./writer.js"');
+    .replace('"./lib/workers/writer.ts"', '"./writer.js"');
   await Deno.writeTextFile(entry, text);
   for (const [name, source] of Object.entries(modulesOf(await currentCommit()))) {
     await Deno.writeTextFile(join(folder, name), source);

@@ -4,9 +4,9 @@
  * @module
  */
 import type { CheckType } from "../../lib/checks/check_type.ts";
-import { COMMON_FIELDS } from "../../lib/checks/fields.ts";
-import { writeYaml } from "../../lib/checks/files/yaml.ts";
-import { MATCHERS } from "../../lib/checks/matchers/registry.ts";
+import { COMMON_FIELDS } from "../../lib/checks/language/fields.ts";
+import { writeYaml } from "../../lib/checks/language/files/yaml.ts";
+import { MATCHERS } from "../../lib/checks/matching/matchers/registry.ts";
 import { CHECK_TYPES } from "../../lib/checks/registry.ts";
 import { table } from "./references.ts";
 

@@ -4,7 +4,7 @@
  * date.
  * @module
  */
-import { checkFileSchema } from "../../lib/checks/schema.ts";
+import { checkFileSchema } from "../../lib/checks/language/schema.ts";
 import { COMMAND_GROUPS } from "../../lib/cli/definitions/groups.ts";
 import { fleetSchema } from "../../lib/cli/fleet_file.ts";
 import { DAEMON_SETTINGS } from "../../lib/config/settings_table.ts";

@@ -3,7 +3,7 @@
  * @module
  */
 import { ID_SUMS_BYTES } from "../../lib/batches/digests.ts";
-import { idleRepairBytes } from "../sim/idle_repair.ts";
+import { idleRepairBytes } from "../sim/idle_anti_entropy.ts";
 import type { Section } from "./figure.ts";
 
 /** The section `repair`. */

@@ -2,9 +2,9 @@
 import { assertEquals, assertGreater } from "@std/assert";
 import { join } from "@std/path";
 import type { FieldValue } from "../../lib/model/check.ts";
-import { compileMatcher } from "../../lib/checks/matchers/registry.ts";
+import { compileMatcher } from "../../lib/checks/matching/matchers/registry.ts";
 import { CheckFileError, HostError, UsageError } from "../../lib/base/errors.ts";
-import { renderTemplate } from "../../lib/checks/goss/template.ts";
+import { renderTemplate } from "../../lib/checks/templates/engine/template.ts";
 import { missingForGo } from "../support/go_tools.ts";
 import { randomMatcher, randomValue } from "./support/goss_matchers.ts";
 import { randomTemplate, TEMPLATE_VARS } from "./support/goss_templates.ts";

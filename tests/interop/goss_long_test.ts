@@ -4,7 +4,7 @@ import { join } from "@std/path";
 import { listCheckFiles, readCheckFile } from "../../lib/deno/storage/check_file.ts";
 import { CheckFileError } from "../../lib/base/errors.ts";
 import { GOSS_TYPES } from "../../lib/checks/goss/translate.ts";
-import type { TemplateData } from "../../lib/checks/goss/template.ts";
+import type { TemplateData } from "../../lib/checks/templates/engine/template.ts";
 import { missingForGo } from "../support/go_tools.ts";
 import {
   type CorpusFile,

@@ -1,6 +1,6 @@
 /** The matcher `xml` finds what the XPath libraries of Goss find. */
 import { assertEquals } from "@std/assert";
-import { compileMatcher } from "../../lib/checks/matchers/registry.ts";
+import { compileMatcher } from "../../lib/checks/matching/matchers/registry.ts";
 import { missingForGo } from "../support/go_tools.ts";
 import { askGoss } from "../interop/support/real_goss.ts";
 

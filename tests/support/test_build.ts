@@ -20,9 +20,6 @@ export interface Patch {
 const SOURCES = [
   "main.ts",
   "cli.ts",
-  "worker.ts",
-  "folder_worker.ts",
-  "writer.ts",
   "deno.json",
   "deno.lock",
   "lib",

@@ -4,8 +4,8 @@
  */
 import { quote } from "../../base/quote.ts";
 import type { FieldValue } from "../../model/check.ts";
-import { mistakesIn } from "../files/mistakes.ts";
-import { type SourceNode, type SourceText, valueOf } from "../files/source.ts";
+import { mistakesIn } from "../language/files/mistakes.ts";
+import { type SourceNode, type SourceText, valueOf } from "../language/files/source.ts";
 import type { Problem } from "../../base/errors.ts";
 import { nearWord } from "../../base/near_word.ts";
 import { SECTIONS } from "./recognize.ts";

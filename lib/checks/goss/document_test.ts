@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { SourceText } from "../files/source.ts";
-import { parseYaml } from "../files/yaml.ts";
+import { SourceText } from "../language/files/source.ts";
+import { parseYaml } from "../language/files/yaml.ts";
 import { readDocument } from "./document.ts";
 
 Deno.test("a number with a leading zero is octal, as in Goss, unless it is quoted", () => {

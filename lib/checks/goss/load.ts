@@ -4,11 +4,11 @@
  * @module
  */
 import type { Check, Meta } from "../../model/check.ts";
-import { formatOfPath, formatOfText, parseSource } from "../files/formats.ts";
-import type { ReadFile } from "../files/translator.ts";
-import { type FileAccess, filesMatching } from "../files/paths.ts";
-import { type SourceNode, SourceText, valueOf } from "../files/source.ts";
-import type { CheckSource, Warn } from "../parse.ts";
+import { formatOfPath, formatOfText, parseSource } from "../language/files/formats.ts";
+import type { ReadFile } from "../language/files/translator.ts";
+import { type FileAccess, filesMatching } from "../language/files/paths.ts";
+import { type SourceNode, SourceText, valueOf } from "../language/files/source.ts";
+import type { CheckSource, Warn } from "../language/parse.ts";
 import { CheckFileError, type Problem } from "../../base/errors.ts";
 import {
   CHECK_FILES_MAX,
@@ -22,7 +22,7 @@ import { truncateUtf8 } from "../../base/utf8.ts";
 import { type PlacedProblem, readDocument } from "./document.ts";
 import { type NativeCheck, type NativeFields, propertyOf } from "./native.ts";
 import { AttributeError, type Resource } from "./resource.ts";
-import type { TemplateData } from "./template.ts";
+import type { TemplateData } from "../templates/engine/template.ts";
 import { checkNameOf, commonFields, metaOf, translate, validate } from "./translate.ts";
 import type { GossYaml } from "./yaml.ts";
 
@@ -79,7 +79,7 @@ class GossLoader {
   /** Loads a file, and then those that it includes, whose resources replace others of their name. */
   async load({ path, source: template }: ReadFile, includedBy: readonly string[]): Promise<void> {
     const rendered = template.text.includes("{{")
-      ? (await import("./template.ts")).renderSource(template, this.#options)
+      ? (await import("../templates/engine/template.ts")).renderSource(template, this.#options)
       : template;
     // A template may leave nothing, and an included file may be empty.
     if (!/^(?!---\s*$)[ \t]*[^\s#]/m.test(rendered.text)) return;

@@ -1,10 +1,10 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import type { Check } from "../../model/check.ts";
-import { yamlOf } from "../files/extend.ts";
-import { loadChecks, loadWritten } from "../files/load.ts";
-import type { Translator } from "../files/translator.ts";
-import type { FileAccess } from "../files/paths.ts";
-import { formatProblem } from "../parse.ts";
+import { yamlOf } from "../language/files/extend.ts";
+import { loadChecks, loadWritten } from "../language/files/load.ts";
+import type { Translator } from "../language/files/translator.ts";
+import type { FileAccess } from "../language/files/paths.ts";
+import { formatProblem } from "../language/parse.ts";
 import { CheckFileError, UsageError } from "../../base/errors.ts";
 import { loadGossFile } from "./load.ts";
 import { isGossFile } from "./recognize.ts";

@@ -3,7 +3,7 @@
  * @module
  */
 import type { FieldValue } from "../../model/check.ts";
-import type { SourceNode } from "../files/source.ts";
+import type { SourceNode } from "../language/files/source.ts";
 import type { Placed, Resource, Truths } from "./resource.ts";
 
 /** Fields by name; one that is undefined is absent. */

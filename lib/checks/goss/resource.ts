@@ -5,8 +5,8 @@
  */
 import { resolve } from "@std/path";
 import type { FieldValue } from "../../model/check.ts";
-import { describe } from "../json_values.ts";
-import { compileMatcher } from "../matchers/registry.ts";
+import { describe } from "../language/json_values.ts";
+import { compileMatcher } from "../matching/matchers/registry.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { HostError, UsageError } from "../../base/errors.ts";
 import { nearWord } from "../../base/near_word.ts";

@@ -12,9 +12,9 @@ import {
 } from "../../base/limits.ts";
 import { truncateUtf8, utf8Length } from "../../base/utf8.ts";
 import type { Meta } from "../../model/check.ts";
-import { COMMON_FIELDS, fieldProblems, valueProblem } from "../fields.ts";
+import { COMMON_FIELDS, fieldProblems, valueProblem } from "../language/fields.ts";
 import { checkType } from "../registry.ts";
-import { parseGoDuration } from "./go_duration.ts";
+import { parseGoDuration } from "../templates/engine/go_duration.ts";
 import {
   type GossType,
   type NativeCheck,

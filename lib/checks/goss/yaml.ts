@@ -3,8 +3,8 @@
  * @module
  */
 import { quote } from "../../base/quote.ts";
-import { type Positions, type SourceNode, SourceText } from "../files/source.ts";
-import { parseYaml, parseYamlData } from "../files/yaml.ts";
+import { type Positions, type SourceNode, SourceText } from "../language/files/source.ts";
+import { parseYaml, parseYamlData } from "../language/files/yaml.ts";
 import { CheckFileError } from "../../base/errors.ts";
 import { CHECK_FILE_MAX_DEPTH } from "../../base/limits.ts";
 import { type Event, parseEvents, YAMLException } from "../../std/yaml.ts";

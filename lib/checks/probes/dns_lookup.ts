@@ -16,7 +16,7 @@ import {
   isTruncated,
 } from "./dns_messages.ts";
 import { ServiceReader } from "./stream_reader.ts";
-import { readText } from "../content/read_text.ts";
+import { readText } from "./text/read_text.ts";
 import { isIpWithZone } from "./service.ts";
 
 /** The configuration of the resolver. */

@@ -6,8 +6,8 @@ import { HostError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import type { FieldValue } from "../../model/check.ts";
 import type { Computation } from "../../runtime/host.ts";
-import type { Matcher } from "../matcher.ts";
-import { compileMatcher } from "../matchers/registry.ts";
+import type { Matcher } from "../matching/matcher.ts";
+import { compileMatcher } from "../matching/matchers/registry.ts";
 
 /** Makes a matcher of versions from its notation. Raises `UsageError`. */
 export function versionMatcher(notation: FieldValue): Matcher {

@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import { HostError } from "../../base/errors.ts";
 import type { OpenCall } from "../../runtime/host.ts";
 import type { ProbeContext } from "../check_type.ts";
-import { contentOf } from "../content/file_content.ts";
+import { contentOf } from "./text/file_content.ts";
 
 const MIB = 1024 * 1024;
 

@@ -6,8 +6,8 @@ import { UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import type { FieldValue } from "../../model/check.ts";
 import type { ProbeContext } from "../check_type.ts";
-import { comparisonSteps } from "../comparison.ts";
-import { type Kind, MATCHER } from "../kinds.ts";
+import { comparisonSteps } from "../matching/comparison.ts";
+import { type Kind, MATCHER } from "../language/kinds.ts";
 import { compareVersions, type InstalledPackage, VERSION_PATTERN } from "./package_managers.ts";
 import { MATCH_VERSIONS, versionMatcher } from "./package_versions.ts";
 

@@ -4,12 +4,12 @@
  */
 import type { FileStatus } from "../../runtime/host.ts";
 import type { FieldValues, ProbeContext } from "../check_type.ts";
-import type { FieldProblem } from "../fields.ts";
-import { PATH } from "../kinds.ts";
-import { holdsOwnFiles } from "../own_files.ts";
+import type { FieldProblem } from "../language/fields.ts";
+import { PATH } from "../language/kinds.ts";
+import { holdsOwnFiles } from "./own_files.ts";
 import { findOtherOwner, type WantedOwners } from "../probes/owners_below.ts";
 import { belowHome } from "../probes/users.ts";
-import { isSystemFolder } from "../system_folders.ts";
+import { isSystemFolder } from "./system_folders.ts";
 import { type Lack, type Operation, RepairRefusal, type RepairType } from "./repair.ts";
 import { wording } from "./steps.ts";
 import {

@@ -10,8 +10,8 @@ import { quote } from "../../base/quote.ts";
 import type { FileStatus } from "../../runtime/host.ts";
 import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import type { FieldValues, ProbeContext, ProbeOutcome } from "../check_type.ts";
-import { PATH } from "../kinds.ts";
-import { outcomeOf } from "../observed.ts";
+import { PATH } from "../language/kinds.ts";
+import { outcomeOf } from "../matching/observed.ts";
 import { sha256Of } from "../probes/command_input.ts";
 import {
   FSTAB,
@@ -29,7 +29,7 @@ import {
 import { kernelText } from "../probes/kernel_text.ts";
 import { runScript } from "../probes/programs.ts";
 import { smallFile } from "../probes/small_file.ts";
-import { isSystemFolder } from "../system_folders.ts";
+import { isSystemFolder } from "./system_folders.ts";
 import { findPlace } from "./places.ts";
 import { type Operation, RepairRefusal, type RepairType } from "./repair.ts";
 import { wording } from "./steps.ts";

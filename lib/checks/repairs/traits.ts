@@ -3,8 +3,8 @@
  * @module
  */
 import { type ActionResult, type Check, namesOf, type Probed } from "../../model/check.ts";
-import { asUser } from "../command_line.ts";
-import { fieldProblems } from "../fields.ts";
+import { asUser } from "../probes/command_line.ts";
+import { fieldProblems } from "../language/fields.ts";
 import { findType } from "../registry.ts";
 import { type KeptPath, NO_COMMAND, type RepairType } from "./repair.ts";
 import { defaultLine } from "./wanted.ts";

@@ -5,7 +5,7 @@
 import { UsageError } from "../../base/errors.ts";
 import { type Check, type FieldValue, namesOf } from "../../model/check.ts";
 import { readTemplateText } from "../../model/content.ts";
-import { isPackedTemplate, type PackedTemplate, unpackTemplate } from "../file_templates/packed.ts";
+import { isPackedTemplate, type PackedTemplate, unpackTemplate } from "../templates/packed.ts";
 
 /** Whether the checks name a secret, or without `name` any. It cannot see into a template that is a content. */
 export function namesSecret(checks: readonly Check[], name?: string): boolean {

@@ -17,13 +17,13 @@ import {
   type Probed,
 } from "../../model/check.ts";
 import { HIDDEN, hiddenUrls } from "../../model/passwords.ts";
-import { isObject } from "../json_values.ts";
-import { privateValues, withheldCheck } from "../private_fields.ts";
+import { isObject } from "../language/json_values.ts";
+import { privateValues, withheldCheck } from "../language/private_fields.ts";
 import { checkType } from "../registry.ts";
 import type { ReadSecrets, SecretFiles } from "../../runtime/host.ts";
-import { expressionIn } from "../content/line_patterns.ts";
-import { fillChecks } from "../variables/node.ts";
-import { grouped } from "../variables/secret_text.ts";
+import { expressionIn } from "../probes/text/line_patterns.ts";
+import { fillChecks } from "../language/variables/node.ts";
+import { grouped } from "../language/variables/secret_text.ts";
 import { redact, Redacted, RedactedStream } from "./redactor.ts";
 
 /** A password, or a part of a secret that its check names, is redacted from this length. */

@@ -23,13 +23,13 @@ import {
   runCommand,
   statusText,
   VARIABLES,
-} from "../command_line.ts";
-import { BOOLEAN, LINES_MATCHER, MATCHER, NAME, PATH, quantity } from "../kinds.ts";
-import { type Attribute, judge, measured } from "../observed.ts";
+} from "../probes/command_line.ts";
+import { BOOLEAN, LINES_MATCHER, MATCHER, NAME, PATH, quantity } from "../language/kinds.ts";
+import { type Attribute, judge, measured } from "../matching/observed.ts";
 import { INPUT, SCRIPT, sha256Of } from "../probes/command_input.ts";
-import type { Quantity } from "../quantity.ts";
+import type { Quantity } from "../language/quantity.ts";
 import { OutputCapture, withoutLineEnds } from "../probes/output_capture.ts";
-import { hiddenValue, sameField, shownValue, withCompared } from "../same.ts";
+import { hiddenValue, sameField, shownValue, withCompared } from "../language/same.ts";
 
 /** The definition of `command`. */
 export const COMMAND_TYPE: CheckType = defineCheckType({

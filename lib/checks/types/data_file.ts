@@ -14,11 +14,11 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { comparisonSteps } from "../comparison.ts";
-import { JUDGE_DATA } from "../content/data_values.ts";
-import { compileJsonPath } from "../content/json_path.ts";
-import { BOOLEAN, type Kind, listOf, mapOf, MATCHER, PATH, TEXT } from "../kinds.ts";
-import { readText } from "../content/read_text.ts";
+import { comparisonSteps } from "../matching/comparison.ts";
+import { JUDGE_DATA } from "../probes/text/data_values.ts";
+import { compileJsonPath } from "../probes/text/json_path.ts";
+import { BOOLEAN, type Kind, listOf, mapOf, MATCHER, PATH, TEXT } from "../language/kinds.ts";
+import { readText } from "../probes/text/read_text.ts";
 
 const LOCATION: Kind<string> = {
   name: "path in the file",

@@ -23,14 +23,14 @@ import {
   withDefault,
 } from "../check_type.ts";
 import { type FolderFindings, requireContents } from "../content_access.ts";
-import { ACCOUNT, DIRECTORY_MODE, SOURCE_FILE_MODE } from "../file_kinds.ts";
-import { countSteps, DONE, listPaths } from "../folder_text.ts";
-import { BOOLEAN, type Kind, listOf, PATH, TEXT } from "../kinds.ts";
+import { ACCOUNT, DIRECTORY_MODE, SOURCE_FILE_MODE } from "../language/file_kinds.ts";
+import { countSteps, DONE, listPaths } from "../probes/folder_text.ts";
+import { BOOLEAN, type Kind, listOf, PATH, TEXT } from "../language/kinds.ts";
 import { defineRepairedType } from "../repairs/define.ts";
 import { type RepairPlan, RepairRefusal } from "../repairs/repair.ts";
 import { keptAt } from "../repairs/wanted.ts";
-import { isSystemFolder, refuseDeletion } from "../system_folders.ts";
-import { SOURCE } from "../url_source.ts";
+import { isSystemFolder, refuseDeletion } from "../repairs/system_folders.ts";
+import { SOURCE } from "../language/url_source.ts";
 
 /** A reason names this many paths. */
 const NAMED_MAX = 5;

@@ -19,7 +19,7 @@ import {
   type ReadFields,
   withDefault,
 } from "../check_type.ts";
-import { BOOLEAN, BOOLEAN_MATCHER, listOf, MATCHER, PATH, quantity } from "../kinds.ts";
+import { BOOLEAN, BOOLEAN_MATCHER, listOf, MATCHER, PATH, quantity } from "../language/kinds.ts";
 import {
   type Attribute,
   judge,
@@ -28,9 +28,9 @@ import {
   percentOf,
   sized,
   tenths,
-} from "../observed.ts";
+} from "../matching/observed.ts";
 import { type Disk, isWritableMount, listDisks } from "../probes/disks.ts";
-import type { Quantity } from "../quantity.ts";
+import type { Quantity } from "../language/quantity.ts";
 
 const FIELDS = {
   path: optional(PATH, "Absolute path of any file or directory on the file system."),

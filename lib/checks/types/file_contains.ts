@@ -4,8 +4,8 @@
  */
 import type { Outcome } from "../../model/check.ts";
 import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
-import { BOOLEAN, LINE_EXPRESSION, listOf, PART, PATH } from "../kinds.ts";
-import { searchFile, type Sought } from "../content/text_search.ts";
+import { BOOLEAN, LINE_EXPRESSION, listOf, PART, PATH } from "../language/kinds.ts";
+import { searchFile, type Sought } from "../probes/text/text_search.ts";
 
 /** The definition of `file_contains`. */
 export const FILE_CONTAINS: CheckType = defineCheckType({

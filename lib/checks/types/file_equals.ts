@@ -12,16 +12,16 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { COPY_SCRIPT, LARGE_COPY_SCRIPT, VALIDATING_COPY_SCRIPT } from "../copy_script.ts";
-import { ACCOUNT, FILE_MODE, LOCAL_PATH } from "../file_kinds.ts";
-import { BOOLEAN, PATH } from "../kinds.ts";
-import { outcomeOf } from "../observed.ts";
+import { COPY_SCRIPT, LARGE_COPY_SCRIPT, VALIDATING_COPY_SCRIPT } from "../repairs/copy_script.ts";
+import { ACCOUNT, FILE_MODE, LOCAL_PATH } from "../language/file_kinds.ts";
+import { BOOLEAN, PATH } from "../language/kinds.ts";
+import { outcomeOf } from "../matching/observed.ts";
 import { INPUT, sha256Of } from "../probes/command_input.ts";
 import { defineRepairedType } from "../repairs/define.ts";
 import { keptAt } from "../repairs/wanted.ts";
 import { describeAttributes, lookAtFile, planFile } from "../repairs/whole_file.ts";
-import { SOURCE } from "../url_source.ts";
-import { VALIDATE_COMMAND, withRefusal } from "../validation.ts";
+import { SOURCE } from "../language/url_source.ts";
+import { VALIDATE_COMMAND, withRefusal } from "../repairs/validation.ts";
 
 /** The definition of `file_equals`. */
 export const FILE_EQUALS: CheckType = defineRepairedType({

@@ -16,15 +16,15 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { CONTENT } from "../content/content.ts";
-import { contentOf } from "../content/file_content.ts";
-import { BOOLEAN, type Kind, MATCHER, PATH, quantity } from "../kinds.ts";
-import type { Matcher } from "../matcher.ts";
-import { type Attribute, judge, measured, sized } from "../observed.ts";
+import { CONTENT } from "../probes/text/content.ts";
+import { contentOf } from "../probes/text/file_content.ts";
+import { BOOLEAN, type Kind, MATCHER, PATH, quantity } from "../language/kinds.ts";
+import type { Matcher } from "../matching/matcher.ts";
+import { type Attribute, judge, measured, sized } from "../matching/observed.ts";
 import { findOtherOwner } from "../probes/owners_below.ts";
 import { belowHome } from "../probes/users.ts";
-import { formatTimeSpan, type Quantity } from "../quantity.ts";
-import { hiddenValue, sameField, withCompared } from "../same.ts";
+import { formatTimeSpan, type Quantity } from "../language/quantity.ts";
+import { hiddenValue, sameField, withCompared } from "../language/same.ts";
 import { FILE_EXISTS_REPAIR, wantedOwners } from "../repairs/file_exists.ts";
 
 /** Matchers whose values are compared with the mode itself. */

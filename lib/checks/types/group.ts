@@ -11,8 +11,8 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { BOOLEAN, LIST_MATCHER, MATCHER, NAME } from "../kinds.ts";
-import { judge } from "../observed.ts";
+import { BOOLEAN, LIST_MATCHER, MATCHER, NAME } from "../language/kinds.ts";
+import { judge } from "../matching/observed.ts";
 import { GROUP_REPAIR } from "../repairs/group.ts";
 
 /** The definition of `group`. */

@@ -13,10 +13,10 @@ import {
   withSpaces,
 } from "../probes/boot_parameters.ts";
 import { kernelText } from "../probes/kernel_text.ts";
-import { BOOLEAN, type Kind, MATCHER, NAME } from "../kinds.ts";
-import type { Matcher } from "../matcher.ts";
-import { judge } from "../observed.ts";
-import { sameField, shownValue, withCompared } from "../same.ts";
+import { BOOLEAN, type Kind, MATCHER, NAME } from "../language/kinds.ts";
+import type { Matcher } from "../matching/matcher.ts";
+import { judge } from "../matching/observed.ts";
+import { sameField, shownValue, withCompared } from "../language/same.ts";
 import { KERNEL_PARAM_REPAIR } from "../repairs/kernel_param.ts";
 
 /** Parts with dots or slashes in between. */

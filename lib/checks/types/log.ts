@@ -30,13 +30,13 @@ import {
   NAME,
   PATH,
   PATH_PATTERN,
-} from "../kinds.ts";
-import { type FilePlace, readFileLog, TRIAL_BYTES } from "../logs/file_log.ts";
-import { type JournalPlace, readJournalLog } from "../logs/journal_log.ts";
-import { type LineFilter, type LineMatches, MatchCounter } from "../logs/matching_lines.ts";
-import { type PatternPlace, readPatternLog } from "../logs/pattern_log.ts";
-import { quoteLine } from "../logs/quoted_line.ts";
-import type { LogReading, Loss } from "../logs/reading.ts";
+} from "../language/kinds.ts";
+import { type FilePlace, readFileLog, TRIAL_BYTES } from "../probes/logs/file_log.ts";
+import { type JournalPlace, readJournalLog } from "../probes/logs/journal_log.ts";
+import { type LineFilter, type LineMatches, MatchCounter } from "../probes/logs/matching_lines.ts";
+import { type PatternPlace, readPatternLog } from "../probes/logs/pattern_log.ts";
+import { quoteLine } from "../probes/logs/quoted_line.ts";
+import type { LogReading, Loss } from "../probes/logs/reading.ts";
 import {
   addLines,
   countLines,
@@ -44,7 +44,7 @@ import {
   NO_LINES,
   type RecentLines,
   selectQuotes,
-} from "../logs/recent_lines.ts";
+} from "../probes/logs/recent_lines.ts";
 
 const FIELDS = {
   path: optional(

@@ -5,8 +5,8 @@
 import type { FieldValue } from "../../model/check.ts";
 import { UsageError } from "../../base/errors.ts";
 import { type CheckType, defineCheckType, required } from "../check_type.ts";
-import { type Kind, MATCHER } from "../kinds.ts";
-import { judge } from "../observed.ts";
+import { type Kind, MATCHER } from "../language/kinds.ts";
+import { judge } from "../matching/observed.ts";
 
 const VALUE: Kind<FieldValue> = {
   name: "any value",

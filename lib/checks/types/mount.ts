@@ -15,8 +15,8 @@ import {
   withDefault,
 } from "../check_type.ts";
 import { kernelText } from "../probes/kernel_text.ts";
-import { BOOLEAN, LIST_MATCHER, MATCHER, PATH } from "../kinds.ts";
-import { judge, percentOf } from "../observed.ts";
+import { BOOLEAN, LIST_MATCHER, MATCHER, PATH } from "../language/kinds.ts";
+import { judge, percentOf } from "../matching/observed.ts";
 import { MOUNT_REPAIR, probeKeptMount } from "../repairs/mount.ts";
 
 /** The definition of `mount`. */

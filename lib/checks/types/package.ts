@@ -13,10 +13,10 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { compare } from "../comparison.ts";
-import { BOOLEAN, MATCHER } from "../kinds.ts";
-import type { Matcher } from "../matcher.ts";
-import { judge } from "../observed.ts";
+import { compare } from "../matching/comparison.ts";
+import { BOOLEAN, MATCHER } from "../language/kinds.ts";
+import type { Matcher } from "../matching/matcher.ts";
+import { judge } from "../matching/observed.ts";
 import { findUpdates } from "../packages/latest.ts";
 import { findAutomatic } from "../packages/marks.ts";
 import {
@@ -26,7 +26,7 @@ import {
 } from "../probes/package_managers.ts";
 import { hasWildcards, PACKAGE_NAMES, type PackageName } from "../probes/package_names.ts";
 import { VERSION, type WantedVersion, withVersion } from "../probes/wanted_version.ts";
-import { sameField, shownValue, withCompared } from "../same.ts";
+import { sameField, shownValue, withCompared } from "../language/same.ts";
 import { PACKAGE_REPAIR } from "../repairs/package.ts";
 
 /** The definition of `package`. */

@@ -21,8 +21,8 @@ import {
   listOf,
   NAME,
   quantity,
-} from "../kinds.ts";
-import { type Attribute, judge, measured } from "../observed.ts";
+} from "../language/kinds.ts";
+import { type Attribute, judge, measured } from "../matching/observed.ts";
 import {
   FAILED_STATES,
   findService,
@@ -34,7 +34,7 @@ import {
 } from "../probes/service_managers.ts";
 import { isInCrashLoop, lastRun, type UnitProperties, uptimeMs } from "../probes/unit_history.ts";
 import { describeTriggers } from "../probes/unit_relations.ts";
-import { formatTimeSpan, type Quantity } from "../quantity.ts";
+import { formatTimeSpan, type Quantity } from "../language/quantity.ts";
 import { SERVICE_REPAIR } from "../repairs/service.ts";
 import { findFollowerConflict } from "../repairs/unit_reload.ts";
 

@@ -3,9 +3,9 @@
  * @module
  */
 import { type CheckType, defineCheckType, optional } from "../check_type.ts";
-import { quantity } from "../kinds.ts";
+import { quantity } from "../language/kinds.ts";
 import { readMemory } from "../probes/kernel_text.ts";
-import { judge, partOfSize, sized } from "../observed.ts";
+import { judge, partOfSize, sized } from "../matching/observed.ts";
 
 /** The definition of `swap`. */
 export const SWAP: CheckType = defineCheckType({

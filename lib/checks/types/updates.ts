@@ -11,8 +11,8 @@ import {
   type ProbeOutcome,
   withDefault,
 } from "../check_type.ts";
-import { BOOLEAN, listOf, quantity } from "../kinds.ts";
-import { type Attribute, judge, measured } from "../observed.ts";
+import { BOOLEAN, listOf, quantity } from "../language/kinds.ts";
+import { type Attribute, judge, measured } from "../matching/observed.ts";
 import { LIST_MAX_AGE_MS } from "../packages/lists.ts";
 import type { PackageManager } from "../packages/manager.ts";
 import { findNotes } from "../packages/notes.ts";
@@ -20,7 +20,7 @@ import { packageManager } from "../packages/registry.ts";
 import { findUnavailable, PACKAGE_PATTERN } from "../packages/scope.ts";
 import { Updates } from "../packages/updates.ts";
 import { packageLockHolder } from "../probes/package_lock.ts";
-import { formatTimeSpan, type Quantity } from "../quantity.ts";
+import { formatTimeSpan, type Quantity } from "../language/quantity.ts";
 import { UPDATE_REPAIR } from "../repairs/updates.ts";
 
 /** Names of packages that a reason lists. */

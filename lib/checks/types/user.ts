@@ -12,8 +12,8 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { BOOLEAN, LIST_MATCHER, MATCHER, NAME } from "../kinds.ts";
-import { judge } from "../observed.ts";
+import { BOOLEAN, LIST_MATCHER, MATCHER, NAME } from "../language/kinds.ts";
+import { judge } from "../matching/observed.ts";
 import { compareKeys, describeKeys, SSH_KEYS } from "../probes/authorized_keys.ts";
 import { describeLogin, findLogin, PASSWORD_HASH } from "../probes/logins.ts";
 import { groupsOf, lacksHome } from "../probes/users.ts";

@@ -4,9 +4,9 @@
  * @module
  */
 import type { Check } from "../../model/check.ts";
-import type { LoadOptions } from "../../checks/files/load.ts";
-import type { SourceText } from "../../checks/files/source.ts";
-import { formatProblem } from "../../checks/parse.ts";
+import type { LoadOptions } from "../../checks/language/files/load.ts";
+import type { SourceText } from "../../checks/language/files/source.ts";
+import { formatProblem } from "../../checks/language/parse.ts";
 import { CheckFileError, EXIT_STATUS, type Problem, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import { shownPath } from "../../base/paths.ts";

@@ -4,9 +4,9 @@
  */
 import { firstReleaseWith, supports } from "../../base/features.ts";
 import { quote } from "../../base/quote.ts";
-import { isPackedTemplate, unpackTemplate } from "../../checks/file_templates/packed.ts";
+import { isPackedTemplate, unpackTemplate } from "../../checks/templates/packed.ts";
 import { checkType } from "../../checks/registry.ts";
-import { readTarget } from "../../checks/variables/sections.ts";
+import { readTarget } from "../../checks/language/variables/sections.ts";
 import type { Check, FieldValue } from "../../model/check.ts";
 import { readTemplateText } from "../../model/content.ts";
 import { isFollower } from "../../model/change_groups.ts";
@@ -127,7 +127,7 @@ async function warnOfFalseTags(
 ): Promise<string[]> {
   const templates = checks.flatMap(listTemplates).filter(({ text }) => text.includes("tags."));
   if (templates.length === 0) return [];
-  const { looksFalse, runTrial } = await import("../../checks/file_templates/trial.ts");
+  const { looksFalse, runTrial } = await import("../../checks/templates/trial.ts");
   const tags = members.map(({ tags }) => tags).filter((own) => Object.values(own).some(looksFalse));
   if (tags.length === 0) return [];
   const warnings = templates.flatMap((template) =>

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { packTemplate } from "../../checks/file_templates/packed.ts";
+import { packTemplate } from "../../checks/templates/packed.ts";
 import { needsReview, reviewForMembers } from "./member_review.ts";
 
 const member = (name, version, tags = {}) => ({ name, version, tags, runsGossipcheck: true });

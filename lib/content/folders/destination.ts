@@ -6,8 +6,8 @@ import { HostError } from "../../base/errors.ts";
 import { parseMounts } from "../../base/mount_table.ts";
 import { isWithin } from "../../base/paths.ts";
 import type { FolderRequest } from "../../checks/content_access.ts";
-import { holdsOwnFiles } from "../../checks/own_files.ts";
-import { isSystemFolder, refuseDeletion } from "../../checks/system_folders.ts";
+import { holdsOwnFiles } from "../../checks/repairs/own_files.ts";
+import { isSystemFolder, refuseDeletion } from "../../checks/repairs/system_folders.ts";
 import type { Host } from "../../runtime/host.ts";
 import type { WantedFolder } from "./compare.ts";
 

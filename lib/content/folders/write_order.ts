@@ -5,7 +5,7 @@
 import { concat } from "@std/bytes";
 import { useOnce } from "../../base/disposal.ts";
 import { HostError } from "../../base/errors.ts";
-import { countSteps, DONE, listPaths } from "../../checks/folder_text.ts";
+import { countSteps, DONE, listPaths } from "../../checks/probes/folder_text.ts";
 import { PIECE_BYTES } from "../../model/content.ts";
 import type { FolderReader } from "../../runtime/folders.ts";
 import type { WriterOrder } from "../../writer/operations.ts";

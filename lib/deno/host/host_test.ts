@@ -6,7 +6,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { equals } from "@std/bytes";
 import { join } from "@std/path";
 import { inTemporaryFolder } from "../../../tests/support/temporary_folder.ts";
-import { contentOf } from "../../checks/content/file_content.ts";
+import { contentOf } from "../../checks/probes/text/file_content.ts";
 import { HostError } from "../../base/errors.ts";
 import type { OpenFile } from "../../runtime/host.ts";
 import { DenoHost } from "./host.ts";

@@ -92,7 +92,7 @@ export class WorkerQueue {
   }
 }
 
-/** Starts a thread of `worker.ts` or `folder_worker.ts`. Raises the errors of Deno. */
+/** Starts a thread of `lib/workers`. Raises the errors of Deno. */
 export function startWorker(name: "worker" | "folder_worker"): Worker {
   mustHaveFreeDescriptors();
   return new Worker(workerUrl(name), { type: "module", name });
@@ -111,5 +111,5 @@ function mustHaveFreeDescriptors(): void {
 /** The worker's module: that of the bundle, which `scripts/build/bundle.ts` sets, or else the source. */
 function workerUrl(name: string): string {
   return (globalThis as { gossipcheckWorker?: string }).gossipcheckWorker ??
-    new URL(`../../../${name}.ts`, import.meta.url).href;
+    new URL(`../../workers/${name}.ts`, import.meta.url).href;
 }

@@ -5,10 +5,13 @@
  */
 import { join, relative } from "@std/path";
 import type { FieldValue } from "../../../lib/model/check.ts";
-import { parseSource } from "../../../lib/checks/files/formats.ts";
-import { SourceText, valueOf } from "../../../lib/checks/files/source.ts";
+import { parseSource } from "../../../lib/checks/language/files/formats.ts";
+import { SourceText, valueOf } from "../../../lib/checks/language/files/source.ts";
 import { isGossFile } from "../../../lib/checks/goss/recognize.ts";
-import { renderTemplate, type TemplateData } from "../../../lib/checks/goss/template.ts";
+import {
+  renderTemplate,
+  type TemplateData,
+} from "../../../lib/checks/templates/engine/template.ts";
 import type { GossResource } from "./goss_resources.ts";
 import { mustRun } from "../../support/process.ts";
 import { PROJECT } from "../../support/programs.ts";

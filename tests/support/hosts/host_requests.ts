@@ -4,7 +4,7 @@
  * @module
  */
 import type { FieldValues } from "../../../lib/checks/check_type.ts";
-import { gatherFacts } from "../../../lib/checks/facts.ts";
+import { gatherFacts } from "../../../lib/checks/probes/facts.ts";
 import { checkType } from "../../../lib/checks/registry.ts";
 import { DenoHost } from "../../../lib/deno/host/host.ts";
 

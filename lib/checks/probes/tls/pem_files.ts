@@ -13,13 +13,13 @@ import {
   encodePem,
 } from "./certificate.ts";
 import type { ProbeContext } from "../../check_type.ts";
-import { contentOf } from "../../content/file_content.ts";
-import type { Matcher } from "../../matcher.ts";
-import { canonicalName } from "../../name_matchers.ts";
-import { type Attribute, measured } from "../../observed.ts";
+import { contentOf } from "../text/file_content.ts";
+import type { Matcher } from "../../matching/matcher.ts";
+import { canonicalName } from "../../matching/name_matchers.ts";
+import { type Attribute, measured } from "../../matching/observed.ts";
 import type { Chain } from "./certificate_path.ts";
-import type { Quantity } from "../../quantity.ts";
-import { readText } from "../../content/read_text.ts";
+import type { Quantity } from "../../language/quantity.ts";
+import { readText } from "../text/read_text.ts";
 
 const DAY_MS = 86_400_000;
 

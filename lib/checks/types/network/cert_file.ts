@@ -9,9 +9,9 @@ import {
   required,
   withDefault,
 } from "../../check_type.ts";
-import { PATH, quantity } from "../../kinds.ts";
-import { NAMES_MATCHER } from "../../name_matchers.ts";
-import { judge } from "../../observed.ts";
+import { PATH, quantity } from "../../language/kinds.ts";
+import { NAMES_MATCHER } from "../../matching/name_matchers.ts";
+import { judge } from "../../matching/observed.ts";
 import { daysLeft, names, readCertificates } from "../../probes/tls/pem_files.ts";
 
 /** The definition of `cert_file`. */

@@ -12,9 +12,16 @@ import {
   required,
   withDefault,
 } from "../../check_type.ts";
-import { BOOLEAN, BOOLEAN_MATCHER, type Kind, LIST_MATCHER, MATCHER, NAME } from "../../kinds.ts";
-import { ofNames } from "../../name_matchers.ts";
-import { judge } from "../../observed.ts";
+import {
+  BOOLEAN,
+  BOOLEAN_MATCHER,
+  type Kind,
+  LIST_MATCHER,
+  MATCHER,
+  NAME,
+} from "../../language/kinds.ts";
+import { ofNames } from "../../matching/name_matchers.ts";
+import { judge } from "../../matching/observed.ts";
 import { runScript } from "../../probes/programs.ts";
 
 const MISSING = 3;

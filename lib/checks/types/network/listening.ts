@@ -12,9 +12,9 @@ import {
   required,
   withDefault,
 } from "../../check_type.ts";
-import { BOOLEAN, choice, LIST_MATCHER } from "../../kinds.ts";
-import { ofNames } from "../../name_matchers.ts";
-import { judge } from "../../observed.ts";
+import { BOOLEAN, choice, LIST_MATCHER } from "../../language/kinds.ts";
+import { ofNames } from "../../matching/name_matchers.ts";
+import { judge } from "../../matching/observed.ts";
 import { runScript } from "../../probes/programs.ts";
 import { PORT_NUMBER } from "../../probes/service.ts";
 

@@ -12,8 +12,8 @@ import {
   required,
   withDefault,
 } from "../../check_type.ts";
-import { BOOLEAN } from "../../kinds.ts";
-import { judge } from "../../observed.ts";
+import { BOOLEAN } from "../../language/kinds.ts";
+import { judge } from "../../matching/observed.ts";
 import { HOST, LATENCY, latency, WITHIN } from "../../probes/service.ts";
 
 /**

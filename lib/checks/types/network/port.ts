@@ -13,8 +13,8 @@ import {
   required,
   withDefault,
 } from "../../check_type.ts";
-import { BOOLEAN, MATCHER } from "../../kinds.ts";
-import { judge } from "../../observed.ts";
+import { BOOLEAN, MATCHER } from "../../language/kinds.ts";
+import { judge } from "../../matching/observed.ts";
 import {
   HOST,
   judgeService,

@@ -11,9 +11,9 @@ import {
   required,
   withDefault,
 } from "../../check_type.ts";
-import { BOOLEAN, choice, MATCHER, PATH, quantity } from "../../kinds.ts";
-import { NAMES_MATCHER } from "../../name_matchers.ts";
-import { judge } from "../../observed.ts";
+import { BOOLEAN, choice, MATCHER, PATH, quantity } from "../../language/kinds.ts";
+import { NAMES_MATCHER } from "../../matching/name_matchers.ts";
+import { judge } from "../../matching/observed.ts";
 import { daysLeft, names, requiredCertificates } from "../../probes/tls/pem_files.ts";
 import { type Chain, sentPath } from "../../probes/tls/certificate_path.ts";
 import { negotiateTls, STARTTLS_PORTS, type StarttlsProtocol } from "../../probes/tls/starttls.ts";

@@ -3,15 +3,15 @@
  * `directory_equals` with its repair.
  * @module
  */
-import { COMMAND_LINE } from "../../../checks/command_line.ts";
+import { COMMAND_LINE } from "../../../checks/probes/command_line.ts";
 import {
   COPY_SCRIPT,
   LARGE_COPY_SCRIPT,
   VALIDATING_COPY_SCRIPT,
-} from "../../../checks/copy_script.ts";
-import { validateWarning } from "../../../checks/validation.ts";
-import { fillIn } from "../../../checks/variables/fill.ts";
-import { clientNames, NO_VARIABLES } from "../../../checks/variables/names.ts";
+} from "../../../checks/repairs/copy_script.ts";
+import { validateWarning } from "../../../checks/repairs/validation.ts";
+import { fillIn } from "../../../checks/language/variables/fill.ts";
+import { clientNames, NO_VARIABLES } from "../../../checks/language/variables/names.ts";
 import { UsageError } from "../../../base/errors.ts";
 import { INPUT_MAX_BYTES, RECHECK_DEFAULT_MS } from "../../../base/limits.ts";
 import { warn } from "../../slips.ts";
@@ -22,12 +22,12 @@ import { planChecks } from "./send_batch.ts";
 import { findExclusionProblem } from "../../../base/path_patterns.ts";
 import { escapedPath } from "../../../base/paths.ts";
 import { NO_COMMAND } from "../../../checks/repairs/repair.ts";
-import { refuseDeletion } from "../../../checks/system_folders.ts";
+import { refuseDeletion } from "../../../checks/repairs/system_folders.ts";
 import { timeToCompare } from "../../../model/content.ts";
 import type { SourceListing } from "../../../content/source_listing.ts";
 import { NEW_FILE_MODE } from "../../../writer/operations.ts";
 import { join } from "@std/path";
-import { PATH } from "../../../checks/kinds.ts";
+import { PATH } from "../../../checks/language/kinds.ts";
 
 /** Plans to put a local file or folder on the members. */
 export async function planCopy(context: CommandContext): Promise<PlannedChange> {

@@ -4,7 +4,7 @@
  * @module
  */
 import { EXIT_STATUS } from "../../../base/errors.ts";
-import { formatTimeSpan } from "../../../checks/quantity.ts";
+import { formatTimeSpan } from "../../../checks/language/quantity.ts";
 import type { Check, CheckResult } from "../../../model/check.ts";
 import { FACT_NAMES } from "../../../model/facts.ts";
 import { parsePerformance } from "../../../model/performance.ts";

@@ -1,9 +1,0 @@
-/**
- * The worker thread that compares folders. It is a script of its own, since the libraries of `worker.ts`
- * would nearly double its memory.
- * @module
- */
-import { runFolderJob } from "./lib/content/folders/jobs.ts";
-import { serveFolderJobs } from "./lib/deno/host/folder_thread.ts";
-
-serveFolderJobs(runFolderJob);

@@ -1,0 +1,205 @@
+/**
+ * Validates the fields of checks, from a check file or from another node.
+ * @module
+ */
+import type { Condition, FieldValue } from "../../model/check.ts";
+import { mustCompile } from "../../model/target.ts";
+import { withPlainSizes } from "../../model/target_expression.ts";
+import { formatDuration } from "../../base/duration.ts";
+import { UsageError } from "../../base/errors.ts";
+import {
+  ACTION_TIMEOUT_DEFAULT_MS,
+  CHECK_TIMEOUT_MS,
+  FIELD_VALUE_MAX_DEPTH,
+  FIELD_VALUE_MAX_VALUES,
+  RECHECK_DEFAULT_MS,
+} from "../../base/limits.ts";
+import {
+  type CheckType,
+  type FieldValues,
+  optional,
+  required,
+  withDefault,
+} from "../check_type.ts";
+import { describe } from "./json_values.ts";
+import type { FieldProblem } from "../probe_context.ts";
+import {
+  BOOLEAN,
+  choice,
+  COMMAND,
+  DESCRIPTION_TEXT,
+  duration,
+  ITEMS,
+  type Kind,
+  listOf,
+  NAME,
+  RETRY,
+  TEXT,
+  TITLE,
+} from "./kinds.ts";
+
+/**
+ * What must hold on a node for a check to run there: a target, or a check with its own fields, which
+ * only its type can validate.
+ */
+const CONDITION: Kind<Condition> = {
+  name: "target or check",
+  schema: { anyOf: [{ type: "string", minLength: 1 }, { $ref: "#/$defs/condition" }] },
+  read(value) {
+    if (typeof value === "string") {
+      const target = { where: withPlainSizes(TEXT.read(value)) };
+      mustCompile(target);
+      return { type: "target", target };
+    }
+    if (value === null || typeof value !== "object" || Array.isArray(value)) {
+      throw new UsageError(`must be a target or a check, not ${describe(value)}`);
+    }
+    const { type, ...fields } = value as FieldValues;
+    if (typeof type === "string") return { type: "check", check: { type, fields } };
+    throw new UsageError(
+      'has no type; expected a check such as {"type": "file_exists", "path": "/x"}',
+    );
+  },
+};
+
+/** Fields of every check, `type` first. */
+export const COMMON_FIELDS = {
+  type: required(TEXT, "The check type's name."),
+  action: optional(COMMAND, "Shell command that /bin/sh runs once if the check fails."),
+  action_user: optional(
+    NAME,
+    "Name of the user that the action runs as; the daemon must run as root. Default: the user " +
+      "of the daemon, which also does the steps of a `repair`.",
+  ),
+  action_timeout: withDefault(duration({ leastMs: 1 }), {
+    summary: "Time after which the action is ended, with all that it started; at most 24h.",
+    default: formatDuration(ACTION_TIMEOUT_DEFAULT_MS),
+  }),
+  recheck: withDefault(duration({ leastMs: 0 }), {
+    summary:
+      "How long the check runs again after an action that exits with 0: at once, then with " +
+      "growing pauses, until it passes; at most 24h. 0 turns it off.",
+    default: formatDuration(RECHECK_DEFAULT_MS),
+  }),
+  serial: optional(
+    NAME,
+    "Actions with the same name run one after another on a node, also those of different " +
+      "batches, in the order in which the node got them.",
+  ),
+  detach: withDefault(BOOLEAN, {
+    summary: "If true, the action outlives the daemon, as one that restarts or upgrades it must.",
+    default: false,
+  }),
+  timeout: withDefault(duration({ leastMs: 1 }), {
+    summary: "Time after which an attempt that is not decided is an error; at most 24h.",
+    default: formatDuration(CHECK_TIMEOUT_MS),
+  }),
+  retry: optional(
+    RETRY,
+    "The check runs up to this many times, with the delay (default 1s) in between, until it passes; " +
+      "only then it has failed, and its action runs.",
+  ),
+  severity: withDefault(choice("critical", "warning"), {
+    summary:
+      "warning: a failure has the outcome warning. It is shown, and its action runs, but it " +
+      "stops no roll-out.",
+    default: "critical",
+  }),
+  only_if: optional(
+    CONDITION,
+    "A target, such as role=web, or a check with its type and fields: if the node is not in the " +
+      "target or the check does not pass, this one is skipped, which is a success.",
+  ),
+  depends_on: optional(
+    listOf(NAME),
+    "Names of checks of the same batch that run before this one and must pass, or be repaired; " +
+      "otherwise it is skipped. In a name that no check has, * and ? are wildcards.",
+  ),
+  after: optional(
+    listOf(NAME),
+    "Names or patterns of checks that run before this one, as in depends_on; it then runs whatever " +
+      "their outcomes are.",
+  ),
+  for: optional(
+    ITEMS,
+    "A list: the check is there once for each item, which {{item}} stands for in its name and " +
+      "fields. A text is split at its commas.",
+  ),
+  skip: withDefault(BOOLEAN, {
+    summary: "If true, the check does not run: it is skipped, which is a success.",
+    default: false,
+  }),
+  title: optional(TITLE, "One line about the check, which results show."),
+  description: optional(
+    DESCRIPTION_TEXT,
+    "More about the check, such as what to do if it fails; shown with -v and in JSON.",
+  ),
+} as const;
+
+export type { FieldProblem };
+
+/** Describes why `value` is not a valid value of a kind; `undefined` if it is valid. */
+export function valueProblem(kind: Kind<unknown>, value: FieldValue): string | undefined {
+  const depth = depthOf(value);
+  if (depth > FIELD_VALUE_MAX_DEPTH) {
+    return `is nested ${depth} levels deep; maximum ${FIELD_VALUE_MAX_DEPTH}`;
+  }
+  const count = countOf(value);
+  if (count > FIELD_VALUE_MAX_VALUES) {
+    return `has ${count} values in lists and objects; maximum ${FIELD_VALUE_MAX_VALUES}`;
+  }
+  try {
+    kind.read(value);
+    return undefined;
+  } catch (error) {
+    if (error instanceof UsageError) return error.message;
+    throw error;
+  }
+}
+
+function depthOf(value: FieldValue): number {
+  if (value === null || typeof value !== "object") return 0;
+  return 1 + Object.values(value).reduce((most: number, each) => Math.max(most, depthOf(each)), 0);
+}
+
+function countOf(value: FieldValue): number {
+  if (value === null || typeof value !== "object") return 1;
+  return Object.values(value).reduce((sum: number, each) => sum + countOf(each), 1);
+}
+
+/** The fields that were found to be valid, and for which type: a check is validated several times. */
+const VALID = new WeakMap<FieldValues, CheckType>();
+
+/** Validates the fields of a check, except the `COMMON_FIELDS`, and returns all errors. */
+export function fieldProblems(type: CheckType, fields: FieldValues): readonly FieldProblem[] {
+  if (VALID.get(fields) === type) return [];
+  const problems = problemsIn(type, fields);
+  if (problems.length === 0) VALID.set(fields, type);
+  return problems;
+}
+
+function problemsIn(type: CheckType, fields: FieldValues): FieldProblem[] {
+  const problems: FieldProblem[] = [];
+  for (const [name, field] of Object.entries(type.fields)) {
+    const value = Object.hasOwn(fields, name) ? fields[name] : undefined;
+    if (value === undefined) {
+      if (field.required) {
+        problems.push({ field: name, message: `is missing; ${type.name} requires it` });
+      }
+      continue;
+    }
+    const message = valueProblem(field.kind, value);
+    if (message !== undefined) problems.push({ field: name, message });
+  }
+  for (const name of Object.keys(fields)) {
+    if (Object.hasOwn(type.fields, name)) continue;
+    problems.push({ field: name, message: `is unknown for type ${type.name}` });
+  }
+  const conflict = type.conflictIn?.(fields);
+  if (conflict && !problems.some(({ field }) => field === conflict.field)) problems.push(conflict);
+  const group = type.atLeastOneOf;
+  if (group !== undefined && !group.some((name) => Object.hasOwn(fields, name))) {
+    problems.push({ message: `${type.name} requires at least one of ${group.join(", ")}` });
+  }
+  return problems;
+}

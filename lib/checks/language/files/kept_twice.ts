@@ -1,0 +1,71 @@
+/**
+ * Finds the files that two checks keep: each repair would undo the other one.
+ * @module
+ */
+import { join } from "@std/path";
+import { compileExclusions } from "../../../base/path_patterns.ts";
+import { isWithin } from "../../../base/paths.ts";
+import type { Check } from "../../../model/check.ts";
+import type { KeptPath } from "../../repairs/repair.ts";
+import { findKeptPath } from "../../repairs/traits.ts";
+
+const CONTENTS: readonly KeptPath["extent"][] = ["file", "folder", "lines"];
+
+/** Two checks that write one path. */
+export interface Conflict<T> {
+  readonly path: string;
+  readonly first: T;
+  readonly second: T;
+}
+
+/**
+ * Each check that writes the path of an earlier one, unless both keep only lines. Two checks with different
+ * `only_if` are taken to be for different members, and so are those for which `shareMembers` says so.
+ */
+export function keptTwice<T extends { readonly check: Check }>(
+  checks: readonly T[],
+  shareMembers: (first: T, second: T) => boolean = () => true,
+): Conflict<T>[] {
+  const writers = listWriters(checks).filter(({ kept }) => CONTENTS.includes(kept.extent));
+  return [...Map.groupBy(writers, ({ kept }) => kept.path)].flatMap(([path, same]) =>
+    same.flatMap(({ item: second, kept }, index) => {
+      const first = same.slice(0, index).find((each) =>
+        (each.kept.extent !== "lines" || kept.extent !== "lines") &&
+        !areAlternatives(each.item.check, second.check) && shareMembers(each.item, second)
+      );
+      return first === undefined ? [] : { path, first: first.item, second };
+    })
+  );
+}
+
+/** Each path that a check keeps (`second`) in the folder of one that removes it (`first`). */
+export function keptInPrunedFolder<T extends { readonly check: Check }>(
+  checks: readonly T[],
+  shareMembers: (first: T, second: T) => boolean,
+): Conflict<T>[] {
+  const writers = listWriters(checks).filter(({ kept }) => kept.extent !== "absence");
+  return writers.filter(({ kept }) => kept.deletes).flatMap(
+    ({ item: first, kept: { path: top } }) => {
+      const isExcluded = compileExclusions([first.check.fields.exclude ?? []].flat().map(String));
+      return writers.flatMap(({ item: second, kept: { path } }) => {
+        if (path === top || !isWithin(path, top) || !shareMembers(first, second)) return [];
+        const names = path.slice(top.length + 1).split("/");
+        const isSafe = names.some((_, index) => isExcluded(names.slice(0, index + 1).join("/")));
+        return isSafe ? [] : { path, first, second };
+      });
+    },
+  );
+}
+
+function listWriters<T extends { readonly check: Check }>(
+  checks: readonly T[],
+): { readonly item: T; readonly kept: KeptPath }[] {
+  return checks.flatMap((item) => {
+    const kept = item.check.skip ? undefined : findKeptPath(item.check);
+    return kept ? { item, kept: { ...kept, path: join(kept.path, ".") } } : [];
+  });
+}
+
+function areAlternatives({ onlyIf: one }: Check, { onlyIf: other }: Check): boolean {
+  return one !== undefined && other !== undefined && JSON.stringify(one) !== JSON.stringify(other);
+}

@@ -1,0 +1,129 @@
+/**
+ * Finds what a file of variables has in a nearly right form, and would ignore or pass on as text.
+ * @module
+ */
+import type { Problem } from "../../../base/errors.ts";
+import { nearWord } from "../../../base/near_word.ts";
+import { quote } from "../../../base/quote.ts";
+import type { Mistake } from "../files/mistakes.ts";
+import { warnOfOperator } from "../files/slips.ts";
+import type { SourceNode } from "../files/source.ts";
+import { SECTION_KEY } from "./sections.ts";
+import { SOURCES } from "./template.ts";
+
+/** No name in braces can have such a key: a word for members with more after it, or a condition. */
+const SECTION_LIKE =
+  /^\s*(?:(targets?|groups?|tags?)|(members?|hosts?|nodes?))(?:\s+|\s*:\s*)(\S.*)$/i;
+const CONDITION = /^[\w.-]+\s*!?[=~]\s*\S/;
+const NAME_IN_BRACES = new RegExp(
+  String.raw`(?<!\$)\{\{\s*(${SOURCES.join("|")})\.[\w.-]{1,100}(?=\s*(?:\||\}\}))`,
+);
+
+/** The warnings about the sections of an object of variables; each follows the words "the file". */
+export function findSectionSlips({ children = [] }: SourceNode): Mistake[] {
+  return children.flatMap(({ offset, children: [key, value] = [] }) => {
+    const name = String(key?.value);
+    const isSection = SECTION_KEY.test(name) && value?.type === "object";
+    const inner = (isSection && value.children || [])
+      .filter(({ children: [each] = [] }) => SECTION_KEY.test(String(each?.value)))
+      .map(({ offset }) => ({
+        offset,
+        message: "has a section in a section, which is not used; move it to the top",
+      }));
+    const message = value && whyUnused(name, value);
+    return [...message === undefined ? [] : [{ offset, message }], ...inner]
+      .map((each) => ({ ...each, isWarning: true as const }));
+  });
+}
+
+function whyUnused(key: string, { type }: SourceNode): string | undefined {
+  const [, kind, text = ""] = SECTION_KEY.exec(key) ?? [];
+  const section = `has the section ${quote(key)}`;
+  if (kind === undefined) {
+    const corrected = key.replace(
+      /^[a-z]+(?= +\S)/i,
+      (word) => SECTION_LIKE.test(key) ? word : nearWord(word, ["target", "member"]) ?? word,
+    );
+    const [, target, member, rest] = SECTION_LIKE.exec(corrected) ?? [];
+    const isCondition = CONDITION.test(rest ?? key);
+    if (type !== "object" || !target && !member && !isCondition) return undefined;
+    const form = isCondition
+      ? `target ${rest ?? key}`
+      : member
+      ? `member ${rest}`
+      : `target TAG=${rest}`;
+    return `has ${quote(key)}, which is no section and is not used; write ${quote(form)}`;
+  }
+  if (type === "null") return `${section} without values; indent them below it`;
+  if (type !== "object") {
+    return `${section}, which is not used; expected variables by name in it, such as "port: 80"`;
+  }
+  if (kind === "target") {
+    const warning = warnOfOperator(text);
+    return warning && `${section}, which ${warning}`;
+  }
+  if (CONDITION.test(text)) return `${section}, which names no member; write "target ${text}"`;
+  const names = text.trim().split(/\s*,\s*|\s+/);
+  if (!/[^\s,]\s+[^\s,]/.test(text) || /["']/.test(text)) return undefined;
+  return `${section}, which is for one name with a blank; write "member ${names.join(",")}"`;
+}
+
+/** A variable that a section sets, and that has no plain value in the same file. */
+export interface LoneName {
+  readonly name: string;
+  readonly section: string;
+  /** All variables of that section. */
+  readonly siblings: ReadonlySet<string>;
+  place(): Omit<Problem, "message">;
+}
+
+/** The lone names of an object of variables. `placeOf` finds the place of an offset. */
+export function listLoneNames(
+  { children = [] }: SourceNode,
+  placeOf: (offset: number) => Omit<Problem, "message">,
+): LoneName[] {
+  const nameOf = ({ children: [key] = [] }: SourceNode) => String(key?.value);
+  const plain = new Set(children.map(nameOf));
+  return children.flatMap((property) => {
+    const [section, body] = [nameOf(property), property.children?.[1]];
+    const own = SECTION_KEY.test(section) && body?.type === "object" && body.children || [];
+    const siblings = new Set(own.map(nameOf));
+    return own.filter((each) => !plain.has(nameOf(each)))
+      .map((each) => ({
+        name: nameOf(each),
+        section,
+        siblings,
+        place: () => placeOf(each.offset),
+      }));
+  });
+}
+
+/** Warns of the names that nothing uses and that are near a used one, whose default stays in force. */
+export function warnOfLoneNames(names: readonly LoneName[], used: ReadonlySet<string>): Problem[] {
+  const nearest = new Map(
+    new Set(names.map(({ name }) => name)).difference(used).values()
+      .map((name) => [name, nearWord(name, [...used])]),
+  );
+  return names.flatMap(({ name, section, siblings, place }) => {
+    const meant = nearest.get(name);
+    if (meant === undefined || siblings.has(meant)) return [];
+    const message = `the section ${quote(section)} sets ${quote(name)}, which no check uses; ` +
+      `the nearest is ${quote(meant)}`;
+    return { ...place(), message };
+  });
+}
+
+/** A warning about a name such as `{{secrets.db}}` in a value, which is never filled in. */
+export function warnOfNameInValue(text: string): string | undefined {
+  const [name] = NAME_IN_BRACES.exec(text) ?? [];
+  if (name === undefined) return undefined;
+  return `has ${name.replace(/\s/g, "")}}} in a value, where it stays as written; ` +
+    "write it in the check or the template itself";
+}
+
+/** The warnings of `warnOfNameInValue` for all texts in a value. */
+export function findNamesInValues({ offset, value, children = [] }: SourceNode): Mistake[] {
+  const message = typeof value === "string" ? warnOfNameInValue(value) : undefined;
+  if (message !== undefined) return [{ offset, message, isWarning: true }];
+  return children.flatMap(findNamesInValues);
+}

@@ -1,0 +1,116 @@
+/**
+ * What a value of the machine is compared with: the interface of matchers, which conversions they
+ * apply, and how values are shown. The matchers and their conversions are those of Goss.
+ * @module
+ */
+import type { FieldValue } from "../../model/check.ts";
+import { HostError } from "../../base/errors.ts";
+
+/** Characters of a value that a message shows. */
+const SHOWN_MAX_LENGTH = 200;
+
+/** Compares values with an expected one. */
+export interface Matcher {
+  /** The values that match, to follow the word "expected": `"0644"`, `at least 5`. */
+  readonly expected: string;
+  /** Whether a value matches. Raises `HostError` if it cannot be compared. */
+  matches(actual: FieldValue): boolean;
+}
+
+/** The notations of matchers that were compiled, from which another thread can compile them again. */
+export const NOTATIONS: WeakMap<Matcher, FieldValue> = new WeakMap();
+
+/** Makes a matcher from its notation in a check file. Raises `UsageError` if it is malformed. */
+export type CompileMatcher = (notation: FieldValue) => Matcher;
+
+/** One named matcher: `{"NAME": VALUE}` in a check file. */
+export interface MatcherType {
+  /** The key in a check file. */
+  readonly name: string;
+  /** What matches, one phrase, for the reference. */
+  readonly summary: string;
+  /** An example of its value, for the reference. */
+  readonly example: FieldValue;
+  /** Makes a matcher from the value; `compile` makes nested ones. Raises `UsageError`. */
+  compile(value: FieldValue, compile: CompileMatcher): Matcher;
+}
+
+/** Shows a value in a message, cut if it is long. */
+export function shown(value: FieldValue): string {
+  const text = JSON.stringify(value);
+  return text.length > SHOWN_MAX_LENGTH ? `${text.slice(0, SHOWN_MAX_LENGTH)}…` : text;
+}
+
+/** What kind of value it is, in a message: `a text`, `a list`. */
+export function kindOf(value: FieldValue): string {
+  if (value === null) return "null";
+  if (Array.isArray(value)) return "a list";
+  switch (typeof value) {
+    case "string":
+      return "a text";
+    case "object":
+      return "an object";
+    default:
+      return `a ${typeof value}`;
+  }
+}
+
+/** A value as text; the elements of a list are its lines. */
+export function toText(value: FieldValue): string {
+  if (typeof value === "string") return value;
+  if (Array.isArray(value)) return value.map(toText).join("\n");
+  return typeof value === "object" ? JSON.stringify(value) : String(value);
+}
+
+/** A value as a number. Raises `HostError` if it is none. */
+export function toNumber(value: FieldValue): number {
+  if (typeof value === "number") return value;
+  const text = typeof value === "string" || Array.isArray(value) ? toText(value).trim() : "";
+  const number = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i.test(text) ? Number(text) : NaN;
+  if (Number.isNaN(number)) throw new HostError(`cannot compare ${shown(value)} with a number`);
+  return number;
+}
+
+/** The elements of a list, or the lines of a text. Raises `HostError` for another value. */
+export function toList(value: FieldValue): readonly FieldValue[] {
+  if (typeof value === "string") return value.split("\n");
+  if (Array.isArray(value)) return value;
+  if (typeof value === "object" && value !== null) return Object.values(value);
+  throw new HostError(`cannot look for elements in ${shown(value)}`);
+}
+
+/** Whether an element matches; one that cannot be compared does not. */
+export function elementMatches(matcher: Matcher, element: FieldValue): boolean {
+  try {
+    return matcher.matches(element);
+  } catch (error) {
+    if (error instanceof HostError) return false;
+    throw error;
+  }
+}
+
+/**
+ * Whether each matcher can have an element of its own that it matches (a bipartite matching by
+ * augmenting paths).
+ */
+export function allPaired(
+  matchers: readonly Matcher[],
+  elements: readonly FieldValue[],
+): boolean {
+  if (matchers.length > elements.length) return false;
+  const matched = matchers.map((matcher) =>
+    [...elements.keys()].filter((index) => elementMatches(matcher, elements[index]!))
+  );
+  const owners = new Int32Array(elements.length).fill(-1);
+  const place = (matcher: number, tried: Uint8Array): boolean => {
+    const indexes = matched[matcher]!;
+    const found = indexes.find((index) => owners[index] === -1) ?? indexes.find((index) => {
+      if (tried[index] === 1) return false;
+      tried[index] = 1;
+      return place(owners[index]!, tried);
+    });
+    if (found !== undefined) owners[found] = matcher;
+    return found !== undefined;
+  };
+  return matchers.every((_, matcher) => place(matcher, new Uint8Array(elements.length)));
+}

@@ -1,0 +1,174 @@
+/**
+ * Counts the lines of a log that match, and keeps the first and the last of each wording.
+ * @module
+ */
+import { isPlainAlternation, searchSteps } from "../../../base/regular_expression.ts";
+import type { Computation } from "../../../runtime/host.ts";
+import type { ProbeContext } from "../../check_type.ts";
+import { type LineFinder, lineFinder, linesIn } from "../text/text_search.ts";
+import { decodeUtf8OrLatin1 } from "../text/text_stream.ts";
+import { extractWording, Wordings } from "./wordings.ts";
+
+const LINE_FEED = 0x0a;
+/** Bytes that are decoded at a time. Each larger string brings a full garbage collection closer. */
+const PIECE_BYTES = 32 * 1024;
+/** Number of wordings that one run keeps. It is more than a check remembers, so some of them are new. */
+const WORDINGS_MAX = 1_000;
+/** Number of lines whose wordings are compared without a pause. */
+const COMPARED_LINES = 200;
+/** A number, or an id with a digit. */
+const NUMBERS = /\b[A-Za-z_]*\d\w*/g;
+/** A code for a colour, or one that clears the rest of the line, as `grep --color` adds. */
+// deno-lint-ignore no-control-regex -- the codes begin with the escape character
+const COLOUR = /\x1b\[[\d;:]*[mK]/g;
+/** A pattern that looks for such a code. */
+// deno-lint-ignore no-control-regex -- as above
+const NAMES_COLOUR = /\x1b|\\x\{?0*1b|\\033|\\\[\d[\d;]*m\b/i;
+/** What a native search for one text reads in the time of a step of `Host.compute`. */
+const NATIVE_BYTES_PER_STEP = 32;
+/** Characters of a line in which secrets are replaced, before it is cut for the reason. */
+export const LINE_MAX_LENGTH = 16_384;
+
+/** A line counts if one of `regex` matches it, and none of `except`. */
+export interface LineFilter {
+  /** If it is empty, every line matches. */
+  readonly regex: readonly string[];
+  readonly except: readonly string[];
+}
+
+/** The first and the last of several lines that report the same. */
+export interface LinePair {
+  readonly first: string;
+  readonly last: string;
+}
+
+/** The lines of a text that count. */
+export interface LineMatches {
+  readonly count: number;
+  /** In the order in which their wordings appeared. Only the wordings are without secrets. */
+  readonly lines: readonly (LinePair & { readonly wording: string })[];
+}
+
+/** The matches in a block of whole lines. Lines that differ only in numbers are one pair. */
+export const COUNT_LINES: Computation<
+  LineFilter & { readonly block: Uint8Array; readonly hasSenders: boolean },
+  { readonly count: number; readonly pairs: readonly LinePair[] }
+> = {
+  name: "count_lines",
+  prepare: ({ regex, except, block, hasSenders }) => () => {
+    const finders = (regex.length === 0 ? ["."] : regex).map((expression) =>
+      lineFinder({ expression })
+    );
+    const exceptions = except.map((expression) => lineFinder({ expression }));
+    const keepsColours = [...regex, ...except].some((pattern) => NAMES_COLOUR.test(pattern));
+    const find = hasSenders ? findMessages : findLines;
+    const pairs = new Map<string, { first: string; last: string }>();
+    let count = 0;
+    for (let start = 0, end; start < block.length; start = end) {
+      end = block.indexOf(LINE_FEED, start + PIECE_BYTES) + 1 || block.length;
+      const text = decodeUtf8OrLatin1(block.subarray(start, end));
+      for (const whole of find(removeNonText(text, keepsColours), finders, exceptions)) {
+        const line = whole.slice(0, LINE_MAX_LENGTH);
+        const key = line.replace(NUMBERS, "");
+        const pair = pairs.get(key);
+        if (pair === undefined) pairs.set(key, { first: line, last: line });
+        else pair.last = line;
+        count++;
+      }
+    }
+    return { count, pairs: [...pairs.values()] };
+  },
+};
+
+/**
+ * Removes the codes for colours, as `journalctl` does, and the null bytes that a writer which does not
+ * append leaves before its first line after a truncation.
+ */
+function removeNonText(text: string, keepsColours: boolean): string {
+  const plain = !keepsColours && text.includes("\x1b") ? text.replace(COLOUR, "") : text;
+  return plain.includes("\0") ? plain.replace(/^\0+/gm, "") : plain;
+}
+
+/** The lines of a text that count, in their order. */
+function findLines(
+  text: string,
+  finders: readonly LineFinder[],
+  exceptions: readonly LineFinder[],
+): string[] {
+  const byOffset = new Map(finders.flatMap((finder) => [...linesIn(text, finder)]));
+  return [...byOffset].sort(([a], [b]) => a - b).map(([, line]) => line).filter((line) =>
+    !exceptions.some(({ candidate, matches }) => candidate(line, 0) !== -1 && matches(line))
+  );
+}
+
+/**
+ * The messages that count, of lines such as `sshd[71]: Failed password`. A pattern may match the message,
+ * or reach into it from the sender. A match in the sender alone does not count: `5\d\d` is no process id.
+ */
+function findMessages(
+  text: string,
+  finders: readonly LineFinder[],
+  exceptions: readonly LineFinder[],
+): string[] {
+  return text.split("\n").flatMap((line) => {
+    const sender = line.slice(0, line.indexOf(" ") + 1);
+    const message = line.slice(sender.length).replace(/\r$/, "");
+    const finds = ({ candidate, matches }: LineFinder) =>
+      candidate(line, 0) !== -1 && (matches(message) || matches(line) && !matches(sender));
+    return sender !== "" && finders.some(finds) && !exceptions.some(finds) ? [message] : [];
+  });
+}
+
+/** Plain texts are searched natively, so that the usual check needs no worker thread. */
+function estimateSteps(pattern: string, bytes: number): number {
+  const texts = pattern.split("|").length;
+  return isPlainAlternation(pattern)
+    ? texts * bytes / NATIVE_BYTES_PER_STEP
+    : searchSteps(pattern, bytes);
+}
+
+/** Adds up the matches of several blocks. */
+export class MatchCounter implements LineMatches {
+  count = 0;
+  readonly #lines = new Map<string, LineMatches["lines"][number]>();
+  readonly #wordings = new Wordings();
+  readonly #filter: LineFilter;
+  readonly #context: ProbeContext;
+
+  constructor(filter: LineFilter, context: ProbeContext) {
+    this.#filter = filter;
+    this.#context = context;
+  }
+
+  get lines(): LineMatches["lines"] {
+    return [...this.#lines.values()];
+  }
+
+  /**
+   * Searches whole lines, and resolves with whether one counts. Rejects with `HostError`. With
+   * `hasSenders`, the first word of each line is its sender.
+   */
+  async add(block: Uint8Array, { hasSenders = false } = {}): Promise<boolean> {
+    if (block.length === 0) return false;
+    const { regex, except } = this.#filter;
+    const steps = [...regex.length === 0 ? ["."] : regex, ...except]
+      .reduce((sum, each) => sum + estimateSteps(each, block.length), 0);
+    const context = this.#context;
+    const input = { regex, except, block, hasSenders };
+    const found = await context.host.compute(COUNT_LINES, input, steps, context);
+    this.count += found.count;
+    for (let start = 0; start < found.pairs.length; start += COMPARED_LINES) {
+      const some = found.pairs.slice(start, start + COMPARED_LINES);
+      await context.host.pace(() => some.forEach((pair) => this.#keep(pair)));
+    }
+    return found.count > 0;
+  }
+
+  #keep(pair: LinePair): void {
+    const own = extractWording(this.#context.redactor?.output(pair.first) ?? pair.first);
+    if (this.#lines.size >= WORDINGS_MAX && !this.#lines.has(own)) return;
+    const wording = this.#wordings.add(own);
+    const { first } = this.#lines.get(wording) ?? pair;
+    this.#lines.set(wording, { wording, first, last: pair.last });
+  }
+}

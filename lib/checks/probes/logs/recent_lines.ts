@@ -1,0 +1,146 @@
+/**
+ * The matching lines of a log that still count, in bounded space, and which of them a reason quotes.
+ * @module
+ */
+import { utf8Length } from "../../../base/utf8.ts";
+import { extractWords, type QuotedLines } from "../../../model/log_reason.ts";
+import type { LineMatches } from "./matching_lines.ts";
+import { extractWording, isTemplate, Wordings } from "./wordings.ts";
+
+/** The period is divided into this many steps; a line counts for up to one step too long. */
+const STEPS = 100;
+/** Number of wordings that are remembered. */
+const KEPT_MAX = 200;
+/** New words that come within this time are one burst: one update of an alert may have to tell them all. */
+const BURST_MS = 5 * 60_000;
+/** A reason quotes this many lines, or more if a burst has more. */
+const QUOTED_LINES = 3;
+/** Leaves room in a reason for the path, and for lost lines. */
+const QUOTED_MAX_BYTES = 1_400;
+
+/** The line that stands for a wording. Times are Unix milliseconds at which lines were read. */
+export interface KeptLine {
+  /** When the wording was last read. */
+  readonly atMs: number;
+  readonly text: string;
+  /** If absent, that of `text`. */
+  readonly wording?: string;
+  /** When the wording was first read. */
+  readonly sinceMs?: number;
+}
+
+/** What a check remembers of the lines. */
+export interface RecentLines {
+  /** The oldest first; each has the lines from `fromMs` to `atMs`. */
+  readonly counts: readonly { fromMs: number; atMs: number; count: number }[];
+  /**
+   * One for each known wording, also if it has expired. The last one is the news: the first line with
+   * new words of the last run that had any. The other new lines of that run precede it, in reverse.
+   */
+  readonly lines: readonly KeptLine[];
+}
+
+/** The time of a run, and the fields `within` and `count` of its check. */
+export interface LineWindow {
+  readonly nowMs: number;
+  readonly withinMs: number;
+  readonly allowed: number;
+}
+
+/** No lines. */
+export const NO_LINES: RecentLines = { counts: [], lines: [] };
+
+/** Adds the lines of a run, and stops counting those that are older than `withinMs`. */
+export function addLines(
+  recent: RecentLines,
+  matches: LineMatches,
+  window: LineWindow,
+): RecentLines {
+  const { nowMs, withinMs, allowed } = window;
+  const counts = recent.counts.filter((each) => isCurrent(each, window))
+    .map((each) => notAfter(each, nowMs));
+  if (matches.count > 0) {
+    const last = counts.at(-1);
+    if (last !== undefined && Math.abs(nowMs - last.fromMs) < withinMs / STEPS) {
+      Object.assign(last, { atMs: nowMs, count: last.count + matches.count });
+    } else counts.push({ fromMs: nowMs, atMs: nowMs, count: matches.count });
+  }
+  // Words stay known while the check fails. The news stays longer, since its alert may still be open.
+  const wasFailing = countLines(recent) > allowed;
+  const known = recent.lines
+    .filter((line) => wasFailing || isCurrent(line, window) || line === recent.lines.at(-1))
+    .map((line) => notAfter(line, nowMs));
+  return { counts, lines: dropOldest(mergeLines(known, matches.lines, nowMs)) };
+}
+
+function mergeLines(
+  known: readonly KeptLine[],
+  found: LineMatches["lines"],
+  nowMs: number,
+): KeptLine[] {
+  const kept = new Map(known.map((line) => [line.wording ?? extractWording(line.text), line]));
+  const wordings = new Wordings(kept.keys());
+  const added = new Map<string, KeptLine>();
+  for (const { wording: own, first, last } of found) {
+    const wording = wordings.add(own);
+    const before = kept.get(wording);
+    if (before === undefined) {
+      const text = isTemplate(wording) ? last : first;
+      if (!added.has(wording)) added.set(wording, { atMs: nowMs, text, wording, sinceMs: nowMs });
+      continue;
+    }
+    // A sender would take another name in the first quote for news.
+    const staysQuoted = before === known.at(-1) && extractWords(last) !== extractWords(before.text);
+    kept.set(wording, { ...before, atMs: nowMs, text: staysQuoted ? before.text : last, wording });
+  }
+  const { templates = [], news = [] } = Object.groupBy(
+    added.values(),
+    ({ wording }) => isTemplate(wording!) ? "templates" : "news",
+  );
+  return [...templates, ...kept.values(), ...news.reverse()];
+}
+
+/** Drops the wordings that were not read for the longest time; of one run, its last new ones. */
+function dropOldest(lines: readonly KeptLine[]): readonly KeptLine[] {
+  if (lines.length <= KEPT_MAX) return lines;
+  const dropped = new Set(
+    lines.slice(0, -1).sort((a, b) => a.atMs - b.atMs).slice(0, 1 - KEPT_MAX),
+  );
+  return lines.filter((line) => !dropped.has(line));
+}
+
+/** The number of lines. */
+export function countLines({ counts }: RecentLines): number {
+  return counts.reduce((sum, { count }) => sum + count, 0);
+}
+
+/**
+ * The lines for a reason: the news, the first line of its burst, the rest of the burst, and then the
+ * lines that were read last.
+ */
+export function selectQuotes({ lines }: RecentLines, window: LineWindow): QuotedLines {
+  const current = lines.filter((line) => isCurrent(line, window)).reverse();
+  const news = current[0] === lines.at(-1) ? current[0] : undefined;
+  const burst = current.filter(({ wording = "", sinceMs = -Infinity }) =>
+    !isTemplate(wording) && (news?.sinceMs ?? Infinity) - sinceMs < BURST_MS
+  );
+  const start = burst.find(({ sinceMs }) => sinceMs === burst.at(-1)!.sinceMs);
+  const wanted = new Set([news, start, ...burst].filter((line) => line !== undefined));
+  for (const line of current.sort((a, b) => b.atMs - a.atMs)) {
+    if (wanted.size < QUOTED_LINES) wanted.add(line);
+  }
+  let bytes = 0;
+  const quoted = Array.from(wanted, ({ text }) => text).filter((text, index) =>
+    (bytes += utf8Length(`${JSON.stringify(text)}, `)) <= QUOTED_MAX_BYTES || index === 0
+  );
+  return { lines: quoted, hasNews: news !== undefined, omitted: wanted.size - quoted.length };
+}
+
+function isCurrent({ atMs }: { atMs: number }, { nowMs, withinMs }: LineWindow): boolean {
+  return nowMs - atMs < withinMs;
+}
+
+/** After the clock was set back, a line must not count until its time returns. */
+function notAfter<T extends { atMs: number }>(each: T, nowMs: number): T {
+  return { ...each, atMs: Math.min(each.atMs, nowMs) };
+}

@@ -1,0 +1,79 @@
+/**
+ * Parses a JSON, YAML or TOML file and compares its values, as one computation.
+ * @module
+ */
+import type { FieldValue, Outcome } from "../../../model/check.ts";
+import { HIDDEN } from "../../../model/passwords.ts";
+import { CheckFileError, HostError, type Problem } from "../../../base/errors.ts";
+import type { Computation } from "../../../runtime/host.ts";
+import { findInDocuments, parseData } from "../../language/files/data.ts";
+import { compileJsonPath } from "./json_path.ts";
+import { MATCHER } from "../../language/kinds.ts";
+import { shown } from "../../matching/matcher.ts";
+import { type Difference, outcomeOf } from "../../matching/observed.ts";
+
+/** A data file, and what a check expects of it. */
+export interface DataCheck {
+  readonly path: string;
+  readonly format: "json" | "yaml" | "toml";
+  readonly text: string;
+  /** Paths in the file, with the notations of their matchers; without one, no value may be there. */
+  readonly wanted: readonly {
+    readonly path: string;
+    readonly notation?: FieldValue;
+    /** Whether the matcher has a secret: no message then shows the value. */
+    readonly isHidden?: boolean | undefined;
+  }[];
+  readonly secret: boolean;
+}
+
+/** Parses a data file and compares its values. */
+export const JUDGE_DATA: Computation<DataCheck, Outcome> = {
+  name: "judge_data",
+  async prepare({ path, format, text, wanted, secret }) {
+    const file = { path, format, secret: secret || wanted.some(({ isHidden }) => isHidden) };
+    const documents = await parse(text.replaceAll("\r\n", "\n"), file);
+    return () =>
+      outcomeOf(path, wanted.map((each) => differenceAt(documents, each, { file: path, secret })));
+  },
+};
+
+function differenceAt(
+  documents: readonly FieldValue[],
+  { path, notation, isHidden }: DataCheck["wanted"][number],
+  { file, secret }: { readonly file: string; readonly secret: boolean },
+): Difference {
+  const expected = notation === undefined ? undefined : MATCHER.read(notation);
+  try {
+    const value = findInDocuments(documents, { path, find: compileJsonPath(path) });
+    if (value === undefined ? expected === undefined : expected?.matches(value)) return undefined;
+    if (secret) return `${path} is not as expected`;
+    const actual = value === undefined ? "missing" : isHidden ? HIDDEN : shown(value);
+    return `${path} is ${actual}, expected ${expected?.expected ?? "no value"}`;
+  } catch (error) {
+    if (secret || isHidden) return new HostError(`${file}: ${path} cannot be compared`);
+    if (error instanceof HostError) return error;
+    throw error;
+  }
+}
+
+async function parse(
+  text: string,
+  { path, format, secret }: Pick<DataCheck, "path" | "format" | "secret">,
+): Promise<readonly FieldValue[]> {
+  try {
+    const documents = await parseData(text, format);
+    // Most text files are one text in YAML; a result does not show what they hold.
+    if (documents.some((each) => typeof each !== "string")) return documents;
+  } catch (error) {
+    // What a parser says may quote the file.
+    const unquoted = `the file is not valid ${format.toUpperCase()}`;
+    if (!(error instanceof CheckFileError)) {
+      throw secret ? new HostError(`${path}: ${unquoted}`) : error;
+    }
+    const { line, column, message }: Problem = error.problems[0] ?? error;
+    const place = line === undefined ? path : `${path}:${line}:${column}`;
+    throw new HostError(`${place}: ${secret ? unquoted : message}`);
+  }
+  throw new HostError(`${path} is one text; expected names with values, or a list`);
+}

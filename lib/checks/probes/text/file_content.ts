@@ -1,0 +1,53 @@
+/**
+ * Reads files of any size in constant memory.
+ * @module
+ */
+import type { OpenFile } from "../../../runtime/host.ts";
+
+/** Bytes that are read at a time. */
+const READ_BYTES = 256 * 1024;
+/** Bytes that a fast search reads of a large file at a time: each read costs two thread switches. */
+const LARGE_READ_BYTES = 2 * 1024 * 1024;
+/** A file is large after this many reads that have filled their buffer. */
+const LARGE_AFTER_READS = 32;
+/**
+ * Large blocks of glibc begin 16 bytes after the start of a page. On some processors of AMD the kernel
+ * copies to such an address at a quarter of the speed: a buffer begins at the next cache line.
+ */
+const BUFFER_OFFSET_BYTES = 48;
+
+/**
+ * The content of an open file in pieces, each valid until the next one is asked for. Closes the file
+ * at the end, also if its reader stops before. `isQuick`: the reader handles megabytes without holding
+ * up the event loop. Rejects with `HostError`.
+ */
+export async function* contentOf(
+  file: OpenFile,
+  { signal, isQuick = false }: { readonly signal: AbortSignal; readonly isQuick?: boolean },
+): AsyncGenerator<Uint8Array, void> {
+  try {
+    if (file.content !== undefined) return yield file.content;
+    let [buffer, other] = [readBuffer(READ_BYTES), readBuffer(READ_BYTES)];
+    let next = file.read(buffer);
+    for (let fullReads = 0;;) {
+      const count = await next;
+      signal.throwIfAborted();
+      if (count === undefined) return;
+      if (count === buffer.length) fullReads++;
+      if (isQuick && fullReads >= LARGE_AFTER_READS && other.length === READ_BYTES) {
+        other = readBuffer(LARGE_READ_BYTES);
+      }
+      // The next piece is read while this one is searched.
+      next = file.read(other);
+      next.catch(() => {});
+      yield buffer.subarray(0, count);
+      [buffer, other] = [other, buffer];
+    }
+  } finally {
+    file.close();
+  }
+}
+
+function readBuffer(bytes: number): Uint8Array {
+  return new Uint8Array(BUFFER_OFFSET_BYTES + bytes).subarray(BUFFER_OFFSET_BYTES);
+}

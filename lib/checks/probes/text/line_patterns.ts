@@ -1,0 +1,101 @@
+/**
+ * Patterns of lines, as Goss has them: a text, or `/EXPRESSION/` with any of the flags `i`, `m` and `s`
+ * after it; with `!` in front, no line may have it.
+ * @module
+ */
+import { quote } from "../../../base/quote.ts";
+import type { FieldValue } from "../../../model/check.ts";
+import { needsLineFeed } from "../../../base/regular_expression.ts";
+import { expressionOf, requireList, textOf } from "../../matching/matcher_values.ts";
+
+/** A pattern with letters after its last slash. */
+const WITH_LETTERS = /^(!?)\/(.+)\/([A-Za-z]{1,4})$/s;
+/** Each flag at most once. */
+const FLAGS = /^(?!.*(.).*\1)[ims]+$/;
+/** Paths such as `/usr/bin/ms` and `/opt/ms`: on a line, only the flag `i` changes what a word finds. */
+const PATH = /^!?(?:(?:\/[\w.-]+){3,}|\/[\w-]+\/[^i]+)$/;
+
+const ACROSS_LINES = "the matcher match-regexp searches a whole text, as in content of file_exists";
+
+/** A line that matches a regular expression, or one that contains a text. */
+export type SoughtLine = { readonly expression: string } | { readonly part: string };
+
+/** One pattern: which line it finds, and whether a line must or must not be found. */
+export interface LinePattern {
+  /** As in the check file. */
+  readonly text: string;
+  readonly sought: SoughtLine;
+  /** Whether it finds a line, which has no line end. Raises `HostError` if that cannot be decided. */
+  readonly finds: (line: string) => boolean;
+  readonly inverse: boolean;
+  /** Whether it asks for nothing, not even a line. */
+  readonly isEmpty: boolean;
+}
+
+/** Reads a list of patterns. Raises `UsageError`. */
+export function linePatterns(value: FieldValue): readonly LinePattern[] {
+  return requireList(value, "have-patterns")
+    .map((each) => patternOf(textOf(each, "have-patterns: a pattern")));
+}
+
+/** Moves the flags into a pattern, as older nodes need it: `/a/i` becomes `/(?i)a/`. */
+export function withInlineFlags(text: string): string {
+  const [, not, expression, flags = ""] = WITH_LETTERS.exec(text) ?? [];
+  return FLAGS.test(flags) && !PATH.test(text) ? `${not}/(?${flags})${expression}/` : text;
+}
+
+/** A warning about a pattern that is a text but may be meant as an expression with flags. */
+export function patternWarning(text: string): string | undefined {
+  const [, not, expression = "", flags = ""] = WITH_LETTERS.exec(text) ?? [];
+  const isLikeExpression = /^[gimsuxIU]+$/.test(flags) && /[\^$*+|([\\ ]/.test(expression);
+  if (withInlineFlags(text) !== text || !(isLikeExpression || FLAGS.test(flags))) return undefined;
+  return `has ${quote(text)}, which is searched for as a text; write "${not}/(?i)…/" for an ` +
+    `expression with a flag, or "${not}\\/…" for a text`;
+}
+
+/** Why no line can ever be found; it follows the name of a field. `undefined` if one can. */
+export function lineProblem(sought: SoughtLine): string | undefined {
+  const text = "part" in sought ? sought.part : sought.expression;
+  if (!("part" in sought ? text.includes("\n") : needsLineFeed(text))) return undefined;
+  return `has ${quote(text)}, which never matches, since no line has a line feed; ${ACROSS_LINES}`;
+}
+
+/** A warning about an expression with a backspace, or whose dot is meant to match a line feed. */
+export function lineWarning(sought: SoughtLine): string | undefined {
+  if ("part" in sought) return undefined;
+  const { expression } = sought;
+  if (expression.includes("\b")) {
+    return "has a backspace; for the border of a word, write \\b in single quotes, or \\\\b in double ones";
+  }
+  if (!/\(\?[imU]*s[imU]*[:)].*(?<!\\)\./s.test(expression)) return undefined;
+  return `has ${quote(expression)}, whose flag s has no effect on one line; ${ACROSS_LINES}`;
+}
+
+/** What to say of an expression that is meant to pick some lines, if it matches all of them. */
+export function everyLineProblem(expression: string): string | undefined {
+  const matches = expressionOf(expression);
+  return matches("") && matches("a line")
+    ? `has ${quote(expression)}, which matches every line; make it narrower`
+    : undefined;
+}
+
+/** What a pattern searches for. */
+export function soughtBy(written: string): SoughtLine {
+  const expression = expressionIn(written);
+  // A backslash in front of "!" or "/" makes it an ordinary character.
+  return expression === undefined ? { part: written.replace(/^[\\/!]+/, "") } : { expression };
+}
+
+/** The regular expression of a pattern; `undefined` if the pattern is a text. */
+export function expressionIn(written: string): string | undefined {
+  return /^!?\/(.*)\/$/s.exec(withInlineFlags(written))?.[1];
+}
+
+function patternOf(written: string): LinePattern {
+  const text = withInlineFlags(written);
+  const sought = soughtBy(text);
+  const finds = "part" in sought
+    ? (line: string) => line.includes(sought.part)
+    : expressionOf(sought.expression);
+  return { text, sought, finds, inverse: text.startsWith("!"), isEmpty: text === "" };
+}

@@ -1,0 +1,233 @@
+/**
+ * Searches a file of any size for texts and lines, in constant memory.
+ * @module
+ */
+import { BoundedMap } from "../../../base/bounded_map.ts";
+import {
+  expressionOf,
+  isPlainAlternation,
+  prefilterOf,
+  searchSteps,
+} from "../../../base/regular_expression.ts";
+import { encodeUtf8 } from "../../../base/utf8.ts";
+import type { Computation } from "../../../runtime/host.ts";
+import type { ProbeContext } from "../../check_type.ts";
+import { contentOf } from "./file_content.ts";
+import type { SoughtLine } from "./line_patterns.ts";
+import {
+  decodeUtf8OrLatin1,
+  LineBlocks,
+  narrowed,
+  type TextChunk,
+  TextCleaner,
+} from "./text_stream.ts";
+
+/** A text anywhere in a file, or a line. */
+export type Sought = { readonly text: string } | SoughtLine;
+
+/**
+ * Reads the file at `path` until `isDecided` accepts what was found, and resolves with that;
+ * `undefined` if the file does not exist. Rejects with `HostError`.
+ */
+export async function searchFile(
+  path: string,
+  sought: readonly Sought[],
+  isDecided: (found: ReadonlySet<Sought>) => boolean,
+  context: ProbeContext,
+): Promise<ReadonlySet<Sought> | undefined> {
+  const { host, signal } = context;
+  const file = await host.openFile(path, context);
+  if (file === undefined) return undefined;
+  const found = new Set<Sought>();
+  const texts = sought.filter((each) => "text" in each)
+    .map((each) => ({ each, search: new TextSearch(each.text) }));
+  let lines = sought.filter((each): each is SoughtLine => !("text" in each));
+  const cleaner = texts.some(({ search }) => search.needsCleaning) ? new TextCleaner() : undefined;
+  const blocks = new LineBlocks();
+  const content = contentOf(file, { signal, isQuick: cleaner === undefined });
+  for await (const piece of narrowed(content, path)) {
+    const cleaned = cleaner && await host.pace(() => cleaner.push(piece));
+    for (const { each, search } of texts) {
+      if (!found.has(each) && await host.pace(() => search.push(piece, cleaned))) found.add(each);
+    }
+    if (isDecided(found)) break;
+    const block = lines.length === 0 ? undefined : blocks.push(piece);
+    if (!block?.length) continue;
+    const steps = lines.reduce((sum, line) => sum + stepsOf(line, block.length), 0);
+    const hits = await host.compute(FIND_LINES, { lines, block }, steps, context);
+    for (const index of hits) found.add(lines[index]!);
+    lines = lines.filter((line) => !found.has(line));
+    if (isDecided(found)) break;
+  }
+  return found;
+}
+
+function stepsOf(line: SoughtLine, bytes: number): number {
+  return "part" in line ? bytes : searchSteps(line.expression, bytes);
+}
+
+/** Searches for a text in the bytes of a file as they are, and as they are after decoding. */
+class TextSearch {
+  /** Whether Latin-1 or CRLF give the text other bytes. */
+  readonly needsCleaning: boolean;
+  readonly #needle: Uint8Array;
+  readonly #finders: Partial<Record<"raw" | "narrow" | "cleaned", ByteFinder>> = {};
+
+  constructor(text: string) {
+    this.#needle = encodeUtf8(text);
+    this.needsCleaning = this.#needle.length > text.length || text.includes("\n");
+  }
+
+  /** Whether the text ends in the next piece. */
+  push({ raw, narrow }: TextChunk, cleaned: Uint8Array | undefined): boolean {
+    const finds = (form: "raw" | "narrow" | "cleaned", bytes: Uint8Array) =>
+      (this.#finders[form] ??= new ByteFinder(this.#needle)).push(bytes);
+    return finds("raw", raw) || narrow !== raw && finds("narrow", narrow) ||
+      this.needsCleaning && cleaned !== undefined && finds("cleaned", cleaned);
+  }
+}
+
+/** The indexes of the sought lines that are in a block of whole lines. */
+export const FIND_LINES: Computation<
+  { readonly lines: readonly SoughtLine[]; readonly block: Uint8Array },
+  readonly number[]
+> = {
+  name: "find_lines",
+  prepare: ({ lines, block }) => () => {
+    const text = decodeUtf8OrLatin1(block);
+    return [...lines.keys()].filter((index) =>
+      !linesIn(text, lineFinder(lines[index]!)).next().done
+    );
+  },
+};
+
+/** Finds the lines of a text that are sought. */
+export interface LineFinder {
+  /** An offset in the first line from `start` on that may match; -1 if there is none. */
+  candidate(text: string, start: number): number;
+  matches(line: string): boolean;
+}
+
+/** The finders of the last expressions: the next block of a file needs them again. */
+const FINDERS = new BoundedMap<string, LineFinder>({ max: 16 });
+
+/** The finder of a line. */
+export function lineFinder(sought: SoughtLine): LineFinder {
+  if ("part" in sought) {
+    const { part } = sought;
+    return {
+      candidate: (text, start) => text.indexOf(part, start),
+      matches: (line) => line.includes(part),
+    };
+  }
+  const finder = FINDERS.get(sought.expression) ?? expressionFinder(sought.expression);
+  FINDERS.set(sought.expression, finder);
+  return finder;
+}
+
+function expressionFinder(pattern: string): LineFinder {
+  const matches = expressionOf(pattern);
+  const prefilter = prefilterOf(pattern);
+  const candidate = (text: string, start: number) => {
+    if (prefilter === undefined) return start;
+    prefilter.lastIndex = start;
+    return prefilter.exec(text)?.index ?? -1;
+  };
+  const isExact = prefilter !== undefined && isPlainAlternation(pattern);
+  return { candidate, matches: isExact ? (line) => candidate(line, 0) !== -1 : matches };
+}
+
+/** The lines that match, each with its offset, without its line end and without a byte order mark. */
+export function* linesIn(
+  text: string,
+  { candidate, matches }: LineFinder,
+): Generator<[number, string], void> {
+  for (let next = 0; next < text.length;) {
+    const at = candidate(text, next);
+    if (at === -1) break;
+    const start = at === next ? at : text.lastIndexOf("\n", at - 1) + 1;
+    const lineFeed = text.indexOf("\n", at);
+    const end = lineFeed === -1 ? text.length : lineFeed;
+    const line = text.slice(
+      text[start] === "\ufeff" ? start + 1 : start,
+      text[end - 1] === "\r" ? end - 1 : end,
+    );
+    if (matches(line)) yield [start, line];
+    next = end + 1;
+  }
+}
+
+/** Longest skip: it is stored in a byte. */
+const SKIP_MAX_BYTES = 255;
+/** A pair of bytes has a hash of 12 bits, so that the table of skips stays in the processor's cache. */
+const PAIR_SHIFT = 4;
+
+/**
+ * Searches a stream of chunks for a byte string. A match may span any number of chunks, and the time
+ * is linear in the length of the stream for every needle: the search is that of Knuth, Morris and Pratt
+ * (1977), and while nothing matches it skips ahead as Horspool's does (1980), by pairs of bytes.
+ */
+export class ByteFinder {
+  readonly #needle: Uint8Array;
+  /** At `i`: the length of the longest proper prefix of `needle[0..i]` that is also its suffix. */
+  readonly #fallback: Uint32Array;
+  /** Index of the last byte of the window, which is the needle or, of a long one, its start. */
+  readonly #last: number;
+  /** By the hash of the pair that ends a window: at how many places from its start no match begins. */
+  readonly #skips = new Uint8Array(0x100 << PAIR_SHIFT);
+  #matched = 0;
+
+  /** Begins a search; `needle` must have at least one byte. */
+  constructor(needle: Uint8Array) {
+    this.#needle = needle;
+    this.#fallback = new Uint32Array(needle.length);
+    for (let index = 1, length = 0; index < needle.length; index++) {
+      while (length > 0 && needle[index] !== needle[length]) {
+        length = this.#fallback[length - 1]!;
+      }
+      if (needle[index] === needle[length]) length++;
+      this.#fallback[index] = length;
+    }
+    this.#last = Math.min(needle.length - 1, SKIP_MAX_BYTES);
+    this.#skips.fill(this.#last);
+    for (let end = 1; end <= this.#last; end++) {
+      this.#skips[pairHash(needle, end)] = this.#last - end;
+    }
+  }
+
+  /** Searches the next chunk; returns true once the needle is complete. */
+  push(chunk: Uint8Array): boolean {
+    const needle = this.#needle;
+    let matched = this.#matched;
+    for (let index = 0; index < chunk.length && matched < needle.length; index++) {
+      if (matched === 0) index = this.#candidate(chunk, index);
+      if (index === -1) break;
+      const byte = chunk[index];
+      while (matched > 0 && needle[matched] !== byte) matched = this.#fallback[matched - 1]!;
+      if (needle[matched] === byte) matched++;
+    }
+    this.#matched = matched;
+    return matched === needle.length;
+  }
+
+  /** The first index from `start` on at which a match may begin; -1 if there is none. */
+  #candidate(chunk: Uint8Array, start: number): number {
+    const last = this.#last;
+    if (last === 0) return chunk.indexOf(this.#needle[0]!, start);
+    const skips = this.#skips;
+    let end = start + last;
+    while (end < chunk.length) {
+      const skip = skips[pairHash(chunk, end)]!;
+      // The usual case has a branch of its own: the processor then goes on before it has the skip.
+      if (skip === last) end += last;
+      else if (skip === 0) break;
+      else end += skip;
+    }
+    return end - last;
+  }
+}
+
+/** The hash of the two bytes that end at index `end`. */
+function pairHash(bytes: Uint8Array, end: number): number {
+  return bytes[end - 1]! << PAIR_SHIFT ^ bytes[end]!;
+}

@@ -1,0 +1,127 @@
+/**
+ * The `copy` of a file. It travels as a `command` with one of `COPY_SCRIPTS`, which names it in a policy
+ * and in the audit log. It runs as a repair, and has the result that the script would have.
+ * @module
+ */
+import { quote } from "../../base/quote.ts";
+import { encodeUtf8 } from "../../base/utf8.ts";
+import type { Probed } from "../../model/check.ts";
+import type { CheckType, FieldValues, ProbeContext, ProbeOutcome } from "../check_type.ts";
+import { COMMAND_LINE, runCommand, statusText } from "../probes/command_line.ts";
+import { COPY_SCRIPTS, UNCHANGED } from "./copy_script.ts";
+import { INPUT } from "../probes/command_input.ts";
+import { OutputCapture } from "../probes/output_capture.ts";
+import { foresee, PRESENT } from "./outlook.ts";
+import { type RepairPlan, RepairRefusal } from "./repair.ts";
+import { type KeptFile, listChanges, lookAtFile, planFile } from "./whole_file.ts";
+import { readRefusal } from "./validation.ts";
+
+const FIELDS = ["command", "script", "stdin", "output"];
+
+/** The arguments of a script: `[-FLAG[=VALUE]]… NAME DESTINATION`. */
+interface CopyArguments extends KeptFile {
+  /** That of the source, or `-` for stdin. */
+  readonly name: string;
+  readonly isDryRun: boolean;
+}
+
+/** Whether a `command` is what `gcheck copy` sends for one file. */
+export function isCopy({ fields }: Probed): boolean {
+  const { command, script, stdin } = fields;
+  return COPY_SCRIPTS.includes(script as string) &&
+    Array.isArray(command) && command.length >= 3 && stdin !== undefined &&
+    Object.keys(fields).every((field) => FIELDS.includes(field));
+}
+
+/** How the type of such a check differs from `command`. It fails only until its repair has run. */
+export const COPY_TRAITS: Pick<CheckType, "changesHost" | "probe" | "repair"> = {
+  changesHost: () => false,
+  async probe(fields, context) {
+    try {
+      return await compare(fields, context);
+    } catch (error) {
+      if (!(error instanceof RepairRefusal)) throw error;
+      return endCopy(fields, { status: 1, text: `${error.message}\n` });
+    }
+  },
+  repair: {
+    endCommand: endCopy,
+    subject: (fields) => readArguments(fields).path,
+    keeps(fields) {
+      const { path, name } = readArguments(fields);
+      return { path, extent: "file", nameInside: name };
+    },
+    // Its look has made and verified the plan.
+    look: (_fields, { seen }) => Promise.resolve(seen),
+    plan: (_fields, plan) => plan as RepairPlan,
+  },
+};
+
+/** The outcome of a copy whose script would have ended with this status and output. */
+function endCopy(
+  { command }: FieldValues,
+  { status, text }: { readonly status: number; readonly text: string },
+): ProbeOutcome {
+  const refusal = status === 0 ? undefined : readRefusal(text);
+  if (refusal) {
+    return {
+      status: "fail",
+      ...refusal,
+      output: { text: refusal.reason, droppedBytes: 0, status },
+    };
+  }
+  const capture = new OutputCapture();
+  capture.write(encodeUtf8(text), status === 0 ? "stdout" : "stderr");
+  const output = { ...capture.output(), status };
+  if (status === 0) return { status: "pass", output };
+  const why = statusText({ status, stdout: "", stderr: text });
+  const reason = `${quote(COMMAND_LINE.read(command!))}: status is ${why}, expected 0`;
+  return { status: "fail", reason, output };
+}
+
+async function compare(fields: FieldValues, context: ProbeContext): Promise<ProbeOutcome> {
+  const { name, isDryRun, ...given } = readArguments(fields);
+  const isDirectory = (await context.host.fileStatus(given.path, context))?.type === "directory";
+  if (isDirectory && name === "-") throw new RepairRefusal(`${given.path} is a directory`);
+  const isInside = isDirectory || given.path.endsWith("/");
+  const path = isInside ? `${given.path.replace(/\/$/, "")}/${name}` : given.path;
+  const wanted = { ...given, path };
+  const seen = await lookAtFile(wanted, INPUT.read(fields.stdin!), context);
+  const plan = { operations: planFile(wanted, seen) };
+  const passed = (text: string) =>
+    endCopy(fields, { status: 0, text: context.redactor?.output(text) ?? text });
+  if (plan.operations.length === 0) return passed(`${UNCHANGED}\n`);
+  await foresee(plan, context, { before: PRESENT, isDryRun });
+  context.keepSeen?.(plan);
+  if (!isDryRun) return { status: "fail", reason: `${path} differs` };
+  const { file, content, difference } = seen;
+  const head = `would ${file ? "change" : "create"}: ${listChanges(wanted, seen).join(", ")}\n`;
+  if (!difference || !(content instanceof Uint8Array)) return passed(head);
+  const words = ["diff", "-u", "-L", "old", "-L", "new", file ? path : "/dev/null", "/dev/stdin"];
+  const { stdout } = await runCommand({
+    command: COMMAND_LINE.read(words),
+    stdin: content,
+    environment: { LC_ALL: "C" },
+    directory: undefined,
+    user: undefined,
+  }, context);
+  return passed(head + stdout);
+}
+
+function readArguments({ command }: FieldValues): CopyArguments {
+  const words = (command as readonly string[]).map(String);
+  const flags = words.slice(1, -2);
+  const value = (name: string) =>
+    flags.findLast((flag) => flag.startsWith(`-${name}=`))?.slice(name.length + 2) || undefined;
+  return {
+    name: words.at(-2)!,
+    path: words.at(-1)!,
+    mode: value("mode"),
+    newMode: value("new"),
+    owner: value("owner"),
+    group: value("group"),
+    validate: value("validate"),
+    secret: flags.includes("-secret"),
+    isDryRun: flags.includes("-dry-run"),
+  };
+}

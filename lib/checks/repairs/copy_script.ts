@@ -1,0 +1,150 @@
+/**
+ * The scripts that name the `copy` of a file and the repair of `file_equals`. Members of 0.5.0 and earlier
+ * run them. Later ones recognize them, and let the writer do what they say (`copy.ts`). A node's
+ * `-allow-commands` names a script by its SHA-256, so these texts must not change.
+ * @module
+ */
+import { NEW_FILE_MODE, NOT_VALID } from "../../writer/operations.ts";
+
+/** What the script prints if the file is as wanted. */
+export const UNCHANGED = "unchanged";
+
+/**
+ * Installs its stdin as a file. Arguments: `[-dry-run] [-mode=M] [-new=M] [-owner=U] [-group=G] NAME
+ * DESTINATION`; `-new` is the mode of a file that does not exist yet. It builds the file in a private
+ * directory beside the destination, where no other user can replace it by a link, and renames it.
+ */
+export const COPY_SCRIPT: string = copyScript({ options: "", beforeRename: "" });
+
+const VALIDATING = {
+  options: `
+    -validate=*) validate=\${1#*=} ;;
+    -secret) secret=1 ;;`,
+  beforeRename: `
+if [ "\${validate-}" ]; then
+  trial=$work-\${to##*/}
+  trap 'rm -rf "$work" "$trial"' EXIT
+  cp -p file trial
+  mv -fT trial "$trial"
+  words=$(cd / && GOSSIPCHECK_FILE=$trial /bin/sh -c "$validate" </dev/null 2>&1 6<&- 7<&- 8<&-) || {
+    status=$?
+    [ -z "\${secret-}" ] || words=
+    words=$(printf %s "$words" | tr -s '\\n\\t ' ' ' | head -c 1000)
+    fail "${NOT_VALID}$status\${words:+: $words}"
+  }
+  cmp -s file "$trial" || fail "${NOT_VALID}0, but it has changed the file, which it may only read"
+  rm -f "$trial"
+fi`,
+};
+
+/**
+ * `COPY_SCRIPT` with two more arguments: `-validate=COMMAND` must accept the new file, and `-secret`
+ * leaves out what that command says. The command gets a hidden copy in the directory of the destination,
+ * where relative includes work. Without `-validate`, as when a write is undone, nothing is tested. It is
+ * a script of its own, so that a policy that allows the other one stays valid.
+ */
+export const VALIDATING_COPY_SCRIPT: string = copyScript(VALIDATING);
+
+/**
+ * `VALIDATING_COPY_SCRIPT` for a large file. Its stdin names the files whose bytes are to be joined, each
+ * followed by NUL; with `-whole`, as when a write is undone, it has the bytes. It shows no difference.
+ */
+export const LARGE_COPY_SCRIPT: string = `content() {
+  if [ "$whole" ]; then cat /dev/stdin; else xargs -0 cat </dev/stdin; fi
+}
+whole=
+${
+  copyScript({
+    ...VALIDATING,
+    options: `${VALIDATING.options}\n    -whole) whole=1 ;;`,
+    compare: 'content 2>/dev/null | cmp -s "$to" -',
+    diff: ":",
+    print: "content",
+  })
+}`;
+
+/** All of these scripts. */
+export const COPY_SCRIPTS: readonly string[] = [
+  COPY_SCRIPT,
+  VALIDATING_COPY_SCRIPT,
+  LARGE_COPY_SCRIPT,
+];
+
+function copyScript(
+  parts:
+    & Record<"options" | "beforeRename", string>
+    & Partial<Record<"compare" | "diff" | "print", string>>,
+): string {
+  const {
+    options,
+    beforeRename,
+    compare = 'cmp -s "$to" /dev/stdin',
+    diff = 'diff -u -L old -L new "$to" /dev/stdin',
+    print = "cat /dev/stdin",
+  } = parts;
+  return `set -eu
+export LC_ALL=C
+fail() { printf '%s\\n' "$1" >&2; exit 1; }
+dry= mode= new=${NEW_FILE_MODE.toString(8)} owner= group= changes= old= differs=
+while [ $# -gt 2 ]; do
+  case $1 in
+    -dry-run) dry=1 ;;
+    -mode=*) mode=\${1#*=} ;;
+    -new=*) new=\${1#*=} ;;
+    -owner=*) owner=\${1#*=} ;;
+    -group=*) group=\${1#*=} ;;${options}
+  esac
+  shift
+done
+name=$1 to=$2
+if [ -d "$to" ]; then
+  [ "$name" != - ] || fail "$to is a directory"
+  to=\${to%/}/$name
+fi
+directory=\${to%/*}/
+[ -d "$directory" ] || fail "the directory $directory does not exist"
+[ ! -L "$to" ] || fail "$to is a symbolic link to $(readlink "$to"): name that file"
+[ ! -e "$to" ] || [ -f "$to" ] || fail "$to is not a regular file"
+uid=$owner gid=$group
+case $owner in *[!0-9]*) uid=$(id -u "$owner" 2>/dev/null) || fail "no such user: $owner" ;; esac
+case $group in *[!0-9]*)
+  gid=$(getent group "$group") || fail "no such group: $group"
+  gid=\${gid#*:*:} gid=\${gid%%:*} ;;
+esac
+if [ -e "$to" ]; then
+  old=$(stat -c '%a %u %g %U %G' "$to")
+  set -- $old
+  : "\${mode:=$1}" "\${uid:=$2}" "\${gid:=$3}"
+  ${compare} || differs=1 changes=", content"
+  [ $((0$mode)) = $((0$1)) ] || changes="$changes, mode $1 to $mode"
+  [ "$uid" = "$2" ] || changes="$changes, owner $4 to $owner"
+  [ "$gid" = "$3" ] || changes="$changes, group $5 to $group"
+  [ "$changes" ] || { echo ${UNCHANGED}; exit; }
+  verb=change
+else
+  verb=create mode=\${mode:-$new}
+  changes=", mode $mode\${owner:+, owner $owner}\${group:+, group $group}"
+fi
+[ -w "$directory" ] || fail "the directory $directory is not writable"
+if [ "$dry" ]; then
+  echo "would $verb:\${changes#,}"
+  [ "$old" ] || to=/dev/null differs=1
+  [ -z "$differs" ] || ${diff} || :
+  exit
+fi
+work=$(mktemp -d "$directory.gcheck-copy.XXXXXX")
+trap 'rm -rf "$work"' EXIT
+trap 'exit 1' HUP INT TERM
+cd "$work"
+[ -O . ] || fail "$work was replaced"
+# GNU cp keeps the ACL, the SELinux label and other extended attributes.
+[ -z "$old" ] || cp --attributes-only --preserve=all "$to" file 2>/dev/null || :
+${print} >file
+[ -z "$uid$gid" ] || chown "$uid\${gid:+:$gid}" file
+chmod "$mode" file${beforeRename}
+sync file
+mv -fT file "$to"
+sync "$directory" 2>/dev/null || :
+echo "\${verb}d:\${changes#,}"
+`;
+}

@@ -1,0 +1,19 @@
+/**
+ * Which folders have to do with the daemon's own files.
+ * @module
+ */
+import { isWithin } from "../../base/paths.ts";
+import type { Host } from "../../runtime/host.ts";
+
+/** Whether a real path is above or below one of the daemon's paths, or where one of those leads. */
+export async function holdsOwnFiles(
+  path: string,
+  ownPaths: readonly string[],
+  { host, signal }: { readonly host: Pick<Host, "realPath">; readonly signal: AbortSignal },
+): Promise<boolean> {
+  for (const own of ownPaths) {
+    const real = await host.realPath(own, { signal }).catch(() => undefined) ?? own;
+    if ([own, real].some((each) => isWithin(each, path) || isWithin(path, each))) return true;
+  }
+  return false;
+}

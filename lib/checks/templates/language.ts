@@ -1,0 +1,224 @@
+/**
+ * The language of file templates: Go's, with the names and the `default` of check files. It has no
+ * function for the time or for chance, since a kept file would then differ in each run.
+ * @module
+ */
+import { UsageError } from "../../base/errors.ts";
+import { nearWord } from "../../base/near_word.ts";
+import { quote } from "../../base/quote.ts";
+import { mustCompile, type Target } from "../../model/target.ts";
+import { withPlainSizes } from "../../model/target_expression.ts";
+import { SourceText } from "../language/files/source.ts";
+import { define, type FunctionTable } from "./engine/define.ts";
+import { PURE_FUNCTIONS } from "./engine/functions.ts";
+import { parseGoTemplate } from "./engine/parser.ts";
+import { refuse } from "./engine/refuse.ts";
+import { Renderer } from "./engine/renderer.ts";
+import { tokensOf } from "./engine/tokens.ts";
+import { isTrue, Struct, textOf, UnknownValue, type Value } from "./engine/values.ts";
+import { type SplitName, splitName } from "../language/variables/names.ts";
+import {
+  type Encoding,
+  ENCODINGS,
+  type Expression,
+  type Part,
+  SOURCES,
+} from "../language/variables/template.ts";
+import { STRICT_NUMBERS } from "./numbers.ts";
+
+/** What the names of a template stand for. Each method may raise `UsageError`. */
+export interface TemplateWorld {
+  /** The value of any name but a secret. Raises `MissingValue` if it has none. */
+  value(name: SplitName): Value;
+  /** Whether a target names the member that fills in the template. */
+  matches(target: Target): Value;
+  /** The members of a target, each a map. */
+  members(target: Target, options: { readonly mayBeEmpty: boolean }): Value;
+  /** Whether this is a trial run, in which `fail` does nothing: any branch may be taken. */
+  readonly isTrial?: boolean;
+  /** Gets each value that decides a condition, with its offset in the template. */
+  onCondition?(value: Value, at: number): void;
+  /** Gets each target of `matches` and `members`, with its offset. */
+  onTarget?(where: string, at: number): void;
+}
+
+const DOTTED_NAMES = new RegExp(
+  String.raw`(?:${SOURCES.join("|")})(?:\.[^\s|{}()"']{1,199}|(?![\p{L}\p{Nd}_]))`,
+  "uy",
+);
+
+const TARGET_FUNCTIONS = ["matches", "members", "membersOrNone"];
+/** The functions whose arguments are conditions, beside `and` and `or`. */
+const LOGIC = ["not", "all", "any"];
+
+/**
+ * A secret on its way to the output. No template sees its value: the runner fills it in afterwards, and
+ * so can keep it out of results.
+ */
+class Secret extends Struct {
+  readonly goType = "secret";
+  readonly expression: Expression;
+
+  constructor(expression: Expression) {
+    super();
+    this.expression = expression;
+  }
+
+  call(name: string): never {
+    throw new UsageError(`a secret has no field ${quote(name)}`);
+  }
+
+  toString(): string {
+    return "";
+  }
+
+  toJSON(): string {
+    return "";
+  }
+}
+
+function encoder(encoding: Encoding): FunctionTable[string] {
+  return define(["any"], (value) => {
+    if (!(value instanceof Secret)) return ENCODINGS[encoding](textOf(value));
+    if (value.expression.encoding === undefined) {
+      return new Secret({ ...value.expression, encoding });
+    }
+    throw new UsageError(`a secret takes one of json and url, at the end`);
+  });
+}
+
+/** The only functions that take a secret. */
+const FILTERS: FunctionTable = {
+  default: define(["any", "any"], (other, value) => {
+    if (!(value instanceof Secret) || other === undefined) return value ?? other;
+    const further = other instanceof Secret ? other.expression.terms : [{ value: textOf(other) }];
+    return new Secret({ ...value.expression, terms: [...value.expression.terms, ...further] });
+  }),
+  json: encoder("json"),
+  url: encoder("url"),
+};
+
+/** The functions and names of one run of a template. */
+class TemplateLanguage {
+  readonly isStrict = true;
+  readonly dottedNames = DOTTED_NAMES;
+  /** The names that the parser has met. */
+  readonly names = new Set<string>();
+  readonly #world: TemplateWorld;
+  readonly #functions: FunctionTable;
+
+  constructor(world: TemplateWorld) {
+    this.#world = world;
+    const listing = (mayBeEmpty: boolean) =>
+      define({ fixed: [], rest: "any" }, (where, ...further) => {
+        if (further.length > 0) throw new UsageError("a list of members takes one target");
+        return world.members(readTarget(where), { mayBeEmpty });
+      });
+    this.#functions = {
+      ...PURE_FUNCTIONS,
+      ...STRICT_NUMBERS,
+      ...FILTERS,
+      matches: define(["any"], (where) => world.matches(readTarget(where))),
+      members: listing(false),
+      membersOrNone: listing(true),
+      ...(world.isTrial && { fail: define(["any"], () => "") }),
+    };
+  }
+
+  adviseOn(word: string): string {
+    const nearest = nearWord(word, Object.keys(this.#functions));
+    const other = nearest === undefined ? "" : `; the nearest function is ${nearest}`;
+    return `a variable is written vars.${word}${other}`;
+  }
+
+  has(name: string): boolean {
+    this.names.add(name);
+    return isName(name) || Object.hasOwn(this.#functions, name);
+  }
+
+  /** Tags and `-var` have only texts, so the text `false` is false. */
+  isTrue(value: Value, at: number): boolean {
+    this.#world.onCondition?.(value, at);
+    return isTrue(value) && !(typeof value === "string" && /^false$/i.test(value));
+  }
+
+  call(name: string, values: readonly Value[], at: number): Value {
+    if (isName(name)) {
+      if (values.length > 0) throw new UsageError(`${name} is no function, but has arguments`);
+      const split = splitName(name);
+      if (split.source === "secrets") return new Secret({ terms: [{ name }] });
+      return this.#world.value(split);
+    }
+    if (values.some((value) => value instanceof Secret) && !Object.hasOwn(FILTERS, name)) {
+      throw new UsageError(
+        `${name} gets a secret, which can only be written: as it is, or with default, json or url`,
+      );
+    }
+    const [first] = values;
+    if (TARGET_FUNCTIONS.includes(name) && typeof first === "string") {
+      this.#world.onTarget?.(first, at);
+    }
+    const operands = LOGIC.includes(name) ? values.map((each) => this.isTrue(each, at)) : values;
+    const unknown = values.findLast((value) => value instanceof UnknownValue);
+    if (unknown && !name.startsWith("members")) {
+      return name === "default" ? new UnknownValue({ name: unknown.name }) : new UnknownValue();
+    }
+    return this.#functions[name]!(name, operands);
+  }
+}
+
+function isName(name: string): boolean {
+  return SOURCES.some((source) => name === source || name.startsWith(`${source}.`));
+}
+
+function readTarget(where: Value): Target {
+  if (where === undefined || where instanceof UnknownValue) return {};
+  if (typeof where !== "string") throw new UsageError('expected a target such as "role=web"');
+  const target = { where: withPlainSizes(where) };
+  mustCompile(target);
+  return target;
+}
+
+/** The template with another name in place of some variables. Raises `CheckFileError`. */
+export function renameVariables(
+  text: string,
+  rename: (variable: string) => string | undefined,
+): string {
+  let [renamed, at] = ["", 0];
+  for (const { type, text: word, offset } of tokensOf(new SourceText(text), DOTTED_NAMES)) {
+    const name = type === "word" && word.startsWith("vars.") && rename(word.slice("vars.".length));
+    if (!name) continue;
+    renamed += text.slice(at, offset) + name;
+    at = offset + word.length;
+  }
+  return renamed + text.slice(at);
+}
+
+/** What a template has written. */
+export interface TemplateOutput {
+  /** Texts, and the expressions of secrets. */
+  readonly parts: readonly Part[];
+  /** The names and functions that the template has, also in branches that were not taken. */
+  readonly names: ReadonlySet<string>;
+}
+
+/** Runs a template. Raises `CheckFileError` with the line and column of the first error. */
+export function runTemplate(text: string, world: TemplateWorld): TemplateOutput {
+  const source = new SourceText(text);
+  const functions = new TemplateLanguage(world);
+  const parts: Part[] = [];
+  try {
+    const program = parseGoTemplate(source, functions);
+    for (const { text, value } of new Renderer(source, { program, functions }).render(undefined)) {
+      const last = parts.at(-1);
+      if (value instanceof Secret) parts.push(value.expression);
+      else if (typeof last === "string") parts[parts.length - 1] = last + text;
+      else parts.push(text);
+    }
+  } catch (error) {
+    // The stack is full. In a trial, a recursion may never meet the condition that ends it.
+    if (!(error instanceof RangeError)) throw error;
+    if (!world.isTrial) refuse(source, { at: 0, message: "the template is nested too deep" });
+  }
+  return { parts, names: functions.names };
+}

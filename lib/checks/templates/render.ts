@@ -1,0 +1,114 @@
+/**
+ * Fills in the template of a file for one member.
+ * @module
+ */
+import { CheckFileError, HostError, UsageError } from "../../base/errors.ts";
+import { quote } from "../../base/quote.ts";
+import { matchesTarget, type Target, type TargetedMember } from "../../model/target.ts";
+import { MissingValue } from "./engine/refuse.ts";
+import { compareTexts, type Value } from "./engine/values.ts";
+import { type SplitName, valueAt, whyUnset } from "../language/variables/names.ts";
+import { asMember, type NodeValues, whyMissing } from "../language/variables/node.ts";
+import type { Part } from "../language/variables/template.ts";
+import { runTemplate, type TemplateWorld } from "./language.ts";
+import { memoryValue } from "./numbers.ts";
+import type { FileTemplate } from "./packed.ts";
+import { toSpelledValue } from "./spelling.ts";
+
+/** A member as a template lists it. */
+export interface ListedMember extends TargetedMember {
+  /** Its address for the other members, without the port. */
+  readonly address: string;
+}
+
+/** All members, or why this member lists none. */
+export type MemberListing = readonly ListedMember[] | { readonly refusal: string };
+
+/** A template and all that it can read. It can be copied to another thread. */
+export interface Rendering {
+  readonly template: FileTemplate;
+  readonly values: NodeValues;
+  readonly members: MemberListing;
+}
+
+/** The fields of a member in a template. */
+export const MEMBER_FIELDS = ["name", "address", "tags"] as const;
+
+/** The filled file: texts, and the expressions of secrets. Raises `HostError` with the line. */
+export function renderFile(rendering: Rendering): readonly Part[] {
+  const { file, text } = rendering.template;
+  try {
+    return runTemplate(text, memberWorld(rendering)).parts;
+  } catch (error) {
+    if (!(error instanceof CheckFileError)) throw error;
+    const { line = 1, message } = error.problems[0]!;
+    throw new HostError(`template ${file}, line ${line}: ${message}`);
+  }
+}
+
+/** The value of `item`, or of `vars.NAME` in the last section that has it. Raises `MissingValue`, and `UsageError`. */
+export function clientValue(
+  { source, rest }: SplitName,
+  { variables, item, itemNumbers }: Pick<FileTemplate, "variables" | "item" | "itemNumbers">,
+): Value {
+  const name = rest === "" ? source : `${source}.${rest}`;
+  const [first = ""] = rest.split(".", 1);
+  const { values: within, numbers = null } = source === "item"
+    ? { values: item, numbers: itemNumbers }
+    : variables.findLast(({ values }) => Object.hasOwn(values, first)) ?? { values: {} };
+  if (within === undefined) throw new UsageError(`has {{${name}}}, but its check has no "for"`);
+  const value = rest === ""
+    ? toSpelledValue(within, numbers)
+    : toSpelledValue(valueAt(within, rest), valueAt(numbers, rest));
+  if (value !== undefined) return value;
+  const why = source === "vars" ? whyUnset(name) : "which this item of the list does not have";
+  throw new MissingValue(`has {{${name}}}, ${why}`);
+}
+
+function memberWorld({ template, values, members }: Rendering): TemplateWorld {
+  const self = asMember(values);
+  const variables = template.variables.filter(({ target }) => matchesTarget(target, self));
+  // A loop that asks for a list again must not sort the fleet again.
+  const lists = new Map<string | undefined, readonly Value[]>();
+  return {
+    value(name) {
+      const { source, rest } = name;
+      if (source === "vars" || source === "item") {
+        return clientValue(name, { ...template, variables });
+      }
+      const value = values[source]?.get(rest);
+      if (value !== undefined) {
+        return source === "facts" && rest === "memory" ? memoryValue(value) : value;
+      }
+      throw new MissingValue(`has {{${source}.${rest}}}, ${whyMissing(values, source, rest)}`);
+    },
+    matches: (target) => matchesTarget(target, self),
+    members(target, { mayBeEmpty }) {
+      const list = lists.get(target.where) ?? listMembers(members, target);
+      lists.set(target.where, list);
+      if (list.length > 0 || mayBeEmpty) return list;
+      throw new UsageError(
+        `no member is in the target ${quote(target.where ?? "")}; if the list may be empty, ` +
+          "write membersOrNone",
+      );
+    },
+  };
+}
+
+function listMembers(members: MemberListing, target: Target): Value[] {
+  if ("refusal" in members) throw new UsageError(members.refusal);
+  const listed = members.filter((member) => matchesTarget(target, member));
+  return listed.sort((a, b) => compareTexts(a.name, b.name)).map(({ name, address, tags }) => {
+    // No signature covers these values, and a line break would add a line to the file.
+    const texts = [name, address, ...tags.keys(), ...tags.values()];
+    if (texts.some((text) => /[\p{Cc}\u2028\u2029]/u.test(text))) {
+      throw new UsageError(
+        `the member ${
+          quote(name)
+        } has a control character in its name or tags; correct or forget it`,
+      );
+    }
+    const sorted = new Map([...tags].sort(([a], [b]) => compareTexts(a, b)));
+    return new Map<string, Value>([["name", name], ["address", address], ["tags", sorted]]);
+  });
+}

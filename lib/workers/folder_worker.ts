@@ -1,0 +1,9 @@
+/**
+ * The worker thread that compares folders. It is a script of its own, since the libraries of `worker.ts`
+ * would nearly double its memory.
+ * @module
+ */
+import { runFolderJob } from "../content/folders/jobs.ts";
+import { serveFolderJobs } from "../deno/host/folder_thread.ts";
+
+serveFolderJobs(runFolderJob);
