@@ -42,17 +42,33 @@ export function checkReference(): string {
   return CHECK_TYPES.map(checkSection).join("\n\n");
 }
 
+/** The real tools with which the tests compare each check type. */
+export function comparedTools(): string {
+  return table(
+    ["type", "compared with"],
+    CHECK_TYPES.flatMap(({ name, comparedWith }) =>
+      comparedWith ? [[`\`${name}\``, comparedWith.tools.join(", ")]] : []
+    ),
+  );
+}
+
+/** The systems with which each check type was not tried. */
+export function untriedSystems(): string {
+  return table(
+    ["type", "not tried"],
+    CHECK_TYPES.flatMap(({ name, comparedWith }) =>
+      comparedWith?.notTried ? [[`\`${name}\``, comparedWith.notTried.join("; ")]] : []
+    ),
+  );
+}
+
 function checkSection(type: CheckType): string {
-  const { name, atLeastOneOf, addition, comparedWith } = type;
+  const { name, atLeastOneOf, addition } = type;
   const example = writeYaml({ [`my_${name}`]: { type: name, ...type.example } });
   const notes = [
     atLeastOneOf && `At least one of \`${atLeastOneOf.join("`, `")}\` is required.`,
-    type.needsProcesses && "It needs [programs of the node](#programs-of-the-node).",
+    type.needsProcesses && "It needs [programs of the host](#programs-of-the-host).",
     addition && `\`gcheck add ${addition.word ?? name} …\` writes one.`,
-  ];
-  const comparison = [
-    comparedWith && `Compared with ${comparedWith.tools.join(", ")}.`,
-    comparedWith?.notTried && `Not tried: ${comparedWith.notTried.join("; ")}.`,
   ];
   return [
     `### ${name}`,
@@ -60,7 +76,6 @@ function checkSection(type: CheckType): string {
     "```yaml\n" + example + "```",
     fieldTable(type.fields),
     notes.filter(Boolean).join(" "),
-    comparison.filter(Boolean).join(" "),
   ].filter(Boolean).join("\n\n");
 }
 

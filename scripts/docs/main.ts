@@ -11,7 +11,14 @@ import { DAEMON_SETTINGS } from "../../lib/config/settings_table.ts";
 import { configSchema } from "../../lib/config/schema.ts";
 import { commandTableMarkdown, flagListMarkdown } from "../../lib/config/help.ts";
 import { fromFileUrl, join } from "@std/path";
-import { checkIndex, checkReference, commonFields, matcherReference } from "./check_reference.ts";
+import {
+  checkIndex,
+  checkReference,
+  commonFields,
+  comparedTools,
+  matcherReference,
+  untriedSystems,
+} from "./check_reference.ts";
 import { flagReference } from "./flag_reference.ts";
 import { apiSchemasText, outputReference } from "./json_records.ts";
 import { pagesIn } from "./pages.ts";
@@ -39,6 +46,8 @@ const GENERATED: Readonly<Record<string, () => string>> = {
   "fields of every check": commonFields,
   "matchers": matcherReference,
   "check reference": checkReference,
+  "systems that were not tried": untriedSystems,
+  "tools that the check types are compared with": comparedTools,
   "fields of the output": outputReference,
   "metrics": metricsReference,
   "bounds of the metrics": metricBounds,

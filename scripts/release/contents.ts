@@ -6,7 +6,7 @@ import { dirname, join } from "@std/path";
 import { gzipSync } from "node:zlib";
 import { COMPLETION_SCRIPTS } from "../../lib/cli/completion/scripts.ts";
 import { manPages } from "../docs/man_pages.ts";
-import { filesBelow } from "../docs/pages.ts";
+import { packagedDocuments, withoutDeadLinks } from "../docs/packaged.ts";
 
 /** The folder of the documents. */
 export const DOCUMENTS = "share/doc/gossipcheck";
@@ -26,22 +26,24 @@ const COMPLETIONS = {
   "share/fish/vendor_completions.d/gcheck.fish": COMPLETION_SCRIPTS.fish,
 };
 
-/** Files of the project, by the path at which they are installed. */
-function copies(): [string, string][] {
-  const documents = ["README.md", "SECURITY.md", "CHANGELOG.md"];
-  return [
-    ["lib/systemd/system/gossipcheck.service", "packaging/gossipcheck.service"],
-    ["share/gossipcheck/check-only.conf", "packaging/check-only.conf"],
-    [`${DOCUMENTS}/copyright`, "LICENSE"],
-    ...[...documents, ...filesBelow(".", "docs"), ...filesBelow(".", "examples")]
-      .map((path): [string, string] => [`${DOCUMENTS}/${path}`, path]),
-  ];
-}
+/** Files of the project beside the documents, by the path at which they are installed. */
+const COPIES = {
+  "lib/systemd/system/gossipcheck.service": "packaging/gossipcheck.service",
+  "share/gossipcheck/check-only.conf": "packaging/check-only.conf",
+  [`${DOCUMENTS}/copyright`]: "LICENSE",
+};
 
 /** The content of all regular files but the executable, by their paths. */
 async function files(licences: string): Promise<Map<string, Uint8Array | string>> {
   const all = new Map<string, Uint8Array | string>(Object.entries(COMPLETIONS));
-  for (const [path, source] of copies()) all.set(path, await Deno.readFile(source));
+  for (const [path, source] of Object.entries(COPIES)) all.set(path, await Deno.readFile(source));
+  const documents = packagedDocuments(".");
+  for (const path of documents) {
+    const content = path.endsWith(".md")
+      ? withoutDeadLinks(await Deno.readTextFile(path), { path, documents })
+      : await Deno.readFile(path);
+    all.set(`${DOCUMENTS}/${path}`, content);
+  }
   for (const [path, page] of manPages(new Date())) {
     all.set(`share/man/${path}.gz`, gzipSync(page, { level: 9 }));
   }

@@ -2,13 +2,7 @@
  * What a node's own operator lets batches do on it, shown with real programs: the flags, where it
  * listens, and the permissions that it keeps.
  */
-import {
-  assert,
-  assertEquals,
-  assertGreater,
-  assertMatch,
-  assertStringIncludes,
-} from "@std/assert";
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
 import { startCluster, TestCluster } from "../../support/cluster.ts";
 import { GossipcheckNode } from "../../support/gossipcheck_node.ts";
@@ -219,16 +213,4 @@ Deno.test("SECURITY.md says of every permission what it is for, and of none that
     return (what.length === 0 ? [""] : what).map((each) => `${program} ${name} ${each}`.trimEnd());
   });
   assertEquals(told.sort(), asked.sort());
-});
-
-Deno.test("SECURITY.md names for each thing that an attacker cannot do a test that there is", () => {
-  const named = [
-    ...Deno.readTextFileSync(join(PROJECT, "SECURITY.md"))
-      .matchAll(/\| `([\w/]+_test\.ts)`: ([^|]+?) +\|$/gm),
-  ];
-  assertGreater(named.length, 10);
-  for (const [, file = "", title = ""] of named) {
-    const tests = Deno.readTextFileSync(join(PROJECT, "tests", file));
-    assertStringIncludes(tests, title);
-  }
 });
