@@ -1,5 +1,5 @@
 /**
- * Measurements of simulated clusters, for the tables of `docs/design/simulation.md`.
+ * Measurements of simulated clusters, for the tables of `docs/design/performance.md`.
  * @module
  */
 import process from "node:process";

@@ -1,6 +1,6 @@
 /**
  * The figures and charts of one batch in clusters of up to 10,000 nodes, for
- * `docs/design/simulation.md`.
+ * `docs/design/performance.md`.
  * @module
  */
 import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/batches/settings.ts";
