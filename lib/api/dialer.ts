@@ -27,6 +27,8 @@ import {
   NONCE_BYTES,
 } from "./protocol.ts";
 
+const DIAL_ATTEMPTS = 3;
+
 /** Options of `Dialer`. */
 export interface DialerOptions {
   /** Where connections are made. */
@@ -88,8 +90,23 @@ export class Dialer {
     this.#named = options.token instanceof Uint8Array ? undefined : options.token;
   }
 
-  /** Opens a connection, which is closed when `signal` aborts. Rejects with `UnreachableError`. */
+  /**
+   * Opens a connection, which is closed when `signal` aborts. Rejects with `UnreachableError`. A daemon
+   * under a flood closes connections that have not sent their hello yet. No request has been sent then,
+   * so it is safe to try again.
+   */
   async dial(signal: AbortSignal): Promise<DialedConnection> {
+    for (let attempt = 1;; attempt++) {
+      try {
+        return await this.#dialOnce(signal);
+      } catch (error) {
+        const isLost = error instanceof UnreachableError && error.reason === "lost";
+        if (!isLost || signal.aborted || attempt === DIAL_ATTEMPTS) throw error;
+      }
+    }
+  }
+
+  async #dialOnce(signal: AbortSignal): Promise<DialedConnection> {
     const stream = await this.#connect(signal);
     signal.addEventListener("abort", () => stream.close());
     if (signal.aborted) stream.close();

@@ -336,14 +336,15 @@ Deno.test("what else may listen at the address is told apart", async () => {
       () => collect(clientOn(network, time).request(MEMBERS)),
       UnreachableError,
     );
-    const stream = await listener.accept();
-    assert(stream !== undefined);
-    await settle();
-    await speak(stream);
+    const serving = (async () => {
+      for (let stream; (stream = await listener.accept()) !== undefined;) await speak(stream);
+    })();
     await settle();
     await time.pass(5_000);
     await settle();
     assertEquals((await asking).reason, reason, what);
+    listener.close();
+    await serving;
     assertEquals(time.pending, 0, what);
   }
   const nobody = clientOn(new MemoryNetwork(), new VirtualTime());
@@ -375,4 +376,22 @@ Deno.test("the token itself never crosses the socket", async () => {
   await collect(served.client({ token: "a-token-of-some-length" }).request(MEMBERS));
   assert(written.length > 100);
   assert(!new TextDecoder("latin1").decode(new Uint8Array(written)).includes("a-token"));
+});
+
+Deno.test("a client whose connection is evicted before its hello connects again", async () => {
+  await using served = new TestServer();
+  const connect = served.network.connect.bind(served.network);
+  let evictions = 2;
+  served.network.connect = async (...args) => {
+    const stream = await connect(...args);
+    if (evictions-- > 0) stream.close();
+    return stream;
+  };
+  assertEquals(await collect(served.client().request(MEMBERS)), [{ type: "done" }]);
+  evictions = Infinity;
+  await assertRejects(
+    () => collect(served.client().request(MEMBERS)),
+    UnreachableError,
+    "closed the connection",
+  );
 });
