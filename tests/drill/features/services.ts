@@ -5,7 +5,7 @@
  */
 import { mustRun } from "../../support/process.ts";
 import type { Feature } from "../feature.ts";
-import type { Failure } from "../judge/evidence.ts";
+import { type Failure, overlaps } from "../judge/evidence.ts";
 import { Truth } from "../judge/truth.ts";
 import type { Lab } from "../lab.ts";
 import type { Member } from "../member.ts";
@@ -68,11 +68,20 @@ export function services(lab: Lab): Feature {
       if (isDone && open.delete(failure)) failure.untilMs ??= Date.now();
     }
   };
-  // A fault that cuts a member off makes it undo the good change too. An operator then tries again.
+  // A member that is cut off or killed during the good change undoes it, and an operator then tries again.
+  // Without such a fault, an undone change stays undone, and so fails the drill.
   const retry = () => {
-    for (const member of new Set(open.values().map(({ member }) => member))) {
-      const line = signed(lab, "schedule", "run", "site", "-retry", `-nodes=${member.name}`);
-      if (member.isUp) member.gcheck(line, [0, 3]).catch(() => {});
+    const truth = new Truth(lab.evidence);
+    for (const [failure, { member }] of open) {
+      const { name } = member;
+      const faults = [
+        ...lab.evidence.outages.filter(({ node }) => node === name),
+        ...truth.separations(name),
+      ];
+      const isExcused = faults.some((fault) => overlaps(fault, failure.fromMs, Date.now()));
+      if (!isExcused || !member.isUp || !failure.check.endsWith("_page")) continue;
+      const line = signed(lab, "schedule", "run", "site", "-retry", `-nodes=${name}`);
+      member.gcheck(line, [0, 3]).catch(() => {});
     }
   };
   return {
