@@ -5,8 +5,7 @@
 
 /**
  * The seeds from 1 to `count`, or of these the share in percent that the variable `SIM_SEEDS` says, at
- * least one: `deno task test` tries a tenth, `deno task test:long` all. That task finds the short
- * test files with seeds by their import of this file.
+ * least one. `deno task test` tries a tenth.
  */
 export function seeds(count: number): number[] {
   const percent = Number(Deno.env.get("SIM_SEEDS") ?? 100);

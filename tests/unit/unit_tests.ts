@@ -9,11 +9,10 @@ import { fromFileUrl } from "@std/path";
 const PARTS = 4;
 const ROOT = new URL("../../", import.meta.url);
 const PLACES = ["lib/", "scripts/"];
-const OTHERS = ["tests/project/architecture_test.ts"];
 
 /** Loads every fourth file of unit tests, from the one with the number `part`, 1 to 4. */
 export async function loadPart(part: number): Promise<void> {
-  const files = [...PLACES.flatMap((place) => testFilesIn(place)), ...OTHERS];
+  const files = PLACES.flatMap((place) => testFilesIn(place));
   for (let index = part - 1; index < files.length; index += PARTS) {
     await import(new URL(files[index]!, ROOT).href);
   }

@@ -1,6 +1,6 @@
 /**
  * Host names in the flags of both programs: nothing but the programs' own messages on stderr, and a
- * name that cannot be resolved is named. Runs on the executables, too (`.ci/run`).
+ * name that cannot be resolved is named.
  * @module
  */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
