@@ -430,7 +430,7 @@ const REFUSED: readonly [string[], string][] = [
   [["list-members", "-server", "5924"], 'flag -server: bad address "5924"'],
   [["list-members", "-sever", "a:1"], "unknown flag -sever: the nearest known one is -server"],
   [["list-members", "-colour"], 'unknown flag -colour: "gcheck help list-members" shows its flags'],
-  [["cancel"], "command cancel needs ID: stop a batch on every node"],
+  [["cancel"], "command cancel needs ID: stop a batch on every member"],
   [["cancel", ""], "command cancel needs ID"],
   [["cancel", "a", "b"], 'unexpected argument "b" after cancel'],
   [["check", "-file=f", "-target", "a=b,role"], "flag -target: expected =, !=, <, "],

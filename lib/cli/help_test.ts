@@ -150,7 +150,7 @@ Deno.test("a flag is described as it applies to the command, and the reference h
   const textOf = (...args: string[]) => helpOf(...args).replace(/\s+/g, " ");
   assertMatch(
     textOf("tags", "-help"),
-    /-nodes [^]*?add up. Default: the daemon's node. -alive-only/,
+    /-nodes [^]*?add up. Default: the daemon's member. -alive-only/,
   );
   assertMatch(textOf("schedule", "-help"), /-max-failures \S+ Halt all [^.]*\. Default: never\./);
   assertMatch(textOf("check", "-help"), /-max-failures \S+ With -batch-size[^.]*\. Default: 0\. -/);

@@ -27,8 +27,8 @@ export const ACCESS_SETTINGS = {
     field: "tokenGroup",
     value: GROUP,
     unset: "none",
-    meaning: "Unix group whose members may use this daemon, with the role admin: they can run " +
-      "any command on every node. Each start writes a new token for them to /run/gossipcheck.",
+    meaning: "Unix group whose members may use this daemon, with admin rights: they can run " +
+      "any command on every member. Each start writes a new token for them to /run/gossipcheck.",
   },
   "cli-tls-cert": {
     field: "clientCertFile",

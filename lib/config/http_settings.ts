@@ -69,11 +69,11 @@ export const HTTP_SETTINGS = {
     value: HOST_NAMES,
     unset: "none",
     meaning: "Further host names to answer HTTP requests for. IP addresses, localhost, the names " +
-      "of this host and node, and those in -http, -http-url and -advertise are always accepted.",
+      "of this host and this member, and those in -http, -http-url and -advertise are always accepted.",
   },
   "http-open-metrics": {
     field: "httpOpenMetrics",
     on: true,
-    meaning: "Serve /metrics and /sd without a token, also if -http is not a loopback address.",
+    meaning: "Serve /metrics and /sd without a token, even if -http is not a loopback address.",
   },
 } as const;

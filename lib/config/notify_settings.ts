@@ -34,7 +34,7 @@ export const NOTIFY_SETTINGS = {
     unset: "none",
     meaning: "Receivers of notifications: a list of maps, each with a name and one of webhook, " +
       "alertmanager, email and command. They hold secrets: prefer the configuration file. Of the " +
-      "nodes that have a receiver with the same name, one sends.",
+      "members that have a receiver with the same name, one sends.",
   },
   "notify-wait": {
     field: "notifyWaitMs",
@@ -48,7 +48,7 @@ export const NOTIFY_SETTINGS = {
     value: durationOrNever({ least: 1_000, most: 7 * 24 * 3_600_000 }),
     default: "10m",
     meaning: "How long a member with schedules may stay shut down before it alerts, or never. It " +
-      "counts on the nodes that have receivers. The member alerts after half of -forget-after if " +
+      "counts on the members that have receivers. The member alerts after half of -forget-after if " +
       "that is sooner.",
     tradeOff: "It must be longer than a reboot.",
   },
@@ -56,7 +56,7 @@ export const NOTIFY_SETTINGS = {
     field: "heartbeat",
     value: SECRET_URL,
     unset: "none",
-    meaning: "URL that one node calls every minute while the cluster is able to alert, for a " +
+    meaning: "URL that one member calls every minute while the cluster is able to alert, for a " +
       "dead man's switch.",
   },
   "heartbeat-proxy": {

@@ -86,7 +86,8 @@ export const DAEMON_SETTINGS = {
     field: "bind",
     value: LISTEN_ADDRESS,
     default: `:${DEFAULT_NODE_PORT}`,
-    meaning: "Address to listen on for other nodes, UDP and TCP on the same port. An empty host " +
+    meaning:
+      "Address to listen on for other members, UDP and TCP on the same port. An empty host " +
       "means all interfaces, of IPv4 and IPv6; IPv6 is written in brackets, as in [::1]:2000.",
   },
   advertise: {
@@ -97,7 +98,7 @@ export const DAEMON_SETTINGS = {
       "the default route, or else the first private address of this host, or its first one that is " +
       "not loopback",
     meaning:
-      "Address that other nodes use to reach this node. Without the flag, a node that listens " +
+      "Address that other members use to reach this member. Without the flag, a member that listens " +
       "on all interfaces notices if its host loses the address, and publishes the new one.",
   },
   "cli-bind": {
@@ -115,9 +116,9 @@ export const DAEMON_SETTINGS = {
     field: "gossipGroup",
     value: integerBetween({ least: 1, most: GOSSIP_GROUP_MAX }),
     default: String(GOSSIP_GROUP_DEFAULT),
-    meaning: "Fan-out: the number of peers that a node passes a batch on to.",
-    tradeOff: "With a higher value a batch reaches all nodes in fewer steps, and a node that " +
-      "passes on a large one sends more; every node gets it once either way.",
+    meaning: "Fan-out: the number of peers that a member passes a batch on to.",
+    tradeOff: "With a higher value a batch reaches all members in fewer steps, and a member that " +
+      "passes on a large one sends more; every member gets it once either way.",
   },
   peers: {
     field: "peers",
@@ -133,46 +134,48 @@ export const DAEMON_SETTINGS = {
     field: "name",
     value: NODE_NAME_SETTING,
     unset: `the host name, followed by :PORT if the port is not ${DEFAULT_NODE_PORT}`,
-    meaning: "Name of this node, unique in the cluster.",
+    meaning: "Name of this member, unique in the cluster.",
   },
   tags: {
     field: "tags",
     value: TAGS,
     default: "",
-    meaning: "Tags of this node, which all members see. They must fit in the " +
-      `${META_MAX_BYTES} bytes of a node's metadata. gcheck tags overrides single ones.`,
+    meaning: "Tags of this member, which all members see. They must fit in the " +
+      `${META_MAX_BYTES} bytes of a member's metadata. gcheck tags overrides single ones.`,
   },
   "forget-after": {
     field: "forgetAfterMs",
     value: FORGET_AFTER,
     unset: "24h",
     meaning:
-      "How long this node lists a member that is failed or has left. After that the member " +
-      "no longer counts in batches or in the status, and its alerts end. Give all nodes the same.",
+      "How long this member lists a member that is failed or has left. After that the member " +
+      "no longer counts in batches or in the status, and its alerts end. Give all members the same.",
     tradeOff: "With never, a failure stays visible until gcheck forget; a shorter time suits " +
       "machines that come and go.",
   },
   ephemeral: {
     field: "ephemeral",
     on: true,
-    meaning: "For autoscaled hosts: the node runs no batch from before its first start, is " +
+    meaning: "For autoscaling: the member runs no batch from before its first start, is " +
       "forgotten without an alert when it stops, and is no arbiter while other members can be.",
   },
   "advertise-interval": {
     field: "advertiseIntervalMs",
     value: durationBetween({ least: 10, most: 24 * 3_600_000 }),
     default: formatDuration(ADVERTISE_INTERVAL_DEFAULT_MS),
-    meaning: "Period of anti-entropy, in which a node compares its batches with those of another " +
+    meaning:
+      "Period of anti-entropy, in which a member compares its batches with those of another " +
       "one, and both fetch what they lack.",
-    tradeOff: "A shorter period brings a batch sooner to nodes that missed the burst and the " +
+    tradeOff: "A shorter period brings a batch sooner to members that missed the burst and the " +
       "notices of the next ten seconds; a longer one saves a little traffic.",
   },
   encrypt: {
     field: "encryptionKey",
     value: secretText({ placeholder: "BASE64" }),
     unset: "none",
-    meaning: "Cluster key, 16, 24 or 32 bytes in base64. It encrypts all traffic between nodes; " +
-      "traffic from nodes without it is dropped. Every user of this host can see it in the process " +
+    meaning:
+      "Cluster key, 16, 24 or 32 bytes in base64. It encrypts all traffic between members; " +
+      "traffic from members without it is dropped. Every user of this host can see it in the process " +
       "list: prefer -keyring-file.",
   },
   "keyring-file": {
@@ -189,8 +192,8 @@ export const DAEMON_SETTINGS = {
     default: "refuse",
     meaning:
       "With a cluster key: what to do with traffic that is not encrypted. refuse drops it; " +
-      "accept accepts it and encrypts what this node sends; send also sends without encryption. " +
-      "For turning encryption on in a running cluster; until it is refused, the node treats the " +
+      "accept accepts it and encrypts what this member sends; send also sends without encryption. " +
+      "For turning encryption on in a running cluster; until it is refused, the member treats the " +
       "network as if it had no key.",
   },
   label: {
@@ -202,22 +205,24 @@ export const DAEMON_SETTINGS = {
   "cluster-id": {
     field: "clusterId",
     value: CLUSTER_ID,
-    unset: "the node learns it from the members",
-    meaning: "Id of the cluster, 16 hexadecimal digits, as gcheck init makes it. The node shares " +
+    unset: "the member learns it from the members",
+    meaning:
+      "Id of the cluster, 16 hexadecimal digits, as gcheck init makes it. The member shares " +
       "its state only with members of that cluster, and sets the state of another one aside.",
   },
   "cluster-name": {
     field: "clusterName",
     value: NODE_NAME_SETTING,
     unset: "the first 8 digits of the cluster's id",
-    meaning: "Name of the cluster in notifications, such as production. Give all nodes the same.",
+    meaning: "Name of the cluster in notifications, such as production. Give all members the same.",
   },
   "state-dir": {
     field: "stateDirectory",
     value: DIRECTORY_OR_NONE,
     unset: "/var/lib/gossipcheck as root, else $XDG_STATE_HOME/gossipcheck, else " +
       "~/.local/state/gossipcheck",
-    meaning: "Directory for the node's state, in a subdirectory named after the node: batches " +
+    meaning:
+      "Directory for the member's state, in a subdirectory named after the member: batches " +
       "that it ran, results not yet delivered, members that it knew. After a restart, no result " +
       "is lost and nothing runs twice. The word none keeps the state in memory only.",
   },
@@ -227,7 +232,7 @@ export const DAEMON_SETTINGS = {
     only: "flag or variable",
     unset: "none",
     meaning:
-      "Bring back the state of the cluster with this id, which the node has set aside when " +
+      "Bring back the state of the cluster with this id, which the member has set aside when " +
       "it found itself in another cluster (state_set_aside in the log). Give it once.",
   },
   "state-moved": {
@@ -236,7 +241,7 @@ export const DAEMON_SETTINGS = {
     on: true,
     meaning: "Use the state in -state-dir although another machine wrote it, or although it is a " +
       "copy: for a disk that was moved to new hardware. Needed once. Give it only if the original is " +
-      "not used any more: two nodes with the same state may both run a batch unless they can reach " +
+      "not used any more: two members with the same state may both run a batch unless they can reach " +
       "each other.",
   },
   "max-parallel": {
@@ -259,7 +264,7 @@ export const DAEMON_SETTINGS = {
   "token-file": {
     field: "tokenFile",
     value: FILE,
-    unset: "the file token in the node's state directory, created at the first start",
+    unset: "the file token in the member's state directory, created at the first start",
     meaning:
       "File with the token that gcheck must know, 64 hex digits. The file must be readable " +
       "by its owner only, unless it is on a read-only mount.",
@@ -268,7 +273,8 @@ export const DAEMON_SETTINGS = {
   insecure: {
     field: "insecure",
     on: true,
-    meaning: "Allow actions of other nodes without a cluster key, and gcheck without a token, on " +
+    meaning:
+      "Allow actions of other members without a cluster key, and gcheck without a token, on " +
       "every address: anyone who can reach the port can run any command on this host.",
   },
   "trusted-keys": {
@@ -325,7 +331,7 @@ export const DAEMON_SETTINGS = {
     default: "",
     meaning:
       "Variables of the daemon's environment that check files may use, as {{env.NAME}}. Anyone " +
-      "who can send checks, other than with the role check, can read them.",
+      "who can send checks, other than with check rights, can read them.",
   },
   "secrets-dir": {
     field: "secretsDirectory",
@@ -339,7 +345,7 @@ export const DAEMON_SETTINGS = {
     field: "checkTypes",
     value: wordList({ placeholder: "TYPE,…" }),
     unset: "all",
-    meaning: "Check types that this node runs, separated by commas.",
+    meaning: "Check types that this member runs, separated by commas.",
   },
   ...NOTIFY_SETTINGS,
   ...HTTP_SETTINGS,

@@ -12,7 +12,7 @@ export const RECEIVER_KINDS = ["webhook", "alertmanager", "email", "command"] as
 /** One of `RECEIVER_KINDS`. */
 export type ReceiverKind = typeof RECEIVER_KINDS[number];
 
-/** A receiver on one node. It holds no secret. Counts are since the start of the daemon. */
+/** A receiver on one member. It holds no secret. Counts are since the start of the daemon. */
 export interface ReceiverState {
   readonly name: string;
   readonly kind: ReceiverKind;

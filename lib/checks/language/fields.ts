@@ -83,8 +83,8 @@ export const COMMON_FIELDS = {
   }),
   serial: optional(
     NAME,
-    "Actions with the same name run one after another on a node, also those of different " +
-      "batches, in the order in which the node got them.",
+    "Actions with the same name run one after another on a member, also those of different " +
+      "batches, in the order in which the member got them.",
   ),
   detach: withDefault(BOOLEAN, {
     summary: "If true, the action outlives the daemon, as one that restarts or upgrades it must.",
@@ -107,7 +107,7 @@ export const COMMON_FIELDS = {
   }),
   only_if: optional(
     CONDITION,
-    "A target, such as role=web, or a check with its type and fields: if the node is not in the " +
+    "A target, such as role=web, or a check with its type and fields: if the member is not in the " +
       "target or the check does not pass, this one is skipped, which is a success.",
   ),
   depends_on: optional(

@@ -67,7 +67,7 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
     ),
     output: withDefault(BOOLEAN, {
       default: false,
-      summary: "Whether the results show what it writes, also if it passes.",
+      summary: "Whether the results show what it writes, even if it passes.",
     }),
     follow: withDefault(BOOLEAN, {
       default: false,
@@ -76,7 +76,7 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
     secret: withDefault(BOOLEAN, {
       default: false,
       summary: "Whether the command, what it writes and what is expected of that stay out of " +
-        "results, and hidden from every role but admin.",
+        "results, and hidden from tokens without admin rights.",
     }),
     script: optional(
       SCRIPT,

@@ -53,7 +53,7 @@ const CONTENT: Kind<ContentName> = {
 };
 
 const FIELDS = {
-  path: required(PATH, "Absolute path on the node; a symbolic link there fails."),
+  path: required(PATH, "Absolute path on the host; a symbolic link there fails."),
   source: optional(
     SOURCE,
     "A local folder of up to 1 GiB, by its path from the check file, or an archive as a " +

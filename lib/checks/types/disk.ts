@@ -37,7 +37,7 @@ const FIELDS = {
   all: withDefault(BOOLEAN, {
     default: false,
     summary:
-      "If true, in place of `path`: every file system on a disk of the node. It leaves out those in memory and on the network, overlays, images such as snaps, and read-only mounts unless `writable` is given.",
+      "If true, in place of `path`: every file system on a disk of the host. It leaves out those in memory and on the network, overlays, images such as snaps, and read-only mounts unless `writable` is given.",
   }),
   except: optional(
     listOf(PATH),

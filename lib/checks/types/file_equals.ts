@@ -29,7 +29,7 @@ export const FILE_EQUALS: CheckType = defineRepairedType({
   summary: "Passes if the path is a regular file with exactly the given content, mode and owner. " +
     "Results name the first line that differs, and show no content.",
   fields: {
-    path: required(PATH, "Absolute path on the node; a symbolic link there fails."),
+    path: required(PATH, "Absolute path on the host; a symbolic link there fails."),
     source: optional(
       SOURCE,
       "A local file, by its path from the check file, or a [download](downloads.md) with `url`, " +

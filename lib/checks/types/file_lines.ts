@@ -101,9 +101,9 @@ export const FILE_LINES: CheckType = defineRepairedType({
   name: "file_lines",
   summary: `Passes if a text file of up to ${FILE_MAX_MIB} MiB has some lines and lacks others. ` +
     "Results name the lines of the file by their numbers, and a wanted one by its first word. " +
-    "Only a dry run for the role admin shows them whole.",
+    "Only a dry run with admin rights shows them whole.",
   fields: {
-    path: required(PATH, "Absolute path on the node; a symbolic link there fails."),
+    path: required(PATH, "Absolute path on the host; a symbolic link there fails."),
     lines: required(
       RULES,
       "Each item is a line of plain text, or an object. With `line`, the first line that matches " +

@@ -19,7 +19,7 @@ import { GROUP_REPAIR } from "../repairs/group.ts";
 export const GROUP: CheckType = defineCheckType({
   name: "group",
   summary:
-    "Passes if the node knows the group, from /etc/group or a directory service, and it has " +
+    "Passes if the host knows the group, from /etc/group or a directory service, and it has " +
     "all given attributes.",
   fields: {
     name: required(NAME, "Name of the group."),

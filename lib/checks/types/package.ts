@@ -33,7 +33,7 @@ import { PACKAGE_REPAIR } from "../repairs/package.ts";
 export const PACKAGE: CheckType = defineCheckType({
   name: "package",
   summary: "Passes if the package is installed, and one of its installed versions is as given. " +
-    "The package manager of the node answers: dpkg, rpm, apk or pacman. A package that dpkg has " +
+    "The package manager of the host answers: dpkg, rpm, apk or pacman. A package that dpkg has " +
     "not finished installing or removing fails the check, also with `absent`.",
   fields: {
     name: required(

@@ -59,7 +59,7 @@ export const PROCESS_RUNNING: CheckType = defineCheckType({
       default: false,
     }),
     scope: withDefault(choice("all", "host"), {
-      summary: "all: every process that the node sees, those of containers on it included; " +
+      summary: "all: every process that the host sees, those of containers on it included; " +
         "host: without processes in a PID namespace of their own, as in containers.",
       default: "all",
     }),

@@ -45,7 +45,7 @@ const RUNNING = BOOLEAN_MATCHER.read(true);
 export const SERVICE: CheckType = defineCheckType({
   name: "service",
   summary:
-    "Passes if the service is known to the service manager of the node (systemd, OpenRC or " +
+    "Passes if the service is known to the service manager of the host (systemd, OpenRC or " +
     "init scripts), and runs or is enabled as given. If the manager is installed but not " +
     "running, as while an image is built, `enabled` comes from its files and no service runs, " +
     "unless its init script says so. The action does not start while the service is starting: " +

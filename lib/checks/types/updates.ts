@@ -35,7 +35,7 @@ const NONE: Quantity = { expected: "0", matches: ({ number }) => number === 0 };
 export const UPDATES: CheckType = defineCheckType({
   name: "updates",
   summary: "Passes if no more updates of packages are pending than given. The package manager of " +
-    "the node answers by the lists that it has, without the network: apt, dnf, yum, zypper, apk " +
+    "the host answers by the lists that it has, without the network: apt, dnf, yum, zypper, apk " +
     "or pacman. If the list of a repository is missing, the check can fail but not pass: the " +
     "outcome is then error. Without `pending`, only repositories of security updates count. " +
     "It fails while an installation of apt or dnf is interrupted.",

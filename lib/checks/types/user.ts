@@ -23,7 +23,7 @@ import { wantedNames } from "../repairs/wanted.ts";
 /** The definition of `user`. */
 export const USER: CheckType = defineCheckType({
   name: "user",
-  summary: "Passes if the node knows the user, from /etc/passwd or a directory service, and the " +
+  summary: "Passes if the host knows the user, from /etc/passwd or a directory service, and the " +
     "account has all given attributes. A directory service that is down looks like one without " +
     "the user, to this check as to `getent`.",
   fields: {

@@ -70,7 +70,7 @@ export const ACCESS_COMMANDS = {
   }),
   keys: defineCommand({
     brief: "change the cluster keys",
-    summary: "list the cluster keys, or change them on every node without losing a packet",
+    summary: "list the cluster keys, or change them on every member without losing a packet",
     details: "Changes the key that encrypts the traffic between nodes, in three steps: install " +
       "a new key, use it, remove the old one. Each step is sent to every node; use and remove " +
       "are sent only if every node can carry them out. A key is named by its fingerprint, which " +

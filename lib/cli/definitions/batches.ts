@@ -90,7 +90,7 @@ export const BATCH_COMMANDS = {
         field: "showsFiles",
         on: true,
         meaning: "With -dry-run: also show the lines that would change in the files of the " +
-          "members, equal ones once, unless they are secret. It needs the role admin.",
+          "members, equal ones once, unless they are secret. It needs admin rights.",
       },
       ...SENDING,
     },
@@ -132,7 +132,7 @@ export const BATCH_COMMANDS = {
       follow: {
         field: "follows",
         on: true,
-        meaning: "Show the lines of the command as they come, each with its node.",
+        meaning: "Show the lines of the command as they come, each with its member.",
       },
       detach: {
         field: "detaches",
@@ -440,7 +440,7 @@ export const BATCH_COMMANDS = {
   }),
   cancel: defineCommand({
     brief: "stop a batch",
-    summary: "stop a batch on every node: running actions are ended, no more are started",
+    summary: "stop a batch on every member: running actions are ended, no more are started",
     details: "ID is the id of a batch, or its first characters that no other batch begins with. " +
       "Any daemon that knows the batch can cancel it. Returns when that daemon has begun to " +
       "send the cancellation; members that return before the batch expires get it then. If all " +

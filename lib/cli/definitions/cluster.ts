@@ -19,25 +19,25 @@ const NODE = {
     field: "nodeName",
     value: NODE_NAME_SETTING,
     unset: "the host name",
-    meaning: "For init and join: the name of this node, unique in the cluster.",
+    meaning: "For init and join: the name of this member, unique in the cluster.",
   },
   tags: {
     field: "nodeTags",
     value: TAGS,
     unset: "none",
-    meaning: "For init and join: the tags of this node.",
+    meaning: "For init and join: the tags of this member.",
   },
   advertise: {
     field: "advertise",
     value: REMOTE_ADDRESS,
     unset: "as for gossipcheckd",
-    meaning: "For init and join: the address that other nodes use to reach this node.",
+    meaning: "For init and join: the address that other members use to reach this member.",
   },
   http: {
     field: "nodeHttp",
     value: LISTEN_ADDRESS,
     unset: "none",
-    meaning: "For init and join: the address of this node's page, API and health routes.",
+    meaning: "For init and join: the address of this member's page, API and health routes.",
   },
   ephemeral: {
     field: "ephemeral",
@@ -83,7 +83,7 @@ export const CLUSTER_COMMANDS = {
         meaning:
           "For facts: the columns of an inventory. Each is a fact, address, version, tags, " +
           "tags.KEY, uptime or package:NAME. The last two are asked of the members in a batch, " +
-          "which needs the role check.",
+          "which needs check rights.",
       },
       ...shared("target", "nodes", "sign", "v"),
       ...ASKING,
@@ -91,7 +91,7 @@ export const CLUSTER_COMMANDS = {
   }),
   tags: defineCommand({
     brief: "change tags of members",
-    summary: "change the tags of the daemon's node, or of the members of -nodes",
+    summary: "change the tags of the daemon's member, or of the members of -nodes",
     details: "set takes KEY=VALUE, unset takes KEY. A change survives restarts and reloads, " +
       "until the node's configuration changes the same tag. Nodes that restrict actions " +
       "(-no-actions) refuse it. Exit status as for check.",
@@ -104,7 +104,7 @@ export const CLUSTER_COMMANDS = {
     },
     defaultsToOwnNode: true,
     flags: {
-      nodes: { ...SHARED_FLAGS.nodes, unset: "the daemon's node" },
+      nodes: { ...SHARED_FLAGS.nodes, unset: "the daemon's member" },
       ...shared("alive-only", "expires", "sign", "v"),
       ...ASKING,
       timeout: { ...SHARED_FLAGS.timeout, meaning: "How long to wait for results." },
@@ -112,7 +112,7 @@ export const CLUSTER_COMMANDS = {
   }),
   forget: defineCommand({
     brief: "remove failed members",
-    summary: "remove members that are failed or have left, on all nodes",
+    summary: "remove members that are failed or have left, on all members",
     details: "Each NAME is written as for -nodes; a pattern selects only members that are " +
       "failed or have left. They no longer count in list-members, in new batches or in the " +
       "status, and their alerts end. Nodes that are down or join later follow. A member that " +
@@ -166,7 +166,10 @@ export const CLUSTER_COMMANDS = {
     flags: {
       ...NODE,
       ...LOCAL_DAEMON,
-      timeout: { ...SHARED_FLAGS.timeout, meaning: "How long to wait until the node has joined." },
+      timeout: {
+        ...SHARED_FLAGS.timeout,
+        meaning: "How long to wait until the member has joined.",
+      },
     },
     permissions: { processes: true, files: true },
   }),

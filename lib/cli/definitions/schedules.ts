@@ -233,7 +233,7 @@ export const SCHEDULE_COMMANDS = {
         on: true,
         meaning:
           "Also show the changed lines of the files of file_equals, unless they are secret, and " +
-          "name the changed files of folders. It needs the role admin, and the format text.",
+          "name the changed files of folders. It needs admin rights, and the format text.",
       },
       strict: {
         ...SHARED_FLAGS.strict,

@@ -250,7 +250,7 @@ export const SHARED_FLAGS = {
     field: "strict",
     on: true,
     off: false,
-    meaning: "Exit with status 1 also if a check was repaired. Stages continue after a repair.",
+    meaning: "Exit with status 1 even if a check was repaired. Stages continue after a repair.",
   },
   expires: {
     field: "expiresInMs",
@@ -267,7 +267,7 @@ export const SHARED_FLAGS = {
     value: { ...INPUT_FILE, placeholder: "KEYFILE" },
     unset: "none",
     meaning: "File with an Ed25519 key from keygen -sign or ssh-keygen, which signs the batch " +
-      "or change: nodes with -trusted-keys accept only what one of these keys has " +
+      "or change: members with -trusted-keys accept only what one of these keys has " +
       "signed. For a .pub file, or a key with a passphrase, ssh-agent signs. The file " +
       "of a private key must be readable by its owner only, unless it is on a read-only " +
       "mount.",

@@ -54,8 +54,8 @@ const TIMING = {
 } as const;
 
 const OWN_NODE = {
-  nodes: { ...SHARED_FLAGS.nodes, unset: "the daemon's node" },
-  target: { ...SHARED_FLAGS.target, unset: "the daemon's node" },
+  nodes: { ...SHARED_FLAGS.nodes, unset: "the daemon's member" },
+  target: { ...SHARED_FLAGS.target, unset: "the daemon's member" },
 } as const;
 
 /** The commands in the order of help. */

@@ -73,7 +73,7 @@ export const WATCH_COMMANDS = {
         field: "showsFiles",
         on: true,
         meaning: "Also show the changed lines of the files that members have replaced, and " +
-          "whether a new version or a drift was the cause. It needs the role admin, and the " +
+          "whether a new version or drift was the cause. It needs admin rights, and the " +
           "format text.",
       },
       ...shared("nodes", "v"),

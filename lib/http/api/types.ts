@@ -23,7 +23,7 @@ export interface SessionRecord {
   readonly expires_at?: Time;
   /** By the daemon's clock. */
   readonly now: Time;
-  /** The role `check` may pause and cancel only the batches that its token has sent. */
+  /** A `check` token may pause and cancel only the batches that it has sent. */
   readonly may: Readonly<Record<Ability, boolean>>;
   /** The reason for each field of `may` that is false. */
   readonly why_not: Readonly<Record<string, string>>;
@@ -34,7 +34,7 @@ export interface CredentialRecord {
   /** The code of a link of `gcheck ui`. */
   readonly code?: string;
   readonly token?: string;
-  /** For a wall display: the session has the role `view`, and lasts 400 days. */
+  /** For a wall display: the session has `view` rights, and lasts 400 days. */
   readonly wall?: boolean;
 }
 

@@ -51,7 +51,7 @@ export interface FetchRecord {
   readonly nodes: readonly FetchedFileRecord[];
   /** Members that the target selects, and that have left the cluster. */
   readonly left?: readonly string[];
-  /** Names that two live nodes have; only one of them was asked. */
+  /** Names that two live members have; only one of them was asked. */
   readonly name_conflicts?: readonly string[];
   /** The peers that the daemon has not reached, if it is not in its cluster. */
   readonly unjoined_peers?: readonly string[];

@@ -53,9 +53,9 @@ export interface PerformanceRecord {
   readonly maximum?: number;
 }
 
-/** The outcome of one check, or the state of a node without a report. */
+/** The outcome of one check, or the state of a member without a report. */
 export interface OutcomeRecord {
-  /** The check's name; absent if `status` is that of the whole node. */
+  /** The check's name; absent if `status` is that of the whole member. */
   readonly check?: string;
   /** The title of the check. */
   readonly title?: string;
@@ -64,12 +64,12 @@ export interface OutcomeRecord {
   /** The `meta` of a resource of a Goss file, whatever the status. */
   readonly meta?: Readonly<Record<string, unknown>>;
   /**
-   * `pass`, `repaired`, `warning`, `fail`, `error` or `skipped`; for a whole node `unreached`,
+   * `pass`, `repaired`, `warning`, `fail`, `error` or `skipped`; for a whole member `unreached`,
    * `unanswered`, `skipped` or `refused`.
    */
   readonly status: string;
   /**
-   * Why the outcome is not `pass`, or why the node refuses the batch; for `repaired`, why the check
+   * Why the outcome is not `pass`, or why the member refuses the batch; for `repaired`, why the check
    * failed before its action. For a `pass` of a plugin, what it printed.
    */
   readonly reason?: string;
@@ -95,62 +95,62 @@ export interface OutcomeRecord {
   readonly output_digest?: string;
   /** The exit status of the command; absent if it was killed. */
   readonly exit_status?: Integer;
-  /** What `validate` wrote, if it has refused the file; for the role `admin` only. */
+  /** What `validate` wrote, if it has refused the file; for `admin` rights only. */
   readonly validate_output?: string;
   /** `true` if it fails because the change of its service was undone. */
   readonly undone?: boolean;
-  /** The member state of an `unreached` node: `failed`, `left`, `suspect` or `alive`. */
+  /** The state of an `unreached` member: `failed`, `left`, `suspect` or `alive`. */
   readonly member_state?: string;
   /**
-   * Why a whole node skipped the batch: `rollout_stopped`, `cancelled`, `expired`, `not_targeted` or
+   * Why a whole member skipped the batch: `rollout_stopped`, `cancelled`, `expired`, `not_targeted` or
    * `not_alive`.
    */
   readonly skip_reason?: string;
-  /** Present if a whole node is `unanswered` and has reported its start. */
+  /** Present if a whole member is `unanswered` and has reported its start. */
   readonly running?: true;
-  /** Until when a whole node is still to run the batch; null if the batch never expires. */
+  /** Until when a whole member is still to run the batch; null if the batch never expires. */
   readonly owed_until?: Time | null;
-  /** True if the node could not store its results, which may therefore still change. */
+  /** True if the member could not store its results, which may therefore still change. */
   readonly provisional?: true;
   /** How long the check took, without its action. */
   readonly duration_ms?: number;
-  /** Present if the check failed and has an action; in a dry run, also if the node refuses it. */
+  /** Present if the check failed and has an action; in a dry run, even if the member refuses it. */
   readonly action?: ActionRecord;
 }
 
-/** An outcome with its node. */
+/** An outcome with its member. */
 export interface ResultRecord extends OutcomeRecord {
   /** The batch's id; absent for `local-check`. */
   readonly batch?: string;
   readonly node: string;
 }
 
-/** One node in the document of a batch. */
+/** One member in the document of a batch. */
 export interface NodeRecord {
   readonly node: string;
-  /** Present if an unanswered node runs a detached action, and may be away until it has ended. */
+  /** Present if an unanswered member runs a detached action, and may be away until it has ended. */
   readonly detached?: true;
-  /** Present if an unanswered node has reported its start, which it does after a second. */
+  /** Present if an unanswered member has reported its start, which it does after a second. */
   readonly running?: true;
-  /** What keeps the change of an unanswered node from starting, such as another change. */
+  /** What keeps the change of an unanswered member from starting, such as another change. */
   readonly waits_for?: string;
-  /** What an unanswered node of a roll-out does: `waiting`, `draining`, `changing`, `rebooting`, `verifying` or `returning`. */
+  /** What an unanswered member of a roll-out does: `waiting`, `draining`, `changing`, `rebooting`, `verifying` or `returning`. */
   readonly phase?: string;
   /** `done`, `unreached`, `unanswered`, `skipped` or `refused`. */
   readonly state: string;
-  /** The member state of an `unreached` node. */
+  /** The state of an `unreached` member. */
   readonly member_state?: string;
-  /** Why a `skipped` node skipped the batch. */
+  /** Why a `skipped` member skipped the batch. */
   readonly skip_reason?: string;
-  /** Why a `refused` node refuses the batch. */
+  /** Why a `refused` member refuses the batch. */
   readonly reason?: string;
-  /** Until when the node is still to run the batch; null if the batch never expires. */
+  /** Until when the member is still to run the batch; null if the batch never expires. */
   readonly owed_until?: Time | null;
-  /** True if a `done` node could not store its results, which may therefore still change. */
+  /** True if a `done` member could not store its results, which may therefore still change. */
   readonly provisional?: true;
-  /** One line for each earlier batch that a `done` node skipped, a later one that it ran first, or a silence under which it acted. */
+  /** One line for each earlier batch that a `done` member skipped, a later one that it ran first, or a silence under which it acted. */
   readonly notes?: readonly string[];
-  /** The outcomes of a `done` node. */
+  /** The outcomes of a `done` member. */
   readonly results?: readonly OutcomeRecord[];
 }
 
@@ -160,7 +160,7 @@ export interface RolloutRecord {
   readonly stage: Integer;
   /** Number of stages. */
   readonly stages: Integer;
-  /** Number of nodes so far that failed or were unreached. */
+  /** Number of members so far that failed or were unreached. */
   readonly failures: Integer;
   /** The roll-out stops if there are more failures. */
   readonly max_failures: Integer;
@@ -168,11 +168,11 @@ export interface RolloutRecord {
   readonly stopped: boolean;
   /** True if it stopped because it was paused. */
   readonly paused?: true;
-  /** Present if it stopped since a changed node is no longer healthy, or to keep the last healthy one. */
+  /** Present if it stopped since a changed member is no longer healthy, or to keep the last healthy one. */
   readonly objection?: string;
 }
 
-/** A name that two live nodes have. */
+/** A name that two live members have. */
 export interface ConflictRecord {
   /** The name. */
   readonly node: string;
@@ -189,11 +189,11 @@ export interface TargetRecord {
    * cannot be written so, as with `or`, `not` and other operators.
    */
   readonly tags?: readonly string[];
-  /** Node names, as in `-nodes`. */
+  /** Member names, as in `-nodes`. */
   readonly nodes: readonly string[];
 }
 
-/** Who sent a batch. The daemon verifies `token`, and every node `signer`, but none `user`. */
+/** Who sent a batch. The daemon verifies `token`, and every member `signer`, but none `user`. */
 export interface SenderRecord {
   /** The local user who ran `gcheck`, or who called `sudo` for it. */
   readonly user?: string;
@@ -203,9 +203,9 @@ export interface SenderRecord {
 
 /** The state of a batch as a whole. */
 export interface StateRecord {
-  /** The node that collects its results; absent if it is not known any more. */
+  /** The member that collects its results; absent if it is not known any more. */
   readonly origin?: string;
-  /** True if results are missing because `origin`, which has those of all nodes, did not give them. */
+  /** True if results are missing because `origin`, which has those of all members, did not give them. */
   readonly partial?: true;
   /** The command of `gcheck run`, cut at 1 KiB; absent for a check file. */
   readonly command?: string;
@@ -222,7 +222,7 @@ export interface StateRecord {
   readonly rollout?: RolloutRecord;
   /** Members that the target selects and that left the cluster: they were not asked. */
   readonly left?: readonly string[];
-  /** Names among its members that two live nodes have; absent if there are none. */
+  /** Names among its members that two live members have; absent if there are none. */
   readonly name_conflicts?: readonly ConflictRecord[];
   /** The peers of `-peers` that the daemon has not reached: it is not in its cluster. */
   readonly unjoined_peers?: readonly string[];
@@ -238,7 +238,7 @@ export interface ReportRecord extends Partial<StateRecord> {
   readonly verdict: Verdict;
   /** The exit status of `gcheck`. */
   readonly exit_status: Integer;
-  /** Numbers of nodes by state, and of outcomes. */
+  /** Numbers of members by state, and of outcomes. */
   readonly summary: Readonly<Record<string, Integer>>;
   /** Time from sending to the end of the wait; absent for `results`. */
   readonly elapsed_ms?: number;
@@ -267,7 +267,7 @@ export interface CancellationRecord {
   readonly cancelled: true;
   /** True if nothing was left to stop: every member had reported, or it had expired. */
   readonly ended?: true;
-  /** The origin, if it is another node; only the origin knows whether the batch had ended. */
+  /** The origin, if it is another member; only the origin knows whether the batch had ended. */
   readonly origin?: string;
 }
 
@@ -307,7 +307,7 @@ export interface MemberRecord {
   readonly indirect?: boolean;
   /** True if it has found that no member reaches it at `address`, although it reaches them. */
   readonly unreachable?: boolean;
-  /** The address of another live node with the same name; absent if there is none. */
+  /** The address of another live member with the same name; absent if there is none. */
   readonly name_conflict?: string;
   /** Whether it is the daemon that replied. */
   readonly self: boolean;
@@ -346,7 +346,7 @@ export interface BatchRecord extends StateRecord {
   readonly batch: string;
   /** When it was issued. */
   readonly issued_at: Time;
-  /** The node that collects its results. */
+  /** The member that collects its results. */
   readonly origin: string;
   /** The names of its checks; `(keys)` for a key operation. */
   readonly checks: readonly string[];
@@ -380,7 +380,7 @@ export interface ReceiptRecord {
 /** A named token, without its secret. */
 export interface TokenRecord {
   readonly name: string;
-  /** Its role, as in `-role`. */
+  /** Its rights, as in `-role`. */
   readonly role: string;
   /** The user who created it, as `gcheck` states it. */
   readonly author: string;

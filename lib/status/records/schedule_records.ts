@@ -59,7 +59,7 @@ export interface ScheduleRecord {
   readonly unmatched_checks?: readonly string[];
   /** The members of which no receiver gets the alerts of some further check. */
   readonly unmatched_nodes?: readonly string[];
-  /** The node through which this version was added. */
+  /** The member through which this version was added. */
   readonly origin: string;
   /** The name of the trusted key that signed it. */
   readonly signer?: string;
@@ -71,7 +71,7 @@ export interface ScheduleRecord {
   readonly staged_nodes?: readonly string[];
   /** The checks that those members run. */
   readonly staged_checks?: readonly ScheduledCheckRecord[];
-  /** The next run on the node that answers. */
+  /** The next run on the member that answers. */
   readonly next_run_at?: Time;
 }
 
@@ -79,7 +79,7 @@ export interface ScheduleRecord {
 export interface ScheduleTargetRecord {
   /** The conditions, as in `-target`. */
   readonly where?: string;
-  /** Node names, as in `-nodes`. */
+  /** Member names, as in `-nodes`. */
   readonly nodes?: readonly string[];
 }
 

@@ -17,7 +17,7 @@ export interface SecretRecord {
   readonly removed?: true;
   /** The fleet file that has set it, as `gcheck apply` named it. */
   readonly fleet_file?: string;
-  /** The node through which this version was set. */
+  /** The member through which this version was set. */
   readonly origin: string;
   /** The name of the trusted key that signed it. */
   readonly signer?: string;

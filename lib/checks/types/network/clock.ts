@@ -43,7 +43,7 @@ const ERA_MS = 2 ** 32 * 1_000;
 export const CLOCK: CheckType = defineCheckType({
   name: "clock",
   summary:
-    "Passes if the clock of the node differs from that of a time server (NTP), or of the node that " +
+    "Passes if the clock of the host differs from that of a time server (NTP), or of the member that " +
     "sent the batch, by no more than expected. The outcome is error if the other one does not " +
     "answer in time or has no time, and if its answer took so long that the offset is uncertain.",
   fields: {

@@ -72,7 +72,7 @@ export const DNS: CheckType = defineCheckType({
     record: withDefault(choice(...RECORDS, "address"), {
       default: "A",
       summary: "Type of the record; PTR with an IP address as name looks for its name. `address` " +
-        "means A and AAAA, and without `server` and `port` what programs of the node find, also in /etc/hosts.",
+        "means A and AAAA, and without `server` and `port` what programs of the host find, also in /etc/hosts.",
     }),
     answers: optional(
       ANSWERS,

@@ -91,7 +91,7 @@ export const HTTP: CheckType = defineCheckType({
     }),
     ca_file: optional(
       PATH,
-      "Certificates in PEM that are trusted beside the CAs of the node: of CAs, or of the server.",
+      "Certificates in PEM that are trusted beside the CAs of the host: of CAs, or of the server.",
     ),
     cert_file: optional(PATH, "Certificate of the client in PEM."),
     key_file: optional(PATH, "Its private key; default: the one in cert_file."),

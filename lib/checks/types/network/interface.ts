@@ -56,7 +56,7 @@ export const INTERFACE: CheckType = defineCheckType({
     mtu: optional(MATCHER, 'Largest packet in bytes: 1500, or {"ge": 9000}.'),
     addresses: optional(
       ofNames(LIST_MATCHER),
-      "Addresses with the length of their prefix: 10.0.0.5/24 asks for it among others. The node " +
+      "Addresses with the length of their prefix: 10.0.0.5/24 asks for it among others. The host " +
         "needs `ip` of iproute2 or BusyBox.",
     ),
     absent: withDefault(BOOLEAN, {

@@ -38,7 +38,7 @@ const SENT = /packets transmitted/;
 export const PING: CheckType = defineCheckType({
   name: "ping",
   summary: "Passes if a host answers an ICMP echo request in time. The outcome is error if " +
-    "the node has no ping program or may not use it.",
+    "the host has no ping program or may not use it.",
   fields: {
     host: required(HOST, "Name or IP address of the host."),
     reachable: withDefault(BOOLEAN, {

@@ -32,7 +32,7 @@ const BANNER_MAX_BYTES = 1_024;
 export const PORT: CheckType = defineCheckType({
   name: "port",
   summary:
-    "Passes if the node can open a TCP connection to the port. It fails if the connection is " +
+    "Passes if the host can open a TCP connection to the port. It fails if the connection is " +
     "refused, if nothing answers in time, and if the name does not exist; the outcome is error " +
     "if no name server answers.",
   fields: {

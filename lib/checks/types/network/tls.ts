@@ -65,7 +65,7 @@ export const TLS: CheckType = defineCheckType({
     }),
     ca_file: optional(
       PATH,
-      "Certificates in PEM that are trusted beside the CAs of the node: of CAs, or of the service.",
+      "Certificates in PEM that are trusted beside the CAs of the host: of CAs, or of the service.",
     ),
     within: WITHIN,
   },
