@@ -9,7 +9,7 @@ import { BoundedMap } from "../base/bounded_map.ts";
 import { WireError } from "../base/errors.ts";
 import { encodeContent, entryOf, HASH_BYTES } from "../cluster/replication/entry.ts";
 import type { CommandOutput } from "../model/check.ts";
-import { withoutContent, withoutDifference } from "../model/file_contents.ts";
+import { withoutContent, withoutDifference } from "../model/reason_patterns.ts";
 import { withheldCheck } from "../checks/language/private_fields.ts";
 import { hiddenCommand } from "../model/passwords.ts";
 import { decodeReport, encodeReport } from "../model/report.ts";
@@ -22,6 +22,7 @@ import {
 import { decodeVersions, encodeVersions } from "../schedules/versions.ts";
 import type { Reply, ReplyOf } from "./protocol.ts";
 import { type Hiding, type Shape, VISIBILITY } from "./visibility.ts";
+import { type Coded, withoutStaleCodes } from "../model/outcome_code.ts";
 
 /** The hash at the start of a version or an id; a mark may follow it. */
 const ENTRY_HASH = new RegExp(`^[0-9a-f]{${2 * HASH_BYTES}}`);
@@ -70,7 +71,7 @@ export class ReplyFilter {
       change(field, (part) => this.#shaped(part, VISIBILITY[parts[field]!]));
     }
     for (const field in admin) change(field, this.#hidings[admin[field]!]);
-    return result;
+    return shape === VISIBILITY.Outcome ? withoutStaleCodes(result as Coded) : result;
   }
 
   #report(bytes: Uint8Array): Uint8Array {

@@ -80,7 +80,7 @@ import type {
 } from "../status/schedule_model.ts";
 import { RECEIVER_KINDS, type ReceiverKind } from "../status/receiver_model.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
-import type { Same } from "../model/same.ts";
+import { type Same, SAME_PATH_MAX_BYTES } from "../model/same.ts";
 import { SECRET_STATES, type SecretInfo, type SecretMember } from "../status/secret_model.ts";
 
 /** The name of a member or of the daemon's own node. */
@@ -257,7 +257,10 @@ const SCHEDULED_CHECKS = list(row<ScheduledCheck>({
   severity: oneOf(["warning", "critical"]),
   hasAction: boolean,
   description: optional(text({ max: DESCRIPTION_MAX_BYTES })),
-  same: optional(row<Same>({ tag: optional(text({ max: CHECK_NAME_MAX_BYTES })) })),
+  same: optional(row<Same>({
+    tag: optional(text({ max: CHECK_NAME_MAX_BYTES })),
+    path: optional(text({ max: SAME_PATH_MAX_BYTES })),
+  })),
 }));
 
 /** A schedule's settings and state, and the names of its checks. */

@@ -112,7 +112,11 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     parts: { outcome: "Outcome", action: "Action" },
     admin: { output: "output", validateOutput: "all" },
   },
-  Outcome: { open: "status planned accepted due tolerated noAction", admin: { reason: "content" } },
+  // Its codes have only texts of its reason, and go if one of these is hidden.
+  Outcome: {
+    open: "status planned accepted due tolerated noAction codes",
+    admin: { reason: "content" },
+  },
   Action: {
     open: "droppedBytes durationMs",
     parts: { end: "ActionEnd" },
@@ -188,7 +192,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     parts: { maxRepairing: "Amount" },
   },
   Version: { open: "counter", admin: { hash: "digest" } },
-  Same: { open: "tag" },
+  Same: { open: "tag path" },
   ScheduledCheck: {
     parts: { same: "Same" },
     open: "name type title severity hasAction description",

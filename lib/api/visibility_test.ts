@@ -97,3 +97,15 @@ Deno.test("the hashes of versions can be compared, and are no digest of the sche
     assertNotEquals(shown(hash), other);
   }
 });
+
+Deno.test("the codes of an outcome go if a text of theirs is hidden, and stay otherwise", () => {
+  const shown = (command: string) => {
+    const reason = `${command}: status is 1 (no), expected 0`;
+    const codes = [{ type: "command_failed", text: reason, command, status: 1, line: "no" }];
+    const events = [{ result: { outcome: { status: "fail", reason, codes } } }];
+    return new ReplyFilter().apply({ type: "history", events }).events[0].result.outcome;
+  };
+  const reason = '"stdin:(hidden)": status is 1 (no), expected 0';
+  assertEquals(shown(`"stdin:${DIGEST}"`), { status: "fail", reason });
+  assertEquals(shown('"true"').codes.length, 1);
+});

@@ -29,6 +29,8 @@ export type FolderStep = "add" | "change" | "remove";
 /** How a folder differs from a content. */
 export interface FolderFindings {
   readonly counts: Readonly<Record<FolderStep, number>>;
+  /** How many of the paths to add or change are no directories. */
+  readonly files: number;
   /** The first differences; none if it is equal. `what` says what is to change. */
   readonly lines: readonly {
     readonly step: FolderStep;

@@ -3,7 +3,7 @@
  * @module
  */
 import { type CheckResult, isFailure, isSuccess, type Outcome } from "../model/check.ts";
-import { LOSS_TEXT } from "../model/log_reason.ts";
+import { findCode } from "../model/reason_patterns.ts";
 import { encodeMessage, tryDecode } from "../base/msgpack_codec.ts";
 import type { Records } from "../runtime/records.ts";
 import type { Clock } from "../runtime/runtime.ts";
@@ -343,7 +343,7 @@ export class OwnChecks {
 
   /** Whether a check has read its log, and has found lines or their loss. */
   #isAboutLines(schedule: string, { check, outcome, performance }: CheckResult): boolean {
-    const isLoss = outcome.status === "error" && outcome.reason.includes(LOSS_TEXT);
+    const isLoss = outcome.status === "error" && findCode(outcome, "lines_lost");
     if (!isFailure(outcome) && !isLoss || !performance) return false;
     return countsLines(checkOf([this.#applied.get(schedule)?.info ?? []].flat(), schedule, check));
   }

@@ -5,7 +5,7 @@
 import { findErrorLine, namesError } from "../base/error_line.ts";
 import { truncateUtf8, utf8Length } from "../base/utf8.ts";
 import type { ActionResult } from "./check.ts";
-import { withoutDifference } from "./file_contents.ts";
+import { withoutDifference } from "./reason_patterns.ts";
 
 /** The line in place of the dropped ones. */
 const GAP = "…\n";

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { utf8Length } from "../base/utf8.ts";
 import { actionLine, cutAction } from "./action_line.ts";
-import { withoutDifference } from "./file_contents.ts";
+import { withoutDifference } from "./reason_patterns.ts";
 
 const failed = (output) => ({ end: { type: "exited", code: 100 }, output, droppedBytes: 0 });
 const unpacking = (name) =>

@@ -39,6 +39,8 @@ import {
   type ValueType,
 } from "../base/msgpack_codec.ts";
 import { CONFINED_PATHS } from "./confined_paths.ts";
+import type { Coded } from "./outcome_code.ts";
+import { packCodes, PACKED_CODES, unpackCodes } from "./outcome_code_codec.ts";
 import { TARGET, type Target } from "./target.ts";
 
 /** The value of one field. A check file holds strings only; a newer node may send anything. */
@@ -158,9 +160,11 @@ export function namesOf(
  * What a check found. `fail`: it is not as the check says. `warning`: the same, but less bad. Only
  * then an action runs. `repaired`: it failed, for the reason, and passed after its action. `error`:
  * it could not be decided. `skipped`: it did not run, or was not decided. The reason is one line;
- * for a `pass` it is what a plugin says.
+ * for a `pass` it is what a plugin says. `codes` say the same as data, for some reasons.
  */
-export type Outcome =
+export type Outcome = Pick<Coded, "codes"> & PlainOutcome;
+
+type PlainOutcome =
   | { readonly status: "pass"; readonly reason?: string }
   | {
     readonly status: "warning";
@@ -254,6 +258,8 @@ export interface CheckResult {
   readonly compared?: string;
   /** The names of the things that its outcome is about, such as the full disks. They are not sent. */
   readonly parts?: readonly string[];
+  /** In the status, the file that `same` compares. It is not sent. */
+  readonly comparedPath?: string | undefined;
   /** Present if `validate` has refused its file: what that command wrote, which may quote the file. */
   readonly validateOutput?: string;
   /** Set if it fails because the change of its service was undone, in this run or before. */
@@ -475,22 +481,36 @@ export interface FieldName {
 /** The name of a field as it travels. */
 export const FIELD_NAME: Codec<FieldName> = row<FieldName>({ check: checkName, name: reason });
 
+type SentOutcome = PlainOutcome & { readonly codes?: ValueType | undefined };
+
+const codes = PACKED_CODES;
+
 /** One outcome as it travels in a report. One that only a later version knows decides nothing here. */
 export const OUTCOME: Codec<Outcome> = tolerant(
-  taggedRow<Outcome, "status">("status", {
-    pass: { reason: optional(reason) },
-    warning: { reason, noAction: optional(boolean) },
-    fail: { reason },
-    error: { reason },
-    skipped: {
-      reason,
-      planned: optional(boolean),
-      accepted: optional(boolean),
-      due: optional(boolean),
-      tolerated: optional(boolean),
+  mapped<Outcome, SentOutcome>(
+    taggedRow<SentOutcome, "status">("status", {
+      pass: { reason: optional(reason), codes },
+      warning: { reason, noAction: optional(boolean), codes },
+      fail: { reason, codes },
+      error: { reason, codes },
+      skipped: {
+        reason,
+        planned: optional(boolean),
+        accepted: optional(boolean),
+        due: optional(boolean),
+        tolerated: optional(boolean),
+        codes,
+      },
+      repaired: { reason, codes },
+    }),
+    {
+      write: (outcome) => ({ ...outcome, codes: packCodes(outcome) }),
+      read: ({ codes: packed, ...outcome }) => {
+        const codes = packed === undefined ? undefined : unpackCodes(packed, outcome.reason);
+        return codes ? { ...outcome, codes } : outcome;
+      },
     },
-    repaired: { reason },
-  }),
+  ),
   (name) => ({ status: "error", reason: `unsupported outcome ${name}: use a later version` }),
 );
 
@@ -509,7 +529,9 @@ const ACTION_END: Codec<ActionEnd> = tolerant(
 );
 
 /** One check's result as it travels in a report. */
-export const CHECK_RESULT: Codec<CheckResult> = row<Omit<CheckResult, "compared" | "parts">>({
+export const CHECK_RESULT: Codec<CheckResult> = row<
+  Omit<CheckResult, "compared" | "comparedPath" | "parts">
+>({
   check: checkName,
   outcome: OUTCOME,
   durationMs: count(),

@@ -5,6 +5,8 @@
  * them first. A sender only notices that the words of the first quote have changed.
  * @module
  */
+import type { Coded, OutcomeCode } from "./outcome_code.ts";
+import { findCode, listQuotes, NO_NEWS } from "./reason_patterns.ts";
 
 /** A number, an id with a digit, or the name of a day or month. */
 const VARYING =
@@ -12,14 +14,6 @@ const VARYING =
 /** A number that touches a word of a script without spaces, such as Thai or Chinese. */
 const UNSPACED_NUMBER =
   /(?<=[\u0e00-\u0eff\u3040-\ud7ff])\d+|(?<!\d)\d+(?=[\u0e00-\u0eff\u3040-\ud7ff])/g;
-/** The start of a reason, and its first line, which may be cut off. */
-const FIRST_LINE = /^(\d+ lines? [^"]*): "((?:[^"\\]|\\.)*)/;
-const COUNT = /^\d+ lines? within /;
-const QUOTE = /"(?:[^"\\]|\\.)*"/g;
-const NO_NEWS = ", none with new words";
-
-/** Precedes the cause of a loss in a reason. */
-export const LOSS_TEXT = "lines may be lost";
 
 /** The lines that a reason quotes. */
 export interface QuotedLines {
@@ -44,37 +38,37 @@ export function extractWords(line: string): string {
   return words.filter((word) => !isVarying(word)).join(" ");
 }
 
-/** A reason such as `2 lines within 15m in /var/log/app.log: "ERROR a", "ERROR b"`. */
+/** A reason such as `2 lines within 15m in /var/log/app.log: "ERROR a", "ERROR b"`, with its code. */
 export function describeLines(
   count: number,
   where: string,
   { lines, hasNews, omitted }: QuotedLines,
-): string {
+): { readonly reason: string; readonly code: OutcomeCode } {
   const head = `${count} ${count === 1 ? "line" : "lines"} ${where.replaceAll('"', "'")}`;
-  if (lines.length === 0) return head;
+  const code = { type: "log_lines", text: head } as const;
+  if (lines.length === 0) return { reason: head, code };
   const quotes = lines.map((line) => JSON.stringify(line));
   if (omitted > 0) quotes.push(`and ${omitted} more with other words`);
-  return `${head}${hasNews ? "" : NO_NEWS}: ${quotes.join(", ")}`;
-}
-
-/** Whether a reason is one of `describeLines`, from a schedule. */
-export function hasLines(reason: string): boolean {
-  return COUNT.test(reason);
+  return {
+    reason: `${head}${hasNews ? "" : NO_NEWS}: ${quotes.join(", ")}`,
+    code: hasNews ? { ...code, news: quotes[0]!.slice(1, -1) } : code,
+  };
 }
 
 /**
- * What is new in a reason of `describeLines`. It changes with a line that has new words, but not with
+ * What is new in an outcome of `describeLines`. It changes with a line that has new words, but not with
  * the count, a time or a name. Empty if the reason has no line, or if the line with the last new words
  * has expired: the earlier news then stands.
  */
-export function findNews(reason: string): string {
-  const [, head = "", line = ""] = FIRST_LINE.exec(reason) ?? [];
-  return head.endsWith(NO_NEWS) ? "" : extractWords(line);
+export function findNews(outcome: Coded): string {
+  const { text = "", news = "" } = findCode(outcome, "log_lines") ?? {};
+  // Senders without codes find news only at the start of a reason, and all senders must agree.
+  return outcome.reason?.startsWith(text) ? extractWords(news) : "";
 }
 
 /** A reason, followed by the lines with other words from an earlier one that nobody has been told. */
 export function withUntoldLines(reason: string, untold: string): string {
-  const known = new Set(reason.match(QUOTE)?.map(extractWords));
-  const lines = untold.match(QUOTE)?.filter((line) => !known.has(extractWords(line))) ?? [];
+  const known = new Set(listQuotes(reason).map(extractWords));
+  const lines = listQuotes(untold).filter((line) => !known.has(extractWords(line)));
   return lines.length === 0 ? reason : `${reason}; earlier: ${lines.join(", ")}`;
 }

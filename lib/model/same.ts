@@ -3,9 +3,12 @@
  * @module
  */
 import type { Probed } from "./check.ts";
+import { truncateUtf8 } from "../base/utf8.ts";
 
 /** Maximum length of a compared value. A longer one is replaced by its digest. */
 export const SAME_VALUE_MAX_BYTES = 40;
+/** A longer path of a compared file is cut. */
+export const SAME_PATH_MAX_BYTES = 256;
 /** Maximum checks with `same` in a schedule: each is a part of every summary. */
 export const SAME_CHECKS_MAX = 100;
 /** How a compared value begins that is a digest. No client gets such a value. */
@@ -15,11 +18,17 @@ export const DIGEST_MARK = "#";
 export interface Same {
   /** Members are compared within each value of this tag. Default: all with each other. */
   readonly tag?: string;
+  /** The file that is compared, as the check names it. */
+  readonly path?: string;
 }
 
 /** How a check is compared; undefined if it is not. */
-export function sameOf({ fields: { same } }: Probed): Same | undefined {
-  return typeof same === "string" ? { tag: same } : same === true ? {} : undefined;
+export function sameOf({ fields: { same, path } }: Probed): Same | undefined {
+  if (same !== true && typeof same !== "string") return undefined;
+  return {
+    ...same !== true && { tag: same },
+    ...typeof path === "string" && { path: truncateUtf8(path, SAME_PATH_MAX_BYTES).text },
+  };
 }
 
 /** The group that has more than half of all items; undefined if there is none. */

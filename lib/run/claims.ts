@@ -15,7 +15,7 @@ import { refusedAction, withShortReason } from "../checks/outcomes.ts";
 import { findKeptPath, findRepair } from "../checks/repairs/traits.ts";
 import { type Slot, Slots } from "../checks/slots.ts";
 import { type Check, type CheckResult, resultOf } from "../model/check.ts";
-import { heldReason } from "../model/held_reason.ts";
+import { heldReason } from "../model/reason_patterns.ts";
 import { abortReason } from "../runtime/on_abort.ts";
 import {
   type HostChange,

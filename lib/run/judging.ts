@@ -20,6 +20,7 @@ import { hasSucceeded } from "./ended_action.ts";
 import { goesDownWithin } from "./reboots.ts";
 import { recheck } from "./recheck.ts";
 import { isClosed, type Task } from "./task.ts";
+import { reasonWithCodes } from "../model/outcome_code.ts";
 
 /** The signal of a run that nothing cancels. */
 const NEVER: AbortSignal = new AbortController().signal;
@@ -36,7 +37,7 @@ export async function judge(
   const { outcome, action } = acted;
   const isProven = findRepair(check)?.provesItself && !followingAction(check) && !hasRebooted;
   if (isProven && action && hasSucceeded(action) && isFailure(outcome)) {
-    return { ...acted, outcome: { status: "repaired", reason: outcome.reason } };
+    return { ...acted, outcome: { status: "repaired", ...reasonWithCodes(outcome) } };
   }
   const isDetached = task.pipeline.detached.runs(check);
   if (!isDetached) journal?.actionEnded?.(check, acted);

@@ -8,6 +8,7 @@ import { matchesTarget, type TargetedMember } from "../model/target.ts";
 import type { Probe, Prober } from "../checks/probe.ts";
 import { joinOutlooks, type Outlook } from "../checks/repairs/outlook.ts";
 import { checkType } from "../checks/registry.ts";
+import { reasonWithCodes } from "../model/outcome_code.ts";
 
 /** How a dependency ended, in the reason of the check that depends on it. */
 const ENDED: Readonly<Record<Outcome["status"], string>> = {
@@ -129,9 +130,12 @@ export async function unmetCondition(
   const { status, reason } = outcome;
   if (status === "skipped") return outcome;
   if (status !== "error" && onlyIf.passesOtherwise) return { status: "pass" };
-  return status === "error"
-    ? { status, reason: `cannot decide only_if: ${reason}` }
-    : { status: "skipped", reason: `only_if does not hold: ${reason}`, planned: true };
+  return status === "error" ? { status, reason: `cannot decide only_if: ${reason}` } : {
+    status: "skipped",
+    ...reasonWithCodes(outcome),
+    reason: `only_if does not hold: ${reason}`,
+    planned: true,
+  };
 }
 
 function outsideTarget(

@@ -7,6 +7,7 @@ import { formatDuration } from "../base/duration.ts";
 import { RECHECK_FIRST_PAUSE_MS, RECHECK_PAUSE_MAX_MS } from "../base/limits.ts";
 import { abortReason, pause } from "../runtime/on_abort.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
+import { reasonWithCodes } from "../model/outcome_code.ts";
 
 /** Options of `recheck`. */
 export interface RecheckOptions {
@@ -50,10 +51,11 @@ export async function recheck(options: RecheckOptions): Promise<Outcome> {
 
 /** The outcome from what the check found last. */
 function outcomeOf(found: Outcome | undefined, options: RecheckOptions): Outcome {
-  const { failure: { status, reason }, periodMs, stopping } = options;
+  const { failure, periodMs, stopping } = options;
+  const { status, reason } = failure;
   switch (found?.status) {
     case "pass":
-      return { status: "repaired", reason };
+      return { status: "repaired", ...reasonWithCodes(failure) };
     case "warning":
     case "fail": {
       if (isSettled(found)) return found;

@@ -14,7 +14,7 @@ import {
 } from "../model/check.ts";
 import { isDetached } from "../checks/repairs/traits.ts";
 import { findChangeGroups } from "../model/change_groups.ts";
-import { heldReason } from "../model/held_reason.ts";
+import { heldReason } from "../model/reason_patterns.ts";
 import { newBatchId } from "../model/id.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
 import { HostError } from "../base/errors.ts";

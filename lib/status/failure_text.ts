@@ -4,7 +4,7 @@
  */
 import { actionLine } from "../model/action_line.ts";
 import { type CheckResult, endText } from "../model/check.ts";
-import { withoutDifference } from "../model/file_contents.ts";
+import { withoutDifference } from "../model/reason_patterns.ts";
 
 /** The reason of a failed check, with the end and the error line of its action if that has failed. */
 export function describeFailure(result: CheckResult): string {

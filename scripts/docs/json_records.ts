@@ -53,6 +53,7 @@ const SIMPLE_TYPES: Readonly<Record<string, Schema>> = {
   boolean: { type: "boolean" },
   true: { type: "boolean" },
   unknown: {},
+  OutcomeCode: { type: "object", additionalProperties: {} },
   Integer: { type: "integer" },
   Time: { type: "string", format: "date-time" },
   "Time | null": { type: ["string", "null"], format: "date-time" },

@@ -11,6 +11,7 @@ import { currentProbe } from "../check_type.ts";
 import { compare } from "./comparison.ts";
 import { type Matcher, shown } from "./matcher.ts";
 import type { Measured, Quantity } from "../language/quantity.ts";
+import type { CodeData, OutcomeCode } from "../../model/outcome_code.ts";
 
 /** One attribute of a thing: its name in the check file, what is expected of it, and how to read it. */
 export interface Attribute {
@@ -23,6 +24,8 @@ export interface Attribute {
   read(): FieldValue | Promise<FieldValue>;
   /** Shows what was read; default: as JSON. */
   text?(actual: FieldValue): string;
+  /** The code of a difference, if it has one. */
+  code?(actual: FieldValue): CodeData | undefined;
   /** Whether messages show neither what was read nor what is expected. Default false. */
   readonly secret?: boolean;
   /** Whether what was read is hidden. Default: if the field of this name has a secret. */
@@ -60,6 +63,15 @@ export function measured(
     read: async () => ({ ...await read() }),
     text: (actual) => text(actual as Measured),
   };
+}
+
+/** The `code` of an attribute that is true or false. `note` is the exact state, as its text has it. */
+export function flagCode(
+  subject: string,
+  attribute: string,
+  note?: string,
+): (actual: FieldValue) => CodeData {
+  return (actual) => ({ type: "flag", subject, attribute, value: !!actual, ...note && { note } });
 }
 
 /** An attribute that is a size: `size is 1.2G`. */
@@ -121,6 +133,7 @@ export async function judge(
   if (!exists) return { status: "fail", reason: `${subject} does not exist` };
   const differences: Difference[] = [];
   const warnings: string[] = [];
+  const codes: OutcomeCode[] = [];
   const values: PerformanceValue[] = [];
   for (const attribute of attributes) {
     const { name, expected, warn, read, secret, isContent, reported } = attribute;
@@ -143,6 +156,9 @@ export async function judge(
       const difference = secret
         ? "not as expected"
         : `${text(actual)}, expected ${expected.expected}`;
+      const data = secret || isHidden ? undefined : attribute.code?.(actual);
+      const head = differences.some((each) => typeof each === "string") ? "" : `${subject}: `;
+      if (data) codes.push({ ...data, text: `${head}${name} is ${difference}` });
       differences.push(`${name} is ${difference}`);
     } catch (error) {
       // Any error of a parser may quote what it has read.
@@ -156,7 +172,9 @@ export async function judge(
   }
   const data = values.length === 0 ? {} : { performance: formatPerformance(values) };
   const outcome = outcomeOf(subject, differences);
-  if (outcome.status !== "pass" || warnings.length === 0) return { ...outcome, ...data };
+  if (outcome.status !== "pass" || warnings.length === 0) {
+    return { ...outcome, ...codes.length > 0 && { codes }, ...data };
+  }
   return { status: "warning", reason: `${subject}: ${warnings.join("; ")}`, ...data };
 }
 

@@ -25,6 +25,7 @@ import { expressionIn } from "../probes/text/line_patterns.ts";
 import { fillChecks } from "../language/variables/node.ts";
 import { grouped } from "../language/variables/secret_text.ts";
 import { redact, Redacted, RedactedStream } from "./redactor.ts";
+import { withoutStaleCodes } from "../../model/outcome_code.ts";
 
 /** A password, or a part of a secret that its check names, is redacted from this length. */
 const NAMED_LEAST_LENGTH = 4;
@@ -215,8 +216,10 @@ export class Revealed {
   outcome(outcome: Outcome): Outcome {
     if (outcome.reason === undefined) return outcome;
     const reason = this.reason(outcome.reason);
-    if (this.#note === undefined || isSuccess(outcome)) return { ...outcome, reason };
-    return { ...outcome, reason: truncateUtf8(`${reason}; ${this.#note}`, REASON_MAX_BYTES).text };
+    const noted = this.#note === undefined || isSuccess(outcome)
+      ? reason
+      : truncateUtf8(`${reason}; ${this.#note}`, REASON_MAX_BYTES).text;
+    return withoutStaleCodes({ ...outcome, reason: noted });
   }
 
   /** The result of the action, redacted. */

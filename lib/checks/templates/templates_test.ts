@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { CheckFileError, HostError } from "../../base/errors.ts";
 import { encodeUtf8 } from "../../base/utf8.ts";
-import { withoutContent } from "../../model/file_contents.ts";
+import { withoutContent } from "../../model/reason_patterns.ts";
 import { loadChecks } from "../language/files/load.ts";
 import { formatProblem } from "../language/parse.ts";
 import { unpackTemplate } from "./packed.ts";

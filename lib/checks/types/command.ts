@@ -30,6 +30,7 @@ import { INPUT, SCRIPT, sha256Of } from "../probes/command_input.ts";
 import type { Quantity } from "../language/quantity.ts";
 import { OutputCapture, withoutLineEnds } from "../probes/output_capture.ts";
 import { hiddenValue, sameField, shownValue, withCompared } from "../language/same.ts";
+import { findErrorLine } from "../../base/error_line.ts";
 
 /** The definition of `command`. */
 export const COMMAND_TYPE: CheckType = defineCheckType({
@@ -155,6 +156,11 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
           expected: status,
           read: () => end.status,
           text: () => statusText(shown()),
+          code: () => {
+            const line = findErrorLine(shown().stderr, shown().stdout);
+            if (secret || line === "" || status?.expected !== SUCCESS.expected) return undefined;
+            return { type: "command_failed", command: quote(command), status: end.status, line };
+          },
         },
         { name: "stdout", expected: fields.stdout, read: () => read("stdout"), secret },
         { name: "stderr", expected: fields.stderr, read: () => read("stderr"), secret },

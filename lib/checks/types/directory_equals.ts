@@ -130,7 +130,12 @@ export const DIRECTORY_EQUALS: CheckType = defineRepairedType({
   judge({ path }, seen) {
     if ("obstacle" in seen) return { status: "fail", reason: seen.obstacle };
     if (seen.found.lines.length === 0) return { status: "pass" };
-    return { status: "fail", reason: seen.lack ?? describeDifferences(path, seen.found) };
+    const { changes, files, counts: { remove: removed } } = seen.found;
+    const text = seen.lack ?? describeDifferences(path, seen.found);
+    if (changes === undefined) return { status: "fail", reason: text };
+    const missing = isMissing(seen.found);
+    const code = { type: "folder", text, path, files, removed, missing } as const;
+    return { status: "fail", reason: text, codes: [code] };
   },
   plan: planFolder,
   repair: {
@@ -252,8 +257,13 @@ function withoutLastSlash(path: string): string {
   return path.replace(/(?<=.)(?:\/\.?)+$/, "");
 }
 
-function describeDifferences(path: string, { lines, counts }: FolderFindings): string {
-  if (lines[0]!.step === "add" && lines[0]!.path === "./") return `${path} does not exist`;
+function isMissing({ lines: [first] }: FolderFindings): boolean {
+  return first?.step === "add" && first.path === "./";
+}
+
+function describeDifferences(path: string, found: FolderFindings): string {
+  if (isMissing(found)) return `${path} does not exist`;
+  const { lines, counts } = found;
   const named = lines.slice(0, NAMED_MAX).map(({ step, path, what }) =>
     `${path} (${{ add: "missing", change: what, remove: "extra" }[step]})`
   );

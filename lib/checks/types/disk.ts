@@ -22,6 +22,7 @@ import {
 import { BOOLEAN, BOOLEAN_MATCHER, listOf, MATCHER, PATH, quantity } from "../language/kinds.ts";
 import {
   type Attribute,
+  flagCode,
   judge,
   measured,
   partOfSize,
@@ -164,12 +165,18 @@ async function judgeDisk(
   const whole = usedBytes + availableBytes;
   // Btrfs creates inodes as it needs them.
   const hasInodes = totalInodes > 0;
+  const subject = path === mountPoint ? path : `${path} on ${mountPoint}`;
   return await judge({
-    subject: path === mountPoint ? path : `${path} on ${mountPoint}`,
+    subject,
     exists: true,
     attributes: [
       { name: "mount", expected: mount, read: () => mountPoint },
-      { name: "writable", expected: writable, read: readWritable },
+      {
+        name: "writable",
+        expected: writable,
+        read: readWritable,
+        code: flagCode(subject, "writable"),
+      },
       partOfSize("free", { expected: free, part: availableBytes, whole }),
       partOfSize("used", { expected: used, part: usedBytes, whole }),
       sized("size", { expected: size, bytes: totalBytes }),

@@ -9,7 +9,7 @@ import { createHash } from "node:crypto";
 import { bytesText } from "../../base/byte_size.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { encodeUtf8 } from "../../base/utf8.ts";
-import { describeLines, LOSS_TEXT } from "../../model/log_reason.ts";
+import { describeLines } from "../../model/log_reason.ts";
 import { formatPerformance } from "../../model/performance.ts";
 import {
   type CheckType,
@@ -45,6 +45,7 @@ import {
   type RecentLines,
   selectQuotes,
 } from "../probes/logs/recent_lines.ts";
+import { LOSS_TEXT } from "../../model/reason_patterns.ts";
 
 const FIELDS = {
   path: optional(
@@ -241,15 +242,17 @@ function judgeLog(
     ...loss ? [`${LOSS_TEXT}: ${loss.reason}`] : [],
     ...unseen ? [unseen.reason] : [],
   ];
+  const lost = loss ? [{ type: "lines_lost", text: LOSS_TEXT } as const] : [];
   if (count > allowed) {
     const where = `${period} ${source}${allowed > 0 ? `, expected at most ${allowed}` : ""}`;
     const lines = selectQuotes(secret ? NO_LINES : recent, found.window);
-    const reason = [describeLines(count, where, lines), ...gaps].join("; ");
-    return { status: "fail", reason, performance };
+    const { reason, code } = describeLines(count, where, lines);
+    const codes = [code, ...lost];
+    return { status: "fail", reason: [reason, ...gaps].join("; "), codes, performance };
   }
   if (isMissing) return { status: "fail", reason: `${source} does not exist` };
   if (gaps.length === 0) return { status: "pass", performance };
   const isExpected = [loss, unseen].every((each) => each === undefined || each.isExpected);
   const status = isExpected && !isBehind ? "warning" : "error";
-  return { status, reason: gaps.join("; "), performance };
+  return { status, reason: gaps.join("; "), ...loss && { codes: lost }, performance };
 }

@@ -119,13 +119,16 @@ export const PACKAGE: CheckType = defineCheckType({
       host.packages.filter((each) => name.matches(each, host.manager));
     const outcomes = await Promise.all(names.map((name) => judgeName(name, wanted, host, context)));
     const missing = names.filter((name) => !wanted.absent && findNamed(name).length === 0);
-    const reasons = outcomes.flatMap((outcome, index) =>
-      outcome.status === "pass" || missing.length > 1 && missing.includes(names[index]!)
-        ? []
-        : outcome.reason
+    const failures = outcomes.filter(({ status }, index) =>
+      status !== "pass" && !(missing.length > 1 && missing.includes(names[index]!))
     );
-    if (missing.length > 1) {
-      reasons.unshift(`packages ${missing.map(({ text }) => quote(text)).join(", ")} do not exist`);
+    const reasons = failures.map(({ reason }) => reason!);
+    const codes = failures.flatMap(({ codes }) => codes ?? []);
+    if (missing.length > 0) {
+      const [count, names] = [missing.length, missing.map(({ text }) => quote(text)).join(", ")];
+      const text = count > 1 ? `packages ${names} do not exist` : `package ${names} does not exist`;
+      if (count > 1) reasons.unshift(text);
+      codes.unshift({ type: "not_installed", text, names, count });
     }
     if (manual && !wanted.absent) {
       for (const { name } of await findAutomatic(names.flatMap(findNamed), context)) {
@@ -142,7 +145,8 @@ export const PACKAGE: CheckType = defineCheckType({
       }
       if (reasons.length === 0 && doubt !== undefined) throw new HostError(doubt);
     }
-    if (reasons.length > 0) return { status: "fail", reason: [...new Set(reasons)].join("; ") };
+    const reason = [...new Set(reasons)].join("; ");
+    if (reason !== "") return { status: "fail", reason, ...codes.length > 0 && { codes } };
     if (wanted.absent) return { status: "pass" };
     const order = (each: InstalledPackage) => `${each.name} ${each.version}`;
     const describe = (name: PackageName) =>
@@ -189,7 +193,10 @@ async function judgeName(
     }
     if (versions !== undefined && !await compare(versions, all)) return { status: "pass" };
     const isPlain = version === undefined && !hasWildcards(name.text);
-    return fail(isPlain ? " exists" : ` exists: ${describe(wanted)}`);
+    const found = isPlain ? undefined : { versions: describe(wanted) };
+    const text = `${subject} exists${found ? `: ${found.versions}` : ""}`;
+    const code = { type: "installed", text, name: quote(name.text), ...found } as const;
+    return { status: "fail", reason: text, codes: [code] };
   }
   const attributes = [{ name: "versions", expected: versions, read: () => all }];
   const outcome = await judge({ subject, exists: named.length > 0, attributes });

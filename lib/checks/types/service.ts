@@ -22,7 +22,7 @@ import {
   NAME,
   quantity,
 } from "../language/kinds.ts";
-import { type Attribute, judge, measured } from "../matching/observed.ts";
+import { type Attribute, flagCode, judge, measured } from "../matching/observed.ts";
 import {
   FAILED_STATES,
   findService,
@@ -169,6 +169,8 @@ export const SERVICE: CheckType = defineCheckType({
     // In the pause between two attempts, a unit that must be stopped is about to run again.
     const mustStop = fields.repair && given.running === false;
     const isReturning = mustStop && status?.state === "activating";
+    const state = loops ? `crash loop, ${unit.NRestarts} restarts` : idle ?? `${status?.state}`;
+    const unitFile = status?.unitFileState?.replace(/^(?:en|dis)abled$/, "");
     const outcome = await judge({
       subject: `service ${name}`,
       exists: status !== undefined,
@@ -178,10 +180,8 @@ export const SERVICE: CheckType = defineCheckType({
           name: "running",
           expected,
           read: () => isReturning || isPausing || isActive() && !loops && !idle,
-          text: (isRunning) =>
-            `${isRunning} (${
-              loops ? `crash loop, ${unit.NRestarts} restarts` : idle ?? status.state
-            })`,
+          text: (isRunning) => `${isRunning} (${state})`,
+          code: flagCode(name, "running", state),
         },
         measured("uptime", {
           expected: fields.uptime,
@@ -197,17 +197,16 @@ export const SERVICE: CheckType = defineCheckType({
           name: "failed",
           expected: failed,
           read: () => FAILED_STATES.includes(status.downInstance?.state ?? known(status.state)),
+          code: flagCode(name, "failed"),
         },
         {
           name: "enabled",
           expected: enabled,
           read: () => known(status.isEnabled),
-          text: (isEnabled) =>
-            /^(?:en|dis)abled$/.test(status.unitFileState ?? "enabled")
-              ? `${isEnabled}`
-              : `${isEnabled} (${status.unitFileState})`,
+          text: (isEnabled) => unitFile ? `${isEnabled} (${unitFile})` : `${isEnabled}`,
+          code: flagCode(name, "enabled", unitFile),
         },
-        ...maskOf(fields.masked, status),
+        ...maskOf(name, fields.masked, status),
         { name: "runlevels", expected: runlevels, read: () => [...status.runlevels] },
       ],
     });
@@ -218,7 +217,11 @@ export const SERVICE: CheckType = defineCheckType({
 });
 
 /** The attribute `masked`. A mask that ends with the boot meets neither value. */
-function maskOf(wanted: boolean | undefined, { unitFileState: state }: ServiceStatus): Attribute[] {
+function maskOf(
+  name: string,
+  wanted: boolean | undefined,
+  { unitFileState: state }: ServiceStatus,
+): Attribute[] {
   if (wanted === undefined) return [];
   const isTemporary = state === "masked-runtime";
   return [{
@@ -226,6 +229,7 @@ function maskOf(wanted: boolean | undefined, { unitFileState: state }: ServiceSt
     expected: BOOLEAN_MATCHER.read(wanted),
     read: () => isTemporary ? !wanted : state === "masked",
     text: (isMasked) => isTemporary ? state : `${isMasked}`,
+    ...!isTemporary && { code: flagCode(name, "masked") },
   }];
 }
 

@@ -22,6 +22,7 @@ import { Updates } from "../packages/updates.ts";
 import { packageLockHolder } from "../probes/package_lock.ts";
 import { formatTimeSpan, type Quantity } from "../language/quantity.ts";
 import { UPDATE_REPAIR } from "../repairs/updates.ts";
+import type { CodeData } from "../../model/outcome_code.ts";
 
 /** Names of packages that a reason lists. */
 const NAMES_MAX = 10;
@@ -201,7 +202,7 @@ function packageCount(
   list: () => Promise<readonly string[]>,
 ): Attribute {
   let names: readonly string[] = [];
-  return measured(name, {
+  const attribute = measured(name, {
     expected,
     async read() {
       names = await list();
@@ -209,4 +210,13 @@ function packageCount(
     },
     text: () => names.length === 0 ? "0" : `${names.length} (${firstOf(names)})`,
   });
+  const code = (): CodeData | undefined =>
+    names.length === 0 ? undefined : {
+      type: "updates",
+      kind: name,
+      count: names.length,
+      names: firstOf(names),
+      expected: expected!.expected,
+    };
+  return { ...attribute, code };
 }

@@ -10,6 +10,7 @@ import { isUp } from "../../status/read_model.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { apiOf, describeServer, Forbidden, repliesIfKnown } from "../commands/daemon_replies.ts";
 import { allClusters, askAll, attempt, type Site } from "./each_cluster.ts";
+import { readRefusedCaller } from "../../model/reason_patterns.ts";
 
 /** The newest events of a member that are compared. */
 const COMPARED_EVENTS = 20;
@@ -77,7 +78,7 @@ export async function readCaller({ context, caller }: Identity): Promise<Caller>
     return caller ?? OWNER;
   } catch (error) {
     if (!(error instanceof Forbidden)) throw error;
-    const [, token, name] = /^token "(.*)" has the role (\w+)/.exec(error.message) ?? [];
+    const { token, role: name } = readRefusedCaller(error.message);
     const role = ROLES.find((each) => each === name);
     if (role === undefined) throw error;
     return { token: token!, role };

@@ -72,6 +72,7 @@ function summarize(found: FolderDifferences): FolderFindings {
   const changed = entries.filter(({ old }) => old !== undefined).length;
   return {
     counts: { add: entries.length - changed, change: changed, remove: removed.length },
+    files: entries.filter(({ entry }) => entry.type !== "directory").length,
     lines,
     obstacle,
   };

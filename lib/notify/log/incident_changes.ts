@@ -7,7 +7,7 @@
  * @module
  */
 import { truncateUtf8 } from "../../base/utf8.ts";
-import { hasLines, withUntoldLines } from "../../model/log_reason.ts";
+import { withUntoldLines } from "../../model/log_reason.ts";
 import { checkOf } from "../../status/schedule_model.ts";
 import {
   type Alert,
@@ -25,6 +25,7 @@ import { RECORD_LINES_BYTES, RECORD_REASON_BYTES } from "./log_codec.ts";
 import { isFiring, isQuiet } from "./logged_alerts.ts";
 import { type IncidentRecord, listIds, type LogEdit, narrowRecord } from "./notification_log.ts";
 import { Shares } from "./shares.ts";
+import { hasLines } from "../../model/reason_patterns.ts";
 
 /** The records of single incidents that the alerts share, beside `GUARANTEED_RECORDS` for each. */
 const SHARED_RECORDS_MAX = 1_250;

@@ -5,8 +5,8 @@
 import { weightOf } from "../../base/rendezvous.ts";
 import { actionLine } from "../../model/action_line.ts";
 import { endText, isSuccess, type Severity } from "../../model/check.ts";
-import { withoutContent, withoutDifference } from "../../model/file_contents.ts";
-import { findNews, hasLines } from "../../model/log_reason.ts";
+import { hasLines, withoutContent, withoutDifference } from "../../model/reason_patterns.ts";
+import { findNews } from "../../model/log_reason.ts";
 import { findHold } from "../../silences/holds.ts";
 import { describeActionError, describeFailure } from "../../status/failure_text.ts";
 import { describeRetry } from "../../status/fleet/due.ts";
@@ -304,7 +304,7 @@ function makeIncident(
   const isFlapping = pages ? finding.isCriticalFlapping : finding.flapping;
   const cause = describeCause(info, check, found);
   const reason = isFlapping ? "it is flapping" : redact(cause);
-  const words = countsLines(check) ? findNews(cause) : "";
+  const words = countsLines(check) ? findNews({ ...outcome, reason: cause }) : "";
   const isRising = outcome.status !== "skipped" &&
     (!isLasting || last === "critical" && !pages);
   return {

@@ -61,7 +61,7 @@ export function groupReasons(incidents: readonly Named[]): ReasonGroup[] {
       const names = new Set(group.map(({ node }) => node));
       return {
         // What is new must be told, such as each line of a log with new words. Its member has bounded that.
-        reason: group[0]!.news !== undefined || findNews(reason)
+        reason: group[0]!.news !== undefined || findNews({ reason })
           ? reason
           : truncateUtf8(reason, REASON_BYTES).text,
         count: names.size,

@@ -12,6 +12,7 @@ import { INTERRUPTED } from "../acting.ts";
 import { lookOnly } from "../deciding.ts";
 import type { Task } from "../task.ts";
 import type { ServiceChangeEnd } from "./steps.ts";
+import { reasonWithCodes } from "../../model/outcome_code.ts";
 
 /** A reason names this many checks, and this many steps. */
 const NAMED_MAX = 5;
@@ -55,7 +56,11 @@ export function describeEnd(
     const end = { type: "exited", code: failure ? 1 : 0 } as const;
     const action = { end, output, droppedBytes, durationMs };
     if (failure === undefined) {
-      return { ...found, outcome: { status: "repaired", reason: found.outcome.reason! }, action };
+      return {
+        ...found,
+        outcome: { status: "repaired", ...reasonWithCodes(found.outcome) },
+        action,
+      };
     }
     const words = truncateUtf8(failure.output.trim(), VALIDATE_OUTPUT_MAX_BYTES).text;
     return {
@@ -71,7 +76,7 @@ export function describeEnd(
 export async function describeInterrupted(task: Task, found: CheckResult): Promise<CheckResult> {
   const action = INTERRUPTED;
   if (isSettled(await lookOnly(task)) && !task.pipeline.changes.findDebt(task.check)) {
-    return { ...found, outcome: { status: "repaired", reason: found.outcome.reason! }, action };
+    return { ...found, outcome: { status: "repaired", ...reasonWithCodes(found.outcome) }, action };
   }
   const cause = "the change was undone: the daemon went down before it was verified";
   return { ...withCause(found, cause), action, isUndone: true };

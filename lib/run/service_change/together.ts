@@ -13,7 +13,7 @@ import { followingAction } from "../../checks/repairs/traits.ts";
 import { type ChangeGroup, findChangeGroups, findWaiting } from "../../model/change_groups.ts";
 import { type Check, type CheckResult, isSettled } from "../../model/check.ts";
 import { dependencyOrder } from "../../model/dependencies.ts";
-import { heldReason } from "../../model/held_reason.ts";
+import { heldReason } from "../../model/reason_patterns.ts";
 import { endAction } from "../acting.ts";
 import { planAhead } from "../changing.ts";
 import { decide, examine, findRefusal, type SharedByRun, withDebt } from "../deciding.ts";

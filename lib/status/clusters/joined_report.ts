@@ -5,7 +5,7 @@
  */
 import type { CheckResult } from "../../model/check.ts";
 import { type BatchReport, type FleetDetails, ReportBuilder } from "../batch_report.ts";
-import { noteLines, type NoteOptions, screenVerdict, summaryText } from "../text/summary.ts";
+import { noteLines, type NoteOptions, screenLabel, summaryText } from "../text/summary.ts";
 import { type BatchCounts, EXIT_STATUS_OF } from "../verdict.ts";
 import {
   type ClusterPart,
@@ -82,8 +82,8 @@ export function sumCounts(all: readonly BatchCounts[]): BatchCounts {
 
 /** The verdict and the counts of one cluster, such as `eu: PASS  3 nodes answered: 6 passed`. */
 export function countLine(cluster: string, report: BatchReport, noun?: string): string {
-  const verdict = noun === "member" ? screenVerdict(report) : report.verdict;
-  return `${cluster}: ${verdict.toUpperCase()}  ${summaryText(report, noun)}`;
+  const label = noun === "member" ? screenLabel(report).text : report.verdict.toUpperCase();
+  return `${cluster}: ${label}  ${summaryText(report, noun)}`;
 }
 
 /** A line for each cluster that has answered; for each verdict if they are many. */

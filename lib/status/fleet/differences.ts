@@ -22,6 +22,7 @@ import type {
 import { foldNames } from "../name_list.ts";
 import { allChecks, type ScheduledCheck, type ScheduleInfo } from "../schedule_model.ts";
 import { type SilenceInfo, withEffect } from "../silence_model.ts";
+import type { Coded } from "../../model/outcome_code.ts";
 
 /** What the check types compare. */
 const NOUNS: Readonly<Record<string, string>> = {
@@ -181,7 +182,7 @@ function compare(ballots: readonly Ballot[], comparison: Comparison): [string, C
       const isLasting = isPresent && isDisputed && !isSpreading && compared.settling === 0 &&
         Math.max(compared.sinceS, othersSinceS) < plannedFromS;
       const status = severity === "warning" ? "warning" : "fail";
-      const outcome = { status, reason: explain(compared.value) } as const;
+      const outcome = { status, ...explain(compared.value) } as const;
       const about = { ...(title && { title }), ...(description && { description }) };
       return [member.name, {
         result: { check, outcome, durationMs: 0, ...about },
@@ -217,7 +218,7 @@ function explainer(
   groups: readonly (readonly Ballot[])[],
   majority: readonly Ballot[] | undefined,
   { check, scope }: Comparison,
-): (value: string) => string {
+): (value: string) => Coded & { readonly reason: string } {
   const noun = NOUNS[check.type] ?? "value";
   const total = groups.reduce((sum, { length }) => sum + length, 0);
   const quoted = (value: string) => value.startsWith(DIGEST_MARK) ? "" : JSON.stringify(value);
@@ -225,12 +226,13 @@ function explainer(
   if (majority !== undefined) {
     const { member, vote } = majority.find(({ isPresent }) => isPresent) ?? majority[0]!;
     const usual = `${quoted(vote) || "that"} on ${majority.length} of ${total} members`;
-    return (value) =>
-      short(
+    return (value) => ({
+      reason: short(
         `${
           `${noun} ${quoted(value)}`.trim()
         } differs from ${usual}${scope}, such as ${member.name}`,
-      );
+      ),
+    });
   }
   const named = groups.slice(0, GROUPS_MAX).map((group) => {
     const names = foldNames(group.map(({ member }) => member.name));
@@ -239,6 +241,7 @@ function explainer(
     return `${value && `${value} on `}${names.slice(0, NAMES_MAX).join(", ")}${more}`;
   });
   if (groups.length > GROUPS_MAX) named.push(`and ${groups.length - GROUPS_MAX} more`);
-  const reason = short(`no ${noun} has a majority of the members${scope}: ${named.join(" | ")}`);
-  return () => reason;
+  const data = { noun, scope, groups: named.join(" | ") };
+  const text = `no ${noun} has a majority of the members${scope}: ${data.groups}`;
+  return () => ({ reason: short(text), codes: [{ type: "no_majority", text, ...data }] });
 }

@@ -2,7 +2,13 @@
  * The status of the fleet as a report, so that it has the formats and exit statuses of a batch.
  * @module
  */
-import { type CheckResult, isAccepted, isSuccess, isTolerated } from "../../model/check.ts";
+import {
+  type CheckResult,
+  isAccepted,
+  isFailure,
+  isSuccess,
+  isTolerated,
+} from "../../model/check.ts";
 import { printable } from "../../base/printable.ts";
 import { type BatchReport, ReportBuilder } from "../batch_report.ts";
 import {
@@ -71,7 +77,7 @@ export function fleetReport(status: FleetStatus, time: NoteTimes = DATES): Batch
   const shown = watched.map((member): AnsweredNode => {
     const { name: node, stale, state } = member;
     const results = resultsOf(member, status.schedules).map((each) => {
-      const result = shownResult(each, stale);
+      const result = shownResult(each, stale, status.schedules);
       if (each.state !== undefined) since.set(result, each.state.sinceMs);
       return result;
     });
@@ -209,8 +215,10 @@ function omittedResult({ counts, checks, omitted }: RunState): CheckResult {
 function shownResult(
   { schedule, result, state, finding }: StatusResult,
   stale: boolean,
+  schedules: readonly ScheduleInfo[],
 ): CheckResult {
   const { outcome } = result;
+  const path = isFailure(outcome) && checkOf(schedules, schedule, result.check)?.same?.path;
   const marks = [
     ...(stale ? ["last known"] : []),
     ...((state ?? finding)?.flapping ? ["flapping"] : []),
@@ -219,6 +227,7 @@ function shownResult(
   return {
     ...result,
     check: `${schedule}/${result.check}`,
+    ...(path && { comparedPath: path }),
     ...(marks.length > 0 && { outcome: { ...outcome, reason } }),
   };
 }

@@ -15,12 +15,12 @@ import { foldNames } from "../name_list.ts";
 import { memberNoun } from "../text/counts.ts";
 import { proseText } from "../text/wrap.ts";
 import { groupOutcomes, outcomeTable } from "../text/outcome_rows.ts";
-import { downLine, outcomesOnScreen } from "../text/screen_rows.ts";
+import { describeRow, downLine, outcomesOnScreen } from "../text/screen_rows.ts";
 import {
   batchLine,
   isDown,
   noteLines,
-  screenVerdict,
+  screenLabel,
   senderLine,
   summaryText,
   verdictCell,
@@ -40,9 +40,7 @@ function reportText(report: BatchReport, options: ReportOptions): string {
   const { nodes } = report;
   const { showPassing = false, color } = options;
   const { columns, rows } = outcomeTable(report, { ...options, showPassing });
-  const { text, style } = verdictCell(
-    options.terminal ? { verdict: screenVerdict(report) } : report,
-  );
+  const { text, style } = options.terminal ? screenLabel(report) : verdictCell(report);
   return [
     options.batchShown ? "" : linesText(batchLine(report)),
     options.terminal || options.verbose ? linesText(senderLine(report)) : "",
@@ -66,7 +64,7 @@ function reportOnScreen(report: BatchReport, options: ReportOptions & ScreenOpti
   const results = report.clusters ? "gcheck -cluster NAME results ID" : `gcheck results ${batchId}`;
   const { showPassing = false, seeLater = results } = options;
   const isLocal = batchId === undefined;
-  const checks = groupOutcomes(nodes, { showPassing })
+  const checks = groupOutcomes(nodes, { showPassing, describe: describeRow })
     .map((groups) => groups.filter(({ result }) => report.isCompared || !isToldByOutput(result)))
     .filter((groups) => groups.length > 0);
   const folded = new Set(showPassing ? [] : findFoldedWarnings(checks));
@@ -87,7 +85,7 @@ function reportOnScreen(report: BatchReport, options: ReportOptions & ScreenOpti
     options.showsFiles ? plannedDifferences(nodes, options.color) : "",
     ...noteLines(report, { ...options, omitsDown: true }).map((line) => wrappedText(line, options)),
     labelledText(
-      verdictCell({ verdict: screenVerdict(report) }),
+      screenLabel(report),
       summaryText(report, "member"),
       options,
     ),

@@ -43,6 +43,7 @@ import type {
   TokenRecord,
 } from "./json_types.ts";
 import { type NodeResults, summaryNames } from "../node_results.ts";
+import { withoutStaleCodes } from "../../model/outcome_code.ts";
 
 /** A value as an indented JSON document. */
 export function jsonDocument(value: unknown): string {
@@ -295,7 +296,7 @@ export function outcomeRecord(result: CheckResult): OutcomeRecord {
     title,
     description,
     meta: result.meta,
-    ...outcome,
+    ...withoutStaleCodes(outcome),
     performance: performance === undefined ? undefined : parsePerformance(performance),
     ...(output && outputRecord(output)),
     validate_output: result.validateOutput,

@@ -6,6 +6,7 @@
  */
 import type { Problem } from "../../base/errors.ts";
 import type { Verdict } from "../verdict.ts";
+import type { OutcomeCode } from "../../model/outcome_code.ts";
 
 /** A time in ISO 8601, UTC. */
 export type Time = string;
@@ -73,6 +74,11 @@ export interface OutcomeRecord {
    * failed before its action. For a `pass` of a plugin, what it printed.
    */
   readonly reason?: string;
+  /**
+   * What clauses of `reason` say, as data: each has a `type`, its clause as `text`, and the fields of its
+   * type. Absent for other reasons, and from members before release 0.6.0.
+   */
+  readonly codes?: readonly OutcomeCode[];
   /** True if a check was `skipped` because the check file says so: that is a success. */
   readonly planned?: boolean;
   /** True in the status for an accepted finding, which is `skipped` and `planned` too. */

@@ -180,12 +180,16 @@ export function partialLines(
 
 /**
  * The state column of the batch list, such as `stage 1/4`, `2 still to run it, expires in
- * 14m` or `finished`. A roll-out or a sample is finished when all reachable members have ended:
- * it does not start a member that returns later. With `isShort` it is a stage or one word.
+ * 14m` or `finished`. A roll-out or a sample is over when all reachable members have ended: it does not
+ * start a member that returns later, so a terminal calls it `incomplete`. With `isShort` it is a stage or one word.
  */
 export function stateText(
   batch: BatchInfo,
-  { nowMs, isShort = false }: { nowMs: number; isShort?: boolean },
+  { nowMs, isShort = false, terminal = false }: {
+    nowMs: number;
+    isShort?: boolean;
+    terminal?: boolean;
+  },
 ): string {
   const { cancelled, rollout, held = false, expiresAtMs, counts } = batch;
   if (cancelled) return "cancelled";
@@ -199,7 +203,9 @@ export function stateText(
     const { answered, targeted, refused, skipped, unreached } = counts;
     const ended = answered + refused + (held ? unreached : 0) + (expired ? 0 : skipped);
     if (ended === targeted) {
-      return unreached === 0 || isShort ? "finished" : `finished, ${unreached} unreached`;
+      if (unreached === 0) return "finished";
+      if (isShort) return "incomplete";
+      return `${terminal ? "incomplete" : "finished"}, ${unreached} unreached`;
     }
   }
   if (expired) return "expired";

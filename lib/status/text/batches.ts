@@ -50,17 +50,22 @@ export function batchesText(
   const rows = batches.map((batch): Cell[] => {
     const { counts } = batch;
     const failing = (counts?.notPassing ?? 0) + (counts?.refused ?? 0);
+    // The members that a dry run would change are among those that do not pass.
+    const failingStyle = terminal && isDryRun(batch) ? "cyan" : "red";
     return [
       { text: printableCell(batch.batchId.slice(0, idLength)) },
       { text: shortAgeText(nowMs - batch.issuedAtMs) },
-      { text: stateText(batch, { nowMs, isShort: isNarrow }) },
+      { text: stateText(batch, { nowMs, isShort: isNarrow, terminal }) },
       { text: printableCell(senderText(batch) ?? "") },
       { text: printableCell(batch.origin) },
       {
         text: counts === undefined ? "-" : `${counts.answered}/${counts.targeted}`,
         style: isOpen(batch) ? "yellow" : "plain",
       },
-      { text: counts === undefined ? "-" : String(failing), style: failing > 0 ? "red" : "plain" },
+      {
+        text: counts === undefined ? "-" : String(failing),
+        style: failing > 0 ? failingStyle : "plain",
+      },
       { text: showsRepairs ? String(counts?.repaired ?? "-") : "" },
       { text: printableCell(targetText(batch.target), whole) },
       { text: contentText(batch, verbose) },
@@ -77,12 +82,16 @@ function distinctLength(ids: readonly string[]): number {
   return length;
 }
 
-function contentText({ summary, command }: BatchInfo, verbose: boolean): string {
-  const isDryRun = summary.type === "checks" && summary.dryRun === true;
+function isDryRun({ summary }: BatchInfo): boolean {
+  return summary.type === "checks" && summary.dryRun === true;
+}
+
+function contentText(batch: BatchInfo, verbose: boolean): string {
+  const { summary, command } = batch;
   const text = command === undefined
     ? listText(summaryNames(summary), verbose)
     : printableCell(`$ ${command}`, { whole: verbose });
-  return `${isDryRun ? "dry run: " : ""}${text}`;
+  return `${isDryRun(batch) ? "dry run: " : ""}${text}`;
 }
 
 /** Three names and the number of the others, or all. */

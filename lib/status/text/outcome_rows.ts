@@ -92,7 +92,10 @@ export function outcomeRows(
 /** The groups of each check that has some to show, in the order of the batch. */
 export function groupOutcomes(
   nodes: readonly NodeResults[],
-  options: Pick<OutcomeRowsOptions, "showPassing" | "since">,
+  options: Pick<OutcomeRowsOptions, "showPassing" | "since"> & {
+    /** The words that a row has for a result. Default: its exact reason. */
+    readonly describe?: (result: CheckResult) => unknown;
+  },
 ): OutcomeGroup[][] {
   const byCheck = new Map<string, Map<string, OutcomeGroup>>();
   for (const progress of nodes) {
@@ -101,7 +104,16 @@ export function groupOutcomes(
       const groups = byCheck.get(result.check) ?? new Map<string, OutcomeGroup>();
       byCheck.set(result.check, groups);
       if (isAsPlanned(result) && !options.showPassing) continue;
-      addTo(groups, progress.node, result, options.since?.get(result));
+      const { codes: _, reason, ...outcome } = result.outcome;
+      const key = JSON.stringify([
+        outcome,
+        options.describe?.(result) ?? reason,
+        result.action?.end,
+      ]);
+      const group = groups.get(key) ??
+        { result, nodes: [], actionLines: new Set<string>(), sinceMs: Infinity };
+      groups.set(key, group);
+      addTo(group, progress.node, result, options.since?.get(result));
     }
   }
   return Array.from(byCheck.values(), (groups) => [...groups.values()])
@@ -118,8 +130,9 @@ export function splitGroups(
   return { shown: sorted.slice(0, count), rest: sorted.slice(count) };
 }
 
-/** The outcome of a result in its colour. */
-export function outcomeCell({ outcome }: CheckResult): Cell {
+/** The outcome of a result in its colour. On a terminal, a planned change is no failure. */
+export function outcomeCell({ outcome, action }: CheckResult, terminal = true): Cell {
+  if (terminal && action?.end.type === "would_run") return { text: "plan", style: "cyan" };
   const excuse = isTolerated(outcome) ? "tolerated" : "accepted";
   const text = isAccepted(outcome) ? excuse : isDue(outcome) ? "due" : outcome.status;
   return { text, style: STYLES[outcome.status] };
@@ -139,17 +152,14 @@ function isAsPlanned({ outcome, action }: CheckResult): boolean {
 }
 
 function addTo(
-  groups: Map<string, OutcomeGroup>,
+  group: OutcomeGroup,
   node: string,
   result: CheckResult,
   sinceMs = Infinity,
 ): void {
-  const key = JSON.stringify([result.outcome, result.action?.end]);
-  const group = groups.get(key) ?? { result, nodes: [], actionLines: new Set<string>(), sinceMs };
   group.sinceMs = Math.min(group.sinceMs, sinceMs);
   group.nodes.push(node);
   if (result.action !== undefined) group.actionLines.add(actionLine(result.action));
-  groups.set(key, group);
 }
 
 function rowsOf(groups: readonly OutcomeGroup[], options: OutcomeRowsOptions): Cell[][] {
@@ -187,7 +197,7 @@ function rowOf(
       ...(names.length > 1 && { ifCut: `${names.length} members: ${foldNames(names).join(", ")}` }),
     },
     { text: printableCell(result.check, whole) },
-    outcomeCell(result),
+    outcomeCell(result, terminal),
     { text: printableCell(reasonText(result), whole) },
     { text: printableCell(describeAction(group), whole) },
     ...(since ? [{ text: sinceMs === Infinity ? "" : timeText(sinceMs) }] : []),

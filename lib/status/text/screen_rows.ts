@@ -4,8 +4,8 @@
  */
 import { printable } from "../../base/printable.ts";
 import { type CheckResult, endText } from "../../model/check.ts";
-import { isHeldReason } from "../../model/held_reason.ts";
-import { splitReason, withPlainShellName } from "../cause.ts";
+import { findCode, isHeldReason } from "../../model/reason_patterns.ts";
+import { describeCopy, shortReason, withPlainShellName } from "../cause.ts";
 import { describeNames } from "../name_list.ts";
 import { type BlockRow, labelledText, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
 import { actionLine } from "../../model/action_line.ts";
@@ -20,8 +20,6 @@ import {
 import { ageText } from "./times.ts";
 
 const HEADS = ["MEMBER", "CHECK", "OUTCOME", "REASON", "ACTION", "FOR"];
-/** The reason of a package that is not installed; scripts know it in these words. */
-const MISSING_PACKAGE = /((?:^|: |\()package "[^"]+") does not exist(?=\)?$)/;
 
 /** Options of `outcomesOnScreen`. */
 export interface OutcomesOptions extends ScreenOptions {
@@ -54,9 +52,25 @@ export function downLine(members: string, options: ScreenOptions): string {
 }
 
 /** The cause of a result, and where it comes from. Both are printable, and may be empty. */
-export function explainResult({ outcome }: CheckResult): [cause: string, source: string] {
-  const { cause, source = "" } = splitReason(outcome.reason ?? "");
-  return [printable(cause.replace(MISSING_PACKAGE, "$1 is not installed")), printable(source)];
+export function explainResult(result: CheckResult): [cause: string, source: string] {
+  const { outcome, comparedPath: path } = result;
+  // That a new folder did not exist says no more than its copy does.
+  if (findCode(outcome, "folder")?.missing && explainCopy(result)) return ["", ""];
+  const { cause, source = "" } = shortReason(outcome);
+  const isNamed = path === undefined || cause.includes(path);
+  return [printable(isNamed ? cause : `${path}: ${cause}`), printable(source)];
+}
+
+/** The words of a result's row, by which members share one. */
+export function describeRow(result: CheckResult): unknown {
+  return [explainResult(result), explainCopy(result)];
+}
+
+/** What the repair of a folder has done or would do. */
+function explainCopy({ outcome, action }: CheckResult): string | undefined {
+  if (action === undefined) return undefined;
+  const { end } = action;
+  return describeCopy(outcome, end.type === "would_run" ? end.words ?? "" : actionLine(action));
 }
 
 /** How the action of a result ended, with the line that names its error or else its last one. Printable. */
@@ -64,7 +78,7 @@ export function explainAction(result: CheckResult): string {
   const { action } = result;
   if (action === undefined) return "";
   return printable(
-    explainHold(result) ??
+    explainHold(result) ?? explainCopy(result) ??
       [endText(action.end), withPlainShellName(actionLine(action))].filter(Boolean).join(": "),
   );
 }
@@ -86,7 +100,9 @@ function rowOf(group: OutcomeGroup, { isLocal, nowMs }: OutcomesOptions): BlockR
   // A title such as "The shop answers" would read as an all-clear in a line of its own.
   const check = printable(result.check + (result.title ? ` "${result.title}"` : ""));
   const [label, explanation] = [outcomeCell(result), explainResult(result)];
-  const action = group.actionLines.size > 1
+  const copy = explainCopy(result);
+  const isSentence = copy !== undefined || result.action?.end.type === "would_run";
+  const action = group.actionLines.size > 1 && !isSentence
     ? printable(describeAction(group))
     : explainAction(result);
   const age = nowMs === undefined || sinceMs === Infinity ? "" : ageText(nowMs - sinceMs);
@@ -98,7 +114,7 @@ function rowOf(group: OutcomeGroup, { isLocal, nowMs }: OutcomesOptions): BlockR
     details: [
       { text: explanation[0] },
       { text: explanation[1], style: "dim" },
-      { text: action && `action: ${action}` },
+      { text: isSentence ? action : action && `action: ${action}` },
     ],
   };
 }

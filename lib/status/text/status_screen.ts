@@ -15,6 +15,7 @@ import { type CheckGroups, countFindings, LISTED_MAX } from "./audits.ts";
 import { labelledText, type ScreenOptions, wrappedText } from "./blocks.ts";
 import { groupOutcomes } from "./outcome_rows.ts";
 import {
+  describeRow,
   downLine,
   explainAction,
   explainHold,
@@ -89,7 +90,9 @@ export function screenText(
   options: StatusScreenOptions,
 ): string {
   const { shown, since, notes } = report.fleet!;
-  const checks = groupOutcomes(shown, { showPassing: false, since }).sort(compareUrgency);
+  const checks = groupOutcomes(shown, { showPassing: false, since, describe: describeRow }).sort(
+    compareUrgency,
+  );
   const audits = options.isNamed ? [] : findAudits(checks);
   const folded = new Set(audits.flatMap(({ folded }) => folded));
   const awaited = new Set(nodes.filter(onlyWaits).flatMap(({ waiting }) => waiting!));

@@ -7,7 +7,7 @@ import type { BatchReport } from "../batch_report.ts";
 import { countClusters } from "../clusters/cluster_part.ts";
 import { foldNames } from "../name_list.ts";
 import type { NodeResults } from "../node_results.ts";
-import { skippedCount, type Verdict } from "../verdict.ts";
+import { type BatchCounts, skippedCount, type Verdict } from "../verdict.ts";
 import {
   leftLines,
   missingLines,
@@ -21,6 +21,7 @@ import {
 import { countIfAny, memberNoun, plural } from "./counts.ts";
 import { describePhase, phaseLines } from "./phases.ts";
 import type { Cell, Style, TextOptions } from "./table.ts";
+import { type ChangeCounts, countChanges, describeChanges, toEffectSource } from "../changes.ts";
 
 const VERDICT_STYLES: Readonly<Record<Verdict, Style>> = {
   pass: "green",
@@ -44,8 +45,43 @@ export function screenVerdict({ verdict, counts, nodes, fleet, clusters }: Batch
   if (verdict !== "incomplete") return verdict;
   const hasFailed = counts.failed + counts.errors > 0 || nodes.some(isDown) ||
     fleet?.gaps.values().some(({ standing }) => standing === "failed") ||
-    clusters?.parts.some(({ report }) => report && screenVerdict(report) === "fail");
+    clusters?.parts.some(({ report }) => report && screenLabel(report).style === "red");
   return hasFailed ? "fail" : verdict;
+}
+
+/** The label of a report on a terminal: its `screenVerdict`, or `PLAN` if only changes are planned. */
+export function screenLabel(report: BatchReport): ReturnType<typeof verdictCell> {
+  const changes = findChanges(report);
+  if (changes?.effect !== "planned") return verdictCell({ verdict: screenVerdict(report) });
+  const counts = withoutChanges(report.counts, changes);
+  const verdict = screenVerdict({ ...report, counts });
+  const { failed, errors, refused, skippedNodes: { cancelled, rollout_stopped } } = counts;
+  const hasProblem = failed + errors + refused + cancelled + rollout_stopped > 0;
+  return verdict === "incomplete" || hasProblem || report.nodes.some(isDown)
+    ? verdictCell({ verdict })
+    : { text: "PLAN", style: "cyan" };
+}
+
+/** What a batch has changed or would change. The status has a headline of its own. */
+function findChanges({ nodes, state, fleet, clusters }: BatchReport): ChangeCounts | undefined {
+  if (fleet !== undefined) return undefined;
+  const command = (state ?? clusters?.parts.find(({ report }) => report)?.report?.state)?.command;
+  const members = nodes.map((each) =>
+    each.state === "done" ? each.results.map(toEffectSource) : []
+  );
+  return countChanges(members, command);
+}
+
+/** The counts of the results that are no change. */
+function withoutChanges(counts: BatchCounts, { results }: ChangeCounts): BatchCounts {
+  const { pass = 0, repaired = 0, warning = 0, fail = 0 } = results;
+  return {
+    ...counts,
+    passed: counts.passed - pass,
+    repaired: counts.repaired - repaired,
+    warnings: counts.warnings - warning,
+    failed: counts.failed - fail,
+  };
 }
 
 /** Whether a member has failed before it reported. */
@@ -119,34 +155,41 @@ function dryRunLine({ nodes }: BatchReport): string {
 
 /**
  * The counts of a report, such as `3 nodes answered: 5 passed, 1 failed in 0.04s`. With the noun of a
- * terminal, it says when it counts results: `3 members answered; 6 results: 5 passed, 1 failed`.
+ * terminal, it says when it counts results: `3 members answered; 6 results: 5 passed, 1 failed`. It
+ * then begins with the changes: `2 of 3 members would change; 6 results: 4 passed, 2 planned`.
  */
 export function summaryText(
-  { batchId, counts, elapsedMs, fleet, clusters }: BatchReport,
+  report: BatchReport,
   noun = "node",
 ): string {
+  const { batchId, elapsedMs, fleet, clusters } = report;
+  const isForPeople = noun === "member";
+  const changes = isForPeople ? findChanges(report) : undefined;
+  const counts = changes ? withoutChanges(report.counts, changes) : report.counts;
+  const changed = Object.values(changes?.results ?? {}).reduce((sum, count) => sum + count, 0);
   const answered = counts.nodes === 0
     ? `no ${noun}'s outcomes are known here`
     : counts.answered === counts.nodes
-    ? `${plural(counts.nodes, noun)} answered`
+    ? changes ? describeChanges(changes, counts.nodes) : `${plural(counts.nodes, noun)} answered`
     : `${counts.answered} of ${plural(counts.nodes, noun)} answered`;
   const nodes = [
     ...clusters ? [countClusters(clusters.parts)] : [],
     answered,
+    ...changes && counts.answered < counts.nodes ? [describeChanges(changes)] : [],
     // The notes of a status say of each such member whether it has failed, has left or is overdue.
     ...fleet && noun === "member" ? [] : countIfAny(counts.unreached, "unreached"),
     ...countIfAny(counts.refused, "refused"),
     ...countIfAny(counts.unanswered, "not answered"),
     ...countIfAny(skippedCount(counts), "skipped"),
   ].join(", ");
-  const isForPeople = noun === "member";
-  const results = counts.passed + counts.repaired + counts.warnings + counts.failed +
+  const results = changed + counts.passed + counts.repaired + counts.warnings + counts.failed +
     counts.errors +
     counts.skipped;
   const outcomes = [
     ...isForPeople && results > 0
       ? countIfAny(counts.passed, "passed")
       : [`${counts.passed} passed`],
+    ...countIfAny(changed, changes?.results.repaired ? "repaired" : changes?.effect ?? ""),
     ...countIfAny(counts.repaired, "repaired"),
     ...countIfAny(counts.warnings, counts.warnings === 1 ? "warning" : "warnings"),
     ...countIfAny(counts.failed, "failed"),
@@ -158,7 +201,8 @@ export function summaryText(
   ].join(", ");
   const time = elapsedMs === undefined ? "" : ` in ${(elapsedMs / 1_000).toFixed(2)}s`;
   if ((batchId ?? fleet) === undefined) return outcomes + time;
-  if (isForPeople && results === 0) return nodes + time;
+  // One change on each member needs no second count.
+  if (isForPeople && results === (changes?.members ?? 0)) return nodes + time;
   const unit = isForPeople && results !== counts.answered ? `; ${plural(results, "result")}` : "";
   return `${nodes}${unit}: ${outcomes}${time}`;
 }

@@ -22,7 +22,7 @@ export interface TextOptions extends ProseOptions {
 }
 
 /** A color or weight of text. */
-export type Style = "plain" | "red" | "green" | "yellow" | "dim" | "bold";
+export type Style = "plain" | "red" | "green" | "yellow" | "cyan" | "dim" | "bold";
 
 /** One cell of a table. */
 export interface Cell {
@@ -40,6 +40,7 @@ const SGR: Readonly<Record<Style, string>> = {
   red: "31",
   green: "32",
   yellow: "33",
+  cyan: "36",
   dim: "2",
   bold: "1",
 };

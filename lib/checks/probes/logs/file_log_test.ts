@@ -113,9 +113,9 @@ Deno.test("log begins at the end, shows new words first, and forgets", async () 
     String.raw`2 lines within 15m in ${PATH}: "12:00 ERROR disk", "12:01 ERROR \"\u001b[2J\" card"`,
   );
   disk.write("12:02 ERROR disk\n");
-  assertEquals(findNews((await disk.run()).reason), findNews(reason));
+  assertEquals(findNews(await disk.run()), findNews({ reason }));
   disk.write("12:03 ERROR queue\n");
-  assertEquals(findNews((await disk.run()).reason), "ERROR queue");
+  assertEquals(findNews(await disk.run()), "ERROR queue");
   assertEquals((await disk.run({ count: 4 })).status, "pass");
   assertEquals((await disk.run({ secret: true })).reason, `4 lines within 15m in ${PATH}`);
   disk.wallMs += 15 * 60_000;

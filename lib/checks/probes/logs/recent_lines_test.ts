@@ -13,7 +13,7 @@ async function watch(fields = {}) {
     disk.wallMs += 60_000;
     disk.write(Buffer.from(lines.map((line) => `${line}\n`).join("")).toString("latin1"));
     const { reason = "" } = await disk.run();
-    const news = findNews(reason) || known;
+    const news = findNews({ reason }) || known;
     if (news !== known) told.push(reason);
     known = news;
     return reason;
@@ -35,7 +35,11 @@ Deno.test("log tells new words before, amid and after many known lines", async (
     await run(...many, "FATAL queue", ...many);
     await run(...many, "FATAL card");
     await run(...many);
-    assertEquals(told.slice(1).map(findNews), ["FATAL disk", "FATAL queue", "FATAL card"]);
+    assertEquals(told.slice(1).map((reason) => findNews({ reason })), [
+      "FATAL disk",
+      "FATAL queue",
+      "FATAL card",
+    ]);
   }
 });
 

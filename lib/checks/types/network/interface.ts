@@ -21,7 +21,7 @@ import {
   NAME,
 } from "../../language/kinds.ts";
 import { ofNames } from "../../matching/name_matchers.ts";
-import { judge } from "../../matching/observed.ts";
+import { flagCode, judge } from "../../matching/observed.ts";
 import { runScript } from "../../probes/programs.ts";
 
 const MISSING = 3;
@@ -82,6 +82,7 @@ export const INTERFACE: CheckType = defineCheckType({
     const isOn = Number(flags) % 2 === UP_FLAG;
     // Virtual interfaces such as lo do not know whether they have a link.
     const isUp = isOn && ["up", "unknown"].includes(state);
+    const note = isOn ? state : "switched off";
     return await judge({
       subject: `interface ${name}`,
       exists: code !== MISSING,
@@ -91,7 +92,8 @@ export const INTERFACE: CheckType = defineCheckType({
           name: "up",
           expected: up,
           read: () => isUp,
-          text: () => `${isUp} (${isOn ? state : "switched off"})`,
+          text: () => `${isUp} (${note})`,
+          code: flagCode(`interface ${name}`, "up", isUp ? undefined : note),
         },
         { name: "mtu", expected: mtu, read: () => Number(size) },
         { name: "addresses", expected: addresses, read: () => addressesOf(name, context) },

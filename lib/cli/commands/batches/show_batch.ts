@@ -27,6 +27,7 @@ import type { LinesReply } from "../../../api/followed_lines.ts";
 import { linesOf } from "../../../status/text/action_output.ts";
 import { plural } from "../../../status/text/counts.ts";
 import { listContents } from "../../../model/content.ts";
+import { OLD_REFUSALS } from "../../../model/reason_patterns.ts";
 
 /**
  * Sends a `check` or `results` request and shows the batch. `sentChecks` are its checks if
@@ -70,23 +71,16 @@ function explainOldMembers(
   { nodes }: BatchReport,
   checks: readonly Check[],
 ): void {
-  const [refusal, needs, feature] = listContents(checks).length > 0
-    ? [
-      /^(?:field \w+ (?:must be|is unknown)|unsupported: )/,
-      "a folder or a file over 4 MiB needs",
-      "contents",
-    ] as const
+  const [needs, feature] = listContents(checks).length > 0
+    ? ["a folder or a file over 4 MiB needs", "contents"] as const
     : settings.command === "tags"
-    ? [/^unsupported: this node cannot read the batch/, "tags needs", "tag_changes"] as const
+    ? ["tags needs", "tag_changes"] as const
     : settings.command === "reboot"
-    ? [/^field force is unknown/, "leave out -force, which needs", "patching"] as const
+    ? ["leave out -force, which needs", "patching"] as const
     : settings.detaches
-    ? [/^unsupported: the check has a setting/, "-detach needs", "detached_commands"] as const
-    : [
-      /^field \w+ is unknown for type command/,
-      "copy, -script, -stdin and -follow need",
-      "command_inputs",
-    ] as const;
+    ? ["-detach needs", "detached_commands"] as const
+    : ["copy, -script, -stdin and -follow need", "command_inputs"] as const;
+  const refusal = OLD_REFUSALS[feature];
   const old = nodes.filter((node) =>
     node.state === "done" && refusal.test(node.results[0]?.outcome.reason ?? "")
   );
@@ -101,8 +95,7 @@ function explainOldMembers(
 
 /** Names the members whose release has refused `repair`, `ssh_keys` or a template in a check. */
 function explainUnknownRepairs({ printError }: CommandContext, { nodes }: BatchReport): void {
-  const refusal =
-    /field (?:(?:repair|ssh_keys) is unknown for type (?:package|service|user|group|file_exists|kernel_param)\b|(?:content|stdin) must be a text, or an object)/;
+  const refusal = OLD_REFUSALS.host_repairs;
   const old = nodes.filter((node) =>
     node.state === "done" && node.results.some(({ outcome }) => refusal.test(outcome.reason ?? ""))
   );

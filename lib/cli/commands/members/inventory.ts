@@ -19,13 +19,12 @@ import { type Output, printOutput } from "../../output.ts";
 import type { CommandContext } from "../context.ts";
 import { deriveContext } from "../derived_context.ts";
 import { sendChecks } from "../batches/send_batch.ts";
+import { findCode } from "../../../model/reason_patterns.ts";
 
 const PACKAGE = "package:";
 /** A member that gets the batch later would answer nobody. */
 const EXPIRES_MS = 60_000;
 const SECONDS_OF_DAY = 86_400;
-/** What the condition of a package's check says if the package is installed, or half installed. */
-const INSTALLED = /package "[^"]*"(?: exists)?: (.*?)(?:; see dpkg --audit)?$/;
 
 /** Shows the members that have not left. Returns the exit status: 3 if a value is not known. */
 export async function showInventory(
@@ -122,7 +121,7 @@ function readResult(
   { check, outcome, performance = "" }: CheckResult,
 ): string | number | undefined {
   if (check === "uptime") return parsePerformance(performance)[0]?.value;
-  return outcome.status === "error" ? undefined : INSTALLED.exec(outcome.reason ?? "")?.[1];
+  return outcome.status === "error" ? undefined : findCode(outcome, "installed")?.versions;
 }
 
 /** The output of an inventory. */

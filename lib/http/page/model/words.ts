@@ -3,7 +3,7 @@
  * @module
  */
 import { failureLine } from "../../../model/action_line.ts";
-import { isHeldReason } from "../../../model/held_reason.ts";
+import { isHeldReason } from "../../../model/reason_patterns.ts";
 import { formatDuration } from "../../../base/duration.ts";
 import { printable } from "../../../base/printable.ts";
 import { withPlainShellName } from "../../../status/cause.ts";

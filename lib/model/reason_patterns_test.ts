@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { withoutContent, withoutDifference } from "./file_contents.ts";
+import { withoutContent, withoutDifference } from "./reason_patterns.ts";
 
 Deno.test("the words of validate are hidden in the results of earlier releases", () => {
   const refusal = "not written: validate exited with 1";

@@ -1,0 +1,87 @@
+/**
+ * The codes of an outcome: what the clauses of its reason say, as data.
+ *
+ * Each text of a code is a part of the reason, and travels as its position there. If a reason is cut,
+ * redacted or hidden so that it lacks such a text, the outcome has no codes. So a code can never show
+ * what its reason does not.
+ * @module
+ */
+
+/** What a clause says. Its names are those of the JSON output. */
+export type CodeData =
+  /** A property such as `running` or `enabled` has the wrong `value`. `note` is the exact state. */
+  | {
+    readonly type: "flag";
+    readonly subject: string;
+    readonly attribute: string;
+    readonly value: boolean;
+    readonly note?: string | undefined;
+  }
+  /** The number of updates of a `kind` (`pending`, `security` or `unneeded`), and the first names. */
+  | {
+    readonly type: "updates";
+    readonly kind: string;
+    readonly count: number;
+    readonly names: string;
+    readonly expected: string;
+  }
+  /** `names` are quoted. */
+  | { readonly type: "not_installed"; readonly names: string; readonly count: number }
+  /** A package that must be absent is installed. `name` is quoted. */
+  | { readonly type: "installed"; readonly name: string; readonly versions?: string | undefined }
+  /** A command has ended with another status than 0, and `line` says why. `command` is quoted. */
+  | {
+    readonly type: "command_failed";
+    readonly command: string;
+    readonly status: number;
+    readonly line: string;
+  }
+  /** What the repair of a folder writes and removes. `missing`: the folder does not exist. */
+  | {
+    readonly type: "folder";
+    readonly path: string;
+    readonly files: number;
+    readonly removed: number;
+    readonly missing: boolean;
+  }
+  /** A log has too many lines. `news` is the one whose words appeared last, escaped as in JSON. */
+  | { readonly type: "log_lines"; readonly news?: string | undefined }
+  | { readonly type: "lines_lost" }
+  /** No value of a check with `same` has a majority. `groups` has the members of each, between `|`. */
+  | {
+    readonly type: "no_majority";
+    readonly noun: string;
+    readonly scope: string;
+    readonly groups: string;
+  };
+
+/** What the clause `text` of a reason says. */
+export type OutcomeCode = CodeData & { readonly text: string };
+
+/** An outcome, or its JSON record. */
+export interface Coded {
+  readonly reason?: string | undefined;
+  readonly codes?: readonly OutcomeCode[] | undefined;
+}
+
+/** The codes that an outcome carries, if its reason still has all of their texts. */
+export function carriedCodes({ reason = "", codes }: Coded): readonly OutcomeCode[] | undefined {
+  const isShown = (value: unknown) => typeof value !== "string" || reason.includes(value);
+  return codes?.every(({ type: _, ...data }) => Object.values(data).every(isShown))
+    ? codes
+    : undefined;
+}
+
+/** An outcome without the codes that its reason no longer has; the same object if there are none. */
+export function withoutStaleCodes<T extends Coded>(outcome: T): T {
+  if (carriedCodes(outcome) === outcome.codes) return outcome;
+  const { codes: _, ...rest } = outcome;
+  return rest as T;
+}
+
+/** The reason of an outcome with its codes, for an outcome that follows from it. */
+export function reasonWithCodes(
+  { reason = "", codes }: Coded,
+): Coded & { readonly reason: string } {
+  return { reason, ...codes && { codes } };
+}

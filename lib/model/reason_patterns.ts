@@ -1,0 +1,166 @@
+/**
+ * The only place that reads the product's own sentences. Stored results, the records of alerts and older
+ * members have no codes (`outcome_code.ts`), so these patterns, and the sentences that they match, must stay.
+ * @module
+ */
+import { carriedCodes, type Coded, type OutcomeCode } from "./outcome_code.ts";
+import { HIDDEN } from "./passwords.ts";
+
+/** Precedes the cause of a loss in the reason of a log. */
+export const LOSS_TEXT = "lines may be lost";
+/** Follows the count of lines if the line with the last new words has expired. */
+export const NO_NEWS = ", none with new words";
+
+/** The groups of a pattern are the data of its code. A clause after the first has no subject. */
+const CLAUSES: readonly (readonly [OutcomeCode["type"], RegExp])[] = [
+  [
+    "command_failed",
+    /(?<=^(?:last known: |flapping: )*)(?<command>"(?:[^"\\]|\\.)*"): status is (?<status>\d+) \((?<line>.+)\), expected 0$/gs,
+  ],
+  [
+    "flag",
+    /(?:service \S+: )?(?<=\bservice (?<subject>\S+): (?:.*; )?)(?<attribute>running|enabled|failed|masked) is (?<value>true|false)(?: \((?<note>[^()]*)\))?, expected (?:true|false)/g,
+  ],
+  [
+    "updates",
+    /(?:updates \([^()]*\): )?(?<=\bupdates \([^()]*\): (?:.*; )?)(?<kind>security|pending|unneeded) is (?<count>\d+) \((?<names>[^()]*)\), expected (?<expected>[^;()]+)/g,
+  ],
+  ["not_installed", /\bpackages? (?<names>"[^"]+"(?:, "[^"]+")*) do(?:es)? not exist/g],
+  ["installed", /\bpackage (?<name>"[^"]*") exists(?:: (?<versions>[^;]*))?/g],
+  ["installed", /\bpackage (?<name>"[^"]*"): (?<versions>[^;]*); see dpkg --audit/g],
+  ["log_lines", new RegExp(String.raw`^\d+ lines? [^"]*${NO_NEWS}(?=: ")`, "g")],
+  [
+    "log_lines",
+    new RegExp(String.raw`^\d+ lines? [^"]*(?<!${NO_NEWS})(?=: "(?<news>(?:[^"\\]|\\.)*))`, "g"),
+  ],
+  ["lines_lost", new RegExp(LOSS_TEXT, "g")],
+  [
+    "no_majority",
+    /\bno (?<noun>\w+) has a majority of the members(?<scope>.*?): (?<groups>.* \| [^()]*(?:\(\d+ members\))?)/g,
+  ],
+];
+
+/** The codes of an outcome: those that it carries, or else those that its reason has the form of. */
+export function findCodes(outcome: Coded): readonly OutcomeCode[] {
+  const { reason } = outcome;
+  if (reason === undefined) return [];
+  return carriedCodes(outcome) ??
+    CLAUSES.flatMap(([type, pattern]) =>
+      Array.from(reason.matchAll(pattern), (match) => readClause(type, match))
+    );
+}
+
+/** The first code of a type, as in `findCodes`. */
+export function findCode<T extends OutcomeCode["type"]>(
+  outcome: Coded,
+  type: T,
+): OutcomeCode & { readonly type: T } | undefined {
+  return findCodes(outcome).find((code): code is OutcomeCode & { type: T } => code.type === type);
+}
+
+function readClause(
+  type: OutcomeCode["type"],
+  { 0: text, groups = {} }: RegExpExecArray,
+): OutcomeCode {
+  const { count, status, value, ...texts } = groups;
+  return {
+    type,
+    text,
+    ...Object.fromEntries(Object.entries(texts).filter(([, each]) => each !== undefined)),
+    ...count && { count: Number(count) },
+    ...status && { status: Number(status) },
+    ...value && { value: value === "true" },
+    ...type === "not_installed" && { count: text.split('", "').length },
+  } as OutcomeCode;
+}
+
+/** Whether the reason in the record of an alert counts the lines of a log, for a schedule. */
+export function hasLines(reason: string): boolean {
+  return /^\d+ lines? within /.test(reason);
+}
+
+/** The lines that the reason in the record of an alert quotes, with their quotes. */
+export function listQuotes(reason: string): string[] {
+  return reason.match(/"(?:[^"\\]|\\.)*"/g) ?? [];
+}
+
+/** Begins the reason of an action that a brake or a silence has held; no field tells it from a refusal. */
+const HELD = "held: ";
+
+/** The reason of a refused action, for one that is held. */
+export function heldReason(why: string): string {
+  return HELD + why;
+}
+
+/** Whether `heldReason` has written the reason of a refused action. */
+export function isHeldReason(reason: string): boolean {
+  return reason.startsWith(HELD);
+}
+
+/** What the `copy` of a file has done, by the output that the scripts of all releases write. */
+export function readCopyOutput(output: string): "changed" | "planned" | undefined {
+  if (/^would (?:change|create): /.test(output)) return "planned";
+  return /^(?:changed|created): /m.test(output) ? "changed" : undefined;
+}
+
+/** The counts with which the plan of a folder begins, or that are the last line of its repair. */
+export const FOLDER_STEPS = /^(?:add|change|remove)(?:e?d)? \d+(?:, \w+ \d+)*(?: in |$)/;
+
+/** The id of the roll-out that the reason of a drain names. */
+export function findDrainingBatch(reason: string): string | undefined {
+  return /^roll-out (\w{26}) /.exec(reason)?.[1];
+}
+
+/** The token and the role that a daemon without the request `identity` names when it refuses a request. */
+export function readRefusedCaller(message: string): { token?: string; role?: string } {
+  return /^token "(?<token>.*)" has the role (?<role>\w+)/.exec(message)?.groups ?? {};
+}
+
+/** How a member refuses a check that needs a feature which its release lacks. */
+export const OLD_REFUSALS = {
+  contents: /^(?:field \w+ (?:must be|is unknown)|unsupported: )/,
+  tag_changes: /^unsupported: this node cannot read the batch/,
+  patching: /^field force is unknown/,
+  detached_commands: /^unsupported: the check has a setting/,
+  command_inputs: /^field \w+ is unknown for type command/,
+  host_repairs:
+    /field (?:(?:repair|ssh_keys) is unknown for type (?:package|service|user|group|file_exists|kernel_param)\b|(?:content|stdin) must be a text, or an object)/,
+} as const;
+
+/** The text that `content` of `file_exists` has read, as JSON that may be cut off. */
+const QUOTED_CONTENT = /(?<=[:;] content is )"(?:[^"\\]|\\.)*?(?:"|\\?\u2026(?=, expected)|\\?$)/gs;
+/** What a matcher says of a content that it cannot read. */
+const MATCHER_ERROR = /(?<=: content cannot be compared: ).*/s;
+/** The words of `validate` in a result without `validateOutput`, from before that field. */
+const VALIDATE_WORDS = /(?<=not written: validate exited with \d+: ).*/s;
+/**
+ * Why a template has failed, which may quote any of its values. Only the messages about a missing name and
+ * about the list of members are known to have none.
+ */
+const TEMPLATE_ERROR =
+  /(?<=\btemplate [^\n]{1,255}, line \d+: )(?!has \{\{[\w.]|no member is in the target |this (?:member has not caught up|node has -trusted-keys)|only a daemon knows).*/s;
+/** The target in such a message, which a template may have made of a value. */
+const EMPTY_TARGET =
+  /(?<=, line \d+: no member is in the target ).*?(?=; if the list may be empty|$)/s;
+/** The digest of an input or of a managed file, against which a short content could be guessed. */
+const DIGEST = /(?<=\b(?:stdin|script|folder):)[0-9a-f]{16,64}/g;
+/** How the difference of `copy -dry-run` begins. */
+const DIFFERENCE = /^--- old\n\+\+\+ new$/m;
+
+/**
+ * A reason, or a command in a result, without the content of a file, its digest and its values: for every
+ * role but `admin`, and for notifications.
+ */
+export function withoutContent(reason: string): string {
+  if (!/content |stdin:|script:|folder:|validate |template /.test(reason)) return reason;
+  return reason.replace(QUOTED_CONTENT, HIDDEN).replace(MATCHER_ERROR, HIDDEN)
+    .replace(VALIDATE_WORDS, HIDDEN).replace(TEMPLATE_ERROR, HIDDEN)
+    .replace(EMPTY_TARGET, HIDDEN).replace(DIGEST, HIDDEN);
+}
+
+/** An output up to the difference of a file, or the words of `validate`; the same text without them. */
+export function withoutDifference(output: string): string {
+  const start = output.search(DIFFERENCE);
+  const open = start === -1 ? output : `${output.slice(0, start)}difference: ${HIDDEN}`;
+  return open.includes("validate ") ? open.replace(VALIDATE_WORDS, HIDDEN) : open;
+}
