@@ -24,8 +24,8 @@ schedules:
     file: checks/logs.yaml
     every: 1m
     target: role=web
-  drift:
-    file: checks/drift.yaml
+  alike:
+    file: checks/alike.yaml
     every: 5m
   patch-web:
     file: checks/patch_web.yaml

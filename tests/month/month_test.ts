@@ -135,9 +135,9 @@ Deno.test(
       await gcheck("schedule run web");
       await eventually(() => webs[0].sh("grep 'new shop' /srv/shop/index.html"), WAIT);
       await webs[2].sh("echo '# edited' >>/etc/nginx/nginx.conf");
-      await runUntil("drift", chatHas(/WARNING.*drift\/nginx_conf.*web-3/));
+      await runUntil("alike", chatHas(/WARNING.*alike\/nginx_conf.*web-3/));
       await gcheck("run -nodes web-3 \"sed -i '/^# edited/d' /etc/nginx/nginx.conf\"");
-      await runUntil("drift", chatHas(/RESOLVED.*drift\/nginx_conf/));
+      await runUntil("alike", chatHas(/RESOLVED.*alike\/nginx_conf/));
     });
 
     await day("a new host sets itself up", 6, async () => {

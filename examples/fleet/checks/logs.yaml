@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../../docs/checks.schema.json
-# A new host has no log until nginx is installed.
+# A new member has no log until nginx is installed.
 nginx:
   type: log
   path: /var/log/nginx/error.log

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../../docs/checks.schema.json
-# Sets up a bare host as a web server, watches it, and mends it.
+# Sets up a new member as a web server, watches it, and repairs it.
 include: tls.yaml
 nginx: { type: package, name: nginx, repair: true }
 account: { type: user, name: shop, shell: /usr/sbin/nologin, repair: true }

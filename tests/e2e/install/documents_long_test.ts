@@ -1,6 +1,7 @@
 /**
  * Runs the commands of the user documents on hosts of their own, and compares the output with the
- * one that the document shows. `deno test -A tests/e2e/install/documents_long_test.ts -- --update`
+ * one that the document shows: that of a terminal in the guide, and that of a pipe elsewhere.
+ * `deno test -A tests/e2e/install/documents_long_test.ts -- --update`
  * writes the real output into the documents: read the difference. Paths after `--`, such as
  * `docs/reference/schedules.md`, select pages.
  */
@@ -64,7 +65,12 @@ async function runPage(path: string, { steps, network, tools }: {
   for (const step of steps) {
     if (step.type === "file") await hosts.write(step.name, step.content);
     if (step.type !== "command") continue;
-    const actual = await outputOf({ ...step, command: ids.toReal(step.command) }, hosts);
+    const command = ids.toReal(step.command);
+    const isTyped = path.startsWith("docs/guide/") && step.output !== undefined &&
+      /\bgcheck /.test(command);
+    const actual = isTyped
+      ? await hosts.type(command, { host: step.host ?? DEFAULT_HOST })
+      : await outputOf({ ...step, command }, hosts);
     ids.learn(actual, step.output ?? []);
     if (isOutput(actual, step.output ?? [])) continue;
     changes.push({ step, actual: actual.map((line) => ids.toShown(line)) });

@@ -7,6 +7,7 @@ import { join } from "@std/path";
 import { type NetworkHost, TestNetwork } from "./namespaces.ts";
 import { type CommandLine, runCommand, TestProcess } from "../process.ts";
 import { commandOf, elsewhere } from "../programs.ts";
+import { TerminalSession } from "../terminal.ts";
 
 /** How long a command may take. */
 const TIMEOUT_MS = 60_000;
@@ -112,6 +113,13 @@ export class DocumentHosts implements AsyncDisposable {
     const line = this.#on(options.host, `{ ${command}\n} 2>&1`);
     const { stdout } = await runCommand(line, { timeoutMs: TIMEOUT_MS, ...options });
     return stdout.replace(/\n$/, "").split("\n").filter((text, _, all) => all.length > 1 || text);
+  }
+
+  /** Runs a shell command on a terminal of a host, and returns the lines that it shows at the end. */
+  async type(command: string, { host }: { readonly host: string }): Promise<string[]> {
+    await using session = new TerminalSession(this.#on(host, command));
+    const { screen } = await session.ended(TIMEOUT_MS);
+    return screen === "" ? [] : screen.trimEnd().split("\n");
   }
 
   /** Starts a daemon, and returns its log once it is up or has ended. */

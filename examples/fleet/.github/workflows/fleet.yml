@@ -1,4 +1,4 @@
-# Shows the difference for a pull request, applies the main branch, and looks for drift each night.
+# Shows the difference for a pull request, applies the main branch, and compares the cluster with it each night.
 #
 # The runners must reach a daemon with -cli-tls-cert, and have gcheck installed. The repository has the
 # variables GOSSIPCHECK_SERVER (tls://HOST) and GOSSIPCHECK_CA (the certificate), and the secret TOKEN

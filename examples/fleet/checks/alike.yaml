@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../../docs/checks.schema.json
-# What no role manages must still be the same on the members of a role.
+# What no role manages must still be the same on members with the same tag "role".
 nginx_conf:
   type: file_exists
   path: /etc/nginx/nginx.conf

@@ -1,0 +1,62 @@
+/** Types the role and the bad change of the README on two bare members, with the real nginx. */
+import { assert, assertEquals } from "@std/assert";
+import { missingForContainer } from "../support/hosts/container.ts";
+import { isOutput, stepsOf } from "../support/hosts/document.ts";
+import { startDaemon } from "../support/hosts/roles.ts";
+import { bootHosts, WAIT } from "../support/hosts/service_hosts.ts";
+import { eventually } from "../support/process.ts";
+import { commandOf, elsewhere, PROJECT } from "../support/programs.ts";
+import { TerminalSession } from "../support/terminal.ts";
+import { rolesRoot } from "./roles_root.ts";
+
+const README = Deno.readTextFileSync(`${PROJECT}README.md`);
+const ROLE = stepsOf(README).find((step) => step.type === "file")!;
+const TYPED = Array.from(README.matchAll(/readme_test\.ts types it -->\s*(```console[^`]*```)/g))
+  .flatMap(([, block]) => stepsOf(block!)).filter((step) => step.type === "command");
+
+/** An output as one line, without the versions of packages and the member that comes first. */
+function withoutChance(lines: readonly string[]): string[] {
+  const text = lines.join(" ").replaceAll(/\s+/g, " ");
+  return [text.replaceAll(/\d+\.\d+\.\d+-\S+/g, "VERSION").replaceAll(/web-\d/g, "MEMBER")];
+}
+
+const missing = await missingForContainer();
+
+Deno.test(`the README shows what its role does${missing ? ` (needs ${missing})` : ""}`, {
+  ignore: missing !== undefined,
+}, async () => {
+  await using hosts = await bootHosts(["web-1", "web-2"], [], rolesRoot);
+  const [first] = hosts.all;
+  await Promise.all(
+    hosts.all.map((host, index) =>
+      startDaemon(
+        host,
+        `-bind=192.0.2.${index + 1}:3505`,
+        "-peers=192.0.2.1:3505",
+        "-tags=role=web",
+      )
+    ),
+  );
+  const { program, args } = elsewhere(commandOf("gcheck", []), "/");
+  const client = `#!/bin/sh\nexec ${[program, ...args].map((word) => `'${word}'`).join(" ")} "$@"`;
+  const save = (path: string, text: string) =>
+    first.run({ program: "install", args: ["/dev/stdin", path] }, text);
+  await save("/usr/local/bin/gcheck", client);
+  await save(`/root/${ROLE.name}`, ROLE.content);
+  await eventually(() => first.sh("gcheck list-members | grep '2 alive'"), WAIT);
+
+  assertEquals(TYPED.length, 3);
+  for (const { command, output = [] } of TYPED) {
+    const line = first.inside({
+      program: "sh",
+      args: ["-c", command],
+      directory: "/root",
+      environment: { TERM: "xterm", LANG: "C.UTF-8" },
+    });
+    await using session = new TerminalSession(line);
+    const { screen } = await session.ended(WAIT.timeoutMs);
+    const actual = screen.trimEnd().split("\n");
+    assert(isOutput(withoutChance(actual), withoutChance(output)), `$ ${command}\n${screen}`);
+  }
+  for (const host of hosts.all) await host.sh("curl -fsS 127.0.0.1:8080");
+});
