@@ -27,6 +27,8 @@ Deno.test(`the README shows what its role does${missing ? ` (needs ${missing})` 
 }, async () => {
   await using hosts = await bootHosts(["web-1", "web-2"], [], rolesRoot);
   const [first] = hosts.all;
+  // debootstrap leaves this file to an installer.
+  for (const host of hosts.all) await host.sh("echo 127.0.0.1 localhost >/etc/hosts");
   await Promise.all(
     hosts.all.map((host, index) =>
       startDaemon(
@@ -46,6 +48,7 @@ Deno.test(`the README shows what its role does${missing ? ` (needs ${missing})` 
   await eventually(() => first.sh("gcheck list-members | grep '2 alive'"), WAIT);
 
   assertEquals(TYPED.length, 3);
+  const wrong: string[] = [];
   for (const { command, output = [] } of TYPED) {
     const line = first.inside({
       program: "sh",
@@ -56,7 +59,10 @@ Deno.test(`the README shows what its role does${missing ? ` (needs ${missing})` 
     await using session = new TerminalSession(line);
     const { screen } = await session.ended(WAIT.timeoutMs);
     const actual = screen.trimEnd().split("\n");
-    assert(isOutput(withoutChance(actual), withoutChance(output)), `$ ${command}\n${screen}`);
+    if (!isOutput(withoutChance(actual), withoutChance(output))) {
+      wrong.push(`$ ${command}\n${screen}`);
+    }
   }
+  assert(wrong.length === 0, wrong.join(""));
   for (const host of hosts.all) await host.sh("curl -fsS 127.0.0.1:8080");
 });
