@@ -17,7 +17,7 @@ jobs:
       image: golang:1.26-bookworm
       options: --privileged --init
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7.0.1
         with:
           # The tests of upgrades take the releases from the history.
           fetch-depth: 0

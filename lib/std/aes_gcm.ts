@@ -3,4 +3,4 @@
  * Deno's `node:crypto` does not support in this mode.
  * @module
  */
-export { gcm } from "npm:@noble/ciphers@2.4.0/aes.js";
+export { gcm } from "npm:@noble/ciphers@2.5.0/aes.js";

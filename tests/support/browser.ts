@@ -2,10 +2,10 @@
  * Debian's Chromium, driven by Playwright, for the tests, the benchmark and the screenshot of the page.
  * @module
  */
-import { type Browser, chromium } from "npm:playwright-core@1.65.2";
+import { type Browser, chromium } from "npm:playwright-core@1.66.1";
 import { removeFolder } from "./temporary_folder.ts";
 
-export type { Browser, Page } from "npm:playwright-core@1.65.2";
+export type { Browser, Page } from "npm:playwright-core@1.66.1";
 
 const CHROMIUM = "/usr/bin/chromium";
 

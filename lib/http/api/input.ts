@@ -75,7 +75,7 @@ const PARAMETERS: { readonly [K in keyof Query]-?: (text: string, nowMs: number)
  * that is ignored gives a wrong answer.
  */
 export function readQuery(
-  given: Readonly<Record<string, readonly string[]>>,
+  given: Readonly<Record<string, readonly string[] | undefined>>,
   { known, nowMs }: { readonly known: readonly (keyof Query)[]; readonly nowMs: number },
 ): Query {
   mustKnow("parameter", Object.keys(given), known);

@@ -26,7 +26,7 @@ jobs:
     if: github.event_name != 'push'
     runs-on: { group: fleet-view }
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7.0.1
       - run: ./apply.sh -dry-run -strict=${{ github.event_name == 'schedule' }}
         env:
           TOKEN: ${{ secrets.TOKEN }}
@@ -36,7 +36,7 @@ jobs:
     environment: production
     concurrency: fleet
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7.0.1
       - run: ./apply.sh -batch-size 1,50% -comment="$(git log -1 --format='%h %an, %s')"
         env:
           TOKEN: ${{ secrets.TOKEN }}
