@@ -6,7 +6,8 @@
 #   scripts/install-ssh.sh SERVER                         only installs
 #
 # SERVER and MEMBER are destinations of ssh, such as web-1 or admin@192.0.2.1. The account is root, or
-# may use sudo. The flags are those of "gcheck init" and "gcheck join". Run "deno task build" first.
+# may use sudo or sudo-rs. The flags are those of "gcheck init" and "gcheck join". Run "deno task build"
+# first.
 #
 # The join token and a password for sudo travel on stdin, so no process list and no file shows them.
 set -eu
@@ -21,14 +22,52 @@ fail() {
   exit 1
 }
 
-# quote WORD: prints it as one word of a shell
+# quote WORD: prints it as one word of sh, tcsh and fish. In quotes, tcsh would expand "!", and fish "\".
+# tcsh allows no line break in a word, so each script for a server is one line.
 quote() {
-  printf "'%s'" "$(printf '%s\n' "$1" | sed "s/'/'\\\\''/g")"
+  printf "'%s'" "$(printf '%s\n' "$1" | sed "s/['!\\\\]/'\\\\&'/g")"
 }
 
-# remote HOST COMMAND: all commands for a host share one connection, so ssh asks for a password once
+# connect FLAG HOST SCRIPT: runs it with sh, whatever the login shell is. All commands for a host share
+# one connection, so ssh asks for a password once.
+connect() {
+  ssh "$1" -o ControlMaster=auto -o ControlPath="$work/%C" -o ControlPersist=60 -- "$2" \
+    "sh -c $(quote "$3")"
+}
+
+# Ends what the start-up files of the login shell print.
+MARK=start-of-gossipcheck-output
+
+# Copies what follows the mark. If there is none, the login has failed, and the greeting may say why.
+skip_greeting() (
+  greeting=''
+  while IFS= read -r line; do
+    [ "$line" != "$MARK" ] || exec cat
+    greeting="$greeting$line\n"
+  done
+  printf '%b' "$greeting" >&2
+  exit 1
+)
+
+# remote SCRIPT: runs it on $host, and has only its output and its exit status
 remote() {
-  ssh -T -o ControlMaster=auto -o ControlPath="$work/%C" -o ControlPersist=60 -- "$1" "$2"
+  {
+    status=0
+    connect -T "$host" "echo; echo $MARK; $1" || status=$?
+    echo "$status" >"$work/status"
+  } | skip_greeting || return 1
+  return "$(cat "$work/status")"
+}
+
+# remote_with_tty SCRIPT: as remote, but with a controlling terminal. That would echo the password and
+# change the bytes of the archive, so a second session carries input and output through named pipes.
+remote_with_tty() {
+  pipes=$(remote 'mktemp -d' </dev/null) || return 1
+  pipes=$(quote "$pipes")
+  remote "mkfifo $pipes/in $pipes/out $pipes/err" </dev/null || return 1
+  connect -tt "$host" "{ $1; } <$pipes/in >$pipes/out 2>$pipes/err" </dev/null >/dev/null 2>&1 &
+  remote "cat $pipes/out & cat $pipes/err >&2 & cat >$pipes/in; wait; rm -r $pipes" || return 1
+  wait $!
 }
 
 clean_up() {
@@ -39,15 +78,22 @@ clean_up() {
   rm -rf "$work"
 }
 
-# log_in HOST: sets $host for as_root, with the $sudo and the $password that it needs
+# log_in HOST: sets $host, and the $run, $sudo and $password that as_root needs there
 log_in() {
-  host=$1 sudo='' password=''
-  user=$(remote "$host" 'id -u' </dev/null) || fail "cannot log in to $host with ssh"
+  host=$1 run=remote sudo='' password=''
+  user=$(remote 'id -u' </dev/null) || fail "cannot log in to $host with ssh"
   [ "$user" != 0 ] || return 0
+  remote 'command -v sudo' </dev/null >/dev/null || fail "$host has no sudo: log in as root"
   sudo='sudo -n'
-  if remote "$host" 'sudo -k -n true' </dev/null 2>/dev/null; then return; fi
-  remote "$host" 'command -v sudo' </dev/null >/dev/null ||
-    fail "$host has no sudo: log in as root"
+  if refusal=$(remote 'LC_ALL=C sudo -k -n true 2>&1' </dev/null); then return; fi
+  case $refusal in
+    *'must have a tty'*)
+      connect -tt "$host" 'test -t 0' </dev/null >/dev/null 2>&1 ||
+        fail "sudo on $host needs a terminal (requiretty), which its sshd refuses: log in as root"
+      run=remote_with_tty
+      if $run 'sudo -k -n true' </dev/null 2>/dev/null; then return; fi
+      ;;
+  esac
   terminal=$(stty -g 2>/dev/null </dev/tty) ||
     fail "sudo on $host needs a password, and there is no terminal to ask for it: log in as root"
   stty -echo </dev/tty
@@ -66,7 +112,7 @@ as_root() {
   {
     [ -z "$password" ] || printf '%s\n' "$password"
     cat
-  } | remote "$host" "$sudo sh -ec $(quote "PATH=/usr/local/bin:\$PATH; $1")"
+  } | $run "$sudo sh -ec $(quote "PATH=/usr/local/bin:\$PATH; $1")"
 }
 
 # Unpacks the archive on stdin, and runs its install.sh.
@@ -74,13 +120,14 @@ as_root() {
 INSTALL='work=$(mktemp -d); trap "rm -rf $work" EXIT; tar -xzo -C "$work" -f -; GOSSIPCHECK_BUILD=$work/build sh "$work/install.sh"'
 # Whether a daemon runs another build. That of a launcher is the folder that has its copy of Deno.
 # shellcheck disable=SC2016
-IS_OUTDATED='pid=$(systemctl show --value -p MainPID gossipcheck 2>/dev/null)
-[ "${pid:-0}" != 0 ]
-running=$(readlink "/proc/$pid/exe") installed=$(readlink -f /usr/local/bin/gossipcheck)
-case $installed in
-  */launcher) ! diff -rq "${running%/*}" "${installed%/*}" >/dev/null 2>&1 ;;
-  *) ! cmp -s "/proc/$pid/exe" "$installed" ;;
-esac'
+IS_OUTDATED=$(printf '%s ' \
+  'pid=$(systemctl show --value -p MainPID gossipcheck 2>/dev/null);' \
+  '[ "${pid:-0}" != 0 ];' \
+  'running=$(readlink "/proc/$pid/exe") installed=$(readlink -f /usr/local/bin/gossipcheck);' \
+  'case $installed in' \
+  '*/launcher) ! diff -rq "${running%/*}" "${installed%/*}" >/dev/null 2>&1 ;;' \
+  '*) ! cmp -s "/proc/$pid/exe" "$installed" ;;' \
+  'esac')
 
 server=${1:-} step=${2:-} member=''
 case $server in
@@ -118,7 +165,7 @@ if [ -n "$member" ]; then
 fi
 
 log_in "$server"
-platform=$(remote "$server" 'uname -sm' </dev/null)
+platform=$(remote 'uname -sm' </dev/null)
 case $platform in
   'Linux x86_64' | 'Linux aarch64') archive=$builds/${platform#Linux }-unknown-linux-gnu.tar.gz ;;
   *) fail "$server is $platform: expected Linux on x86_64 or aarch64" ;;

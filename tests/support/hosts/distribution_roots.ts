@@ -73,7 +73,7 @@ export function bootingUnstableRoot(): Promise<string> {
   return cachedRoot("sid-systemd", unpackBooting([]));
 }
 
-/** The path of a root like that one, in which sshd starts at the boot. */
+/** The path of a root like that one, in which sshd starts at the boot. It has sudo, sudo-rs and tcsh. */
 export function unstableServerRoot(): Promise<string> {
   const setUp = `
 for kind in auth account session password; do echo "$kind required pam_unix.so" >etc/pam.d/common-$kind; done
@@ -81,7 +81,8 @@ cp usr/share/openssh/sshd_config etc/ssh/
 ssh-keygen -q -t ed25519 -N '' -f etc/ssh/ssh_host_ed25519_key
 mkdir -p etc/systemd/system/multi-user.target.wants
 ln -s /usr/lib/systemd/system/ssh.service etc/systemd/system/multi-user.target.wants/`;
-  return cachedRoot("sid-sshd", unpackBooting(["openssh-server", "openssh-client"]) + setUp);
+  const packages = ["openssh-server", "openssh-client", "sudo", "sudo-rs", "tcsh"];
+  return cachedRoot("sid-sshd", unpackBooting(packages) + setUp);
 }
 
 function unpackBooting(packages: readonly string[]): string {
