@@ -17,24 +17,34 @@ import { flagsOfSteps } from "./definitions/command.ts";
 import { findBrief } from "./definitions/flag_briefs.ts";
 
 const USAGE = "gcheck [flags] COMMAND";
+const ABOUT = "gcheck sets up, changes and watches the members of a cluster. Start with the *:";
+/** The commands that the overview marks for a new user. */
+const FIRST_COMMANDS = ["init", "run", "check", "schedule", "status"];
+/** The commands that the overview names only in its last line. */
+const IN_USAGE = ["help", "version"];
 const NAME_WIDTH = 14;
 const CELL_WIDTH = 40;
 
-/** `gcheck help`: the commands by group, in two columns, so that they fit 24 lines of 80 columns. */
+/**
+ * `gcheck help`: what the program is, and the commands by group in two columns. With a prompt after it,
+ * it fits 24 lines of 80 columns.
+ */
 export function overviewHelp(): string {
-  const groups = Object.entries(COMMAND_GROUPS).flatMap(([heading, commands]) => {
-    const cells = Object.entries(commands).map(([name, { brief }]) =>
-      `  ${name.padEnd(NAME_WIDTH)}${brief}`.padEnd(CELL_WIDTH)
-    );
+  const groups = Object.entries(COMMAND_GROUPS).flatMap(([heading, commands], index) => {
+    const cells = Object.entries(commands).filter(([name]) => !IN_USAGE.includes(name))
+      .map(([name, { brief }]) => {
+        const mark = FIRST_COMMANDS.includes(name) ? "*" : " ";
+        return `${mark} ${name.padEnd(NAME_WIDTH)}${brief}`.padEnd(CELL_WIDTH);
+      });
     const rows = Math.ceil(cells.length / 2);
     const left = cells.slice(0, rows);
     return [
-      `${heading}:`,
+      index === 0 ? ABOUT : `${heading}:`,
       ...left.map((cell, row) => (cell + (cells[rows + row] ?? "")).trimEnd()),
     ];
   });
-  const more = "more: gcheck help COMMAND|checks|types|targets";
-  return [`Usage: ${USAGE}; ${more}`, ...groups, ""].join("\n");
+  const more = "more: gcheck help COMMAND|topics, gcheck version";
+  return [...groups, `Usage: ${USAGE}; ${more}`, ""].join("\n");
 }
 
 /** All flags for the reference: each with what it means for the commands that describe it otherwise. */
@@ -66,7 +76,7 @@ function exceptionsText(name: string, usual: Flag): string {
 /** `gcheck -help`: all commands and all flags. */
 export function fullHelp(): string {
   return programHelp(referenceFlags(), {
-    summary: "Sends checks and actions to the members of a cluster and shows their results.",
+    summary: "Sets up, changes and watches the members of a cluster.",
     usage: USAGE,
     commands: COMMANDS,
   });

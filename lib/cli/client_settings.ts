@@ -68,7 +68,7 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
   const { given, settings } = command.argument === "[FILE]" && args.length > 0
     ? withFile(parsed, name, args.pop()!)
     : parsed;
-  checkLine({ name, args, given, settings });
+  checkLine({ name, args, given, settings }, words);
   const [argument, secondArgument] = args;
   const credentialFlags = ["ca-file", "token-file"]
     .flatMap((flag) => parsed.texts.get(flag)?.map((path) => `-${flag}=${path}`) ?? []);
@@ -101,7 +101,7 @@ function parseLine(words: readonly string[]) {
       ? words.map(findCommand).find(Boolean)
       : (isUnknown ? readCommand : findCommand)(words[0]!);
     if (name === undefined) throw error;
-    if (!isUnknown) throw findForeignFlag(name, words) ?? error;
+    if (!isUnknown) throw findForeignFlag(name, words) ?? explainLimit(name, words) ?? error;
     const hint = hintForFlag(error.flag, name, words) ??
       findNearFlag(error.flag, flagsOfLine(name, words));
     throw new UnknownFlagError(error.flag, hint ?? `"gcheck help ${name}" shows its flags`);
@@ -122,6 +122,22 @@ function findForeignFlag(name: string, words: readonly string[]): UsageError | u
   return undefined;
 }
 
+/** The error for `-limit` with the name of a member, as Ansible takes it. */
+function explainLimit(name: string, words: readonly string[]): UsageError | undefined {
+  const hint = /^[a-z*]/i.test(findFlagValue("limit", words) ?? "") &&
+    hintForFlag("limit", name, words);
+  return hint
+    ? new UsageError(`flag -limit takes a number, for a random sample: ${hint}`)
+    : undefined;
+}
+
+/** The word after a flag, or after its `=`. */
+function findFlagValue(flag: string, words: readonly string[]): string | undefined {
+  const parts = words.flatMap((word) => /^(-[^=]+)=(.*)/s.exec(word)?.slice(1) ?? word);
+  const at = parts.findIndex((word) => word === `-${flag}` || word === `--${flag}`);
+  return at === -1 ? undefined : parts[at + 1];
+}
+
 function inapplicableFlag(flag: string, name: string, words: readonly string[]): UsageError {
   const hint = hintForFlag(flag, name, words) ?? adviseWithout(flag);
   return new UsageError(`flag -${flag} does not apply to ${name}: ${hint}`);
@@ -133,8 +149,7 @@ function hintForFlag(flag: string, name: string, words: readonly string[]): stri
   const meansArgument =
     argument?.match(/\w+/)?.[0] === (flag === "f" ? "FILE" : flag.toUpperCase());
   const flags = Object.keys(flagsOfLine(name, words));
-  const at = words.findIndex((word) => word.replace(/^--?/, "-") === `-${flag}`);
-  const synonym = suggestFlag(flag, flags, at === -1 ? undefined : words[at + 1]);
+  const synonym = suggestFlag(flag, flags, findFlagValue(flag, words));
   return synonym ?? (meansArgument ? `write "gcheck ${name} ${argument}"` : undefined);
 }
 
@@ -191,14 +206,14 @@ function unexpectedArgument(name: string, argument: string): UsageError {
 }
 
 /** Raises `UsageError` unless the line is as the definition of its command says. */
-function checkLine(line: Line): void {
+function checkLine(line: Line, words: readonly string[]): void {
   const { name, args, given, settings } = line;
   const { argument, summary, steps, validate } = COMMANDS[name]!;
   const flags: ClientFlagTable = CLIENT_FLAGS;
   const unused = [...given].find((flag) =>
     !flags[flag]!.ignoredElsewhere && !takesFlag(name, flag)
   );
-  if (unused) throw inapplicableFlag(unused, name, args);
+  if (unused) throw inapplicableFlag(unused, name, words);
   if (steps) checkStep(steps, line);
   checkCombinations(line);
   checkStdin(settings);

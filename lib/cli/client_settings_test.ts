@@ -351,6 +351,7 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
   }],
   [["-file=f", "check", "-expires=never"], { ...CHECK, expiresInMs: 0 }],
   [["-file=f", "check", "-expires=1m30s"], { ...CHECK, expiresInMs: 90_000 }],
+  [["init", "-cluster-name=prod"], { command: "init", clusterName: "prod" }],
   [["init", "-node-name=a", "-tags=b=c", "-advertise=h:1", "-label=d", "-ephemeral"], {
     ephemeral: true,
     command: "init",

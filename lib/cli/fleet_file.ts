@@ -112,6 +112,17 @@ async function readSections(path: string, source: SourceText) {
     return entries;
   };
   const top = entriesOf(root, 'the key "schedules"');
+  const isCheck = ({ value }: { readonly value: SourceNode }) =>
+    value.type === "object" && value.children?.some((each) => each.children?.[0]?.value === "type");
+  if (
+    !top.has("schedules") && !top.has("secrets") &&
+    (top.has("include") || top.values().some(isCheck))
+  ) {
+    throw new UsageError(
+      `${path} is a check file, not a fleet file: "gcheck check" runs it once, and ` +
+        '"gcheck schedule add" repeats it; see "gcheck help fleet"',
+    );
+  }
   for (const [name, { key }] of top) {
     if (["schedules", "secrets", "$schema"].includes(name)) continue;
     if (nearWord(name.toLowerCase(), ["secrets"])) {

@@ -90,10 +90,19 @@ function helpOf(...args: string[]): string {
 
 Deno.test("gcheck help names every command on one screen", () => {
   const lines = helpOf("help").trimEnd().split("\n");
-  assert(lines.length <= 24 && lines.every((line) => line.length <= 80));
+  assert(lines.length < 24 && lines.every((line) => line.length <= 80));
   for (const [name, { brief }] of Object.entries(COMMANDS)) {
-    assertStringIncludes(lines.join("\n").replace(/ +/g, " "), ` ${name} ${brief}`);
+    const entry = ["help", "version"].includes(name) ? `gcheck ${name}` : ` ${name} ${brief}`;
+    assertStringIncludes(lines.join("\n").replace(/ +/g, " "), entry);
   }
+  assertMatch(lines[0], /^gcheck sets up/);
+  assertEquals(lines.join("\n").match(/(?<=\* )\w+/g), [
+    "check",
+    "run",
+    "schedule",
+    "status",
+    "init",
+  ]);
   assertEquals(helpOf("-h"), helpOf("help"));
 });
 

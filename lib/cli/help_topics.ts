@@ -1,5 +1,5 @@
 /**
- * The help on check files, check types and targets, for `gcheck help TOPIC` and the manual page of
+ * The help on check files, check types and other topics, for `gcheck help TOPIC` and the manual page of
  * check files. It loads all check types, so only these import it.
  * @module
  */
@@ -23,6 +23,27 @@ answers:
   url: http://localhost/
   action: systemctl restart nginx
   depends_on: nginx`;
+
+const TEMPLATE_CHECK = `lb:
+  type: file_equals
+  path: /etc/lb.cfg
+  template: lb.cfg
+  mode: "0644"
+  repair: true`;
+
+const FLEET_FILE = `schedules:
+  base: { file: checks/base.yaml, every: 5m }
+  web: { file: checks/web.yaml, every: 30s, target: role=web }
+secrets:
+  db: { target: role=web, env: DB_PASSWORD }`;
+
+const RECEIVERS = `notify:
+  - { name: ops, webhook: "https://hooks.example.com/x" }
+  - { name: pager, alertmanager: "http://alertmanager:9093" }
+  - name: mail
+    email: [ops@example.com]
+    from: gossipcheck@example.com
+    smtp: "smtp://mail.example.com"`;
 
 const terms = (...rows: [string, string][]): HelpBlock => ({
   entries: rows.map(([head, body]) => ({ head, body })),
@@ -84,6 +105,61 @@ gcheck list-members -target 'os=debian, memory>=4G'`,
     "If a member lacks the tag or fact, only != and !~ hold. A second -nodes selects more " +
     "members, and a second -target fewer. only_if in a check file takes the same conditions.",
     '"gcheck list-members" shows the tags and whom a target selects, and "gcheck facts" the facts.',
+  ],
+  templates: () => [
+    "A template is a file that each member fills in with its own values. A check of the type " +
+    "file_equals names it:",
+    { example: TEMPLATE_CHECK },
+    "Its language is that of Go's templates. The fields of a check take the names too.",
+    terms(
+      ["{{vars.port}}", "A variable of -var, -vars or defaults."],
+      ["{{node.name}}", "The name of the member; node.address is its address."],
+      ["{{tags.zone}}", "A tag of the member; facts.cores is one of its facts."],
+      ["{{secrets.db}}", 'A secret of "gcheck secret set".'],
+      ['{{tags.zone | default "a"}}', "Without a default, a missing value is an error."],
+      ['{{if matches "role=web"}}', "A condition, up to {{else}} or {{end}}."],
+      ["{{range vars.ports}}", "A loop up to {{end}}, in which {{.}} is the item."],
+      ['{{range members "role=web"}}', "A loop over members, with {{.name}} and {{.tags}}."],
+    ),
+    { example: "gcheck render -nodes lb-1 -file lb.yaml -var port=8080 lb" },
+    'That shows what a member would get. "gcheck copy -template" fills in a template once.',
+  ],
+  fleet: () => [
+    "A fleet file holds the schedules and secrets of a cluster, so that they can be kept in git. " +
+    "The keys of a schedule are the flags of schedule add. Paths start at the file.",
+    { example: FLEET_FILE },
+    terms(
+      ["gcheck validate FILE", "Find the mistakes in it and in its check files."],
+      ["gcheck apply FILE -dry-run", "Show what differs from the cluster."],
+      ["gcheck apply FILE", "Change that; -batch-size 1 tries it on one member at a time."],
+      ["gcheck schedule export DIR", "Write the present schedules as such a file."],
+    ),
+  ],
+  alerts: () => [
+    "The members send an alert if a check of a schedule keeps failing, or a member goes down. " +
+    "Nobody gets it until a receiver is set. Write the receivers to a file that only root can " +
+    "read, such as /etc/gossipcheck/config.d/alerts.yaml, on three or more members:",
+    { example: RECEIVERS },
+    terms(
+      ["systemctl reload gossipcheck", "Apply the file."],
+      ["gcheck notify test", "Send a test to each receiver."],
+      ["gcheck ack", "Stop the reminders of a known problem."],
+      ["gcheck silence add", "Hold alerts and repairs for a time."],
+    ),
+    "One of those members sends, and another takes over if it fails. In a receiver, severity: " +
+    "critical leaves out warnings and repairs, and match selects schedules, checks or members.",
+  ],
+  topics: () => [
+    '"gcheck help TOPIC" explains these, beside each command and each type of check:',
+    terms(
+      ["checks", "Check files, and the fields of every check."],
+      ["types", "The types of checks."],
+      ["matchers", "The ways to compare a value."],
+      ["targets", "How to select members."],
+      ["templates", "Files that each member fills in, and variables."],
+      ["fleet", "All schedules and secrets in one file."],
+      ["alerts", "How to be notified of a failure."],
+    ),
   ],
 };
 

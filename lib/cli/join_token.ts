@@ -5,7 +5,7 @@
 import { Buffer } from "node:buffer";
 import { formatAddress } from "../base/address.ts";
 import { CLUSTER_ID } from "../config/settings_table.ts";
-import { LABEL } from "../config/value_kinds.ts";
+import { LABEL, NODE_NAME_SETTING } from "../config/value_kinds.ts";
 import { UsageError } from "../base/errors.ts";
 import { parsePeerAddress } from "../base/peers.ts";
 import { formatKeyringFile, parseKeyringFile } from "../cluster/wire/keyring.ts";
@@ -21,11 +21,19 @@ export interface JoinToken {
   readonly keys: readonly Uint8Array[];
   /** The setting `cluster-id` of the member that made the token. A `gcheck` without that setting ignores it. */
   readonly id?: string | undefined;
+  /** The name that `init` has given to the cluster. */
+  readonly name?: string | undefined;
 }
 
 /** The line of a token, without a line feed. */
-export function formatJoinToken({ peers, label, keys, id }: JoinToken): string {
-  const json = JSON.stringify({ peers, label, keys: JSON.parse(formatKeyringFile(keys)), id });
+export function formatJoinToken({ peers, label, keys, id, name }: JoinToken): string {
+  const json = JSON.stringify({
+    peers,
+    label,
+    keys: JSON.parse(formatKeyringFile(keys)),
+    id,
+    name,
+  });
   return PREFIX + Buffer.from(json).toString("base64url");
 }
 
@@ -36,13 +44,14 @@ export function parseJoinToken(text: string): JoinToken {
   if (line === undefined) throw new UsageError(`stdin holds no join token: ${expected}`);
   try {
     const json = Buffer.from(line.slice(PREFIX.length), "base64url").toString();
-    const { peers, label, keys, id } = JSON.parse(json);
+    const { peers, label, keys, id, name } = JSON.parse(json);
     if (peers.length > 0 && typeof label === "string") {
       return {
         peers: peers.map((peer: string) => formatAddress(parsePeerAddress(peer, 0))),
         label: LABEL.parse(label, undefined as never),
         keys: parseKeyringFile(JSON.stringify(keys)),
         ...(id !== undefined && { id: CLUSTER_ID.parse(`${id}`, undefined as never) }),
+        ...(name !== undefined && { name: NODE_NAME_SETTING.parse(`${name}`, undefined as never) }),
       };
     }
   } catch {

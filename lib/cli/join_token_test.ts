@@ -8,8 +8,8 @@ Deno.test("a join token is found among the lines of a login", () => {
   assertEquals(parseJoinToken(`Welcome\r\n${formatJoinToken(TOKEN)}\r\n`), TOKEN);
 });
 
-Deno.test("a join token carries the id of its cluster, if that has one", () => {
-  const token = { ...TOKEN, id: "0123456789abcdef" };
+Deno.test("a join token carries the id and the name of its cluster, if that has them", () => {
+  const token = { ...TOKEN, id: "0123456789abcdef", name: "production" };
   assertEquals(parseJoinToken(formatJoinToken(token)), token);
   const withoutId = { peers: ["192.0.2.1:3505"], label: "", keys: [btoa("k".repeat(32))] };
   assertEquals(

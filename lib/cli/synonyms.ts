@@ -4,6 +4,7 @@
  * @module
  */
 import { nearWord } from "../base/near_word.ts";
+import { quoteWord } from "../base/quote.ts";
 
 /** The words of other tools, by the command line that does their work. */
 export const COMMAND_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
@@ -29,6 +30,17 @@ export const COMMAND_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   "facts": ["inventory", "info"],
   "ui": ["web", "dashboard", "page"],
   "help": ["man", "usage"],
+};
+
+/** The words of other tools for which no one command line does the work. */
+const COMMAND_ADVICE: Readonly<Record<string, string>> = {
+  install: 'a check of type package with repair: true installs one; see "gcheck help package"',
+  get: 'use "gcheck list-members", "gcheck schedule list" or "gcheck status"; "gcheck fetch" ' +
+    "gets files",
+  describe: 'use "gcheck status -v -nodes NAME" or "gcheck facts -nodes NAME" for a member, and ' +
+    '"gcheck schedule show NAME" for a schedule',
+  restart: 'use "gcheck run -batch-size 1 systemctl restart NAME" for a service, and ' +
+    '"gcheck reboot" for members',
 };
 
 /** Guessed steps, by the command line that does their work. */
@@ -83,6 +95,9 @@ export const FLAG_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   members: ["nodes"],
   t: ["target"],
   l: ["target"],
+  limit: ["target"],
+  e: ["var"],
+  "extra-vars": ["var"],
   tag: ["tags", "target"],
   tags: ["target"],
   selector: ["target"],
@@ -122,6 +137,7 @@ const QUESTIONS: readonly string[] = [
 /** What to type in place of an unknown command; undefined if nothing is likely. */
 export function suggestCommand(word: string, commands: readonly string[]): string | undefined {
   const typed = word.toLowerCase();
+  if (Object.hasOwn(COMMAND_ADVICE, typed)) return COMMAND_ADVICE[typed];
   const synonym = Object.entries(COMMAND_SYNONYMS).find(([, words]) => words.includes(typed));
   if (synonym !== undefined) return `use "gcheck ${synonym[0]}"`;
   const likely = commands.filter((name) => QUESTIONS.includes(name) || isSlip(typed, name));
@@ -157,9 +173,23 @@ export function suggestFlag(
   next?: string,
 ): string | undefined {
   if (name === "n") return explainN(flags, next);
+  if (name === "syntax-check") return 'use "gcheck validate FILE"';
   const meanings = Object.hasOwn(FLAG_SYNONYMS, name) ? FLAG_SYNONYMS[name]! : [];
   const flag = meanings.find((each) => flags.includes(each));
-  return flag && `use -${flag}`;
+  const selects = flag === "target" || flag === undefined && meanings.includes("target");
+  return selects ? explainSelection(name, flags, next) : flag && `use -${flag}`;
+}
+
+/** `-target` takes only conditions, so the value decides which flag selects the members. */
+function explainSelection(name: string, flags: readonly string[], next = "-"): string | undefined {
+  const isCount = name === "limit" && /^(-|\d+%?$)/.test(next);
+  if (isCount) return undefined;
+  const isWord = !next.startsWith("-") && !/[=~<>]/.test(next);
+  if (isWord && !name.startsWith("tag") && flags.includes("nodes")) {
+    return `use -nodes ${quoteWord(next)} for members by name, or -target role=web for a tag`;
+  }
+  if (!flags.includes("target")) return undefined;
+  return isWord ? `use -target with the tag's key, such as role=${quoteWord(next)}` : "use -target";
 }
 
 /** In other tools, `-n` is a count, a dry run or a name. */

@@ -47,7 +47,10 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
   const startedMs = performance.now();
   const download = `curl -fsSO http://192.0.2.1:8000/${name}; apt install ./${name}`;
   const installed = await Promise.all(hosts.all.map((host) => host.sh(download)));
-  assertStringIncludes(await web.sh("gcheck init -label prod -tags role=web"), "a new cluster");
+  assertStringIncludes(
+    await web.sh("gcheck init -label prod -cluster-name shop -tags role=web"),
+    "the cluster shop",
+  );
   const token = await web.sh("gcheck join-token");
   const joined = await gcheck(db, "join -tags role=db", token);
   await spare.sh(`echo ${token} | gcheck join`);
@@ -66,13 +69,13 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
     assertStringIncludes(first, "PASS  3 nodes answered");
   });
 
-  await test.step("init makes an id, which the token brings to each host", async () => {
+  await test.step("the token brings the id and the name of the cluster to each host", async () => {
     const { id } = parseJoinToken(token);
     assertMatch(id, /^[0-9a-f]{16}$/);
     for (const host of hosts.all) {
       assertStringIncludes(
         await host.sh("cat /etc/gossipcheck/config.d/cluster.yaml"),
-        `cluster-id: "${id}"`,
+        `cluster-id: "${id}"\ncluster-name: "shop"`,
       );
     }
   });
@@ -88,6 +91,7 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
         [db, "join -tags role=db", token, 0, "nothing was changed"],
         [db, "join -node-name db-1", token, 0, "nothing was changed"],
         [web, "init", "", 2, 'its label is another: to stay in it, give -label "prod"'],
+        [web, "init -label prod -cluster-name other", "", 2, "-cluster-name differs"],
         [db, "init -label prod", "", 2, "it has joined one"],
         [db, "join -tags role=web", token, 2, "-tags differs"],
         [db, "join", changed({ id: undefined }), 0, "nothing was changed"],

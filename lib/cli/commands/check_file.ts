@@ -20,6 +20,7 @@ import { type PlannedChange, planNothing } from "./planned_change.ts";
 import { sameOf } from "../../model/same.ts";
 import { warn } from "../slips.ts";
 import { SCHEDULE_MAX_BYTES } from "../../schedules/definition.ts";
+import { proseText } from "../../status/text/wrap.ts";
 
 /**
  * Reads the checks of the files; if they have errors, prints all and returns undefined. Raises
@@ -101,13 +102,13 @@ export function validationOutput(
   const lines = problems.map(problemRecord);
   const valid = problems.length === 0;
   return {
-    text({ color }) {
+    text({ color, columns }) {
       const good = paint("good", { style: "green", color });
       const fleet = schedules ? `${plural(schedules.length, "schedule")} with ` : "";
       if (valid) return `${printable(file)}: ${good}, ${fleet}${plural(checks.length, "check")}\n`;
       return problems.map((problem) =>
         `${printable(problem.file ?? file)}: ${printable(formatProblem(problem))}\n`
-      ).join("");
+      ).map((line) => proseText(line, { columns })).join("");
     },
     document: { file, valid, checks, problems: lines } satisfies ValidationRecord,
     lines,

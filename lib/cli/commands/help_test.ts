@@ -1,9 +1,11 @@
-import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes, assertThrows, fail } from "@std/assert";
 import { UsageError } from "../../base/errors.ts";
 import { CHECK_TYPES } from "../../checks/registry.ts";
 import { parseClientArguments } from "../client_settings.ts";
 import { HELP_TOPICS } from "../definitions/help_topics.ts";
 import { help } from "./help.ts";
+import { SourceText } from "../../checks/language/files/source.ts";
+import { parseFleetFile, parseFleetSecrets } from "../fleet_file.ts";
 
 function helpOn(word: string): string {
   let text = "";
@@ -36,4 +38,13 @@ Deno.test("help on an unknown word names the nearest command, topic or type", ()
   assertThrows(() => helpOn("target"), UsageError, "the nearest topic is targets");
   assertThrows(() => helpOn("file_exist"), UsageError, "the nearest topic is file_exists");
   assertThrows(() => helpOn("toString"), UsageError, 'unknown command "toString"');
+});
+
+Deno.test("help topics names all topics, and the example of a fleet file is valid", async () => {
+  for (const topic of HELP_TOPICS.filter((each) => each !== "topics")) {
+    assertStringIncludes(helpOn("topics"), `\n  ${topic} `);
+  }
+  const source = new SourceText(helpOn("fleet").split("\n\n")[1]);
+  assertEquals((await parseFleetFile("fleet.yaml", source, fail)).length, 2);
+  assertEquals((await parseFleetSecrets("fleet.yaml", source, fail)).secrets.length, 1);
 });

@@ -28,6 +28,7 @@ import { describeNames } from "../../status/name_list.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf, follow, silent } from "./daemon_replies.ts";
 import { ifInterrupted } from "./interrupted.ts";
+import { memberNoun } from "../../status/text/counts.ts";
 
 /**
  * Runs the step that the argument names. Returns the exit status; raises `UsageError` for bad
@@ -200,7 +201,9 @@ function refuse(
     ? ""
     : "; -alive-only leaves out members that are failed or suspect";
   context.printError(
-    `gcheck: nothing was changed: not every node can carry out this step${hint}\n`,
+    `gcheck: nothing was changed: not every ${
+      memberNoun(context)
+    } can carry out this step${hint}\n`,
   );
   return status;
 }

@@ -14,7 +14,7 @@ export const ACCESS_COMMANDS = {
   token: defineCommand({
     brief: "manage access tokens",
     summary: "create, list and revoke the tokens of colleagues and programs",
-    details: "create prints a token for -token-file, once: the nodes do not store it. Every " +
+    details: "create prints a token for -token-file, once: the members do not store it. Every " +
       "daemon of the cluster accepts it. revoke ends it, and its open connections; repeat it to " +
       "see which members know of that. Exit status: 0 all members have the change, 1 a member " +
       "refuses it, 2 bad usage (nothing was changed), 3 a member is unreached or too old, 4 no " +
@@ -71,11 +71,11 @@ export const ACCESS_COMMANDS = {
   keys: defineCommand({
     brief: "change the cluster keys",
     summary: "list the cluster keys, or change them on every member without losing a packet",
-    details: "Changes the key that encrypts the traffic between nodes, in three steps: install " +
-      "a new key, use it, remove the old one. Each step is sent to every node; use and remove " +
-      "are sent only if every node can carry them out. A key is named by its fingerprint, which " +
-      "list shows, or by -key-file. Each node needs a -keyring-file to store the keys. Exit " +
-      "status: 0 every node did it, 1 a node could not, 2 bad usage or no encryption (nothing " +
+    details: "Changes the key that encrypts the traffic between members, in three steps: install " +
+      "a new key, use it, remove the old one. Each step is sent to every member; use and remove " +
+      "are sent only if every member can carry them out. A key is named by its fingerprint, which " +
+      "list shows, or by -key-file. Each member needs a -keyring-file to store the keys. Exit " +
+      "status: 0 every member did it, 1 a member could not, 2 bad usage or no encryption (nothing " +
       "was sent), 3 a member is failed or suspect or did not report, 4 no daemon.",
     examples: [
       "keys install -key-file new.key",

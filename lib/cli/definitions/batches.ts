@@ -107,7 +107,7 @@ export const BATCH_COMMANDS = {
     summary: "run a command on all members, and show what it writes, equal outputs once",
     details: "One argument is a shell command; of several, nothing is expanded. Flags of gcheck " +
       "come before it. Without -v, an output is shown by its differences from that of most " +
-      "members, if they are few. Nodes that restrict actions (-no-actions) refuse it. It is " +
+      "members, if they are few. Members that restrict actions (-no-actions) refuse it. It is " +
       "ended after -kill-after. With -script, all arguments are those of the script. Exit " +
       "status as for check; 1 also if it ended with another status than 0 on a member.",
     examples: ["run uptime", "run -nodes 'web-*' -batch-size 1 systemctl restart nginx"],
@@ -167,7 +167,7 @@ export const BATCH_COMMANDS = {
     details: "DESTINATION is an absolute path or a directory, and may contain names such as " +
       "{{node.name}}; the SOURCE - is stdin. The file is replaced atomically, and not touched " +
       "if it is as it should be. The contents of a folder become DESTINATION, with their modes, " +
-      "links and empty folders. -dry-run shows the differences. Nodes that restrict actions " +
+      "links and empty folders. -dry-run shows the differences. Members that restrict actions " +
       "(-no-actions) refuse it. Exit status as for check.",
     examples: ["copy -mode 644 motd /etc/motd", "copy -delete -exclude /uploads site /srv/site"],
     argument: "SOURCE DESTINATION",
@@ -257,8 +257,8 @@ export const BATCH_COMMANDS = {
     details: "PATH is the absolute path of a file or a folder on the members, or a pattern in " +
       "quotes. A copy gets its name " +
       "when it is whole and its checksum is right; only you can read it. Of a file that grows, " +
-      "it has the bytes that were there at the start. Nodes that restrict commands (-no-actions) " +
-      "refuse it, and no node gives out its daemon's keys, secrets or configuration. Exit " +
+      "it has the bytes that were there at the start. Members that restrict commands (-no-actions) " +
+      "refuse it, and no member gives out its daemon's keys, secrets or configuration. Exit " +
       "status: 0 all files have come, 1 a member lacks the file, refuses it or cannot read it, " +
       "2 bad usage, 3 a member was not reached, 4 no daemon.",
     examples: ["fetch /var/log/syslog logs", "fetch -nodes db-1 -max-size 8G /srv/db.dump ."],
@@ -305,7 +305,7 @@ export const BATCH_COMMANDS = {
       "is done, and shown as repaired, when it has finished booting with a new boot id; one that " +
       "is not back after -boot-timeout stops the roll-out. The daemon that leads the roll-out is " +
       "last. A member first waits for the changes that run on it, and for the package manager's " +
-      "lock. Nodes that restrict actions must allow the command. Exit status as for check.",
+      "lock. Members that restrict actions must allow the command. Exit status as for check.",
     examples: ["reboot -nodes web-2", "reboot -target role=web -if-required"],
     rollout: { reboots: true },
     onClusters: "change",

@@ -64,7 +64,7 @@ export const CLUSTER_COMMANDS = {
   }),
   facts: defineCommand({
     brief: "show OS, memory and more",
-    summary: "show what the members say of their machines, each value once",
+    summary: "show what the members say of themselves, each value once",
     details: "For the members that -target and -nodes select: operating system, architecture, " +
       "kernel, processors, memory and more, under the names that -target takes. Of members that " +
       "are not alive, the last known facts are shown. With -columns or -output csv it is an inventory, with a row for each member. " +
@@ -93,7 +93,7 @@ export const CLUSTER_COMMANDS = {
     brief: "change tags of members",
     summary: "change the tags of the daemon's member, or of the members of -nodes",
     details: "set takes KEY=VALUE, unset takes KEY. A change survives restarts and reloads, " +
-      "until the node's configuration changes the same tag. Nodes that restrict actions " +
+      "until the member's configuration changes the same tag. Members that restrict actions " +
       "(-no-actions) refuse it. Exit status as for check.",
     examples: ["tags set role=web -nodes web-1", "tags unset role"],
     argument: "TAG…",
@@ -115,7 +115,7 @@ export const CLUSTER_COMMANDS = {
     summary: "remove members that are failed or have left, on all members",
     details: "Each NAME is written as for -nodes; a pattern selects only members that are " +
       "failed or have left. They no longer count in list-members, in new batches or in the " +
-      "status, and their alerts end. Nodes that are down or join later follow. A member that " +
+      "status, and their alerts end. Members that are down or join later follow. A member that " +
       "returns is a member again. Exit status: 0 all members have the change, 1 a member " +
       "refuses it, 2 bad usage, or the member is alive or unknown, 3 a member is unreached or " +
       "too old, 4 no daemon.",
@@ -131,8 +131,16 @@ export const CLUSTER_COMMANDS = {
     details: "Needs root and the systemd unit gossipcheck.service. It can be repeated, and " +
       "refuses a host that is configured otherwise. Exit status: 0 the service runs, 1 it did " +
       "not start (what was written is removed), 2 bad usage (nothing was changed).",
-    examples: ["init -tags role=web"],
+    examples: ["init -cluster-name production -tags role=web"],
+    argumentRefusal: "init takes no argument: name the cluster with -cluster-name NAME",
     flags: {
+      "cluster-name": {
+        field: "clusterName",
+        value: NODE_NAME_SETTING,
+        unset: "the first 8 digits of the cluster's id",
+        meaning:
+          "For init: the name of the cluster in alerts and on the page. Members that join get it too.",
+      },
       ...NODE,
       label: {
         field: "label",
@@ -147,8 +155,9 @@ export const CLUSTER_COMMANDS = {
   "join-token": defineCommand({
     brief: "print a token for join",
     summary: "print the secret line with which gcheck join adds a host to this cluster",
-    details: "The line holds addresses of members, the label, the id and the keys. It lets its " +
-      "holder run commands on the nodes. Exit status: 0 it was printed, 2 the configuration has " +
+    details:
+      "The line holds addresses of members, the name, the label, the id and the keys. It lets its " +
+      "holder run commands on the members. Exit status: 0 it was printed, 2 the configuration has " +
       "no key or cannot be read, 4 no daemon.",
     examples: ["join-token | ssh web-2 sudo gcheck join"],
     flags: LOCAL_DAEMON,
@@ -158,7 +167,7 @@ export const CLUSTER_COMMANDS = {
     brief: "add this host",
     summary: "add this host to a cluster: read a join token from stdin, and start the service",
     details: "Needs root and the systemd unit gossipcheck.service. It can be repeated, and " +
-      "refuses a host that is configured otherwise. Waits up to -timeout until the node has " +
+      "refuses a host that is configured otherwise. Waits up to -timeout until the member has " +
       "joined and a member reaches it, or says why not. Exit status: 0 it has joined, 1 it has " +
       "not (what was written is removed), 2 bad usage or token (nothing was changed).",
     examples: ["join -tags role=db < token"],

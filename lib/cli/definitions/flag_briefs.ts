@@ -17,6 +17,7 @@ const USUAL: Readonly<Record<string, string>> = {
   "ca-file": "certificate of the CA, for tls://",
   "check": "only the checks with this name",
   "cluster": "use these named clusters",
+  "cluster-name": "name of the cluster in alerts and on the page",
   "columns": "columns of an inventory",
   "command": "command that reboots a member",
   "comment": "the reason, which others see",

@@ -56,13 +56,8 @@ export function readCommand(word: string | undefined): string {
   const expected = '"gcheck help" lists the commands';
   if (word === undefined) throw new UsageError(`no command given: ${expected}`);
   const helps = commandsWithStep(word).map((name) => `"gcheck help ${name}"`).join(" or ");
-  if (word === "install") {
-    throw new UsageError(
-      'unknown command "install": a check of type package with repair: true installs one; see ' +
-        '"gcheck help package"',
-    );
-  }
-  if (helps !== "") {
+  // "install" usually means a package, and not the step of "keys".
+  if (helps !== "" && word !== "install") {
     throw new UsageError(`unknown command "${word}": it is a step of a command; see ${helps}`);
   }
   const hint = suggestCommand(word, Object.keys(COMMANDS)) ?? expected;

@@ -4,7 +4,16 @@
  */
 
 /** The names of the topics. */
-export const HELP_TOPICS = ["checks", "types", "matchers", "targets"] as const;
+export const HELP_TOPICS = [
+  "checks",
+  "types",
+  "matchers",
+  "targets",
+  "templates",
+  "fleet",
+  "alerts",
+  "topics",
+] as const;
 
 /** The name of a topic. */
 export type HelpTopic = typeof HELP_TOPICS[number];

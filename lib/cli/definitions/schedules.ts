@@ -160,7 +160,7 @@ export const SCHEDULE_COMMANDS = {
       "version before, or ends a roll-out that was interrupted. export DIRECTORY writes the files " +
       "for apply. list and show read; pause stops " +
       "the runs; resume starts them again and releases all brakes; run runs once now; remove " +
-      "ends the schedule. After pause or remove, /healthz/NAME answers with 503 on every node; " +
+      "ends the schedule. After pause or remove, /healthz/NAME answers with 503 on every member; " +
       "silence add -hold repairs stops only the repairs. Exit status: 0 all members have the change, 1 a member " +
       "refuses it, a stage has failed or an export is not exact, 2 bad usage or file (nothing " +
       "was sent), 3 a member is unreached or too old, " +

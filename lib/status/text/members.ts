@@ -44,7 +44,7 @@ export function membersText(members: readonly MemberInfo[], options: TextOptions
     ...countIfAny(conflicts, conflicts === 1 ? "name conflict" : "name conflicts"),
   ];
   const columns = [
-    { head: "NAME", weight: 2 },
+    { head: "NAME", weight: 2, names: true },
     { head: "ADDRESS", weight: 2 },
     { head: "STATE", weight: 2 },
     { head: "GOSSIPCHECK", optional: foreign + unsupported === 0 },

@@ -150,7 +150,9 @@ export function inventoryOutput(
           }))
         );
       if (rows.length === 0) return "no members\n";
-      return table(heads.map((head) => printableCell(head.toUpperCase())), { ...options, rows });
+      // Each column was asked for, so those that do not fit stand below their rows, and none is cut.
+      const titles = heads.map((head) => printableCell(head.toUpperCase()));
+      return table(titles, { ...options, rows, verbose: true });
     },
     // Days are a number by which a spreadsheet can sort.
     rows: () => [heads, ...rowsWith((seconds) => (seconds / SECONDS_OF_DAY).toFixed(2))],

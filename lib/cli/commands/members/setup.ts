@@ -68,10 +68,10 @@ const [ASKED_MAX, REACH_ATTEMPTS] = [3, 2];
 /** Starts a new cluster. Returns the exit status; raises `UsageError` and `HostError`. */
 export async function init(context: CommandContext): Promise<number> {
   const present = await presentCluster();
-  const { label = "" } = context.settings;
+  const { label = "", clusterName: name } = context.settings;
   if (present === undefined) {
     const keys = [context.random.bytes(CLUSTER_KEY_BYTES)];
-    return await setUp(context, { peers: [], label, keys, id: await makeClusterId(context) });
+    return await setUp(context, { peers: [], label, keys, name, id: await makeClusterId(context) });
   }
   const { settings } = present.configuration;
   if (settings.peers.length > 0) {
@@ -99,7 +99,7 @@ async function makeClusterId(context: CommandContext): Promise<string | undefine
     context,
     `${
       printable(stateDirectory)
-    } holds earlier state, so no cluster-id is written: the node keeps ` +
+    } holds earlier state, so no cluster-id is written: the member keeps ` +
       'its schedules unless it has left their cluster, and logs its id with "this node knows its cluster"',
   );
   return undefined;
@@ -143,7 +143,11 @@ export async function joinToken(context: CommandContext): Promise<number> {
     warn(context, "the token does not hold trusted-keys: set that on the new host before it joins");
   }
   const peers = addresses.map(formatAddress);
-  context.print(`${formatJoinToken({ peers, label, keys, id })}\n`);
+  // A name from another file is the operator's to distribute: the file of `join` would override it.
+  const name = configured.given.find((each) =>
+    each.name === "cluster-name" && each.source.startsWith(CLUSTER_FILE)
+  )?.texts[0];
+  context.print(`${formatJoinToken({ peers, label, keys, id, name })}\n`);
   return EXIT_STATUS.ok;
 }
 
@@ -188,9 +192,10 @@ async function keepRunning(
   present: PresentCluster,
   tokenPeers: readonly string[],
 ): Promise<number> {
-  const { nodeName, nodeTags, advertise, nodeHttp, ephemeral } = context.settings;
+  const { nodeName, nodeTags, advertise, nodeHttp, ephemeral, clusterName } = context.settings;
   const { settings } = present.configuration;
   const differences = {
+    "-cluster-name": clusterName !== undefined && clusterName !== settings.clusterName,
     "-node-name": nodeName !== undefined &&
       nodeName !== await configuredNodeName(present.configuration),
     "-tags": nodeTags?.entries().some(([name, value]) => settings.tags.get(name) !== value),
@@ -233,7 +238,7 @@ async function requireOthers(
   const peers = tokenPeers.filter((peer) => peer !== formatAddress(members[0]!.address));
   if (members.length > 1 || peers.length === 0) return;
   throw new HostError(
-    "this node has not joined: it has the cluster's key, but no peers, and knows no member; add " +
+    "this host has not joined: it has the cluster's key, but no peers, and knows no member; add " +
       `'peers: ${JSON.stringify(peers)}' to ${source}, and restart the service`,
   );
 }
@@ -292,7 +297,9 @@ async function setUp(context: CommandContext, cluster: JoinToken): Promise<numbe
   const name = printable(members.find(({ self }) => self)?.name ?? "");
   context.print(
     isFirst
-      ? `${name} has started a new cluster. On each other host, run:\n` +
+      ? `${name} has started ${
+        cluster.name ? `the cluster ${printable(cluster.name)}` : "a new cluster"
+      }. On each other host, run:\n` +
         `  ssh ${name} sudo gcheck join-token | sudo gcheck join\n` +
         "Root on any member can command all others, unless they accept only signed work: see -trusted-keys.\n"
       : `${name} has joined the cluster: ${members.length} members are alive\n`,
@@ -313,7 +320,7 @@ async function start(
   } catch (cause) {
     if (context.interrupted.aborted) throw new Interrupted();
     const reason = reasonIn(await daemonLog(startedMs).catch(() => [])) ?? errorText(cause);
-    const what = isFirst ? "the service did not start" : "this node has not joined";
+    const what = isFirst ? "the service did not start" : "this host has not joined";
     throw new HostError(`${what}: ${reason}`, { cause });
   }
   if (!isFirst) await requireReached(context, members);
@@ -346,7 +353,7 @@ async function requireReached(
   }
   const { name, address } = members.find(({ self }) => self)!;
   throw new HostError(
-    `this node has not joined: it reaches the members, but they do not reach it at ` +
+    `this host has not joined: it reaches the members, but they do not reach it at ` +
       `${
         formatAddress(address)
       }; open that port for TCP and UDP, or behind NAT forward it and give ` +
@@ -355,13 +362,14 @@ async function requireReached(
 }
 
 /** The text of the configuration: YAML whose values are JSON. */
-function clusterFile({ settings }: CommandContext, { peers, label, id }: JoinToken): string {
+function clusterFile({ settings }: CommandContext, { peers, label, id, name }: JoinToken): string {
   const { nodeName, nodeTags, advertise, nodeHttp, ephemeral } = settings;
   return Object.entries({
     "keyring-file": KEYRING_FILE,
     peers: peers.length === 0 ? undefined : peers,
     label: label || undefined,
     "cluster-id": id,
+    "cluster-name": name,
     name: nodeName,
     advertise: advertise && formatAddress(advertise),
     http: nodeHttp && formatAddress(nodeHttp),
