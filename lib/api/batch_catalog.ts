@@ -5,7 +5,7 @@
 import { indexOfNeedle } from "@std/bytes";
 import type { Batch } from "../model/batch.ts";
 import { type BodySummary, readBody, summaryOf } from "../model/body.ts";
-import { allPassed } from "../model/check.ts";
+import { allPassed, type CheckResult } from "../model/check.ts";
 import { type BatchDescription, describeBatch } from "../model/description.ts";
 import { type BatchId, issueTimeOf } from "../model/id.ts";
 import { type MemberProgress, owedMembers } from "../model/progress.ts";
@@ -24,6 +24,7 @@ import type { BatchStore } from "../journal/batch_store.ts";
 import { BATCH_LINES_MAX, BATCH_LINES_MAX_CHECKS, RESULTS_IN_MEMORY_MAX } from "../base/limits.ts";
 import type { OriginCounts } from "./origin_results.ts";
 import type { Request } from "./protocol.ts";
+import { CAUSES_MAX } from "./message_parts.ts";
 
 /** Selects batches of the list. */
 export type BatchFilter = Pick<Request<"batches">, "sinceMs" | "nodes">;
@@ -91,7 +92,8 @@ export class BatchCatalog {
     if (members === undefined) return undefined;
     const { rollout } = this.state(batchId);
     const counts = this.#counts(batchId, shown(members, peers), nodes);
-    return { batchId, counts, rollout };
+    const causes = counts.repaired ? findCauses(members, nodes) : undefined;
+    return { batchId, counts, rollout, ...causes && { causes } };
   }
 
   /** Whether one of the named members has a part in a batch, or is in the target of another origin's. */
@@ -176,7 +178,7 @@ export class BatchCatalog {
       skipped: inState("skipped"),
       refused: inState("refused"),
       notPassing: parts.filter((part) => part.state === "done" && !part.passed).length,
-      repaired: parts.reduce((sum, part) => sum + repairCount(part), 0),
+      repaired: parts.reduce((sum, part) => sum + listRepairs(part).length, 0),
       ...parts.some(hasActedInVain) && { hasActed: true },
       ...verdictCounts(parts),
     };
@@ -213,12 +215,22 @@ function summaryOfReport(bytes: Uint8Array): BodySummary | undefined {
 /** The bytes of the outcome `repaired` in an encoded report. */
 const REPAIRED = new TextEncoder().encode("repaired");
 
-function repairCount(progress: MemberProgress): number {
+function listRepairs(progress: MemberProgress): CheckResult[] {
   // To decode all reports of a large cluster would stall the daemon, and few have a repair.
-  if (progress.state !== "done" || indexOfNeedle(progress.report, REPAIRED) === -1) return 0;
+  if (progress.state !== "done" || indexOfNeedle(progress.report, REPAIRED) === -1) return [];
   const answered = nodeResults({ node: "", ...progress });
   const results = answered.state === "done" ? answered.results : [];
-  return results.filter(({ outcome }) => outcome.status === "repaired").length;
+  return results.filter(({ outcome }) => outcome.status === "repaired");
+}
+
+/** What the first selected member with repairs had found. */
+function findCauses(
+  members: ReadonlyMap<string, MemberProgress>,
+  nodes: readonly string[] | undefined,
+): CheckResult[] | undefined {
+  return members.entries().filter(([name]) => nodes === undefined || matchesNames(nodes, name))
+    .map(([, progress]) => listRepairs(progress)).find((repairs) => repairs.length > 0)
+    ?.slice(0, CAUSES_MAX).map(({ check, outcome }) => ({ check, outcome, durationMs: 0 }));
 }
 
 /** The bytes of the ends of an action that has started. */

@@ -23,6 +23,7 @@ import type { Followers } from "./followed_lines.ts";
 import { RAN_ON_MAX_LENGTH } from "./message_parts.ts";
 import { MemberPhases, type MemberPhasesOptions } from "./member_phases.ts";
 import {
+  boundCauses,
   type CollectedResults,
   type OriginCounts,
   type OriginFailure,
@@ -146,7 +147,7 @@ export class BatchResults {
     const counted = await this.#origins.withCounts(known, filter.nodes);
     // A sample may have left out the members that the target selects.
     const batches = counted.filter(({ counts }) => !filter.nodes || counts?.targeted !== 0);
-    return { type: "batches", ...list, batches };
+    return { type: "batches", ...list, batches: boundCauses(batches) };
   }
 
   /** Why nothing of a batch can be stopped any more; undefined if something can. */

@@ -82,6 +82,7 @@ import { RECEIVER_KINDS, type ReceiverKind } from "../status/receiver_model.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
 import { type Same, SAME_PATH_MAX_BYTES } from "../model/same.ts";
 import { SECRET_STATES, type SecretInfo, type SecretMember } from "../status/secret_model.ts";
+import { CHECK_RESULT } from "../model/check.ts";
 
 /** The name of a member or of the daemon's own node. */
 export const NODE_NAME: Codec<string> = text({ min: 1, max: NAME_MAX_BYTES });
@@ -233,6 +234,12 @@ export const RAN_ON_MAX_LENGTH = 60;
 /** The names of those members. */
 export const RAN_ON = optional(text({ max: 3 * RAN_ON_MAX_LENGTH }));
 
+/** A row of the list of batches has the reasons of at most so many repairs. */
+export const CAUSES_MAX = 3;
+
+/** Those repairs. */
+export const CAUSES = optional(list(CHECK_RESULT, CAUSES_MAX));
+
 /** A row of the list of batches. */
 export const BATCH_INFO = record<BatchInfo>({
   ...STATE_FIELDS,
@@ -242,6 +249,7 @@ export const BATCH_INFO = record<BatchInfo>({
   summary: SUMMARY,
   counts: optional(BATCH_COUNTS),
   ranOn: RAN_ON,
+  causes: CAUSES,
 });
 
 /** Why `cancel` found nothing to stop. */
@@ -281,6 +289,7 @@ export const SCHEDULE_INFO = record<ScheduleInfo>({
   nextRunAtMs: optional(count()),
   awaitsRun: optional(boolean),
   isRollback: optional(boolean),
+  lacksReceiver: optional(boolean),
   unmatched: optional(boolean),
   unmatchedChecks: optional(list(FREE_TEXT)),
   unmatchedNodes: optional(list(NODE_NAME)),

@@ -9,11 +9,26 @@ import { NODE_PATTERNS } from "../model/target.ts";
 import type { Peer, PeerView } from "../batches/types.ts";
 import { REPORT_BODY_MAX_BYTES, RESULTS_IN_MEMORY_MAX } from "../base/limits.ts";
 import type { CallFailure, Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
-import { boolean, bytes, count, list, optional, record } from "../base/msgpack_codec.ts";
+import {
+  boolean,
+  bytes,
+  count,
+  encodeMessage,
+  list,
+  optional,
+  record,
+} from "../base/msgpack_codec.ts";
 import { pause } from "../runtime/on_abort.ts";
 import type { Timers } from "../runtime/runtime.ts";
 import type { BatchInfo, BatchState, NodeProgress } from "../status/read_model.ts";
-import { BATCH_COUNTS, BATCH_STATE, PROGRESS, RAN_ON, STATE_FIELDS } from "./message_parts.ts";
+import {
+  BATCH_COUNTS,
+  BATCH_STATE,
+  CAUSES,
+  PROGRESS,
+  RAN_ON,
+  STATE_FIELDS,
+} from "./message_parts.ts";
 import type { ReplyTo } from "./protocol.ts";
 
 /** A page is full at this number of members, or of bytes of reports: it fits in one response. */
@@ -26,6 +41,8 @@ const PAGE_TIMEOUT_MS = 10_000;
 const SURVEY_TIMEOUT_MS = 2_000;
 /** Members that are asked at the same time. */
 const SURVEY_PARALLEL = 64;
+/** The size of the `causes` of all batches in one list. */
+const CAUSES_MAX_BYTES = 64 * 1024;
 /** Size of the bitmap of final results: for 524,288 members. */
 const BITMAP_MAX_BYTES = 64 * 1024;
 
@@ -56,7 +73,7 @@ export interface Page {
 /** The parts of a row in the list of batches that only the origin knows. */
 export type OriginCounts = Pick<
   BatchInfo,
-  "batchId" | "counts" | "ranOn" | "rollout" | "conflicts" | "unjoinedPeers"
+  "batchId" | "counts" | "ranOn" | "causes" | "rollout" | "conflicts" | "unjoinedPeers"
 >;
 
 const CURSOR = { position: count(), offset: count(REPORT_BODY_MAX_BYTES) };
@@ -100,6 +117,7 @@ export const RESULTS_COUNTS: Method<CountsRequest, readonly OriginCounts[]> = {
       batchId: BATCH_ID_TEXT,
       counts: optional(BATCH_COUNTS),
       ranOn: RAN_ON,
+      causes: CAUSES,
       rollout: STATE_FIELDS.rollout,
       conflicts: STATE_FIELDS.conflicts,
       unjoinedPeers: STATE_FIELDS.unjoinedPeers,
@@ -107,6 +125,16 @@ export const RESULTS_COUNTS: Method<CountsRequest, readonly OriginCounts[]> = {
     RESULTS_IN_MEMORY_MAX,
   ),
 };
+
+/** The rows of a list, of which only the first have their `causes`, so that the list fits in one message. */
+export function boundCauses<Row extends Pick<BatchInfo, "causes">>(rows: readonly Row[]): Row[] {
+  let bytes = 0;
+  return rows.map((row) => {
+    if (row.causes === undefined) return row;
+    bytes += encodeMessage(CAUSES, row.causes).length;
+    return bytes <= CAUSES_MAX_BYTES ? row : { ...row, causes: undefined };
+  });
+}
 
 /** Whether the member has collected the results of a batch. */
 export const RESULTS_HELD: Method<BatchId, boolean> = {
@@ -150,7 +178,8 @@ export class OriginResults {
     });
     calls.serve(
       RESULTS_COUNTS,
-      ({ batchIds, nodes }) => [...new Set(batchIds)].flatMap((id) => counts(id, nodes) ?? []),
+      ({ batchIds, nodes }) =>
+        boundCauses([...new Set(batchIds)].flatMap((id) => counts(id, nodes) ?? [])),
     );
     calls.serve(RESULTS_HELD, (batchId) => collected(batchId) !== undefined);
   }

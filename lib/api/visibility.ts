@@ -88,7 +88,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   BatchInfo: {
     ...BATCH,
     open: `${BATCH.open} batchId issuedAtMs ranOn`,
-    parts: { ...BATCH.parts, summary: "BodySummary", counts: "BatchCounts" },
+    parts: { ...BATCH.parts, summary: "BodySummary", counts: "BatchCounts", causes: "Result" },
   },
   BodySummary: { open: "type names dryRun hasActions step" },
   BatchCounts: {
@@ -171,7 +171,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   Guard: { open: "schedule drainMs timeoutMs" },
   ScheduleInfo: {
     open: "name writer signer alertAfter job paused haltedBy arbitersNamed missingArbiters " +
-      "nextRunAtMs awaitsRun unmatched unmatchedChecks unmatchedNodes isRollback",
+      "nextRunAtMs awaitsRun unmatched unmatchedChecks unmatchedNodes isRollback lacksReceiver",
     parts: {
       timing: "Timing",
       target: "Target",

@@ -13,6 +13,7 @@ import {
   type DefinitionChange,
   diffDefinitions,
   settingValues,
+  writtenValue,
 } from "../schedules/difference.ts";
 import { type DefinitionVersions, sharedDefinition } from "../schedules/versions.ts";
 import { authorText } from "../status/author.ts";
@@ -31,10 +32,12 @@ import {
 } from "../status/records/schedule_records.ts";
 import { proseText } from "../status/text/wrap.ts";
 import { plural } from "../status/text/counts.ts";
-import { timeText } from "../status/text/times.ts";
+import { plannedText, timeText } from "../status/text/times.ts";
 import { paint, type Style, table, type TextOptions } from "../status/text/table.ts";
 import type { CommandContext } from "./commands/context.ts";
 import { type Output, printOutput } from "./output.ts";
+import { makeTimetable } from "../schedules/timing.ts";
+import { membersOnScreen } from "../status/text/screen_rows.ts";
 
 /** What a step has done to a schedule. */
 export interface ScheduleChange {
@@ -43,6 +46,8 @@ export interface ScheduleChange {
   readonly change: ScheduleChangeRecord["change"];
   /** Of `add`. */
   readonly differences?: readonly DefinitionChange[];
+  /** Of `add`: the present members in the target. */
+  readonly runsOn?: readonly string[];
   /** Whether `printDifference` has printed them. */
   readonly isDifferenceShown?: true;
   /** Why a roll-out was taken back. */
@@ -68,8 +73,8 @@ const LACKING: Readonly<Record<Exclude<MemberReceipt["state"], "held">, string>>
   too_old: `too old for this change; upgrade to ${firstReleaseWith("calls")} or later`,
 };
 
-/** The output of `schedule list`. */
-export function listOutput(schedules: readonly ScheduleInfo[]): Output {
+/** The output of `schedule list`. A terminal also gets the next runs after the Unix time `nowMs`. */
+export function listOutput(schedules: readonly ScheduleInfo[], nowMs?: number): Output {
   const lines = schedules.map(scheduleRecord);
   const rows = lines.map(({ name, version, state, every_ms, cron, time_zone, target, checks }) => [
     { text: name },
@@ -83,33 +88,57 @@ export function listOutput(schedules: readonly ScheduleInfo[]): Output {
   ]);
   const heads = ["NAME", "VERSION", "STATE", "RUNS", "CHECKS", "TARGET"];
   const none = 'no schedules: add one with "gcheck schedule add NAME -file FILE -every 1m"\n';
-  const notes = [
-    ...schedules.filter(lacksMajority).map(blockedText),
-    ...schedules.flatMap(stageNotes),
-  ]
-    .map((note) => `${printable(note)}\n`);
+  const notes = ({ terminal }: TextOptions) =>
+    [
+      ...terminal && nowMs !== undefined ? describeNextRuns(schedules, nowMs) : [],
+      ...schedules.filter(lacksMajority).map(blockedText),
+      ...schedules.flatMap(stageNotes),
+    ]
+      .map((note) => `${printable(note)}\n`);
   return {
     text: (options) =>
       rows.length === 0
         ? proseText(none, options)
-        : table(heads, { ...options, rows }) + proseText(notes.join(""), options),
+        : table(heads, { ...options, rows }) + proseText(notes(options).join(""), options),
     document: { schedules: lines },
     lines,
   };
 }
 
-/** The output of `schedule show`. */
-export function showOutput(schedule: ScheduleInfo, versions: DefinitionVersions): Output {
+/** A line for each job and each cron schedule: `patch is a job; next run in 15h34m (TIME)`. */
+export function describeNextRuns(schedules: readonly ScheduleInfo[], nowMs: number): string[] {
+  return schedules.filter(({ job, timing }) => job || timing.type === "cron").map((schedule) => {
+    const { name, job, timing, paused, nextRunAtMs } = schedule;
+    // The daemon knows the next run of a plain schedule only if it is in the target.
+    const atMs = timing.type === "cron" ? makeTimetable(timing).next(nowMs, 0) : nextRunAtMs;
+    const next = paused || atMs === undefined
+      ? "no run is planned"
+      : `next run ${plannedText(atMs, nowMs)}`;
+    return job ? `${name} is a job; ${next}` : `${name}: ${next}`;
+  });
+}
+
+/** The output of `schedule show` at a Unix time. */
+export function showOutput(
+  schedule: ScheduleInfo,
+  versions: DefinitionVersions,
+  nowMs: number,
+): Output {
   const [{ checks }, { present, stage }] = [sharedDefinition(versions), versions];
   const staged = present && stage ? diffDefinitions(present, stage.definition) : [];
   const record = scheduleRecord(schedule);
   const { name, version, state, origin, signer, halted_by } = record;
   const { nextRunAtMs } = schedule;
-  const indented = (values: ReadonlyMap<string, string>, options: TextOptions) =>
-    [...values].filter(([key]) => isShown(key, options)).map(([key, value]) =>
-      `  ${key}: ${value}`
-    );
-  const notes = [
+  const indented = (values: ReadonlyMap<string, string>) =>
+    [...values].flatMap(([key, value]) => {
+      const written = writtenValue(key, value);
+      return written === undefined ? [] : `  ${key}: ${written}`;
+    });
+  const nextRun = (atMs: number, { terminal }: TextOptions) =>
+    terminal
+      ? `  next run on this member ${plannedText(atMs, nowMs)}`
+      : `  next run on this node: ${timeText(atMs)}`;
+  const notes = (options: TextOptions) => [
     `  added through ${origin}${signer === undefined ? "" : `, signed by ${signer}`}`,
     ...authorLine("written", schedule.author),
     ...authorLine("last paused, resumed or run", schedule.controlAuthor),
@@ -120,19 +149,19 @@ export function showOutput(schedule: ScheduleInfo, versions: DefinitionVersions)
       ]
       : []),
     ...[...arbiterNotes(schedule), ...stageNotes(schedule)].map((note) => `  ${note}`),
-    ...(nextRunAtMs ? [`  next run on this node: ${timeText(nextRunAtMs)}`] : []),
+    ...(nextRunAtMs ? [nextRun(nextRunAtMs, options)] : []),
   ];
-  const lines = (options: TextOptions) => [
-    ...indented(settingValues(schedule), options),
-    ...checks.flatMap((check) => [`check ${check.name}`, ...indented(checkValues(check), options)]),
+  const lines = [
+    ...indented(settingValues(schedule)),
+    ...checks.flatMap((check) => [`check ${check.name}`, ...indented(checkValues(check))]),
   ];
   return {
     text: (options) =>
       `schedule ${name}, version ${version}: ${
         paint(state, { style: STATE_STYLES[state], color: options.color })
       }\n` +
-      proseText(notes.map((line) => `${printable(line)}\n`).join(""), options) +
-      lines(options).map((line) => `${printable(line)}\n`).join("") +
+      proseText(notes(options).map((line) => `${printable(line)}\n`).join(""), options) +
+      lines.map((line) => `${printable(line)}\n`).join("") +
       (staged.length > 0 ? `the new version changes:\n${differenceText(staged, options)}` : ""),
     document: scheduleDetailRecord(schedule, checks.map(checkValues)),
   };
@@ -215,7 +244,7 @@ function failuresText(all: readonly StageFailureRecord[], options: TextOptions):
 
 /** The record of a change. */
 export function changeRecord(change: ScheduleChange): ScheduleChangeRecord {
-  const { receipts, dryRun, isDifferenceShown: _, ...fields } = change;
+  const { receipts, dryRun, isDifferenceShown: _, runsOn: _names, ...fields } = change;
   return withOldNames<ScheduleChangeRecord>("ScheduleChange", {
     ...fields,
     dry_run: dryRun,
@@ -243,14 +272,11 @@ function shownDifference(change: ScheduleChange, options: TextOptions): string {
   return isLeftOut ? "" : differenceText(change.differences ?? [], options);
 }
 
-/** `templates` is no field of a check file: it lists those with variables. Scripts still get it. */
-function isShown(field: string, { terminal }: TextOptions): boolean {
-  return !terminal || field !== "templates";
-}
-
 function differenceText(all: readonly DefinitionChange[], options: TextOptions): string {
   const { color, terminal } = options;
-  const differences = all.filter(({ name }) => isShown(name, options));
+  const differences = all.map(({ check, name, before, after }) => (
+    { check, name, before: writtenValue(name, before), after: writtenValue(name, after) }
+  )).filter(({ before, after }) => before !== undefined || after !== undefined);
   const line = (sign: "-" | "+" | "~", name: string, value: string | undefined) => {
     if (value === undefined) return "";
     // The line only stands for the content of a file, whose changed lines `-diff` shows.
@@ -267,16 +293,23 @@ function differenceText(all: readonly DefinitionChange[], options: TextOptions):
 }
 
 function summaryText(
-  { schedule, version, change, dryRun, receipts = [] }: ScheduleChange,
+  { schedule, version, change, dryRun, runsOn, failures, receipts = [] }: ScheduleChange,
   options: TextOptions,
 ): string {
   const done = change.replace("_", " ");
+  const place = options.terminal && runsOn && !failures &&
+    (runsOn.length === 0 ? "no member yet" : membersOnScreen(runsOn));
   if (dryRun) {
     const effect = change === "unchanged" ? "is unchanged" : `would be ${done}`;
-    return `schedule ${schedule} ${effect}; nothing was sent\n`;
+    const where = place && change === "added" ? `, to run on ${place}` : "";
+    return proseText(`schedule ${schedule} ${effect}${where}; nothing was sent\n`, options);
   }
   const what = change === "removed" ? change : `${done}, version ${version}`;
-  return receiptsText(`schedule ${schedule} ${what}`, receipts, options);
+  if (!place) return receiptsText(`schedule ${schedule} ${what}`, receipts, options);
+  const summary = `schedule ${schedule} ${what}: runs on ${place}`;
+  return receipts.every(({ state }) => state === "held")
+    ? proseText(`${summary}\n`, options)
+    : receiptsText(`${summary}; stored so far`, receipts, options);
 }
 
 /** Says how many members have a replicated change, and why the others lack it. */

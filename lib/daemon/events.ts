@@ -9,7 +9,7 @@ import type { Report } from "../model/report.ts";
 import type { EventBus } from "../base/event_bus.ts";
 import type { BatchAccepted, GossipEvent } from "../batches/types.ts";
 import type { Log } from "../runtime/runtime.ts";
-import type { Edited } from "../status/author.ts";
+import type { PublishedEdit } from "../status/author.ts";
 import type { ScheduleEvent } from "../status/schedule_model.ts";
 import { SILENCED_NOTE } from "../silences/report_notes.ts";
 
@@ -53,7 +53,7 @@ export type DaemonEvent =
   | BatchAccepted & { readonly body: ReadBody }
   | RunEvent
   | StateEvent
-  | Edited
+  | PublishedEdit
   | ScheduleEvent;
 
 /** Where the modules of a daemon publish and subscribe. */

@@ -17,9 +17,6 @@ import { isoSeconds } from "../status/text/times.ts";
 import type { Core } from "./core.ts";
 import { type DaemonSecrets, openSecrets } from "./secrets.ts";
 
-/** The edit of a silence with more names is listed in the history of every member. */
-const EDIT_NODES_MAX = 100;
-
 /** The stores of one daemon. */
 export class Stores {
   readonly #bootTimers: TimerSet;
@@ -80,8 +77,8 @@ function openSilences(
       const detail = silenceText({ ...silence, comment: "" }, isoSeconds);
       const edit = { name, change, id, origin, signer, author, schedule, check, detail };
       const { kind, nodes, target: where } = silence;
-      const named = nodes && nodes.length <= EDIT_NODES_MAX && { nodes };
-      const event = { type: "edited", kind: "silence", ...edit, ...named } as const;
+      const targets = [{ nodes, where }];
+      const event = { type: "edited", kind: "silence", ...edit, targets } as const;
       if (!isDrainEnd(silence)) events.publish(event);
       else if (change === "removed") {
         const members = describeSilencedMembers(silence);

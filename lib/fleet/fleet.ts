@@ -30,7 +30,7 @@ import {
 import type { ReceiverState } from "../status/receiver_model.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
-import type { Edited } from "../status/author.ts";
+import type { PublishedEdit } from "../status/author.ts";
 import type { Availability, AvailabilityQuery } from "../status/availability.ts";
 import { BARS, gatherAvailability, ownBars } from "./availability.ts";
 import { withAccepted } from "../status/fleet/accepted.ts";
@@ -41,7 +41,12 @@ import { CrashLoops } from "./crash_loops.ts";
 import { checksPage, Details, fetchChecks } from "./details.ts";
 import { Detour } from "./detour.ts";
 import { EventLog } from "./event_log.ts";
-import { dropUnrelatedSilences, gatherHistory, serveHistoryAsDelegate } from "./history.ts";
+import {
+  dropUnrelatedEdits,
+  gatherHistory,
+  nameTargeted,
+  serveHistoryAsDelegate,
+} from "./history.ts";
 import { MemberTable } from "./member_table.ts";
 import {
   COLLECTORS,
@@ -203,9 +208,11 @@ export class Fleet implements FleetView {
    * Records a change of a schedule or a silence, with the time of its author, since it may arrive late.
    * One without an author is recorded only by the node through which it was made.
    */
-  edited({ origin: node, ...edit }: Edited): void {
+  edited({ origin: node, targets, ...edit }: PublishedEdit): void {
     const atMs = Math.min(edit.author?.atMs ?? Infinity, Math.floor(this.#options.clock.wallMs()));
-    if (edit.author || node === this.#name) this.#log.append({ ...edit, atMs, node });
+    if (!edit.author && node !== this.#name) return;
+    const nodes = nameTargeted(targets, () => this.#listMembers());
+    this.#log.append({ ...edit, atMs, node, nodes });
   }
 
   /** To be called when a member has changed in any way. */
@@ -295,15 +302,14 @@ export class Fleet implements FleetView {
   /** Asks the members for their events. */
   async history(query: HistoryQuery, signal?: AbortSignal): Promise<History> {
     const history = await gatherHistory(query, this.#options, signal);
-    const { peers, schedules, self } = this.#options;
+    const { schedules } = this.#options;
     const schedule = query.check?.split("/")[0] ?? "";
     const isOfSchedule = this.#schedules.has(schedule);
     if (query.nodes === undefined && !isOfSchedule) return history;
-    const members = fleetMembers(peers)
-      .map((peer) => peer.name === this.#name ? self() : peer)
+    const members = this.#listMembers()
       .filter((member) => !isOfSchedule || schedules.applies(schedule, member))
       .map(({ name }) => name);
-    return { ...history, events: dropUnrelatedSilences(history.events, query, members) };
+    return { ...history, events: dropUnrelatedEdits(history.events, query, members) };
   }
 
   /** Asks the members for their availability. A large fleet keeps the answer for a while. */
@@ -328,6 +334,11 @@ export class Fleet implements FleetView {
     this.#timers.close();
     this.#own.flush();
     if (this.#isActive) this.#log.append(this.#memberEvent(this.#name, "stopped"));
+  }
+
+  #listMembers(): TargetedMember[] {
+    const { peers, self } = this.#options;
+    return fleetMembers(peers).map((peer) => peer.name === this.#name ? self() : peer);
   }
 
   #summary(form: SummaryForm = "full"): OwnState {

@@ -12,6 +12,7 @@ import { HISTORY_MAX_EVENTS } from "./event_log.ts";
 import { fleetMembers, type FleetPeers, rankCollectors } from "./members.ts";
 import { EVENTS, type EventsPage, type EventsRequest } from "./methods.ts";
 import { isUp } from "../status/read_model.ts";
+import { matchesTarget, type Target, type TargetedMember } from "../model/target.ts";
 
 /** The members that may have been collectors, and so know when others failed. */
 const WITNESSES = 16;
@@ -21,6 +22,8 @@ const SAME_EVENT_MS = 120_000;
 const PAGES_MAX = 1_000;
 /** A delegate leaves a member with more events to the caller. */
 const DELEGATED_EVENTS_MAX = 500;
+/** An edit that concerns more members is in the history of all. */
+const EDIT_NODES_MAX = 100;
 
 /** The newest `HISTORY_MAX_EVENTS` events that a query selects. */
 export async function gatherHistory(
@@ -35,9 +38,18 @@ export async function gatherHistory(
     ? rankCollectors(peers, calls, WITNESSES)
     : [];
   const asked = new Set([...selected.filter(isUp).map(({ name }) => name), ...witnesses]);
-  const edits = new Set<string>();
-  const isNew = (event: HistoryEvent) =>
-    event.type !== "edited" || edits.size < edits.add(`${event.id} ${event.change}`).size;
+  const edits = new Map<string, HistoryEvent>();
+  // Each member records an edit as it saw it, and one that was away has missed the versions between.
+  const isNew = (event: HistoryEvent, recorder: string) => {
+    if (event.type !== "edited") return true;
+    const key = `${event.id} ${event.kind === "silence" ? event.change : event.name}`;
+    const known = edits.get(key);
+    if (known === undefined) edits.set(key, event);
+    else if (recorder === event.node) {
+      Object.assign(known, { change: event.change, nodes: event.nodes });
+    }
+    return known === undefined;
+  };
   let events: HistoryEvent[] = [];
   let { sinceMs } = query;
   let more = false;
@@ -50,7 +62,7 @@ export async function gatherHistory(
     more = true;
   };
   const take = (name: string, page: EventsPage) => {
-    for (const event of page.events) if (isNew(event)) events.push(event);
+    for (const event of page.events) if (isNew(event, name)) events.push(event);
     if (events.length > 2 * HISTORY_MAX_EVENTS) keepNewest();
     if (page.next === undefined) unanswered.delete(name);
   };
@@ -87,11 +99,27 @@ export async function gatherHistory(
   return { events, unanswered: sortNames(unanswered), more };
 }
 
+/** Names and patterns for the present members of some targets; undefined if they are all, many or none. */
+export function nameTargeted(
+  targets: readonly Target[],
+  listMembers: () => readonly TargetedMember[],
+): string[] | undefined {
+  if (targets.some(({ nodes, where }) => !nodes?.length && where === undefined)) return undefined;
+  const names = new Set(
+    targets.flatMap((target) =>
+      target.where === undefined
+        ? target.nodes!
+        : listMembers().filter((member) => matchesTarget(target, member)).map(({ name }) => name)
+    ),
+  );
+  return names.size > 0 && names.size <= EDIT_NODES_MAX ? [...names] : undefined;
+}
+
 /**
- * Drops the edits of silences that name only members outside a query. `members` are those that run the
+ * Drops the edits that concern only members outside a query. `members` are those that run the
  * schedule of the query now, or all; one with an event of its own counts too, since it has run it.
  */
-export function dropUnrelatedSilences(
+export function dropUnrelatedEdits(
   events: readonly HistoryEvent[],
   { nodes, check }: HistoryQuery,
   members: readonly string[],

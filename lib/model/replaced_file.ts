@@ -4,6 +4,7 @@
  */
 import { CHECK_NAME_MAX_BYTES, PATH_MAX_BYTES } from "../base/limits.ts";
 import {
+  boolean,
   type Codec,
   count,
   type Fields,
@@ -39,6 +40,8 @@ export interface FileReplacement {
   /** `drift`: the check had passed, or had written the file, with the same fields before. */
   readonly cause: "new_version" | "drift" | "batch";
   readonly withheld?: WithheldContent | undefined;
+  /** Whether the old file is back, since its service's change was cut short. */
+  readonly isUndone?: boolean | undefined;
 }
 
 /** A replacement on a member, with its difference. */
@@ -56,6 +59,7 @@ export const FILE_REPLACEMENT: Fields<FileReplacement> = {
   check: text({ max: CHECK_NAME_MAX_BYTES }),
   cause: oneOf(["new_version", "drift", "batch"]),
   withheld: optional(oneOf(["secret", "large", "binary", "unreadable"])),
+  isUndone: optional(boolean),
 };
 
 /** A `ReplacedFile` as it travels. A difference has both texts, and a sign for each of their lines. */

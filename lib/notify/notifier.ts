@@ -184,6 +184,7 @@ export class Notifier {
       const own = this.#channels.get(name);
       return (own ? own.receiver.match : this.#versions.read(name)) ?? {};
     });
+    if (matches.length === 0) return { lacksReceiver: true };
     return findUnmatched(info, matches, (name) => this.#listMembers(name));
   }
 

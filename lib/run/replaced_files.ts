@@ -6,7 +6,14 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { decodeMessage, encodeMessage, optional, row, text } from "../base/msgpack_codec.ts";
+import {
+  decodeMessage,
+  encodeMessage,
+  optional,
+  row,
+  text,
+  tryDecode,
+} from "../base/msgpack_codec.ts";
 import { diffLines } from "../base/text_difference.ts";
 import type { RepairPlan } from "../checks/repairs/repair.ts";
 import { findKeptPath } from "../checks/repairs/traits.ts";
@@ -25,6 +32,7 @@ import {
   isSecretCheck,
   readFileText,
 } from "./file_texts.ts";
+import { StoreError } from "../base/errors.ts";
 
 /** A member keeps this many files, for as long as its events. */
 export const REPLACED_FILES_MAX = 256;
@@ -38,10 +46,17 @@ interface StoredFile extends FileReplacement {
   readonly before?: string | undefined;
   /** Absent if the file was removed, or the daemon went down before it knew the new text. */
   readonly after?: string | undefined;
+  /** The id of the service's change that it is a part of. */
+  readonly change?: string | undefined;
 }
 
 const TEXT = optional(text({ max: KEPT_FILE_MAX_BYTES }));
-const STORED_FILE = row<StoredFile>({ before: TEXT, after: TEXT, ...FILE_REPLACEMENT });
+const STORED_FILE = row<StoredFile>({
+  before: TEXT,
+  after: TEXT,
+  ...FILE_REPLACEMENT,
+  change: optional(text({ max: 64 })),
+});
 
 /** What a check of a schedule has wanted when it last passed, or wrote its file. */
 interface Wanted {
@@ -89,8 +104,8 @@ export class ReplacedFiles {
     if (this.#last > 0) this.#prune();
   }
 
-  /** Records the files that a plan is about to replace or remove. */
-  async keep(task: FileTask, plan: RepairPlan | undefined): Promise<void> {
+  /** Records the files that a plan is about to replace or remove, perhaps in a service's `change`. */
+  async keep(task: FileTask, plan: RepairPlan | undefined, change?: string): Promise<void> {
     const changed = (plan?.operations ?? []).flatMap((operation) => {
       const paths = operation.kind === "write" || operation.kind === "remove"
         ? [operation.path]
@@ -114,6 +129,7 @@ export class ReplacedFiles {
         schedule,
         check: check.name,
         cause,
+        change,
       } as const;
       const file = withText({ ...facts, before: old.text, withheld: old.withheld }, written);
       return [{ key: keyOf(++this.#last), path, found, file }];
@@ -141,6 +157,21 @@ export class ReplacedFiles {
     }));
   }
 
+  /** Marks the files of a service's change, which are back as they were. */
+  markUndone(change: string): void {
+    try {
+      for (let from = "";;) {
+        const [key, bytes] = this.#options.records.list({ from, limit: 1 })[0] ?? [];
+        if (key === undefined || bytes === undefined) return;
+        const file = tryDecode(STORED_FILE, bytes);
+        if (file?.change === change) this.#put(key, { ...file, isUndone: true });
+        from = keyOf(Number(key) + 1);
+      }
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+    }
+  }
+
   /** Yields the files below a number, the newest first. Raises `StoreError` and `WireError`. */
   *list(before = Infinity): Generator<RecordedFile> {
     const { records, clock } = this.#options;
@@ -149,7 +180,7 @@ export class ReplacedFiles {
         [];
       if (bytes === undefined) return;
       number = Number(key);
-      const { before: from = "", after: to = "", ...replacement } = decodeFile(bytes);
+      const { before: from = "", after: to = "", change: _, ...replacement } = decodeFile(bytes);
       if (clock.wallMs() - replacement.atMs >= KEPT_MS) continue;
       yield { number, replacement, difference: () => diffLines(from, to).join("\n") };
     }

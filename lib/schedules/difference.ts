@@ -7,6 +7,8 @@ import { hiddenCheck, withheldCheck } from "../checks/language/private_fields.ts
 import { formatDuration } from "../base/duration.ts";
 import { describeSettings, type ScheduleSettings } from "../model/schedule_settings.ts";
 import { type Definition, hasNamedArbiters } from "./definition.ts";
+import { writtenCondition, writtenRetry } from "../checks/language/files/written.ts";
+import { NO_COMMAND } from "../checks/repairs/repair.ts";
 
 /** One value that differs. It was added if it has no `before`, and removed if it has no `after`. */
 export interface DefinitionChange {
@@ -41,6 +43,14 @@ export function checkValues(
     ...formatValues(fields),
     ...formatValues({ ...others, ...ofAction }),
   ]);
+}
+
+/** The text of a check's value as a check file has it; undefined for a value that no file has. */
+export function writtenValue(name: string, text: string | undefined): string | undefined {
+  if (name === "templates" || name === "action" && text === NO_COMMAND) return undefined;
+  if (!text?.startsWith("{")) return text;
+  if (name === "retry") return formatValue(writtenRetry(JSON.parse(text)));
+  return name === "only_if" ? formatValue(writtenCondition(JSON.parse(text))) : text;
 }
 
 /** Lists what a new definition changes; empty if both are equivalent. Private values are hidden. */

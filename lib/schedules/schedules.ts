@@ -26,7 +26,7 @@ import {
   type ScheduleInfo,
   type ScheduleView,
 } from "../status/schedule_model.ts";
-import { authorRecord, type Edited } from "../status/author.ts";
+import { authorRecord, type PublishedEdit } from "../status/author.ts";
 import { describeNames } from "../status/name_list.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
 import type { AuditedBatch, AuditedSchedule } from "../trust/audit.ts";
@@ -84,7 +84,7 @@ export interface SchedulesOptions
   readonly boot: Boot;
   readonly service: ServiceLock;
   readonly members: SchedulerMembership;
-  readonly publish: (event: ScheduleEvent | Edited) => void;
+  readonly publish: (event: ScheduleEvent | PublishedEdit) => void;
   readonly replication: Pick<Replication, "map" | "synced">;
   readonly calls: PeerCalls;
   readonly records: OpenRecords;
@@ -482,12 +482,19 @@ export class Schedules implements ScheduleView {
     const checks = (stage?.definition ?? present)?.checks.map(({ name }) => name);
     const fields = { schedule, change, version, origin, ...(signer !== undefined && { signer }) };
     trust.scheduleChanged({ ...fields, checks, author: author && authorRecord(author) });
+    // A node that joins later has not seen the version before.
+    const hasPredecessor = before?.versions.present ?? after?.versions.previous;
+    const targets = [before, after].flatMap((each) =>
+      [each?.versions.present, each?.versions.stage?.definition].flatMap((it) => it?.target ?? [])
+    );
     publish({
       type: "edited",
       kind: "schedule",
       name: schedule,
-      change: change === "added" && before?.versions.present ? "replaced" : change,
+      change: change === "added" && hasPredecessor ? "replaced" : change,
       version,
+      schedule,
+      targets,
       detail: stage && `on ${describeNames(stage.nodes, { maxColumns: 60 })}`,
       id: entry.hash,
       origin,

@@ -5,6 +5,7 @@
 import type { Author } from "../model/sender.ts";
 import type { SenderRecord, Time } from "./records/json_types.ts";
 import { isoTime } from "./text/times.ts";
+import type { Target } from "../model/target.ts";
 
 /** By the first word of an edit's detail: what it means that such a silence is added, and removed. */
 const SILENCE_LABELS: Readonly<Record<string, readonly [string, string]>> = {
@@ -15,7 +16,7 @@ const SILENCE_LABELS: Readonly<Record<string, readonly [string, string]>> = {
   accepts: ["accepted", "acceptance withdrawn"],
 };
 
-/** A change of a schedule or a silence. Each node that accepts the change publishes this. */
+/** A change of a schedule or a silence. Each node that accepts the change records this. */
 export interface Edited {
   readonly type: "edited";
   readonly kind: "schedule" | "silence";
@@ -25,12 +26,12 @@ export interface Edited {
   readonly change: string;
   /** Of a schedule. */
   readonly version?: number;
-  /** The schedule that a silence names. */
+  /** The schedule that has changed, or that a silence names. */
   readonly schedule?: string;
   /** The check that a silence names. */
   readonly check?: string;
-  /** The names and patterns of the members that a silence names, unless they are many. */
-  readonly nodes?: readonly string[];
+  /** The names and patterns of the members that it concerned, unless they are many. */
+  readonly nodes?: readonly string[] | undefined;
   /** One line that says what has changed. */
   readonly detail?: string;
   /** The hash of the entry, which is the same on all nodes. */
@@ -41,6 +42,12 @@ export interface Edited {
   readonly signer?: string;
   /** Absent if a client without `entry_authors` made the change. */
   readonly author?: Author;
+}
+
+/** A change as a node publishes it. */
+export interface PublishedEdit extends Omit<Edited, "nodes"> {
+  /** The members that it concerns: of a schedule, those before and after it. */
+  readonly targets: readonly Target[];
 }
 
 /** Who made a change, when by their own clock, and why. */

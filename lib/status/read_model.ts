@@ -13,6 +13,7 @@ import type {
 import type { Sender } from "../model/sender.ts";
 import type { Target } from "../model/target.ts";
 import type { Address } from "../runtime/runtime.ts";
+import type { CheckResult } from "../model/check.ts";
 
 /** A member of the cluster, as a daemon sees it. */
 export interface MemberInfo {
@@ -123,6 +124,8 @@ export interface BatchInfo extends BatchState {
   readonly summary: BodySummary;
   /** The selected members that have started it, in words; absent if they are many, or not known. */
   readonly ranOn?: string;
+  /** The first checks that it has repaired on one of those members, with their reasons; absent for old batches of a long list. */
+  readonly causes?: readonly CheckResult[] | undefined;
   /** Numbers of members by progress; absent if its origin is another node that did not answer. */
   readonly counts?: VerdictCounts & {
     /** Targeted members. */

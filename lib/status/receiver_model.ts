@@ -61,3 +61,11 @@ export function describeUnmatched(schedule: ScheduleInfo): string[] {
       : [],
   ].map((what) => `no receiver matches ${what}: see match in notify`);
 }
+
+/** A sentence if there are schedules, and no member has a receiver for their alerts. */
+export function describeMissingReceiver(schedules: readonly ScheduleInfo[]): string[] {
+  const isMissing = schedules.some(({ lacksReceiver }) => lacksReceiver);
+  return isMissing
+    ? ['no receiver is set, so failures alert nobody: see "gcheck help alerts"']
+    : [];
+}

@@ -60,8 +60,10 @@ export interface ScheduleInfo extends ScheduleSettings, UnmatchedAlerts {
   readonly awaitsRun?: boolean;
 }
 
-/** What no receiver gets of a schedule, if the cluster has receivers. The API adds these fields. */
+/** What no receiver gets of a schedule. The API adds these fields. */
 export interface UnmatchedAlerts {
+  /** Whether the cluster has no receiver at all. The other fields are absent then. */
+  readonly lacksReceiver?: boolean;
   /** Whether no receiver gets anything of it. The other fields are absent then. */
   readonly unmatched?: boolean;
   /** The checks that no receiver gets from any member. */

@@ -82,7 +82,7 @@ export async function listClustersSchedules(context: CommandContext): Promise<nu
       report
         ? {
           cluster,
-          text: listOutput(report).text({
+          text: listOutput(report, context.clock.wallMs()).text({
             ...options,
             columns: options.columns && options.columns - 2,
           }),
@@ -91,7 +91,7 @@ export async function listClustersSchedules(context: CommandContext): Promise<nu
     );
     return joinTexts(shown, indentBelow);
   };
-  return printClusters(context, passingParts(parts, listOutput), texts);
+  return printClusters(context, passingParts(parts, (report) => listOutput(report)), texts);
 }
 
 /** The members of each cluster that the target selects, sorted by name. */

@@ -41,6 +41,7 @@ import type { Host } from "../../runtime/host.ts";
 import type { Records } from "../../runtime/records.ts";
 import { hasSucceeded } from "../ended_action.ts";
 import type { BootView } from "../reboots.ts";
+import type { ReplacedFiles } from "../replaced_files.ts";
 
 /**
  * Why a check fails although it holds. `unstarted`: its service has never started with it. `unread`: its
@@ -89,6 +90,7 @@ export interface ChangeRecordsOptions {
   readonly writer?: WriterAccess;
   readonly boot?: BootView;
   readonly serviceChanges?: Records;
+  readonly replaced?: Pick<ReplacedFiles, "markUndone">;
   /** Ends what is left of the processes with these ids. */
   readonly endActions?: ((ids: readonly string[]) => unknown) | undefined;
 }
@@ -123,6 +125,7 @@ export class ChangeRecords {
   /** Puts the files back, and lets the services read them. Resolves with what has failed, if anything. */
   async undo(record: ChangeRecord): Promise<string | undefined> {
     const problems = [await this.#run(record, this.#callWriter(record, "restore"))];
+    if (problems[0] === undefined) this.#options.replaced?.markUndone(record.id);
     const programs = [
       ...record.changesUnits ? [RELOAD_UNITS] : [],
       ...record.restarted.map(({ verb, unit }) => restartUnit(verb, unit)),

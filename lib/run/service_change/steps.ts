@@ -279,7 +279,7 @@ export class ChangeSteps {
     this.#requireRunning();
     if (result === undefined) {
       this.#changed.set(task.check.name, { found, output: "" });
-      await task.pipeline.replaced?.keep(task, plan);
+      await task.pipeline.replaced?.keep(task, plan, this.#record.id);
       auditStart(task, plan);
       return plan?.operations ?? [];
     }

@@ -138,6 +138,8 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly ran_on?: string;
   /** The outcomes `repaired` of a `batch`; absent if there is none. */
   readonly repaired?: Integer;
+  /** The first checks that a `batch` has repaired on one member, each with what it had found. */
+  readonly causes?: readonly OutcomeRecord[];
   /** `paused` or `cancelled`, if an operator has stopped a `batch` that has failed nowhere. */
   readonly interruption?: string;
   /** Who made an `edit` or sent a `batch`, through `node`. */
@@ -290,7 +292,8 @@ function eventRecord(event: TimelineEvent): HistoryEventRecord {
     const subject = { batch: batchId, ...batchSubject(batch), ran_on: describeReach(batch) };
     const repaired = batch.counts?.repaired || undefined;
     const interruption = findInterruption(batch);
-    return { ...head, ...subject, status, repaired, interruption, author, signer };
+    const causes = batch.causes?.map(outcomeRecord);
+    return { ...head, ...subject, status, repaired, causes, interruption, author, signer };
   }
   return event.type === "member"
     ? { ...head, change: event.change, seen_by: event.seenBy }

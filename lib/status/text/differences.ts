@@ -61,7 +61,7 @@ export function replacedFilesText(files: readonly ReplacedFile[], color = false)
     const { path, atMs, withheld, difference } = first;
     const head = `${timeText(atMs)}  ${path} on ${foldNames([...nodes]).join(", ")}, ${
       describeCause(first)
-    }:`;
+    }${first.isUndone ? ", and undone" : ""}:`;
     const lines = difference === "" ? [] : difference.split("\n");
     const lacking = lines.length > 0 ? "the new file is not kept" : "not kept";
     const note = withheld ? ` ${lacking}, since ${WITHHELD_WORDS[withheld]}` : "";

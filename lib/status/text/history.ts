@@ -20,6 +20,8 @@ import { explainAction, explainResult, membersOnScreen } from "./screen_rows.ts"
 import { describeSilenceEdit, spanFrom } from "./silence_edits.ts";
 import { type Cell, table, type TextOptions } from "./table.ts";
 import { ageText, timeText } from "./times.ts";
+import type { BatchInfo } from "../read_model.ts";
+import { type FoldedRollouts, foldRollouts } from "../rollout_events.ts";
 
 const COLUMNS: readonly Column[] = [
   { head: "TIME", fixed: true },
@@ -69,7 +71,8 @@ function historyOnScreen(
   events: readonly TimelineEvent[],
   options: HistoryTextOptions & ScreenOptions,
 ): string {
-  const rows = rowsOf(events, true);
+  const folded = foldRollouts(events);
+  const rows = rowsOf(folded.events, true, folded.startsMs);
   const keyOf = ({ first, nodes, cells }: Row) =>
     "result" in first && first.type !== "repair" && !options.isNamed &&
     JSON.stringify([timeText(first.atMs), nodes, first.schedule, cells[1]]);
@@ -104,13 +107,17 @@ function blockRow({ first, nodes, cells }: Row, options: HistoryTextOptions, cou
   }
   if (first.type === "edited" && first.kind === "silence") {
     event = { text: editLabel(first.kind, first.change, first.detail) };
-    [name, cause] = ["", describeSilenceEdit(cause, first.change, spanFrom(first.atMs))];
+    [name, cause] = [
+      "",
+      describeSilenceEdit(cause, first.change, spanFrom(first.atMs, "", { isPast: true })),
+    ];
   }
   if (first.type === "batch") {
     const { batch } = first;
     name = name.slice(0, ID_START_LENGTH);
     members = printable(describeReach(batch, { isBrief: !isNamed && !hasNodes }));
     action = describeAuthor({ ...batch, author: { ...batch.sender, atMs: 0 } }, first.node);
+    cause = printable(describeCauses(batch, (result) => explainResult(result)[0])) || cause;
     const interruption = findInterruption(batch);
     const kind = batchSubject(batch).change.replace(/^run$/, batch.command ? "run" : "check");
     event = interruption
@@ -134,22 +141,34 @@ function blockRow({ first, nodes, cells }: Row, options: HistoryTextOptions, cou
   };
 }
 
-/** An event joins an earlier row only if that shows its time, and keeps the events of its member in order. */
-function rowsOf(events: readonly TimelineEvent[], verbose: boolean): Row[] {
+/**
+ * An event joins an earlier row only if that shows its time or is of the same roll-out, and keeps the events
+ * of its member in order.
+ */
+function rowsOf(
+  events: readonly TimelineEvent[],
+  verbose: boolean,
+  startsMs?: FoldedRollouts["startsMs"],
+): Row[] {
   const rows: Row[] = [];
   const latest = new Map<string, number>();
   const lastOfNode = new Map<string, number>();
   for (const event of events) {
     const cells = cellsOf(event, { whole: verbose });
-    const key = JSON.stringify([timeText(event.atMs), cells, verbose && outputOf(event)]);
+    const time = startsMs?.get(event) ?? timeText(event.atMs);
+    const key = JSON.stringify([time, cells, verbose && outputOf(event)]);
     let index = latest.get(key) ?? -1;
-    const isOpen = index > (lastOfNode.get(event.node) ?? -1);
+    // In a roll-out, the members repair independent checks in any order.
+    const lane = startsMs?.has(event) ? `${event.node} ${cells[0]!.text}` : event.node;
+    const isOpen = index > (lastOfNode.get(lane) ?? -1);
     if (!isOpen) index = rows.push({ first: event, nodes: [], cells }) - 1;
     rows[index]!.nodes.push(
       printable(event.type === "batch" ? describeReach(event.batch) : event.node),
     );
     latest.set(key, index);
-    lastOfNode.set(event.node, index);
+    for (const each of [lane, event.node]) {
+      lastOfNode.set(each, Math.max(index, lastOfNode.get(each) ?? -1));
+    }
   }
   return rows;
 }
@@ -182,11 +201,12 @@ function cellsOf(event: TimelineEvent, whole: { readonly whole: boolean }): Cell
     const listed = listedVerdict(batch);
     const verdict = listed === "pass" && batch.counts?.repaired ? "repaired" : listed;
     const { change, reason } = batchSubject(batch);
+    const causes = describeCauses(batch, reasonText);
     const by = byText({ ...batch, author: { ...batch.sender, atMs: 0 } });
     return [
       { text: batch.batchId },
       { text: `${change}: ${verdict}`, style: verdict === "fail" ? "red" : "plain" },
-      { text: printableCell(reason, whole) },
+      { text: printableCell(causes ? `${reason} (${causes})` : reason, whole) },
       { text: printableCell(`${by} through ${event.node}`.trim(), whole) },
     ];
   }
@@ -198,6 +218,16 @@ function cellsOf(event: TimelineEvent, whole: { readonly whole: boolean }): Cell
     { text: printableCell(reasonText(result), whole) },
     { text: printableCell(actionText(result), whole) },
   ];
+}
+
+/** What the repairs of a check file have found: `motd: /etc/motd does not exist; 5 repairs in all`. */
+function describeCauses(
+  { causes = [], command, counts }: BatchInfo,
+  explain: (result: CheckResult) => string,
+): string {
+  if (command !== undefined || causes.length === 0) return "";
+  const rest = counts?.repaired! > causes.length ? [`${counts!.repaired} repairs in all`] : [];
+  return [...causes.map((each) => `${each.check}: ${explain(each)}`), ...rest].join("; ");
 }
 
 /** A token or a key says who it was. The name of a local user needs its member. */

@@ -3,7 +3,7 @@
  * ISO 8601, as `silenceText` has written it.
  * @module
  */
-import { ageText } from "./times.ts";
+import { ageText, clockText } from "./times.ts";
 
 /** The first of these in a text is its period; a comment follows it. */
 const SPAN =
@@ -16,14 +16,19 @@ const VERB =
 /** Words the time in which a silence is in effect; it has no `fromMs` if it has begun. */
 export type SpanFormat = (span: { readonly fromMs?: number; readonly untilMs: number }) => string;
 
-/** A span as lengths from a Unix time: `for 1h`, or `in 5d, for 2h`. `suffix` follows one that has begun. */
-export function spanFrom(nowMs: number, suffix = ""): SpanFormat {
+/**
+ * A span as lengths from a Unix time: `for 1h`, or `in 5d (TIME), for 2h`. `suffix` follows one that has begun.
+ * If that time `isPast`, as in the history, the start has no clock time.
+ */
+export function spanFrom(nowMs: number, suffix = "", { isPast = false } = {}): SpanFormat {
   // The stored times are cut to the second, and an event is recorded a moment after its silence.
   const length = (ms: number) => ageText(ms < 60_000 ? ms : Math.round(ms / 60_000) * 60_000);
   return ({ fromMs, untilMs }) =>
     fromMs === undefined || fromMs <= nowMs
       ? `for ${length(untilMs - nowMs)}${suffix}`
-      : `in ${length(fromMs - nowMs)}, for ${length(untilMs - fromMs)}`;
+      : `in ${length(fromMs - nowMs)}${isPast ? "" : ` (${clockText(fromMs)})`}, for ${
+        length(untilMs - fromMs)
+      }`;
 }
 
 /** The text of a silence with its period in another form, and without `*` for all checks or members. */

@@ -24,7 +24,8 @@ import {
 } from "./screen_rows.ts";
 import { silenceNoteOnScreen } from "./silences.ts";
 import { screenVerdict, summaryText, verdictCell } from "./summary.ts";
-import { ageText } from "./times.ts";
+import { ageText, plannedText } from "./times.ts";
+import { describeMissingReceiver } from "../receiver_model.ts";
 
 /** Of an audit with more than `LISTED_MAX` failures, the newest ones that are shown. */
 const NEWEST_MAX = 2;
@@ -69,11 +70,15 @@ export function screenContent(status: FleetStatus, nowMs: number): ScreenContent
   const plain = fleetReport({ ...status, members: status.members.map(withFailedRepairs) }, {
     // A member sends no summary while its results stay the same, so this is not the age of its failure.
     lastKnown: (counts, timeMs) => `last known: ${counts} (summary ${ageText(nowMs - timeMs)} old)`,
-    future: (timeMs) => `in ${ageText(timeMs - nowMs)}`,
+    future: (timeMs) => plannedText(timeMs, nowMs),
     silence: (silence) => silenceNoteOnScreen(silence, nowMs),
     omitsFailed: true,
   });
-  const notes = [...plain.fleet!.notes, ...suggestDrainEnd(status.members)];
+  const notes = [
+    ...plain.fleet!.notes,
+    ...suggestDrainEnd(status.members),
+    ...describeMissingReceiver(status.schedules),
+  ];
   const report = { ...plain, fleet: { ...plain.fleet!, notes } };
   const nodes = status.members.map((each) =>
     memberStatusRecord(each, status.schedules, { passing: false })

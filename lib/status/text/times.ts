@@ -35,3 +35,16 @@ export function isoTime(timeMs: number): string {
 export function isoSeconds(timeMs: number): string {
   return isoTime(timeMs).replace(/\.\d+Z$/, "Z");
 }
+
+/** A planned time as a length, and on the local clock with its zone: `in 15h34m (2025-02-01 04:00 UTC+1)`. */
+export function plannedText(timeMs: number, nowMs: number): string {
+  return `in ${ageText(timeMs - nowMs)} (${clockText(timeMs)})`;
+}
+
+/** A Unix time to the minute, with the offset of the local zone at that time: `2025-02-01 04:00 UTC+5:30`. */
+export function clockText(timeMs: number): string {
+  const east = -new Date(timeMs).getTimezoneOffset();
+  const [hours, minutes] = [Math.floor(Math.abs(east) / 60), Math.abs(east) % 60];
+  const offset = `${east < 0 ? "-" : "+"}${hours}${minutes === 0 ? "" : `:${minutes}`}`;
+  return `${timeText(timeMs).slice(0, -3)} UTC${east === 0 ? "" : offset}`;
+}

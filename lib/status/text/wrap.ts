@@ -6,9 +6,9 @@ import { cutText, displayWidth } from "./display_width.ts";
 
 /** The indent of a line that continues a sentence. */
 export const CONTINUED = "    ";
-/** After its blanks, what stays on one line: a quoted command, an exit status, a count with its noun, or a word. */
+/** After its blanks, what stays on one line: a quoted command, a time, an exit status, a count with its noun, or a word. */
 const UNBROKEN =
-  /( *)("gcheck [^"]{1,300}"\S*|exit \d+\S*|\d(?:[\d,]*\d)? [a-z]{1,12}[,;:]?(?![^ ])|[^ ]+)/g;
+  /( *)("gcheck [^"]{1,300}"\S*|\([\d-]{10} \d\d:\d\d UTC\S*|exit \d+\S*|\d(?:[\d,]*\d)? [a-z]{1,12}[,;:]?(?![^ ])|[^ ]+)/g;
 
 /** Options of `proseText`. */
 export interface ProseOptions {

@@ -263,6 +263,27 @@ Deno.test("a check with `after` runs whatever the outcome before it", async () =
   ]);
 });
 
+Deno.test("history -diff says of a change that a crash has cut short that it was undone", async () => {
+  using lab = await shop(1, { flags: "-every 30s" });
+  const { world, services: [service], send } = lab;
+  const { member } = service;
+  service.onStep = (step) => {
+    if (step === "validate") world.network.schedule.after(100, () => member.kill());
+  };
+  await send({ a: "two", b: "one" });
+  await world.pass(MINUTE);
+  assertEquals(service.files, "two one");
+  service.onStep = () => {};
+  await member.start();
+  await world.pass(10 * MINUTE);
+  const { stdout } = await member.gcheck("history -diff");
+  assertEquals(service.files, "two one");
+  assertEquals(stdout.match(/(?<=\/srv\/shop\/a on .*file a ).*/g), [
+    "for a new version, and undone:",
+    "for a new version:",
+  ]);
+});
+
 Deno.test("under kills, power cuts and partitions the files are never a mix once it is quiet", async () => {
   for (const seed of seeds(12)) {
     using lab = await shop(3, { seed });

@@ -3,7 +3,7 @@
  * @module
  */
 import { formatDuration } from "../../../base/duration.ts";
-import type { Check, FieldValue } from "../../../model/check.ts";
+import type { Check, Condition, FieldValue, Retry } from "../../../model/check.ts";
 import type { FieldValues } from "../../check_type.ts";
 import { COMMON_FIELDS } from "../fields.ts";
 import { escapedTexts } from "../variables/fill.ts";
@@ -25,11 +25,9 @@ export function writtenCheck(check: Check): WrittenCheck {
     serial: check.serial,
     detach: check.detach,
     timeout: duration(check.timeoutMs),
-    retry: retry && { attempts: retry.attempts, delay: formatDuration(retry.delayMs) },
+    retry: retry && writtenRetry(retry),
     severity: check.severity,
-    only_if: onlyIf?.type === "check"
-      ? { type: onlyIf.check.type, ...onlyIf.check.fields }
-      : onlyIf?.target.where,
+    only_if: onlyIf && writtenCondition(onlyIf),
     depends_on: check.dependsOn,
     after: check.after,
     skip: check.skip,
@@ -37,6 +35,17 @@ export function writtenCheck(check: Check): WrittenCheck {
     description: check.description,
   };
   return { name: escapedTexts(check.name) as string, fields: escapedFields(fields, templates) };
+}
+
+/** The value of the field `retry`. */
+export function writtenRetry({ attempts, delayMs }: Retry): FieldValue {
+  return { attempts, delay: formatDuration(delayMs) };
+}
+
+/** The value of the field `only_if`. */
+export function writtenCondition(condition: Condition): FieldValue | undefined {
+  if (condition.type !== "check") return condition.target.where;
+  return { type: condition.check.type, ...condition.check.fields };
 }
 
 /** Templates stay as they are and come last, in their order, which the parser keeps. */

@@ -24,7 +24,7 @@ import { warn } from "../../slips.ts";
 import { invalidChecks } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
 import { checkScheduleGuard } from "../guard.ts";
-import { checkSameTags, checkTarget, draftOf, reviewChecks } from "./schedule_add.ts";
+import { checkSameTags, checkTarget, draftOf, printOutlook, reviewChecks } from "./schedule_add.ts";
 import {
   type ClusterFacts,
   compareHidden,
@@ -123,6 +123,7 @@ export async function planApply(context: CommandContext): Promise<PlannedChange>
       const changes = await sendSteps(context, steps, signer);
       // A schedule that was taken back may still name them.
       if (!changes.some(({ failures }) => failures)) await secrets?.prune();
+      await printOutlook(context, changes);
       // Only now, since the checks of one schedule may need the repairs of a later one.
       await Promise.all(changes.map((change, index) => awaitCopies(steps[index]!.plan, change)));
       for (const [index, change] of changes.entries()) {

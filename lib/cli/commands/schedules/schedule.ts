@@ -55,13 +55,13 @@ export async function schedule(context: CommandContext): Promise<number> {
     const change = STEP_DONE[step];
     return printChange(context, { schedule: name, version: entry.counter, change, receipts });
   }
-  printOutput(context, showOutput(info, decodeVersions(entry.value)));
+  printOutput(context, showOutput(info, decodeVersions(entry.value), context.clock.wallMs()));
   return EXIT_STATUS.ok;
 }
 
 async function list(context: CommandContext): Promise<number> {
   const schedules = await apiOf(context).schedules();
-  printOutput(context, listOutput(schedules));
+  printOutput(context, listOutput(schedules, context.clock.wallMs()));
   return EXIT_STATUS.ok;
 }
 

@@ -5,7 +5,7 @@
 import { SCHEDULE_COUNT_MAX } from "../../../base/limits.ts";
 import type { Check } from "../../../model/check.ts";
 import { HEALTHY_TIMEOUT_MS } from "../../../model/guard.ts";
-import { UsageError } from "../../../base/errors.ts";
+import { UnreachableError, UsageError } from "../../../base/errors.ts";
 import { inFlag } from "../../../base/flag_errors.ts";
 import { sameOf } from "../../../model/same.ts";
 import { CRON_MAX_BYTES } from "../../../model/schedule_codec.ts";
@@ -15,7 +15,13 @@ import type { MemberInfo } from "../../../status/read_model.ts";
 import type { ScheduleSettings } from "../../../model/schedule_settings.ts";
 import { countsLines, type Timing } from "../../../status/schedule_model.ts";
 import { SCHEDULE_DEFAULTS } from "../../definitions/schedules.ts";
-import { changeStatus, printChange } from "../../schedule_output.ts";
+import {
+  changeStatus,
+  describeNextRuns,
+  printChange,
+  printLine,
+  type ScheduleChange,
+} from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import { mistypedCondition, refuseOrWarn, warn } from "../../slips.ts";
 import { timeZoneWarning } from "../../time_zones.ts";
@@ -29,6 +35,8 @@ import { isTargeted } from "../../../status/member_selection.ts";
 import { uploadContents } from "../upload.ts";
 import { awaitCopies } from "./content_copies.ts";
 import { withFirstResults } from "./first_results.ts";
+import { describeMissingReceiver } from "../../../status/receiver_model.ts";
+import { apiOf } from "../daemon_replies.ts";
 
 /** Adds the schedule `name`. Returns the exit status. */
 export async function addSchedule(context: CommandContext, name: string): Promise<number> {
@@ -46,9 +54,30 @@ export async function addSchedule(context: CommandContext, name: string): Promis
   const change = await carryOut(plan, { members, signer });
   // The text is shown before the waits, and a record has their results.
   if (context.settings.output === "text") printChange(context, change);
+  await printOutlook(context, [change]);
   await awaitCopies(plan, change);
   const awaited = await withFirstResults(plan, change);
   return context.settings.output === "text" ? changeStatus(awaited) : printChange(context, awaited);
+}
+
+/** On a terminal, says when the written schedules run next, and whether their failures would alert nobody. */
+export async function printOutlook(
+  context: CommandContext,
+  changes: readonly ScheduleChange[],
+): Promise<void> {
+  const names = changes.filter(({ change, dryRun }) =>
+    !dryRun && ["added", "replaced"].includes(change)
+  )
+    .map(({ schedule }) => schedule);
+  if (!context.terminal || context.settings.output !== "text" || names.length === 0) return;
+  // The change is made, so a daemon that no longer answers is no failure of it.
+  const all = await apiOf(context).schedules().catch((error) => {
+    if (error instanceof UnreachableError) return [];
+    throw error;
+  });
+  const written = all.filter(({ name }) => names.includes(name));
+  const nextRuns = describeNextRuns(written, context.clock.wallMs());
+  for (const line of [...nextRuns, ...describeMissingReceiver(written)]) printLine(context, line);
 }
 
 /** The schedule of the flags; undefined after its check files had errors. Raises `UsageError`. */

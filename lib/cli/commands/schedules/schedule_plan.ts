@@ -32,6 +32,7 @@ import { apiOf, repliesIfKnown } from "../daemon_replies.ts";
 import { needsSignature, writerOf } from "../entries.ts";
 import { arbitersOf } from "./schedule_arbiters.ts";
 import { describeLeftBehind } from "../../left_behind.ts";
+import { isTargeted } from "../../../status/member_selection.ts";
 
 /** A schedule as an operator wants it; its arbiters are not chosen yet. */
 export interface Draft extends ScheduleSettings {
@@ -188,8 +189,11 @@ export function planOf(
   }
   if (found.length === 0 && stage !== undefined) return planToEndStage(context, facts);
   const plan = { context, name, current, versions, isUnsure };
+  const runsOn = members.filter((each) =>
+    each.runsGossipcheck && each.state !== "left" && isTargeted(each, draft.target)
+  ).map((each) => each.name);
   if (found.length === 0) {
-    const change = { schedule: name, version: version - 1, differences: found };
+    const change = { schedule: name, version: version - 1, differences: found, runsOn };
     return { ...plan, change: { ...change, change: "unchanged" }, next: versions };
   }
   return {
@@ -199,6 +203,7 @@ export function planOf(
       version,
       change: present ? "replaced" : "added",
       differences: found,
+      runsOn,
     },
     next: { present: definition, previous: present && encodeDefinition(present) },
   };

@@ -8,11 +8,12 @@ import { GossipcheckError, UnreachableError, UsageError } from "../../../base/er
 import { quoteWord } from "../../../base/quote.ts";
 import { briefStatus } from "../../../fleet/brief_status.ts";
 import { statusOfName } from "../../../fleet/selection.ts";
-import { isPattern } from "../../../model/node_patterns.ts";
+import { isPattern, matchesNames } from "../../../model/node_patterns.ts";
 import type { FleetStatus, MemberStatus } from "../../../status/fleet_model.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf, follow, silent } from "../daemon_replies.ts";
 import { sendAhead } from "../send_ahead.ts";
+import { isTargeted } from "../../../status/member_selection.ts";
 
 /** If `-nodes` selects at most this many members, they are asked for all their checks. */
 const DETAILS_MAX_MEMBERS = 10;
@@ -20,9 +21,10 @@ const DETAILS_MAX_MEMBERS = 10;
 /** The status that the flags and the argument select. Raises `UsageError` for an unknown name. */
 export async function readStatus(context: CommandContext): Promise<FleetStatus> {
   const { argument: name, output, target, verbose } = context.settings;
-  const whole = output === "text" && !verbose && target.nodes === undefined
+  const read = output === "text" && !verbose && target.nodes === undefined
     ? await readBrief(context)
     : await withDetails(withNamedDetails(context), await apiOf(context).status(target));
+  const whole = output === "text" ? await withOwnSilences(context, read) : read;
   if (name === undefined) return whole;
   const isKnown = whole.schedules.some((schedule) => schedule.name === name.split("/", 1)[0]);
   const hint = isKnown ? undefined : await suggestNodesFlag(context, name);
@@ -41,6 +43,20 @@ export async function suggestNodesFlag(
   });
   const isMember = members.some((member) => member.name === name);
   return isMember ? `to select that member, use -nodes ${quoteWord(name)}` : undefined;
+}
+
+/** Drops the silences that cover none of the selected members. */
+async function withOwnSilences(context: CommandContext, status: FleetStatus): Promise<FleetStatus> {
+  const { target } = context.settings;
+  if (!status.silences?.length || !target.nodes && !target.where) return status;
+  // A brief status does not name all its members.
+  const selected = status.passing?.members
+    ? (await apiOf(context).members()).filter((member) => isTargeted(member, target))
+    : status.members;
+  const silences = status.silences.filter(({ nodes, matched = nodes }) =>
+    matched === undefined || selected.some(({ name }) => matchesNames(matched, name))
+  );
+  return { ...status, silences };
 }
 
 /** An older daemon sends all members. Each page is then made brief, so that they are never all held. */
