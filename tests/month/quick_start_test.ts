@@ -44,7 +44,7 @@ Deno.test(`the quick start ends with the page${missing ? ` (needs ${missing})` :
   inTemporaryFolder(async (folder) => {
     await copySources(folder);
     const clone = `${folder}/source`;
-    // The runtime that the tests are given is that of another Deno, so this builds the launcher.
+    // Without a runtime this builds the launcher; the month runs the executable of the same task.
     await mustRun(shell(clone, `DENORT_BIN=/nonexistent ${BUILD.command}`), {
       timeoutMs: 400_000,
     });
