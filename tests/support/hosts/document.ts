@@ -149,12 +149,19 @@ export class ShownIds {
   }
 }
 
-/** Puts the real output of a command into its page. */
+/** Puts the real output of a command into its page. If the page leaves lines out once, it still does. */
 export function withOutput(
   page: string,
   { step, actual }: { readonly step: DocumentCommand; readonly actual: readonly string[] },
 ): string {
   const lines = page.split("\n");
-  lines.splice(step.line, step.output?.length ?? 0, ...actual);
+  const shown = step.output ?? [];
+  const gap = shown.indexOf(ANY_LINES);
+  const keepsGap = gap >= 0 && gap === shown.lastIndexOf(ANY_LINES) &&
+    actual.length >= shown.length;
+  const output = keepsGap
+    ? actual.toSpliced(gap, actual.length - shown.length + 1, ANY_LINES)
+    : actual;
+  lines.splice(step.line, shown.length, ...output);
   return lines.join("\n");
 }

@@ -65,3 +65,9 @@ Deno.test("ids of a real run stand for those that the page shows, in both direct
   assertEquals(ids.toShown("uses 00112233445566ff"), "uses 5773803236cab701");
   assertEquals(ids.toReal("gcheck keys use db266e1a18df49d1"), "gcheck keys use db266e1a18df49d1");
 });
+
+Deno.test("a renewed output leaves out the lines that the page has left out", () => {
+  const page = "```console\n$ ls\nfirst\n…\nlast\n```";
+  const renewed = withOutput(page, { step: stepsOf(page)[0], actual: ["a", "b", "c", "d"] });
+  assertEquals(renewed, "```console\n$ ls\na\n…\nd\n```");
+});
