@@ -25,6 +25,7 @@ import { BATCH_LINES_MAX, BATCH_LINES_MAX_CHECKS, RESULTS_IN_MEMORY_MAX } from "
 import type { OriginCounts } from "./origin_results.ts";
 import type { Request } from "./protocol.ts";
 import { CAUSES_MAX } from "./message_parts.ts";
+import { isCritical } from "../status/outcomes.ts";
 
 /** Selects batches of the list. */
 export type BatchFilter = Pick<Request<"batches">, "sinceMs" | "nodes">;
@@ -170,6 +171,7 @@ export class BatchCatalog {
     ) => isCounted(name)).map(([, part]) => part);
     const inState = (state: MemberProgress["state"]) =>
       parts.filter((part) => part.state === state).length;
+    const planned = parts.filter(onlyPlans).length;
     return {
       targeted: parts.length,
       answered: inState("done"),
@@ -180,6 +182,7 @@ export class BatchCatalog {
       notPassing: parts.filter((part) => part.state === "done" && !part.passed).length,
       repaired: parts.reduce((sum, part) => sum + listRepairs(part).length, 0),
       ...parts.some(hasActedInVain) && { hasActed: true },
+      ...planned > 0 && { planned },
       ...verdictCounts(parts),
     };
   }
@@ -255,6 +258,27 @@ function hasActedInVain(progress: MemberProgress): boolean {
   const hasActed = HAS_ACTED.get(report) ?? search();
   HAS_ACTED.set(report, hasActed);
   return hasActed;
+}
+
+const WOULD_RUN = new TextEncoder().encode("would_run");
+
+/** The answers of `onlyPlans`, by report. */
+const ONLY_PLANS = new WeakMap<Uint8Array, boolean>();
+
+/** Whether a member does not pass a dry run only because it would change. */
+function onlyPlans(progress: MemberProgress): boolean {
+  if (progress.state !== "done" || progress.passed) return false;
+  const search = () => {
+    if (indexOfNeedle(progress.report, WOULD_RUN) === -1) return false;
+    const answered = nodeResults({ node: "", ...progress });
+    return answered.state === "done" &&
+      answered.results.every(({ outcome, action }) =>
+        !isCritical(outcome) || action?.end.type === "would_run"
+      );
+  };
+  const isPlanned = ONLY_PLANS.get(progress.report) ?? search();
+  ONLY_PLANS.set(progress.report, isPlanned);
+  return isPlanned;
 }
 
 /** By report: its results without the text of their outputs. Each report is decoded once. */

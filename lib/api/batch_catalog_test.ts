@@ -161,3 +161,14 @@ Deno.test("batches: a row names only the members that its counts cover", async (
   const [{ batches: [row] }] = await answerTo(bench.handler, { type: "batches", nodes: ["me"] });
   assertEquals([listedVerdict(row), row.ranOn], ["pass", "me"]);
 });
+
+Deno.test("batches: a member that a dry run would only change is counted as planned", async () => {
+  const bench = new HandlerBench();
+  await answerTo(bench.handler, { ...CHECK, wait: false });
+  const end = { type: "would_run", command: "true" } as const;
+  const planned = { ...FAIL[0]!, action: { end, output: "", droppedBytes: 0, durationMs: 0 } };
+  bench.move("me", done([planned]));
+  bench.move("b", done([planned, ...FAIL]));
+  const [{ counts }] = await linesOf(bench);
+  assertEquals([counts.notPassing, counts.planned], [2, 1]);
+});

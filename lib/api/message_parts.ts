@@ -218,6 +218,7 @@ export const BATCH_COUNTS = record<
   notPassing: count(),
   repaired: optional(count()),
   hasActed: optional(boolean),
+  planned: optional(count()),
   provisional: optional(count()),
   skippedFor: optional(record<Partial<Record<SkipReason, number>>>({
     rollout_stopped: optional(count()),

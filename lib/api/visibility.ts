@@ -93,7 +93,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   BodySummary: { open: "type names dryRun hasActions step" },
   BatchCounts: {
     open: "targeted answered unreached owed skipped refused notPassing repaired provisional " +
-      "hasActed",
+      "hasActed planned",
     parts: { skippedFor: "SkipCounts" },
   },
   SkipCounts: { open: "rollout_stopped cancelled expired not_targeted not_alive" },

@@ -2,7 +2,7 @@
  * The code of each command of `gcheck`, which is loaded when the command runs.
  * @module
  */
-import { EXIT_STATUS, NOT_SIGNED_BY, UsageError } from "../base/errors.ts";
+import { EXIT_STATUS, UsageError } from "../base/errors.ts";
 import { inFlag } from "../base/flag_errors.ts";
 import { quoteWord } from "../base/quote.ts";
 import { mustCompile } from "../model/target.ts";
@@ -10,6 +10,7 @@ import { type CommandName, takesFlag } from "./definitions/groups.ts";
 import type { CommandContext } from "./commands/context.ts";
 import { Interrupted } from "./commands/interrupted.ts";
 import type { ChangePlanner } from "./commands/planned_change.ts";
+import { isUnsignedRefusal } from "../model/reason_patterns.ts";
 
 type Run = (context: CommandContext) => Promise<number>;
 
@@ -75,7 +76,7 @@ export async function dispatchCommand(context: CommandContext): Promise<number> 
     }
     return await (planner ? (await planner(context)).send() : CODE[command]!(context));
   } catch (error) {
-    const isUnsigned = error instanceof Error && error.message.includes(NOT_SIGNED_BY);
+    const isUnsigned = error instanceof Error && isUnsignedRefusal(error.message);
     if (isUnsigned && takesFlag(command, "sign") && !context.clusters) {
       error.message += ": give -sign KEYFILE";
     }

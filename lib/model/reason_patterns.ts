@@ -3,6 +3,7 @@
  * members have no codes (`outcome_code.ts`), so these patterns, and the sentences that they match, must stay.
  * @module
  */
+import { NOT_SIGNED_BY } from "../base/errors.ts";
 import { carriedCodes, type Coded, type OutcomeCode } from "./outcome_code.ts";
 import { HIDDEN } from "./passwords.ts";
 
@@ -114,6 +115,11 @@ export function findDrainingBatch(reason: string): string | undefined {
 /** The token and the role that a daemon without the request `identity` names when it refuses a request. */
 export function readRefusedCaller(message: string): { token?: string; role?: string } {
   return /^token "(?<token>.*)" has the role (?<role>\w+)/.exec(message)?.groups ?? {};
+}
+
+/** Whether an error of a daemon says that it accepts only what a trusted key has signed. */
+export function isUnsignedRefusal(message: string): boolean {
+  return message.includes(NOT_SIGNED_BY);
 }
 
 /** How a member refuses a check that needs a feature which its release lacks. */

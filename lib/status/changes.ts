@@ -36,6 +36,11 @@ export function toEffectSource({ outcome, action, output }: CheckResult): Effect
   };
 }
 
+/** Whether the command of a batch is that of `gcheck copy`. */
+export function isCopy(command = ""): boolean {
+  return command.startsWith("copy ");
+}
+
 /** The effect of a result, if it has one. `command` is that of its batch, if that has one. */
 export function findEffect(
   { status, action, output = "" }: EffectSource,
@@ -43,7 +48,7 @@ export function findEffect(
 ): ChangeEffect | undefined {
   if (status === "repaired") return "changed";
   if (action?.end === "would_run") return "planned";
-  return status === "pass" && command?.startsWith("copy ") ? readCopyOutput(output) : undefined;
+  return status === "pass" && isCopy(command) ? readCopyOutput(output) : undefined;
 }
 
 /** Counts the effects in the results of each member; undefined if there are none. */

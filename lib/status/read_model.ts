@@ -146,6 +146,8 @@ export interface BatchInfo extends BatchState {
     readonly repaired?: number;
     /** Set if an action has started on a member that does not pass; absent before release 0.5.0. */
     readonly hasActed?: boolean;
+    /** Of `notPassing`, those that a dry run would only change; absent if 0, and before release 0.6.0. */
+    readonly planned?: number;
   };
 }
 

@@ -208,6 +208,7 @@ export function batchRecord(batch: BatchInfo): BatchRecord {
       refused: counts.refused,
       not_passing: counts.notPassing,
       ...(counts.repaired !== undefined && { repaired: counts.repaired }),
+      ...(counts.planned !== undefined && { planned: counts.planned }),
     },
   };
 }

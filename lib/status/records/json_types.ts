@@ -362,7 +362,8 @@ export interface BatchRecord extends StateRecord {
   readonly verdict: Verdict;
   /**
    * Numbers of members: `targeted`, `answered`, `unreached`, `owed`, `skipped`, `refused`,
-   * `not_passing`; and `repaired`, the number of repairs. Absent if the origin did not answer.
+   * `not_passing`; `planned`, those of them that a dry run would only change, if there are any; and
+   * `repaired`, the number of repairs. Absent if the origin did not answer.
    */
   readonly counts?: Readonly<Record<string, Integer>>;
 }

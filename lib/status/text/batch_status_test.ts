@@ -80,6 +80,9 @@ Deno.test("the state of a batch is its cancellation, or its stage, or its end, o
     const held = { expiresAtMs: at, held: true, counts: lost };
     assertEquals(text(held), "finished, 2 unreached");
     assertEquals(text({ ...held, rollout: ROLLOUT }), "finished, 2 unreached");
+    const batch = { ...held, rollout: ROLLOUT, cancelled: false };
+    assertEquals(stateText(batch, { nowMs, terminal: true }), "incomplete, 2 unreached");
+    assertEquals(stateText(batch, { nowMs, terminal: true, isShort: true }), "incomplete");
   }
   assertEquals(text({ expiresAtMs: nowMs, counts: lost }), "expired");
   const owed = { ...OPEN, unreached: 2, owed: 2 };

@@ -49,13 +49,15 @@ export function batchesText(
   const showsRepairs = !isNarrow || batches.some(({ counts }) => counts?.repaired);
   const rows = batches.map((batch): Cell[] => {
     const { counts } = batch;
-    const failing = (counts?.notPassing ?? 0) + (counts?.refused ?? 0);
-    // The members that a dry run would change are among those that do not pass.
-    const failingStyle = terminal && isDryRun(batch) ? "cyan" : "red";
+    const planned = terminal ? counts?.planned ?? 0 : 0;
+    const failing = (counts?.notPassing ?? 0) + (counts?.refused ?? 0) - planned;
+    const state = stateText(batch, { nowMs, isShort: isNarrow, terminal });
     return [
       { text: printableCell(batch.batchId.slice(0, idLength)) },
       { text: shortAgeText(nowMs - batch.issuedAtMs) },
-      { text: stateText(batch, { nowMs, isShort: isNarrow, terminal }) },
+      planned > 0 && state === "finished"
+        ? { text: `${planned} to change`, style: "cyan" }
+        : { text: state },
       { text: printableCell(senderText(batch) ?? "") },
       { text: printableCell(batch.origin) },
       {
@@ -64,7 +66,7 @@ export function batchesText(
       },
       {
         text: counts === undefined ? "-" : String(failing),
-        style: failing > 0 ? failingStyle : "plain",
+        style: failing > 0 ? "red" : "plain",
       },
       { text: showsRepairs ? String(counts?.repaired ?? "-") : "" },
       { text: printableCell(targetText(batch.target), whole) },
@@ -82,16 +84,12 @@ function distinctLength(ids: readonly string[]): number {
   return length;
 }
 
-function isDryRun({ summary }: BatchInfo): boolean {
-  return summary.type === "checks" && summary.dryRun === true;
-}
-
-function contentText(batch: BatchInfo, verbose: boolean): string {
-  const { summary, command } = batch;
+function contentText({ summary, command }: BatchInfo, verbose: boolean): string {
+  const isDryRun = summary.type === "checks" && summary.dryRun === true;
   const text = command === undefined
     ? listText(summaryNames(summary), verbose)
     : printableCell(`$ ${command}`, { whole: verbose });
-  return `${isDryRun(batch) ? "dry run: " : ""}${text}`;
+  return `${isDryRun ? "dry run: " : ""}${text}`;
 }
 
 /** Three names and the number of the others, or all. */

@@ -21,7 +21,13 @@ import {
 import { countIfAny, memberNoun, plural } from "./counts.ts";
 import { describePhase, phaseLines } from "./phases.ts";
 import type { Cell, Style, TextOptions } from "./table.ts";
-import { type ChangeCounts, countChanges, describeChanges, toEffectSource } from "../changes.ts";
+import {
+  type ChangeCounts,
+  countChanges,
+  describeChanges,
+  isCopy,
+  toEffectSource,
+} from "../changes.ts";
 
 const VERDICT_STYLES: Readonly<Record<Verdict, Style>> = {
   pass: "green",
@@ -29,6 +35,8 @@ const VERDICT_STYLES: Readonly<Record<Verdict, Style>> = {
   fail: "red",
   incomplete: "yellow",
 };
+
+const PLAN = { text: "PLAN", style: "cyan" } as const;
 
 /** The verdict of a report in its colour: `PASS`. */
 export function verdictCell(
@@ -51,6 +59,7 @@ export function screenVerdict({ verdict, counts, nodes, fleet, clusters }: Batch
 
 /** The label of a report on a terminal: its `screenVerdict`, or `PLAN` if only changes are planned. */
 export function screenLabel(report: BatchReport): ReturnType<typeof verdictCell> {
+  if (plansCommand(report)) return PLAN;
   const changes = findChanges(report);
   if (changes?.effect !== "planned") return verdictCell({ verdict: screenVerdict(report) });
   const counts = withoutChanges(report.counts, changes);
@@ -59,7 +68,22 @@ export function screenLabel(report: BatchReport): ReturnType<typeof verdictCell>
   const hasProblem = failed + errors + refused + cancelled + rollout_stopped > 0;
   return verdict === "incomplete" || hasProblem || report.nodes.some(isDown)
     ? verdictCell({ verdict })
-    : { text: "PLAN", style: "cyan" };
+    : PLAN;
+}
+
+/** Whether it is the dry run of a command, which each member skips if it would run it. */
+function plansCommand({ dryRun, state, verdict, counts }: BatchReport): boolean {
+  return !!dryRun && verdict === "pass" && !!state?.command && counts.skipped === counts.nodes;
+}
+
+/** The summary of a dry run or a copy that all members have passed without a change; else undefined. */
+function describeUnchanged(report: BatchReport): string | undefined {
+  const { dryRun, state, verdict, counts: { nodes, answered, passed } } = report;
+  if (plansCommand(report)) return `${plural(nodes, "member")} would run the command`;
+  if (verdict !== "pass" || answered < nodes || passed === 0) return undefined;
+  const members = plural(nodes, "member");
+  if (dryRun) return `nothing would change on ${members}`;
+  return isCopy(state?.command) ? `nothing changed on ${members}` : undefined;
 }
 
 /** What a batch has changed or would change. The status has a headline of its own. */
@@ -201,6 +225,8 @@ export function summaryText(
   ].join(", ");
   const time = elapsedMs === undefined ? "" : ` in ${(elapsedMs / 1_000).toFixed(2)}s`;
   if ((batchId ?? fleet) === undefined) return outcomes + time;
+  const unchanged = isForPeople && !changes && !clusters && describeUnchanged(report);
+  if (unchanged) return unchanged + time;
   // One change on each member needs no second count.
   if (isForPeople && results === (changes?.members ?? 0)) return nodes + time;
   const unit = isForPeople && results !== counts.answered ? `; ${plural(results, "result")}` : "";

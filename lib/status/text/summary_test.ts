@@ -1,0 +1,49 @@
+import { assertEquals } from "@std/assert";
+import { ReportBuilder } from "../batch_report.ts";
+import { screenLabel, summaryText } from "./summary.ts";
+
+const FAIL = { outcome: { status: "fail", reason: "no" } };
+const PASS = { outcome: { status: "pass" } };
+const PLANNED = { ...FAIL, action: { end: { type: "would_run", command: "x" } } };
+const REFUSED = { ...FAIL, action: { end: { type: "refused", reason: "no" } } };
+const SKIPPED = { outcome: { status: "skipped", reason: "skip", planned: true } };
+const wrote = (text) => ({ ...PASS, output: { text } });
+
+/** The last line of a report and its exit status. A member has a list of results, or a state. */
+function lastLine(members, { command, dryRun } = {}) {
+  const builder = new ReportBuilder();
+  Object.assign(builder, { batchId: "1", state: { target: {}, command } });
+  members.forEach((each, index) =>
+    builder.update({
+      node: `n${index}`,
+      ...Array.isArray(each) ? { state: "done", about: "checks", results: each } : each,
+    })
+  );
+  const report = builder.report({ dryRun });
+  return `${report.exitStatus} ${screenLabel(report).text} ${summaryText(report, "member")}`;
+}
+
+Deno.test("a dry run is a plan, unless something else is wrong", () => {
+  const line = (...members) => lastLine(members, { dryRun: true });
+  assertEquals(line([PLANNED], [PLANNED]), "1 PLAN 2 members would change");
+  assertEquals(line([PASS], [PASS]), "0 PASS nothing would change on 2 members");
+  assertEquals(
+    line([PLANNED], [REFUSED]),
+    "1 FAIL 1 of 2 members would change: 1 planned, 1 failed",
+  );
+  const missing = "1 of 2 members answered, 1 member would change";
+  assertEquals(line([PLANNED], { state: "pending" }), `3 INCOMPLETE ${missing}, 1 not answered`);
+  const down = { state: "unreached", memberState: "dead" };
+  assertEquals(line([PLANNED], down), `3 FAIL ${missing}, 1 unreached`);
+});
+
+Deno.test("a copy says whether it has changed a file, and another command is not read so", () => {
+  const [changed, same] = [[wrote("changed: content")], [wrote("unchanged")]];
+  const copy = { command: "copy a /a" };
+  assertEquals(lastLine([changed, changed], copy), "0 PASS 2 members changed");
+  assertEquals(lastLine([same], copy), "0 PASS nothing changed on 1 member");
+  assertEquals(lastLine([[wrote("would create: mode 644")]], copy), "0 PLAN 1 member would change");
+  assertEquals(lastLine([changed], { command: "cat a" }), "0 PASS 1 member answered: 1 passed");
+  const planned = { command: "uptime", dryRun: true };
+  assertEquals(lastLine([[SKIPPED]], planned), "0 PLAN 1 member would run the command");
+});
