@@ -19,6 +19,8 @@ export interface ProgressLineOptions extends Omit<RedrawnLinesOptions, "lines"> 
   readonly counts: () => BatchCounts;
   /** The state of the roll-out, read at each redraw; undefined for a batch without stages. */
   readonly rollout: () => RolloutStanding | undefined;
+  /** In a dry run, the members that do not pass may only have to change. */
+  readonly isDryRun?: boolean;
   /** Further lines, read at each redraw. */
   readonly details?: (() => readonly string[]) | undefined;
 }
@@ -47,7 +49,7 @@ export class ProgressLine extends RedrawnLines {
 
   /** What is drawn now. */
   lines(): string[] {
-    const { counts, rollout, clock, columns = DEFAULT_COLUMNS } = this.#options;
+    const { counts, rollout, clock, isDryRun, columns = DEFAULT_COLUMNS } = this.#options;
     const now = counts();
     const staged = rollout();
     const skipped = skippedCount(now);
@@ -56,7 +58,7 @@ export class ProgressLine extends RedrawnLines {
       ...(now.unreached === 0 ? [] : [`${now.unreached} unreached`]),
       ...(now.refused === 0 ? [] : [`${now.refused} refused`]),
       ...(skipped === 0 ? [] : [`${skipped} skipped`]),
-      `${now.notPassing} failing`,
+      `${now.notPassing} ${isDryRun ? "differing" : "failing"}`,
       ...(now.repaired === 0 ? [] : [`${now.repaired} repaired`]),
       ...(staged === undefined ? [] : [`stage ${staged.stage}/${staged.stages}`]),
       `${((clock.nowMs() - this.#startMs) / 1_000).toFixed(1)}s`,

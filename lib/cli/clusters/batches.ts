@@ -185,6 +185,7 @@ class JointProgress {
       write: printError,
       counts: () => sumCounts(Array.from(this.#builders, (builder) => builder.counts())),
       rollout: () => undefined,
+      isDryRun: settings.dryRun,
     });
     this.context = deriveContext(context, {
       print: (text) => line.above(() => print(text)),

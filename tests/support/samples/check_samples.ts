@@ -63,6 +63,18 @@ export const ENDS: { readonly [T in ActionEnd["type"]]: ActionEnd & { type: T } 
 export const RESULTS: readonly CheckResult[] = [
   ...Object.values(OUTCOMES).map((outcome) => ({ check: outcome.status, outcome, durationMs: 5 })),
   {
+    check: "codes",
+    outcome: {
+      status: "fail",
+      reason: '2 lines within 1m in /log: "é 😀"; lines may be lost: why',
+      codes: [
+        { type: "log_lines", text: "2 lines within 1m in /log", news: "é 😀" },
+        { type: "lines_lost", text: "lines may be lost" },
+      ],
+    },
+    durationMs: 5,
+  },
+  {
     check: "plugin",
     outcome: OUTCOMES.pass,
     durationMs: 5,

@@ -152,6 +152,7 @@ async function streamResults(
     write: printError,
     counts: () => builder.counts(),
     rollout: () => builder.state?.rollout,
+    isDryRun: context.settings.dryRun,
     columns: context.columns,
   });
   try {
