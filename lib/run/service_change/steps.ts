@@ -1,13 +1,12 @@
 /**
  * The steps of a service's change, which has its claims and its turn: place, validate, restart and verify.
- * If one fails, the change is undone. `records.ts` has its durable states.
+ * If one fails, `undo.ts` takes over. `records.ts` has its durable states.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
 import { ACTION_OUTPUT_MAX_BYTES } from "../../base/limits.ts";
 import { quote } from "../../base/quote.ts";
 import { environmentOf } from "../../checks/environment.ts";
-import { messageOf } from "../../checks/outcomes.ts";
 import { planShell, programShell, type ShellCall } from "../../checks/repairs/plan_text.ts";
 import { isProgram, type Operation } from "../../checks/repairs/repair.ts";
 import { actionText, findRepair, followingAction } from "../../checks/repairs/traits.ts";
@@ -20,18 +19,15 @@ import {
 import { failureLine } from "../../model/action_line.ts";
 import type { Verb } from "../../model/change_groups.ts";
 import { endText, isSettled, namesOf } from "../../model/check.ts";
-import { abortReason, pause } from "../../runtime/on_abort.ts";
+import { pause } from "../../runtime/on_abort.ts";
 import { auditStart, makeCall } from "../acting.ts";
 import { planAgain } from "../changing.ts";
 import { hasSucceeded, resultOfAction } from "../ended_action.ts";
 import { lookUntilRepaired } from "../judging.ts";
-import { type FailedResult, isClosed, makeProbe, type Task } from "../task.ts";
-import type { FailureKind } from "../types.ts";
+import { type FailedResult, makeProbe, type Task } from "../task.ts";
 import type { ChangeRecord } from "./records.ts";
+import { type ChangeFailure, SETTLE_MS, StepError, undoChange } from "./undo.ts";
 import type { Witnesses } from "./witnesses.ts";
-
-/** `systemctl` succeeds once a simple service is forked, and before a reload has taken effect. */
-const SETTLE_MS = 3_000;
 
 /** A service as it was before its change. */
 export interface Follower {
@@ -70,24 +66,6 @@ export interface ServiceChangeEnd {
   /** What it has done, in order: `wrote /etc/a`, `reloaded nginx`. */
   readonly done: readonly string[];
   readonly failure?: ChangeFailure;
-}
-
-/** Why a change has failed, and what has become of it. */
-export interface ChangeFailure {
-  readonly cause: string;
-  readonly state: "undone" | "left" | "broken";
-  /** In the state `broken`: why the undo has not worked. */
-  readonly undoProblem?: string | undefined;
-  /** The steps that no undo takes back. */
-  readonly lasting: readonly string[];
-  readonly kind: FailureKind;
-  /** What the failed step has written. */
-  readonly output: string;
-}
-
-class StepError extends HostError {
-  output = "";
-  isRefused = false;
 }
 
 /** Carries out one change. */
@@ -139,7 +117,15 @@ export class ChangeSteps {
       ]);
       return end;
     } catch (error) {
-      return { ...end, failure: await this.#fail(error) };
+      const failure = await undoChange(error, {
+        ...this.#change,
+        first: this.#first,
+        record: this.#record,
+        changed: this.#listChanged(),
+        lasting: this.#lasting,
+        isLockedOut: this.#isLockedOut,
+      });
+      return { ...end, failure };
     }
   }
 
@@ -235,42 +221,6 @@ export class ChangeSteps {
       if (!wasActive || (await lookAtFollower(task, verbs)).wasActive) continue;
       throw new StepError(`afterwards ${unit} did not run`);
     }
-  }
-
-  async #fail(error: unknown): Promise<ChangeFailure> {
-    const { pipeline: { changes, timers }, run, check, stopping } = this.#first;
-    const { canGoBack, recheckMs, witnesses } = this.#change;
-    const { output = "", isRefused = false } = error instanceof StepError ? error : {};
-    const cause = stopping.aborted ? `interrupted: ${abortReason(stopping)}` : messageOf(error);
-    const hasRestarted = this.#record.restarted.length > 0;
-    const failure = { cause, output, lasting: this.#lasting };
-    let kind: FailureKind = hasRestarted ? "harmful" : isRefused ? "refused" : "unplaced";
-    if (!canGoBack) {
-      const reason = `it is in place, but its service has not started with it: ${cause}`;
-      await changes.setDebt("unstarted", this.#listChanged().map((each) => each.check), reason);
-      await changes.end(this.#record).catch(() => {});
-      return { ...failure, kind, state: "left" };
-    }
-    let undoProblem = await changes.undo(this.#record);
-    const outcome = undoProblem ?? "exit 0";
-    run.audit?.after({ event: "action_ended", check: check.name, command: "undo", outcome });
-    // A machine that shuts down starts no service, so the next session has to.
-    if (undoProblem === undefined || !isClosed(this.#first)) {
-      await changes.end(this.#record).catch(() => {});
-    }
-    if (hasRestarted && !stopping.aborted) {
-      await pause(SETTLE_MS, timers, stopping);
-      const regression = await witnesses.askAfterUndo(recheckMs);
-      // If the old state is not reached either, the peers are down.
-      if (this.#isLockedOut && regression?.isLockout) kind = "unreached";
-      if (!regression?.isLockout && !stopping.aborted) undoProblem ??= regression?.reason;
-    }
-    return {
-      ...failure,
-      kind,
-      state: undoProblem === undefined ? "undone" : "broken",
-      undoProblem,
-    };
   }
 
   /** Looks at a check, and resolves with the operations of its repair; with `undefined` if it holds. */
