@@ -289,6 +289,8 @@ export interface SecretFiles {
   readonly files: ReadonlyMap<string, string | HostError>;
   /** By name: the value before the present one, if it is known. */
   readonly former?: ReadonlyMap<string, string>;
+  /** A keyed hash for texts that have secrets, which is the same after a restart. Only a daemon has one. */
+  readonly digest?: (text: string) => string;
   /** Why files may be missing. */
   readonly problem?: string | undefined;
 }

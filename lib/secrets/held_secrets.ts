@@ -1,13 +1,19 @@
 /**
  * The values that one node holds: in memory, and each in a file of its own, never in the journal. A file
- * has a line of JSON with the version and the salt, and then the value.
+ * has a line of JSON with the version and the salt, and then the value. One more file has the key of
+ * this node's digests.
  * @module
  */
+import { createHmac } from "node:crypto";
 import { HostError } from "../base/errors.ts";
 import type { Version } from "../cluster/replication/entry.ts";
 import type { Log } from "../runtime/runtime.ts";
 import type { SecretStore } from "../runtime/secret_store.ts";
 import type { SaltedValue } from "./entry.ts";
+
+/** The file with the key of `digest`. The name of a secret does not begin with a dot. */
+const KEY_FILE = ".key";
+const KEY_BYTES = 32;
 
 /** A value with the version of its entry. */
 export interface HeldSecret extends Version, SaltedValue {}
@@ -20,6 +26,7 @@ export class HeldSecrets {
   /** By name: why the file of a deleted value is still there. */
   readonly #undeleted = new Map<string, string>();
   #lastChange: Promise<unknown> = Promise.resolve();
+  #key: string | undefined;
 
   /** Reads the files, and removes damaged ones. Without a store, a restart loses the values. */
   constructor(store: SecretStore | undefined, log: Log) {
@@ -28,7 +35,8 @@ export class HeldSecrets {
     try {
       for (const [name, text] of store?.readAll() ?? []) {
         const secret = parseFile(name, text);
-        if (secret !== undefined) this.#held.set(name, secret);
+        if (name === KEY_FILE) this.#key = text;
+        else if (secret !== undefined) this.#held.set(name, secret);
         else this.delete(name);
       }
     } catch (error) {
@@ -77,6 +85,19 @@ export class HeldSecrets {
         this.#undeleted.set(name, this.#logFailure(error));
       }
     });
+  }
+
+  /**
+   * The HMAC of a text that has secrets, in hexadecimal. The journal may store it: without the key, which
+   * the first call creates, nobody can test guesses against it.
+   */
+  digest(text: string): string {
+    if (this.#key === undefined) {
+      const key = this.#key = crypto.getRandomValues(new Uint8Array(KEY_BYTES)).toBase64();
+      this.#inTurn(async () => await this.#store?.write(KEY_FILE, key))
+        .catch((error) => this.#logFailure(error));
+    }
+    return createHmac("sha256", this.#key).update(text).digest("hex");
   }
 
   #logFailure(error: unknown): string {

@@ -160,7 +160,8 @@ export class SecretKeeper {
     });
     const values = this.#held.all().map(({ key, value }) => [key, value] as const);
     const files = new Map([...errors, ...values, ...own.files]);
-    return { ...own, files, former: new Map(this.#former) };
+    const digest = (text: string) => this.#held.digest(text);
+    return { ...own, files, former: new Map(this.#former), digest };
   }
 
   /** Ends its timers. The values stay. */

@@ -163,6 +163,7 @@ export class SecretValues {
       real,
       redacted: [...patterns, ...named, ...former, ...redacted],
       note,
+      digest: this.#files.digest,
     });
   }
 }
@@ -175,16 +176,29 @@ export class Revealed {
   readonly real: Check;
   readonly #secrets: readonly Redacted[];
   readonly #note: string | undefined;
+  readonly #digest: SecretFiles["digest"];
   #allValues: readonly Redacted[] | undefined;
 
   /** `note` is a likely cause of a failure, and follows its reason. */
   constructor(
-    parts: { check: Check; real: Check; redacted: readonly Redacted[]; note?: string | undefined },
+    parts: {
+      check: Check;
+      real: Check;
+      redacted: readonly Redacted[];
+      note?: string | undefined;
+      digest?: SecretFiles["digest"];
+    },
   ) {
+    this.#digest = parts.digest;
     this.#note = parts.note;
     this.check = parts.check;
     this.real = parts.real;
     this.#secrets = parts.redacted;
+  }
+
+  /** What may be stored to notice a change of the fields: they themselves, or with secrets a keyed hash. */
+  get fingerprint(): FieldValue {
+    return this.#digest?.(JSON.stringify(this.real.fields)) ?? this.check.fields;
   }
 
   /** The fields with the values, of the check or of its `only_if`. */

@@ -275,7 +275,7 @@ class GroupChange {
       differing: differing.map(({ check }) => check.name),
       digest: () =>
         digest ??= createHash("sha256")
-          .update(JSON.stringify(tasks.map(({ revealed }) => revealed.real.fields))).digest("hex"),
+          .update(JSON.stringify(tasks.map(({ revealed }) => revealed.fingerprint))).digest("hex"),
     };
   }
 

@@ -216,6 +216,11 @@ Deno.test("a bad secret is tried on one member only, and its successor on all", 
   await world.pass(MINUTE);
   await set("sick-value");
   assertEquals(services.flatMap(({ starts }) => starts), ["sick-value", "first-value"]);
+  const tried = world.daemons[services.findIndex(({ starts }) => starts.length > 0)];
+  tried.kill();
+  await tried.start();
+  await world.pass(5 * MINUTE);
+  assertEquals(services.flatMap(({ starts }) => starts), ["sick-value", "first-value"]);
   await set("third-value");
   assertEquals(states(services), Array(3).fill("third-value/third-value"));
 });
