@@ -28,7 +28,7 @@ import { PAGE } from "./page.ts";
 import { PEER_TOOLS, peers } from "./peers.ts";
 import { PROGRAMS } from "./programs.ts";
 import { burstsBeside, programsBeside } from "./release.ts";
-import { REPAIR } from "./repair.ts";
+import { ANTI_ENTROPY } from "./anti_entropy.ts";
 import { ROLES } from "./roles.ts";
 import { scale } from "./scale.ts";
 import { SCHEDULES } from "./schedules.ts";
@@ -80,7 +80,7 @@ const SECTIONS = [
   NETWORKS,
   SPREAD,
   transfer(release),
-  REPAIR,
+  ANTI_ENTROPY,
   FILES,
   LOGS,
   CHECKS,

@@ -8,7 +8,7 @@ import { makeBatch, testId } from "../support/samples/batches.ts";
 import { GossipWorld } from "./simulator/gossip_world.ts";
 
 /** Bytes that a node sends in a round if all remember the same 2,000 batches. */
-export async function idleRepairBytes(): Promise<number> {
+export async function idleAntiEntropyBytes(): Promise<number> {
   const nodes = 10;
   using world = new GossipWorld({ seed: 1, nodes, onEvent() {} });
   const copies = Array.from({ length: 2_000 }, (_, number) => ({

@@ -2,7 +2,7 @@
  * Replicated maps: small collections that every node holds, such as schedules and silences.
  *
  * A new entry travels down a tree of the alive members in the order of their names. Anti-entropy
- * repairs the rest: a node compares digests with a peer when it starts, and with a random peer in
+ * delivers the rest: a node compares digests with a peer when it starts, and with a random peer in
  * each round if it holds any entry. A cluster without entries sends nothing after its start.
  * @module
  */
@@ -19,7 +19,7 @@ import { type Entry, isNewer, type Version } from "./entry.ts";
 import { COMPARE, DIFFERENCES, FETCH, PUSH, PUSH_RECEIPT, VERSIONS } from "./methods.ts";
 import { KEYS_MAX, type MapRules, type Receipt, ReplicatedMap } from "./replicated_map.ts";
 
-/** Time between two rounds of anti-entropy. Lower repairs sooner, and costs two packets a round. */
+/** Time between two rounds of anti-entropy. Lower fills a gap sooner, and costs two packets a round. */
 export const SYNC_ROUND_MS = 10_000;
 /** The first pause before that, doubled until this node has caught up. */
 const FIRST_ROUND_MS = 500;

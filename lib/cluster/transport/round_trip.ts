@@ -6,7 +6,7 @@
 
 /**
  * Smallest retransmission timeout of a peer that has not been measured. Lower: a lost first packet
- * is repaired sooner; higher: fewer needless retransmissions to distant peers.
+ * is sent again sooner; higher: fewer needless retransmissions to distant peers.
  */
 const TIMEOUT_FIRST_MS = 100;
 /** Smallest retransmission timeout. */

@@ -8,7 +8,7 @@ import { submissionOf } from "../../support/samples/batches.ts";
 import { GossipWorld } from "../simulator/gossip_world.ts";
 import { seeds } from "../../support/seeds.ts";
 import { World, type WorldNode } from "../simulator/world.ts";
-import { idleRepairBytes } from "../idle_anti_entropy.ts";
+import { idleAntiEntropyBytes } from "../idle_anti_entropy.ts";
 
 /** Time to ask for a batch and to get it. */
 const FETCH_MS = 50;
@@ -92,5 +92,5 @@ Deno.test("members below dead ones, and below members that refuse a batch, have 
 });
 
 Deno.test("nodes that remember the same 2,000 batches send 200 bytes each in a round to find out", async () => {
-  assertLess(await idleRepairBytes(), 200);
+  assertLess(await idleAntiEntropyBytes(), 200);
 });

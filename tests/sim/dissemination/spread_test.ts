@@ -57,11 +57,11 @@ Deno.test("a member that has just started waits for the others, and holds nothin
   const world = new SpreadWorld(8);
   const published = await world.publish(5, { isLasting: true });
   await world.pass(1_000);
-  const [idle, repairing] = [world.add(), world.add()];
-  idle.hasJoined = repairing.hasJoined = false;
+  const [idle, late] = [world.add(), world.add()];
+  idle.hasJoined = late.hasJoined = false;
   idle.contents.refresh();
-  world.time.after(5_000, () => repairing.hasJoined = true);
-  assertWithin(await world.pull(published, [repairing]), 8);
+  world.time.after(5_000, () => late.hasJoined = true);
+  assertWithin(await world.pull(published, [late]), 8);
   await world.pass(5 * 60_000);
   assertEquals([idle.logged, idle.files.pieces.size], [[], 0]);
   idle.hasJoined = false;

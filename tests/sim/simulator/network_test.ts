@@ -102,7 +102,7 @@ Deno.test("a stopped process gets its timers, then its input, when it continues"
   assertEquals(happened, [`timer ${startMs + 500}`, `read ${startMs + 500}`]);
 });
 
-Deno.test("a cut that is repaired delays a connection, and loses packets", async () => {
+Deno.test("a cut that ends delays a connection, and loses packets", async () => {
   const { network, a, b, client, server, until, open } = pair();
   const { near, far } = await open();
   const received: Uint8Array[] = [];

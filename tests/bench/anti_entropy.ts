@@ -3,16 +3,16 @@
  * @module
  */
 import { ID_SUMS_BYTES } from "../../lib/batches/digests.ts";
-import { idleRepairBytes } from "../sim/idle_anti_entropy.ts";
+import { idleAntiEntropyBytes } from "../sim/idle_anti_entropy.ts";
 import type { Section } from "./figure.ts";
 
-/** The section `repair`. */
-export const REPAIR: Section = {
-  name: "repair",
+/** The section `anti-entropy`. */
+export const ANTI_ENTROPY: Section = {
+  name: "anti-entropy",
   measure: async (tell) =>
     tell({
       what: "anti-entropy of a node in a round, 2,000 batches remembered",
-      value: await idleRepairBytes(),
+      value: await idleAntiEntropyBytes(),
       unit: "B",
       floor: { what: "the sums of the ids", value: ID_SUMS_BYTES },
     }),
