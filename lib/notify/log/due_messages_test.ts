@@ -274,3 +274,14 @@ Deno.test("a sender that has not caught up closes nothing, since another one wou
     findIncidentChanges(compared, { ...context, isCurrent, opening: [] }).map(({ type }) => type);
   assertEquals([types(false), types(true)], [[], ["closes"]]);
 });
+
+Deno.test("a sender that has not caught up sends nothing about a problem that is over", () => {
+  const one = sender();
+  one.round(observe({ a: "fail" }));
+  const observation = observe({});
+  one.round(observation, "lost");
+  const compared = compareAlerts(new Map(), readLog(one.log), observation, AGES);
+  const context = { observation, ages: AGES, repeatMs: 0, waitMs: 0, endId: 1 };
+  const count = (isCurrent) => findDueMessages(compared, { ...context, isCurrent }).length;
+  assertEquals([count(false), count(true)], [0, 1]);
+});

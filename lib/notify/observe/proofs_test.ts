@@ -65,6 +65,8 @@ const TABLE = {
     undefined,
   ],
   "an overdue member goes silent": [{ stale: true }, { kind: "member_overdue" }, undefined],
+  "a member without stamps passes": [{ stamp: undefined }, {}, "passed"],
+  "a member without stamps has gone silent": [{ stamp: undefined, stale: true }, {}, undefined],
   "a restored run passes": [{ ...RESTARTED, run: { isRestored: true } }, {}, undefined],
   "a run after a restart passes": [RESTARTED, { isSettled: false }, "passed"],
   "an older member shows an earlier run": [

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { findUnmatchedScope } from "../../silences/scope.ts";
-import { matchesSchedule } from "./match.ts";
+import { matchesSchedule, selectIncidents } from "./match.ts";
 
 const checks = (...names: string[]) => names.map((name) => ({ name }));
 const WEB = { name: "web", target: {}, checks: checks("nginx", "file /etc/hosts") };
@@ -16,4 +16,15 @@ Deno.test("a match and a silence find a check that only a stage has", () => {
   const info = { ...WEB, stage: { nodes: ["a"], checks: checks("new") } };
   assertEquals(matchesSchedule({ check: ["new"] }, info), true);
   assertEquals(findUnmatchedScope({ schedule: "web", check: "new" }, [], [info]), []);
+});
+
+Deno.test("a receiver of critical alerts gets no warning, and keeps a critical incident that is held", () => {
+  const [critical, warning] = ["critical", "warning"].map((severity) => ({ node: "a", severity }));
+  const select = (incidents, held) => {
+    const observed = { alerts: [{ incidents, held }], proofs: { within() {} } };
+    return selectIncidents(observed, { severity: "critical" }, () => undefined).alerts;
+  };
+  assertEquals(select([warning], [warning]), []);
+  assertEquals(select([warning], [critical]), [{ incidents: [], held: [critical] }]);
+  assertEquals(select([critical, warning], [warning]), [{ incidents: [critical], held: [] }]);
 });

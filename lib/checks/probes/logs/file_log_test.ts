@@ -148,6 +148,16 @@ Deno.test("log does not pass after a truncation without a copy, or while it is b
   assertMatch((await disk.run()).reason, /^1 line .*"ERROR late"$/);
 });
 
+Deno.test("log tells a rotated file from its successor, although both begin with a long banner", async () => {
+  const banner = "# a line of the banner\n".repeat(100);
+  const disk = logBench();
+  disk.write(`${banner}all is fine\n`);
+  await disk.run();
+  disk.create(`${PATH}.1`, disk.files.get(PATH).text);
+  disk.write(`${banner}ERROR early\nfine\n`, Object.assign(disk.files.get(PATH), { text: "" }));
+  assertMatch((await disk.run()).reason ?? "", /^1 line .*"ERROR early"$/);
+});
+
 Deno.test("log counts a last line without its end after a minute, once", async () => {
   const disk = logBench();
   await disk.run();
