@@ -138,7 +138,8 @@ Deno.test(`mail reaches Postfix, or its refusal is told${because}`, { ignore }, 
     configure(mail("alert", usual, { email: ["alert@example.test", "gone@example.test"] }));
     node.signal("SIGHUP");
     await node.events.wait(({ event }) => event === "reloaded", { what: "the reload" });
-    const motd = { type: "file_exists", path: cluster.path("motd") };
+    // Postfix reads the mail undecoded: after a long path, quoted-printable could wrap the words.
+    const motd = { type: "file_exists", path: "/no/motd" };
     const file = cluster.writeChecks("base.json", { motd });
     await node.gcheck(["schedule", "add", "base", "-every=1s", `-file=${file}`]);
     await eventually(async () => {
