@@ -229,7 +229,7 @@ export const BATCH_COUNTS = record<
   })),
 });
 
-/** The list of batches names the members of a batch if that takes at most so many characters. */
+/** The list of batches names the members of a batch if the names fit in this length. */
 export const RAN_ON_MAX_LENGTH = 60;
 
 /** The names of those members. */

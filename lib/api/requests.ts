@@ -57,7 +57,7 @@ import { MEMBER_PULL, PIECE_BYTES, PIECE_RECORD } from "../model/content.ts";
 import { REPLACED_FILE } from "../model/replaced_file.ts";
 import { SALTED_VALUE, SIGNED_COMPARISON } from "../secrets/entry.ts";
 
-/** Names in `entriesOf`: more than a cluster has schedules. */
+/** The most names in `entriesOf`. A cluster cannot have that many schedules. */
 export const ENTRY_NAMES_MAX = 256;
 
 /** Pieces in one `offer_pieces`. */
@@ -139,7 +139,7 @@ export const REQUESTS = {
         wait: optional(boolean),
       },
       "0.4.0": {
-        /** The newest batch in memory whose id begins so takes the place of `batchId`. */
+        /** A prefix of an id, in place of `batchId`. It selects the newest batch in memory that matches. */
         idStart: optional(text({ min: 1, max: ID_CHARACTERS })),
       },
     },
@@ -541,7 +541,7 @@ export const REPLIES = {
   content_copies: {
     /** The other members that are to hold it, and are up. */
     holders: list(NODE_NAME),
-    /** Those of them that have all of it. */
+    /** The holders that have the whole content. */
     complete: list(NODE_NAME),
   },
   /** The availability in a period. */

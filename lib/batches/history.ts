@@ -138,7 +138,7 @@ export class BatchHistory {
     return entry === undefined || this.#expired(entry) ? undefined : entry;
   }
 
-  /** Those of these batches that are held whole and have not expired. */
+  /** Selects the batches that are held whole and have not expired. */
   wholeOf(ids: readonly BatchId[]): RememberedBatch[] {
     const nowMs = this.#options.clock.nowMs();
     return ids.map((id) => this.#whole.get(id)).filter((entry) => entry !== undefined)

@@ -15,13 +15,13 @@ import { textHash } from "./hashes.ts";
 import { draw, sample } from "./sample.ts";
 import type { Peer } from "./types.ts";
 
-/** So many reports at once fit into Linux's default receive buffer (208 KiB, 2.3 kB a packet). */
+/** The number of reports that fit into Linux's default receive buffer (208 KiB, 2.3 kB a packet). */
 const AT_ONCE = 64;
 /** What an origin needs for one report: up to two packets, each about 0.1 ms of processor time. */
 const REPORT_MS = 0.25;
 /** What an origin needs for a pooled report: half for handling, half for its share of packets. */
 const POOLED_REPORT_MS = 0.06;
-/** So many reports are pooled; fewer reach the origin within a tenth of a second anyway. */
+/** Reports are pooled from this number on; fewer reach the origin within a tenth of a second anyway. */
 const POOLED_FROM = 500;
 /** Larger reports are not pooled: only few would fit into a message. */
 const POOLED_MAX_BYTES = 1_024;

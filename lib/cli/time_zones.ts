@@ -9,7 +9,7 @@ export const DEFAULT_TIME_ZONE = "UTC";
 
 /** Abbreviations that ICU takes for a zone far from where they are in use: BST is Dhaka, AST Alaska. */
 const MISLEADING = /^(?:ACT|ART|AST|BST|ECT|NST|SST)$/i;
-/** Those that ICU takes for one of the zones that use them, or for an offset without summer time. */
+/** Abbreviations that ICU takes for one of the zones that use them, or for an offset without summer time. */
 const AMBIGUOUS = /^(?:CST|EST|IST|MST|PST)$/i;
 const REMEDY = "write the name of a place, such as Europe/London or America/New_York";
 

@@ -17,7 +17,7 @@ const FAILED_MS = 5_000;
 /** A change to a source further up must be this much faster, or it is undone. */
 const GAIN = 1.5;
 
-/** Who takes part in the spreading of a content. */
+/** The members that take part in the spreading of a content. */
 export interface Spread {
   readonly list: string;
   readonly sizeBytes: number;

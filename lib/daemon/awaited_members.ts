@@ -30,7 +30,7 @@ export class AwaitedMembers {
     this.#members.delete(name);
   }
 
-  /** Those that are still awaited. */
+  /** The members that are still awaited. */
   list(): ListedMember[] {
     const nowMs = this.#clock.nowMs();
     return [...this.#members.values()].flatMap(({ member, untilMs }) =>

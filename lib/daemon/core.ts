@@ -48,7 +48,7 @@ export interface Resources {
   readonly facts: FactWatch;
   /** The open address of `-http`. */
   readonly http: HttpService | undefined;
-  /** What the choice of the state says about this node's cluster. */
+  /** The stored state that this node has started with, and its cluster. */
   readonly chosen: ChosenState;
   /** Why the daemon before this one has stopped; its state is then set aside. */
   readonly move?: ClusterMove;

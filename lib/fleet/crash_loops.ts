@@ -7,7 +7,7 @@ import { count, encodeMessage, row, tryDecode } from "../base/msgpack_codec.ts";
 import type { Records } from "../runtime/records.ts";
 import type { Clock } from "../runtime/runtime.ts";
 
-/** So many sessions in a row that died without a run are a loop. One may be a loss of power. */
+/** A crash loop is this many sessions in a row that died without a run. One may be a loss of power. */
 const LOOP_SESSIONS = 2;
 
 /** The sessions in a row that have not finished a run of a schedule, the present one included. */

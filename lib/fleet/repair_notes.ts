@@ -29,7 +29,7 @@ export class RepairNotes {
     this.#notes = stored && tryDecode(NOTES, stored) || [];
   }
 
-  /** Those that are still news, the oldest first. */
+  /** The notes that are still news, the oldest first. */
   list(): RepairNote[] {
     return this.#notes.filter(({ atMs }) => this.#clock.wallMs() - atMs < REPAIR_NEWS_MS);
   }

@@ -62,7 +62,7 @@ export type EndActions = (
 
 /** The collection of records whose keys are the ids of runs that wait for earlier batches. */
 const QUEUED = "queued_runs";
-/** The collection with the id of the boot in which the actions of a run were started, by its id. */
+/** The collection that maps the id of a run to the boot in which its actions were started. */
 const BOOTS = "run_boots";
 
 /** A record that is not written yet. */

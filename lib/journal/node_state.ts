@@ -76,7 +76,7 @@ export interface StateRuntime {
 
 /** The states of clusters that a store holds, before one of them is read. */
 export interface StateChoice {
-  /** Those of the present state. */
+  /** The records of the present state. */
   readonly records: OpenRecords;
   /** Whether there is a present state. */
   readonly isInUse: boolean;

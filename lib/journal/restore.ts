@@ -160,7 +160,7 @@ function sinceAcceptedMs(
   return wasSetBack && lifeMs !== Infinity ? lifeMs : Math.max(ranMs, wallMs);
 }
 
-/** Those of batches that have not expired, which may still change, and the newest others. */
+/** The collections to restore: all of unexpired batches, which may still change, and the newest others. */
 function restoredCollections(store: Store): RestoredCollection[] {
   const rows = store.query(
     `SELECT * FROM collection WHERE id IN (SELECT id FROM batch)

@@ -166,7 +166,7 @@ export class StreamServer {
     }
   }
 
-  /** A few kilobytes may stand for megabytes: only so many are decompressed in a time. */
+  /** Limits the rate of decompression, since a few kilobytes may expand to megabytes. */
   #refillLater(): void {
     if (this.#decompression.leftBytes === DECOMPRESSED_MAX_BYTES) return;
     this.#cancelRefill ??= this.#options.timers.after(DECOMPRESSION_WINDOW_MS, () => {

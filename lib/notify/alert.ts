@@ -8,7 +8,7 @@ import type { AlertKind } from "./kinds.ts";
 
 /** The time for which a flapping alert must have no incident before it is resolved. */
 export const FLAP_WINDOW_MS: number = 10 * 60_000;
-/** In an alert of up to so many incidents, each has a record with its own reason and times. */
+/** The largest alert in which each incident has a record with its own reason and times. */
 export const ALERT_RECORDS_MAX = 100;
 
 /** What an alert is about. The same problem on any number of members is one alert. */

@@ -82,7 +82,7 @@ export type Receiver = Destination & {
   readonly match?: Match;
   /** Whether each alert is a notification of its own. */
   readonly split?: boolean;
-  /** So many members of one problem get an alert of their own, each in a notification of its own. */
+  /** The most members of one problem that each get an alert and a notification of their own. */
   readonly perMember?: number;
   /** The maximum size of a text. */
   readonly textBytes?: number;

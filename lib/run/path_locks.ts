@@ -60,7 +60,7 @@ export class PathLocks {
   readonly #options: PathLocksOptions;
   /** In the order of their runs. */
   readonly #claims = new Set<Claim>();
-  /** Those that write or wait for it, in order. */
+  /** The claims that write or wait to write, in order. */
   readonly #queue = new Set<Claim>();
   /** The latest checks of batches that have found or made their content. */
   readonly #finished: Claim[] = [];

@@ -17,7 +17,7 @@ const FILES_PER_CHECK = 16;
 export interface FileShares {
   /** Connections from other nodes. */
   readonly streams: number;
-  /** Those from one IP address. */
+  /** The part of `streams` that one IP address may use. */
   readonly streamsPerHost: number;
   /** Connections to other nodes. */
   readonly sends: number;

@@ -107,7 +107,7 @@ export class ScheduledRun {
   readonly #warned = new Set<string>();
   /** The repairs that have started and not ended, by check. */
   readonly #running = new Map<string, RunningRepair>();
-  /** Those of them that the drain knows of. */
+  /** The running repairs that the drain knows of. */
   readonly #announced = new Set<string>();
 
   constructor(schedule: Schedule, host: RunHost, plan: RunPlan) {

@@ -257,7 +257,7 @@ export class Schedules implements ScheduleView {
     return problems.find((problem) => problem !== undefined);
   }
 
-  /** Those of the schedules of `-healthy` that apply to this node. */
+  /** The schedules of `-healthy` that apply to this node. */
   #ownOf(healthy: string): Schedule[] {
     return healthSchedules(healthy).flatMap((name) => this.#host.active(name) ?? []);
   }

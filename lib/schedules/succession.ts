@@ -83,7 +83,7 @@ export interface SuccessionOptions extends Runtime {
   readonly members: ArbiterMembers;
   /** Whether a member is alive or suspect. */
   readonly isUp: (name: string) => boolean;
-  /** Whether a member is forgotten. One that retires is so before it stops, and votes until then. */
+  /** Whether a member is forgotten. A retiring member is forgotten before it stops, and still votes. */
   readonly isForgotten: (name: string) => boolean;
   readonly calls: PeerCalls;
 }

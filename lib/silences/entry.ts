@@ -22,7 +22,7 @@ export const SILENCES = "silences";
 export const SILENCE_COLLECTIONS = [SILENCES, "silences2"] as const;
 /** Maximum size of an encoded silence. */
 const SILENCE_MAX_BYTES = 16 * 1024;
-/** So many bytes of names fit in a silence beside its other fields. */
+/** The space that a silence has for names, beside its other fields. */
 const NAMES_MAX_BYTES = 14 * 1024;
 
 /** The value of an entry. */

@@ -137,7 +137,7 @@ export class Silences {
     return this.#listed(() => [self(), ...others()]);
   }
 
-  /** Those that have an effect now, for use on this node: their `matched` name no other. */
+  /** The silences that have this effect now. Their `matched` lists no member but this node. */
   own(effect: Effect): SilenceInfo[] {
     return withEffect(this.#listed(() => [this.#options.self()]), effect);
   }

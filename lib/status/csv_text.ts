@@ -4,7 +4,7 @@
  */
 import { printable } from "../base/printable.ts";
 
-/** A spreadsheet takes a cell for a formula if it begins so, also in the full-width forms. */
+/** The first characters that make a cell a formula in a spreadsheet, with their full-width forms. */
 const FORMULA = /^[\s"]*[=+\-@\uff1d\uff0b\uff0d\uff20]/;
 const NEGATIVE_NUMBER = /^-\d+(?:\.\d+)?$/;
 /** Where the comma is the decimal mark, a spreadsheet divides at semicolons, also within quotes. */

@@ -55,7 +55,7 @@ export interface Place<E> {
   readonly parent?: Place<E>;
 }
 
-/** Those who can decide where a link leads. Without a user and a group, that is everybody. */
+/** The accounts that can decide where a link leads. Without a user and a group, that is everybody. */
 interface Controller {
   readonly userId?: number;
   readonly groupIds: readonly number[];

@@ -56,7 +56,7 @@ export interface CheckSource {
   readonly includedAt?: string | undefined;
   /** Set if it is included for each item of an empty list: it has no checks, and patterns may name them. */
   readonly isUnused?: boolean | undefined;
-  /** Gets the fields of each check whose `for` has no item. */
+  /** Called with the fields of each check whose `for` has no item. */
   readonly onEmptyLoop?: (fields: Node) => void;
   /** Adds to a check of a translated file what check files have no field for. */
   readonly amend?: (check: Check) => Check;

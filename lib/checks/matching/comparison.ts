@@ -22,7 +22,7 @@ const READ_STEPS = 20;
 /** Further steps for each character and each value in the matcher. */
 const VALUE_STEPS = 4;
 
-/** The first compilation in a thread costs as much as a search of so many characters. */
+/** The first compilation in a thread costs as much as a search in a text of this length. */
 const COLD_START_LENGTH = 1_500;
 
 /** The keys of matchers and fields whose texts are regular expressions. */

@@ -16,7 +16,7 @@ const SCRIPTS: Readonly<Record<string, string>> = {
   zypper: "[ ! -e /var/lib/zypp/AutoInstalled ] || cat /var/lib/zypp/AutoInstalled",
 };
 
-/** Those of some packages that are marked as automatically installed. Rejects with `HostError`. */
+/** Selects the packages that are marked as automatically installed. Rejects with `HostError`. */
 export async function findAutomatic(
   packages: readonly InstalledPackage[],
   context: ProbeContext,

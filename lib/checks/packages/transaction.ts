@@ -36,7 +36,7 @@ export function listChanges(output: string): string[] {
   return output.match(CHANGE) ?? [];
 }
 
-/** Those of some changes that concern the operands of these calls. */
+/** Selects the changes that concern the operands of these calls. */
 export function findNamed(
   changes: readonly string[],
   calls: readonly ProgramOperation[],

@@ -14,7 +14,7 @@ const READ_ONLY = ["ro", "emergency_ro", "shutdown"];
 
 /** A file system on a disk. */
 export interface Disk {
-  /** Those of its mounts that are not left out; the one that names it best is the first. */
+  /** The disk's mount points that are not left out. The first one is the best name for the disk. */
   readonly mountPoints: readonly string[];
   /** Whether it can be written through any of its mounts. */
   readonly isWritable: boolean;

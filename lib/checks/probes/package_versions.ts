@@ -14,7 +14,7 @@ export function versionMatcher(notation: FieldValue): Matcher {
   return compileMatcher(notation, { "semver-constraint": semanticVersion });
 }
 
-/** Those of some versions that match the matcher of a notation. */
+/** Selects the versions that match the matcher of a notation. */
 export const MATCH_VERSIONS: Computation<
   { notation: FieldValue; versions: readonly string[] },
   readonly string[]

@@ -34,7 +34,7 @@ export interface ServiceStatus {
   readonly isEnabled: boolean | HostError;
   /** The state of its unit file, such as `static`; only with systemd. */
   readonly unitFileState?: string;
-  /** Those in which it starts; none with systemd. */
+  /** The runlevels in which the service starts; none with systemd. */
   readonly runlevels: readonly string[];
   /** Set if the unit is active, but only groups instances, and these do not run. */
   readonly downInstance?: {

@@ -23,13 +23,13 @@ type Unit = Readonly<Record<string, string | undefined>>;
 
 /** The other units that change with a unit. */
 export interface UnitRelations {
-  /** Those that run, and stop if it is stopped. */
+  /** The running units that stop if this unit is stopped. */
   readonly stopped: readonly string[];
-  /** Those that do not run, and start if it is started. */
+  /** The inactive units that start if this unit is started. */
   readonly started: readonly string[];
-  /** Those that run, and stop if it is started. */
+  /** The running units that stop if this unit is started. */
   readonly displaced: readonly string[];
-  /** Those that its `Also=` enables and disables with it. */
+  /** The units that its `Also=` enables and disables with it. */
   readonly also: readonly string[];
 }
 

@@ -53,7 +53,7 @@ export const VERSION: Kind<WantedVersion> = {
   },
 };
 
-/** Those of the packages that have the version. */
+/** Selects the packages that have the version. */
 export async function withVersion(
   packages: readonly InstalledPackage[],
   version: WantedVersion,

@@ -38,7 +38,7 @@ const RULES = {
 export interface SeenPackage {
   readonly name: string;
   readonly installed: readonly PackageOffer[];
-  /** Those of them with a wanted version. */
+  /** The installed packages that have a wanted version. */
   readonly right: readonly PackageOffer[];
   /** With `purge`: the removed packages whose configuration is left. */
   readonly leftovers?: readonly PackageOffer[];

@@ -62,7 +62,7 @@ export interface SeenUnit {
   readonly isOwn: boolean;
   /** Absent if systemd does not run. */
   readonly relations?: UnitRelations | undefined;
-  /** Those of the `relations` in which the daemon runs. */
+  /** The units of `relations` in which the daemon runs. */
   readonly ownUnits?: readonly string[];
   /** What would start it again, for a check that wants it stopped. */
   readonly triggers?: string | undefined;

@@ -9,7 +9,7 @@ import { type OwnIds, removal, requireOther } from "./accounts.ts";
 import { type Operation, RepairRefusal } from "./repair.ts";
 import { wording } from "./steps.ts";
 
-/** The words of a step name this many processes. */
+/** The most processes that the description of a step names. */
 const NAMED_MAX = 5;
 
 /**

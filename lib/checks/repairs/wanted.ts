@@ -58,7 +58,7 @@ export function valueProblems(
   });
 }
 
-/** Those of some fields that are given, although no repair can bring them about. */
+/** One problem for each field of `names` that is given, since no repair can change what it checks. */
 export function unrepairable(given: ReadonlySet<string>, names: readonly string[]): FieldProblem[] {
   const message = "cannot be repaired; move it to a second check that depends on this one";
   return names.filter((name) => given.has(name)).map((field) => ({ field, message }));

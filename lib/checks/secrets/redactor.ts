@@ -154,7 +154,7 @@ export class RedactedStream {
     const taken = Buffer.from(chunk).toString("latin1");
     const text = this.#held + taken;
     this.#last = (this.#last + taken).slice(-32);
-    // Many lines end with the first letter of some base64, and whoever follows them should not wait.
+    // Many lines end with a letter that could begin a secret in base64. Live output must not wait for them.
     const mayBeBase64 = !ORDINARY_LINE_END.test(this.#last);
     const places = this.#values.map((value) => value.openFrom(text, { mayBeBase64 }));
     this.#pass(text, Math.min(...places), false);

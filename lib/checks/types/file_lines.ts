@@ -205,7 +205,7 @@ export const FILE_LINES: CheckType = defineRepairedType({
     detach: "unasked",
     undoes: true,
     ownFields: ["validate", "create"],
-    // Results show this line to every role, but not a digest that is named so.
+    // Results show this line to every role, but hide a digest after `stdin:`.
     lines: ({ lines, ...fields }) => [
       `${defaultLine("file_lines", fields)} stdin:${sha256Of(JSON.stringify(lines))}`,
     ],

@@ -11,7 +11,7 @@ import { CURRENCY, type Currency } from "./methods.ts";
 
 /** After this time a node stops waiting, and counts as current with what it has. */
 export const CATCH_UP_MAX_MS: number = 10 * 60_000;
-/** About so many nodes of a cluster fetch from all members in one round. */
+/** The expected number of nodes that fetch from all members in one round. */
 const SWEEPERS = 8;
 /** Members that one of them fetches from at once. */
 const PARALLEL = 16;

@@ -22,7 +22,7 @@ const SERVED_MAX = 16;
 const SILENCE_MS = 15_000;
 /** A ticket is good for this time. */
 const TICKET_MS = 10_000;
-/** The first bytes of the message with a ticket. No version of the link begins so. */
+/** The first bytes of the message with a ticket. No message of the link has this prefix. */
 const TICKET_MARK = [0xc1, 0x62, 0x6c, 0x6b];
 const [TICKET_BYTES, KEY_BYTES, LENGTH_BYTES, TAG_BYTES] = [16, 32, 4, 16];
 /** A frame is written in steps of this size, each within `SILENCE_MS`. */

@@ -28,7 +28,7 @@ const JOIN_AT_ONCE = 4;
 
 /** Maximum number of addresses of forgotten members that are kept; the oldest is evicted. */
 const FORGOTTEN_MAX = 256;
-/** About so many nodes of a cluster contact a forgotten member in each reconnect interval. */
+/** The expected number of nodes that contact a forgotten member in each reconnect interval. */
 const FORGOTTEN_ATTEMPTS = 4;
 
 /** Back-off after the first join attempt. */

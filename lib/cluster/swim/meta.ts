@@ -36,7 +36,7 @@ const CLUSTER = /^[0-9a-f]{16}/;
 export interface Presence {
   /** Its session, 16 hexadecimal digits. */
   readonly session: string;
-  /** Those of the protocol between nodes. */
+  /** The versions of the protocol between nodes. */
   readonly protocol: ProtocolVersions;
   /** What it knows of its machine. */
   readonly facts?: Facts;

@@ -51,7 +51,7 @@ export interface BundledScript {
   readonly exports: Readonly<Record<string, (args: readonly string[]) => Promise<never>>>;
   /** Whether there was a code cache that V8 accepted. */
   readonly usesCache: boolean;
-  /** Those of `LAZY_LIBRARIES` that have run. */
+  /** The `LAZY_LIBRARIES` that have run. */
   readonly libraries: ReadonlyMap<string, object>;
   /** Returns the code cache: the bytecode of all functions that have run until now. */
   createCache(): Uint8Array;

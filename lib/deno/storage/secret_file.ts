@@ -26,7 +26,7 @@ const RULES_FORBIDDEN_BITS = 0o022;
 /** Requirements that a file must meet. */
 interface Requirements {
   readonly forbiddenBits: number;
-  /** Those of `forbiddenBits` that a file on a read-only mount may have. */
+  /** The `forbiddenBits` that a file on a read-only mount may have. */
   readonly bitsOfMounted: number;
   /** Describes a file that has a forbidden mode bit, for the error message. */
   readonly violation: string;

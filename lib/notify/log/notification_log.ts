@@ -64,7 +64,7 @@ export interface IncidentRecord {
 /** The last message about one alert. */
 export interface MessageRecord {
   readonly state: "firing" | "flapping" | "resolved";
-  /** False if it was attempted, and nobody knows whether it has arrived. */
+  /** False if it was attempted, but its delivery is unconfirmed. */
   readonly isAccepted: boolean;
   readonly severity: Severity;
   /** The number of notifications that the receiver had accepted, with the last one about this alert. */

@@ -64,11 +64,11 @@ export interface FleetVerdict {
 
 /** One check in numbers of members, for `-fail-when`. */
 interface Tally {
-  /** Those that count for it. */
+  /** The number of members that count for the check. */
   total: number;
-  /** Those on which it is at least as bad as a severity. */
+  /** By severity: the number of members on which the check is at least that bad. */
   readonly failing: Record<Severity, number>;
-  /** Those on which it has been so in `-alert-after` runs. */
+  /** As `failing`, for the members on which that has lasted for `-alert-after` runs. */
   readonly lasting: Record<Severity, number>;
 }
 

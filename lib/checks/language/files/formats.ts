@@ -39,7 +39,7 @@ export async function parseSource(
   return await PARSERS[format](source, options);
 }
 
-/** The format that the extension of a path stands for; `undefined` if it is none of ours. */
+/** The format that the extension of a path stands for; `undefined` for an unknown extension. */
 export function formatOfPath(path: string): Language | undefined {
   const extension = /\.([^./]+)$/.exec(path)?.[1]?.toLowerCase() ?? "";
   return Object.hasOwn(EXTENSIONS, extension) ? EXTENSIONS[extension] : undefined;

@@ -96,7 +96,7 @@ export class IncludeReader {
   readonly uses: FileUse[] = [];
   /** The variables that any file names. */
   readonly named: Set<string> = new Set();
-  /** Those of `defaults` that only sections set, by the path of their file. */
+  /** The names in `defaults` that only sections set, by the path of their file. */
   readonly loneNames: Map<string, readonly LoneName[]> = new Map();
   /** Bytes of the files that were read. */
   bytes = 0;

@@ -98,7 +98,7 @@ class Loader {
   readonly #options: LoadOptions;
   readonly #access: FileAccess;
   readonly #files: IncludeReader;
-  /** Those of the user's variables. */
+  /** The lone names among the user's variables. */
   readonly #loneNames: readonly LoneName[];
   /** Several includes of one file can make the same check. */
   readonly #makers = new Map<Check, Maker[]>();

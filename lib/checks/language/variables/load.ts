@@ -26,7 +26,7 @@ export interface VariableSources {
   readonly variableFiles?: readonly string[];
   /** Objects in JSON or YAML, whose variables replace those of files. */
   readonly inlineVariables?: readonly string[];
-  /** Those of `-var`, which replace all others. */
+  /** The variables of `-var`, which replace all others. */
   readonly variables?: Variables;
   /** Gets each warning as it is found, also if the files are then refused. */
   readonly warn?: (warning: Problem) => void;

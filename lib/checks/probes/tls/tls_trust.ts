@@ -15,7 +15,7 @@ const DECODED = new Map<string, readonly Certificate[]>();
 /** Which certificates a check trusts. */
 export interface TlsTrust {
   readonly services: Services;
-  /** Those of the check's `ca_file`, beside those of the node. */
+  /** The certificates of the check's `ca_file`, which are trusted in addition to the node's. */
   readonly further: readonly Certificate[];
 }
 

@@ -35,7 +35,7 @@ class Parser {
   readonly #tokens: readonly Token[];
   readonly #templates = new Map<string, readonly TemplateNode[]>();
   #index = 0;
-  /** Those that are declared here. */
+  /** The variables in scope. */
   #variables = ["$"];
   #ranges = 0;
 

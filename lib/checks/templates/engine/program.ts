@@ -57,6 +57,6 @@ export type TemplateNode =
 /** A parsed template. */
 export interface TemplateProgram {
   readonly nodes: readonly TemplateNode[];
-  /** Those that `define` and `block` name. */
+  /** The templates that `define` and `block` name. */
   readonly templates: ReadonlyMap<string, readonly TemplateNode[]>;
 }

@@ -198,7 +198,7 @@ function kindText({ kind, hold }: SilenceInfo): string {
   return hold ? `only ${hold}` : kind ?? "";
 }
 
-/** The silence whose id begins so. Raises `UsageError` unless that is one id. */
+/** Finds a silence by a prefix of its id. Raises `UsageError` unless exactly one matches. */
 export function findSilence(silences: readonly SilenceInfo[], start: string): SilenceInfo {
   const matching = silences.filter(({ id }) => id.startsWith(start));
   const [found] = matching;

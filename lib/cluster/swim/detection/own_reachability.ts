@@ -39,7 +39,7 @@ export class OwnReachability {
   #answeredOver: "udp" | "tcp" | undefined;
   /** Rounds since the last ping. */
   #silentRounds = 0;
-  /** Those of them in which members were asked for a ping. */
+  /** The silent rounds in which members were asked for a ping. */
   #askedRounds = 0;
   /** Whether a member has suspected this node since the last ping. */
   #isSuspected = false;
