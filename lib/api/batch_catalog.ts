@@ -22,6 +22,7 @@ import { rolloutStanding, shownProgress } from "../batches/stages.ts";
 import type { PeerView } from "../batches/types.ts";
 import type { BatchStore } from "../journal/batch_store.ts";
 import { BATCH_LINES_MAX, BATCH_LINES_MAX_CHECKS, RESULTS_IN_MEMORY_MAX } from "../base/limits.ts";
+import { countEffects } from "./batch_effects.ts";
 import type { OriginCounts } from "./origin_results.ts";
 import type { Request } from "./protocol.ts";
 import { CAUSES_MAX } from "./message_parts.ts";
@@ -122,12 +123,17 @@ export class BatchCatalog {
     };
   }
 
+  #description(batchId: BatchId): BatchDescription | undefined {
+    const batch = this.#options.batches.batch(batchId);
+    return batch === undefined ? this.#options.store.description(batchId) : describeBatch(batch);
+  }
+
   /** The state of one batch. */
   state(batchId: BatchId): BatchState {
     const { batches, store, signerOf } = this.#options;
     const batch = batches.batch(batchId);
     const collection = batches.collection(batchId) ?? store.collection(batchId);
-    const description = batch === undefined ? store.description(batchId) : describeBatch(batch);
+    const description = this.#description(batchId);
     return {
       origin: collection === undefined ? this.#otherOrigin(batchId) : this.#options.self(),
       partial: collection === undefined || undefined,
@@ -184,6 +190,7 @@ export class BatchCatalog {
       ...parts.some(hasActedInVain) && { hasActed: true },
       ...planned > 0 && { planned },
       ...verdictCounts(parts),
+      ...countEffects(parts, this.#description(batchId)),
     };
   }
 }

@@ -219,6 +219,7 @@ export const BATCH_COUNTS = record<
   repaired: optional(count()),
   hasActed: optional(boolean),
   planned: optional(count()),
+  changes: optional(count()),
   provisional: optional(count()),
   skippedFor: optional(record<Partial<Record<SkipReason, number>>>({
     rollout_stopped: optional(count()),

@@ -93,7 +93,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   BodySummary: { open: "type names dryRun hasActions step" },
   BatchCounts: {
     open: "targeted answered unreached owed skipped refused notPassing repaired provisional " +
-      "hasActed planned",
+      "hasActed planned changes",
     parts: { skippedFor: "SkipCounts" },
   },
   SkipCounts: { open: "rollout_stopped cancelled expired not_targeted not_alive" },
@@ -215,6 +215,6 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
 
   Address: { open: "host ip port" },
   Amount: { open: "type count percent" },
-  Author: { open: "user token atMs comment" },
+  Author: { open: "user token file atMs comment" },
   Target: { open: "where nodes" },
 };

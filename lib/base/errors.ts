@@ -264,3 +264,13 @@ export class WireError extends GossipcheckError {
  * `gcheck` adds its advice by these words: they must stay.
  */
 export const NOT_SIGNED_BY = "it is not signed by";
+
+/** Resolves with `undefined` where `answer` rejects with `HostError`. */
+export async function ignoreHostError<T>(answer: Promise<T>): Promise<T | undefined> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (error instanceof HostError) return undefined;
+    throw error;
+  }
+}

@@ -38,8 +38,17 @@ export interface HttpOptions {
 }
 
 /** The parts of a daemon that exist only after the address is open. */
-export interface HttpParts
-  extends Pick<HttpContext, "requests" | "tokens" | "sessions" | "metrics" | "cluster"> {
+export interface HttpParts extends
+  Pick<
+    HttpContext,
+    | "requests"
+    | "tokens"
+    | "sessions"
+    | "metrics"
+    | "readReceivers"
+    | "readHostFigures"
+    | "cluster"
+  > {
   readonly events: DaemonEvents;
 }
 

@@ -8,7 +8,9 @@ import { RequestHandler } from "../api/request_handler.ts";
 import { ClientServer } from "../api/server.ts";
 import { Steering } from "../api/steering.ts";
 import type { Fleet } from "../fleet/fleet.ts";
+import { type HostFiguresReader, serveHostFigures } from "../fleet/host_figures.ts";
 import { judgedView } from "../fleet/judged_view.ts";
+import { serveReceiverStates } from "../fleet/receiver_states.ts";
 import { connectsBack } from "../members/connect_back.ts";
 import type { Notifier } from "../notify/notifier.ts";
 import type { Silences } from "../silences/silences.ts";
@@ -42,6 +44,8 @@ export interface Served {
 export class Serving {
   readonly #core: Core;
   readonly #served: Served;
+  readonly #readHostFigures: HostFiguresReader;
+  readonly #readReceivers: ReturnType<typeof serveReceiverStates>;
 
   readonly requests: RequestHandler;
   /** Both ends of `gcheck fetch`. */
@@ -58,6 +62,14 @@ export class Serving {
     this.#core = core;
     this.#served = served;
     this.files = startFetching(core);
+    this.#readReceivers = serveReceiverStates(calls, served.notifier);
+    this.#readHostFigures = serveHostFigures({
+      peers,
+      calls,
+      host: runtime.host,
+      runs: () => fleet.own().runs,
+      schedules: () => schedules.list(),
+    });
     this.requests = new RequestHandler({
       files: this.files,
       contents: served.contents,
@@ -125,6 +137,8 @@ export class Serving {
     http?.serve({
       requests: this.requests,
       cluster: this.#core.cluster,
+      readReceivers: this.#readReceivers,
+      readHostFigures: this.#readHostFigures,
       tokens,
       sessions: this.#core.common.records("http.sessions"),
       events,

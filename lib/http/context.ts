@@ -11,6 +11,8 @@ import type { RequestHandler } from "../api/request_handler.ts";
 import type { PageFiles } from "../runtime/page.ts";
 import type { Records } from "../runtime/records.ts";
 import type { Clock, Log, Random, Timers } from "../runtime/runtime.ts";
+import type { HostFiguresReader } from "../fleet/host_figures.ts";
+import type { ReceiverSendersRecord } from "../status/receiver_model.ts";
 import type { Hono } from "../std/hono.ts";
 import type { Unsent } from "./unsent.ts";
 import type { MetricSource } from "./metrics/source.ts";
@@ -43,6 +45,8 @@ export interface HttpContext {
   /** Calls back whenever a member or a batch has changed, until the returned function is called. */
   readonly watch: (changed: (topic: "members" | "batches") => void) => () => void;
   readonly metrics: MetricSource;
+  readonly readReceivers: () => Promise<ReceiverSendersRecord[]>;
+  readonly readHostFigures: HostFiguresReader;
   /** Absent if the daemon has no page. */
   readonly page?: Promise<PageFiles> | undefined;
   readonly clock: Clock;

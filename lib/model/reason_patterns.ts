@@ -85,6 +85,19 @@ export function listQuotes(reason: string): string[] {
   return reason.match(/"(?:[^"\\]|\\.)*"/g) ?? [];
 }
 
+/** A text in JSON. One that is cut off, or whose escape a redaction has broken, does not match. */
+const JSON_TEXT = String.raw`"(?:[^"\\\0-\x1f]|\\["\\bfnrt]|\\u[\da-f]{4})*"`;
+const QUOTED_LINES = new RegExp(`^([^"]*): (${JSON_TEXT}(?:, ${JSON_TEXT})*)(?:[,;] )?(.*)$`, "s");
+
+/** The lines that the outcome of a log quotes, without escapes, and the words before and after them. */
+export function splitLogLines(
+  outcome: Coded,
+): { readonly head: string; readonly lines: string[]; readonly rest: string } | undefined {
+  const [, head = "", quotes, rest = ""] = QUOTED_LINES.exec(outcome.reason ?? "") ?? [];
+  if (quotes === undefined || !findCode(outcome, "log_lines")) return undefined;
+  return { head, lines: JSON.parse(`[${quotes}]`), rest };
+}
+
 /** Begins the reason of an action that a brake or a silence has held; no field tells it from a refusal. */
 const HELD = "held: ";
 

@@ -11,10 +11,12 @@ export interface Sender {
   readonly user?: string;
   /** The name of the token that the origin has verified; absent for the daemon's own token. */
   readonly token?: string;
+  /** The names of the check files of `gcheck check`, without their folders, as `gcheck` states them. */
+  readonly file?: string;
 }
 
 /** Who changed a replicated entry, such as a schedule. */
-export interface Author extends Sender {
+export interface Author extends Omit<Sender, "file"> {
   /** In Unix milliseconds, by the author's clock. */
   readonly atMs: number;
   readonly comment?: string;
@@ -23,7 +25,7 @@ export interface Author extends Sender {
 const NAME = optional(text({ min: 1, max: NAME_MAX_BYTES }));
 
 /** A sender as it travels in an order and in a batch. A map, so that fields can be added. */
-export const SENDER: Codec<Sender> = record<Sender>({ user: NAME, token: NAME });
+export const SENDER: Codec<Sender> = record<Sender>({ user: NAME, token: NAME, file: NAME });
 
 /** An author in an entry and in replies. */
 export const AUTHOR: Codec<Author> = record<Author>({

@@ -169,6 +169,12 @@ export class Notifier {
     if (!this.#isRunning) this.#scheduleRound();
   }
 
+  /** By receiver of the cluster: its senders that are up. */
+  listSenders(): Map<string, readonly string[]> {
+    const names = this.#senders.all().filter((name) => name !== HEARTBEAT);
+    return new Map(names.map((name) => [name, this.#senders.listUp(name)]));
+  }
+
   /** The receivers of this node. */
   receivers(): ReceiverState[] {
     return Array.from(this.#channels, ([name, { state }]) => {

@@ -3,7 +3,7 @@
  * boot has finished, because a check may fail only because its service has not started yet.
  * @module
  */
-import { HostError } from "../base/errors.ts";
+import { ignoreHostError } from "../base/errors.ts";
 import { boolean, decodeMessage, encodeMessage, list, row } from "../base/msgpack_codec.ts";
 import type { Host } from "../runtime/host.ts";
 import type { OpenRecords, Records } from "../runtime/records.ts";
@@ -142,14 +142,5 @@ export class Boot {
   #save(changes: Partial<BootState>): void {
     this.#state = { ...this.#state, ...changes };
     void this.#records.put("boot", encodeMessage(STATE, this.#state), { lazy: true });
-  }
-}
-
-async function ignoreHostError<T>(answer: Promise<T>): Promise<T | undefined> {
-  try {
-    return await answer;
-  } catch (error) {
-    if (error instanceof HostError) return undefined;
-    throw error;
   }
 }

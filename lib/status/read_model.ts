@@ -148,6 +148,8 @@ export interface BatchInfo extends BatchState {
     readonly hasActed?: boolean;
     /** Of `notPassing`, those that a dry run would only change; absent if 0, and before release 0.6.0. */
     readonly planned?: number;
+    /** Of a dry run or a `copy`: the results that are changes, or would be; absent in the same way. */
+    readonly changes?: number;
   };
 }
 

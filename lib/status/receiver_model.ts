@@ -34,6 +34,15 @@ export interface ReceiverState {
   readonly differs?: string;
 }
 
+/** A receiver of the cluster. */
+export interface ReceiverSendersRecord {
+  readonly name: string;
+  /** The members that send to it and are up: at most three. */
+  readonly senders: readonly string[];
+  /** Its state on those of them that have answered. One before release 0.6.0 does not. */
+  readonly states: readonly ReceiverState[];
+}
+
 /** What is wrong with a receiver, as sentences that begin with `receiver NAME`. */
 export function receiverProblems(
   { name, error, refusal, idle, differs }: Partial<ReceiverState>,

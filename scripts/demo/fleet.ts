@@ -1,10 +1,10 @@
 /**
  * The demo of the page: twelve daemons with schedules, failing checks, an audit, repairs, a roll-out,
- * silences and a member that has failed. The services are files in the demo's folder, which plugins
- * read.
+ * changed files, a job, silences and a member that has failed. The services are files in the demo's
+ * folder, which plugins read, and each member has a folder there in place of its root.
  * @module
  */
-import { join } from "@std/path";
+import { dirname, join } from "@std/path";
 import { print } from "../print.ts";
 import type { DemoCluster, DemoNode } from "./cluster.ts";
 
@@ -101,6 +101,30 @@ export async function addSchedules(demo: DemoCluster): Promise<void> {
   await demo.until("all checks pass", async () => (await demo.gcheck(["status"])).code === 0);
 }
 
+/** Keeps a file on the web servers: a dry run, two versions, and an edit by hand that is overwritten. */
+export async function addChanges(demo: DemoCluster): Promise<void> {
+  const pathOn = (node: string) => join(demo.directory, node, "etc", "shop.conf");
+  for (const { name } of FLEET_NODES) Deno.mkdirSync(dirname(pathOn(name)), { recursive: true });
+  const write = (workers: number) => {
+    const content = `listen = 8080\nworkers = ${workers}\nlog = journal\n`;
+    const path = pathOn("{{node.name}}");
+    const conf = { type: "file_equals", path, content, mode: "0644", repair: true };
+    return demo.writeChecks("shop.json", { conf });
+  };
+  const add = (file: string) =>
+    mustRun(demo, [
+      ...["schedule", "add", "config", "-file", file],
+      ...["-every=5s", "-target=role=web", "-max-repairs=30", "-wait"],
+    ]);
+  await add(write(4));
+  await demo.gcheck(["check", write(8), "-dry-run", "-diff", "-target=role=web"]);
+  await add(write(8));
+  Deno.writeTextFileSync(pathOn("web-2"), "debug = true\n", { append: true });
+  const job = demo.writeChecks("nightly.json", { vacuum: { type: "command", command: "true" } });
+  const timing = ["-job", "-cron=0 3 * * *", "-target=role=db"];
+  await mustRun(demo, ["schedule", "add", "nightly", "-file", job, ...timing]);
+}
+
 /** Stops the application on a web server, whose schedule then repairs it. */
 export function crashApplication(demo: DemoCluster, node: string): void {
   Deno.writeTextFileSync(serviceFile(demo, node, "app"), "2 The shop refuses connections");
@@ -146,6 +170,7 @@ export async function loginLink(demo: DemoCluster): Promise<string> {
 /** Prints the link, and keeps the fleet busy until Control-C. */
 export async function serve(demo: DemoCluster): Promise<void> {
   await addSchedules(demo);
+  await addChanges(demo);
   await addTrouble(demo);
   print(`\nOpen this link, which logs in once:\n\n    ${await loginLink(demo)}\n`);
   print("Two replicas lag, a certificate expires, cache-3 is killed, and a roll-out runs. Every");

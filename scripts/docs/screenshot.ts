@@ -7,6 +7,7 @@ import type { AvailabilityRecord } from "../../lib/status/availability.ts";
 import { startBrowser } from "../../tests/support/browser.ts";
 import { withDemoCluster } from "../demo/cluster.ts";
 import {
+  addChanges,
   addSchedules,
   addTrouble,
   crashApplication,
@@ -43,27 +44,34 @@ await withDemoCluster(
   { nodes: FLEET_NODES, interrupted: new AbortController().signal },
   async (demo) => {
     await addSchedules(demo);
+    await addChanges(demo);
     await addTrouble(demo);
     await using chromium = await startBrowser();
     const page = await chromium.browser.newPage({
-      viewport: { width: 1200, height: 800 },
-      deviceScaleFactor: 1.5,
+      viewport: { width: 1280, height: 900 },
     });
     page.setDefaultTimeout(120_000);
     await page.route(/\/availability\?/, async (route) => {
       await route.fulfill({ json: withPast(await (await route.fetch()).json()) });
     });
+    // The folder of each member stands for its root.
+    await page.route(/\/status\?/, async (route) => {
+      const body = (await (await route.fetch()).text()).replaceAll(demo.directory, "@demo")
+        .replaceAll(/@demo\/[\w-]+(?=\/)/g, "");
+      await route.fulfill({ body, contentType: "application/json" });
+    });
     await page.goto(await loginLink(demo));
-    for (const text of [/ has (failed|left);/, "Repaired", "20 findings", "replica is over"]) {
-      await page.getByText(text).waitFor();
+    for (const text of [/ has (failed|left);/, /^repaired/, "20 findings", "replica is over"]) {
+      await page.getByText(text).first().waitFor();
     }
     // The page reads the availability only once a minute.
     await page.reload();
     crashApplication(demo, "web-5");
     await page.getByText("A repair is under way").waitFor();
-    await page.screenshot({ path: PATH, fullPage: true });
+    await page.screenshot({ path: PATH });
     // A repair that still runs would write to the folder while it is removed.
     await page.getByText("A repair is under way").waitFor({ state: "detached" });
+    await page.unrouteAll({ behavior: "ignoreErrors" });
   },
 );
 const args = ["--force", "--strip", "--nofs", `--output=${PATH}`, "128", PATH];

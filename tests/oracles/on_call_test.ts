@@ -113,6 +113,7 @@ Deno.test({ name: "on call in Chromium", ignore: !hasChromium() }, async (t) => 
     await page.getByRole("columnheader").nth(1).getByText(CHECK).waitFor();
     await page.getByRole("link", { name: "Overview" }).click();
     await see(page, "300 findings");
+    await page.locator(".item", { hasText: "ops webhook" }).getByText("works").waitFor();
     assertEquals(await page.locator(".problem h3").allTextContents(), [CHECK]);
     assertEquals(await page.locator(".summary h2").allTextContents(), ["web", "audit"]);
     for (const [since, period] of [["7d", "week"], ["30d", "month"]]) {

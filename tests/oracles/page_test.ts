@@ -7,6 +7,7 @@ import {
   assert,
   assertEquals,
   assertLess,
+  assertMatch,
   assertNotEquals,
   assertStringIncludes,
 } from "@std/assert";
@@ -148,7 +149,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     await press(page, "Start maintenance", "dialog");
     await see(page, "The maintenance has started.");
     await page.locator(".heading").getByText("in maintenance").waitFor();
-    await open("members", "failing: data, in maintenance");
+    await open("members", "failing: base/data, in maintenance");
     await open("", "In maintenance");
     await press(page, "End maintenance");
     await press(page, "End maintenance", "dialog");
@@ -232,10 +233,57 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
       await see(page, "Repair failed: exit 5: error: no such unit");
       await page.getByRole("img", { name: /Availability in the last hour/ }).first().waitFor();
       await page.locator(".times").getByText(/^\d\d:\d\d$/).first().waitFor();
-      await open("members", /failing: (data|unit)/);
+      await open("members", /failing: (base\/data|unit\/unit)/);
+      await open("members/web-2", "Repair held");
+      await see(page, "Repair failed: exit 5: error: no such unit");
       await gcheck("schedule", "remove", "unit");
     },
   );
+
+  await step("a role is planned and applied, and only an admin sees its lines", async () => {
+    const path = cluster.path("motd");
+    Deno.writeTextFileSync(path, `${MARKUP}\n`);
+    const role = cluster.writeChecks("role.json", {
+      motd: { type: "file_equals", path, content: "welcome\n", mode: "0644", repair: true },
+    });
+    await cluster.origin.gcheck(["check", role, "-nodes=web-2", "-dry-run", "-diff"]);
+    await open("batches", "role.json");
+    await page.locator(".badge").getByText("would change").waitFor();
+    await page.getByRole("link", { name: "role.json" }).click();
+    await page.locator("ins").getByText("+ welcome").waitFor();
+    assertEquals(await page.locator("main .fail").count(), 0);
+    await gcheck("check", role, "-nodes=web-2");
+    await open("batches", "1 change");
+    await open("members/web-2", `- ${MARKUP}`);
+    await open("changes", "by a batch");
+    await audit(page);
+    const other = await newPage();
+    const token = Deno.readTextFileSync(cluster.path("wall.token")).trim();
+    await other.goto(`${origin}#/changes`);
+    await other.getByLabel("Or paste a token").fill(token);
+    await press(other, "Log in");
+    await see(other, "admin rights also sees");
+    assertEquals(await other.locator("del").count(), 0);
+    assertEquals(await other.evaluate("fetch('api/v1/history/files').then((r) => r.status)"), 403);
+    await other.close();
+  });
+
+  await step("the members are a table to sort and export, and a job has its times", async () => {
+    await open("members?as=table", "3 members");
+    await page.getByRole("link", { name: "Member", exact: true }).click();
+    await page.locator("tbody tr:first-child").getByText("web-2").waitFor();
+    const exported = page.waitForEvent("download");
+    await press(page, "Export CSV");
+    const csv = Deno.readTextFileSync(await (await exported).path());
+    assertMatch(csv, /^name,state,.*\r\nweb-2,failing,.*,\d+\.\d\d,.*,web\r\n/);
+    await audit(page);
+    const file = cluster.writeChecks("job.json", { root: { type: "file_exists", path: "/" } });
+    const timing = ["-job", "-cron=0 3 29 2 *", "-nodes=web-2"];
+    await gcheck("schedule", "add", "rare", ...timing, `-file=${file}`);
+    await open("", "1 member waiting");
+    for (const text of ["none yet", "Next run", "No receiver is set"]) await see(page, text);
+    await gcheck("schedule", "remove", "rare");
+  });
 
   await step("a member is killed and shows so", async () => {
     await open("grid", "3 members, 2 checks");
@@ -244,16 +292,16 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     for (
       const [route, text] of [
         ["", " has failed"],
-        ["members", "failed or left"],
+        ["members", "down or left"],
         ["schedules", "every 2s"],
-        ["history", "member failed"],
+        ["history", "member down"],
       ] as const
     ) {
       await open(route, text);
       await audit(page);
     }
     await open("", " has failed");
-    await page.locator(".columns .card").first().getByText("1 member: failed").waitFor();
+    await page.locator(".columns .card").first().getByRole("heading", { name: ODD_NODE }).waitFor();
     await open(`members/${encodeURIComponent(ODD_NODE)}`, "Facts");
     await press(page, "Acknowledge");
     await see(page, "until it is resolved");

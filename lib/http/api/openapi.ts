@@ -94,12 +94,12 @@ export function openApiDocument(): object {
 }
 
 function operationOf(route: ApiRoute): object {
-  const { name, path, summary, query = [], body, response, status, needs } = route;
+  const { name, path, summary, query = [], body, response, status, needs, isForAdmin } = route;
   const inPath = /\{(\w+)\}/.exec(path)?.slice(1) ?? [];
   return {
     operationId: name,
     summary,
-    description: `Needs the role ${needs ? ROLE_OF[needs] : "view"}.`,
+    description: `Needs the role ${needs ? ROLE_OF[needs] : isForAdmin ? "admin" : "view"}.`,
     parameters: [
       ...inPath.map((name) => ({ name, in: "path", required: true, schema: TEXT })),
       ...query.map((name) => {

@@ -28,6 +28,7 @@ import type { NodeResults } from "../../status/node_results.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
 import { checkOf, type ScheduleInfo } from "../../status/schedule_model.ts";
 import { periodOf } from "../../status/since.ts";
+import { isoTime } from "../../status/text/times.ts";
 import { timelineOf } from "../../status/timeline.ts";
 import {
   scheduleDetailRecord,
@@ -39,7 +40,7 @@ import { Body } from "../answers.ts";
 import { HttpError } from "../errors.ts";
 import type { CallerClient } from "./client.ts";
 import type { Query } from "./input.ts";
-import type { MemberDetailRecord } from "./types.ts";
+import type { HostsRecord, MemberDetailRecord, ReplacedFilesRecord } from "./types.ts";
 
 /** Members that are encoded in one turn of the event loop. */
 const MEMBERS_PER_TURN = 100;
@@ -106,6 +107,25 @@ export async function members(client: CallerClient, query: Query): Promise<Membe
   const target = targetOf(query);
   const selected = all.filter((member) => isTargeted(member, target));
   return { members: selected.sort((a, b) => compareNames(a.name, b.name)).map(memberRecord) };
+}
+
+/** The members that a query selects, which are asked for their uptime and their pending updates. */
+export async function hosts(client: CallerClient, query: Query): Promise<HostsRecord> {
+  const selected = (await members(client, query)).members;
+  const figures = await client.context.readHostFigures(selected.map(({ name }) => name));
+  return {
+    hosts: selected.map((member) => {
+      const { uptimeS, pendingUpdates, securityUpdates, updatesAtMs } = figures.get(member.name) ??
+        {};
+      return {
+        ...member,
+        uptime_s: uptimeS,
+        pending_updates: pendingUpdates,
+        security_updates: securityUpdates,
+        updates_at: updatesAtMs === undefined ? undefined : isoTime(updatesAtMs),
+      };
+    }),
+  };
 }
 
 /** One member, which is asked for all its checks. */
@@ -184,8 +204,7 @@ export async function history(
   client: CallerClient,
   { since, until, limit, nodes, check, timeline }: Query,
 ): Promise<HistoryRecord> {
-  const [from, to] = [since, until].map((timeMs) => timeMs === undefined ? timeMs : { timeMs });
-  const period = periodOf(client.context.clock.wallMs(), from, to);
+  const period = readPeriod(client, { since, until });
   const query = { ...period, edits: timeline, timeline, nodes, check };
   const [events, batches] = await Promise.all([client.history(query), client.batchesSince(query)]);
   const found = timelineOf(events, batches, { ...period, limit });
@@ -194,6 +213,26 @@ export async function history(
     mustKnowNames({ nodes }, await client.members());
   }
   return historyRecord(found);
+}
+
+/** The replaced files that a query selects. Only the role `admin` may ask for them. */
+export async function replacedFiles(
+  client: CallerClient,
+  { nodes, check, ...times }: Query,
+): Promise<ReplacedFilesRecord> {
+  const query = { ...readPeriod(client, times), nodes, check };
+  const pages = (await client.replies({ type: "replaced_files", query }))
+    .filter((reply) => reply.type === "replaced_files");
+  if (nodes) mustKnowNames({ nodes }, await client.members());
+  const { unanswered, tooOld, more } = pages[0]!;
+  const files = pages.flatMap(({ files }) => files)
+    .map(({ atMs, ...file }) => ({ at: isoTime(atMs), ...file }));
+  return { files, unanswered, too_old: tooOld, more };
+}
+
+function readPeriod(client: CallerClient, { since, until }: Query): ReturnType<typeof periodOf> {
+  const [from, to] = [since, until].map((timeMs) => timeMs === undefined ? timeMs : { timeMs });
+  return periodOf(client.context.clock.wallMs(), from, to);
 }
 
 /** The availability of the schedules, or of one and its checks. */

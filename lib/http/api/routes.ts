@@ -51,6 +51,8 @@ export interface ApiRoute {
   readonly status?: 201;
   /** Present if it changes something. */
   readonly needs?: Ability;
+  /** Whether the request handler answers its request only for the role `admin`. */
+  readonly isForAdmin?: true;
   /** Whether all clients may get the same answer, up to `SHARED_MS` old. */
   readonly isShared?: true;
   /** Returns the document, or its `Body`. Raises `HttpError` and `UsageError`. */
@@ -99,6 +101,16 @@ export const ROUTES: readonly ApiRoute[] = [
     response: "MemberDetail",
     isShared: true,
     answer: ({ client, key }) => reads.member(client, key),
+  },
+  {
+    name: "listHosts",
+    method: "GET",
+    path: "/hosts",
+    summary: "The members, which are asked for their uptime and their pending updates",
+    query: ["target", "nodes"],
+    response: "Hosts",
+    isShared: true,
+    answer: ({ client, query }) => reads.hosts(client, query),
   },
   {
     name: "listSchedules",
@@ -166,6 +178,16 @@ export const ROUTES: readonly ApiRoute[] = [
     answer: ({ client, query }) => reads.history(client, query),
   },
   {
+    name: "listReplacedFiles",
+    method: "GET",
+    path: "/history/files",
+    summary: "The files that members have replaced or removed, with their differences",
+    query: ["since", "until", "nodes", "check"],
+    response: "ReplacedFiles",
+    isForAdmin: true,
+    answer: ({ client, query }) => reads.replacedFiles(client, query),
+  },
+  {
     name: "getAvailability",
     method: "GET",
     path: "/availability",
@@ -174,6 +196,15 @@ export const ROUTES: readonly ApiRoute[] = [
     response: "Availability",
     isShared: true,
     answer: ({ client, query }) => reads.availability(client, query),
+  },
+  {
+    name: "listReceivers",
+    method: "GET",
+    path: "/receivers",
+    summary: "The receivers, with their state on the members that send to them",
+    response: "Receivers",
+    isShared: true,
+    answer: async ({ client }) => ({ receivers: await client.context.readReceivers() }),
   },
   {
     name: "listSilences",

@@ -4,7 +4,8 @@
  */
 import type { Role } from "../../access/caller.ts";
 import type { MemberStatusRecord } from "../../status/records/fleet_records.ts";
-import type { MemberRecord, Time } from "../../status/records/json_types.ts";
+import type { Integer, MemberRecord, Time } from "../../status/records/json_types.ts";
+import type { ReceiverSendersRecord } from "../../status/receiver_model.ts";
 import type { Hold, SilenceKind, SilenceScope } from "../../status/silence_model.ts";
 
 /** What a caller may change. `pause` includes resuming a roll-out. */
@@ -42,6 +43,55 @@ export interface CredentialRecord {
 export interface MemberDetailRecord {
   readonly member: MemberRecord;
   readonly status?: MemberStatusRecord;
+}
+
+/** A member with the figures of its host. It lacks them if it is down, or older than release 0.6.0. */
+export interface HostRecord extends MemberRecord {
+  readonly uptime_s?: Integer;
+  /** As the last check of the type `updates` in a schedule has counted them with `pending`. */
+  readonly pending_updates?: Integer;
+  /** The same with `security`. */
+  readonly security_updates?: Integer;
+  /** When the updates were counted. */
+  readonly updates_at?: Time;
+}
+
+/** The list of hosts. */
+export interface HostsRecord {
+  readonly hosts: readonly HostRecord[];
+}
+
+/** The receivers of the cluster. */
+export interface ReceiversRecord {
+  readonly receivers: readonly ReceiverSendersRecord[];
+}
+
+/** A file that a member has replaced or removed. */
+export interface ReplacedFileRecord {
+  readonly at: Time;
+  readonly node: string;
+  readonly path: string;
+  /** Absent for a batch. */
+  readonly schedule?: string;
+  readonly check: string;
+  /** `drift`: the check had passed with the same fields before, so something else changed the file. */
+  readonly cause: "new_version" | "drift" | "batch";
+  /** Why the old or the new text was not kept. */
+  readonly withheld?: "secret" | "large" | "binary" | "unreadable";
+  /** The hunks of a unified diff. */
+  readonly difference: string;
+}
+
+/** The files that members have replaced, as `gcheck history -diff` shows them. */
+export interface ReplacedFilesRecord {
+  /** The oldest first. */
+  readonly files: readonly ReplacedFileRecord[];
+  /** The selected members whose files are missing. */
+  readonly unanswered: readonly string[];
+  /** The members whose release keeps no files. */
+  readonly too_old: readonly string[];
+  /** Whether older files were left out. */
+  readonly more: boolean;
 }
 
 /** A silence to add. Its fields are the flags of the command that `kind` names. */

@@ -17,6 +17,7 @@ import { Mark } from "./parts/marks.tsx";
 import { Clock } from "./parts/time.tsx";
 import { BatchView } from "./views/batch.tsx";
 import { BatchesView } from "./views/batches.tsx";
+import { ChangesView } from "./views/changes.tsx";
 import { CheckView } from "./views/check.tsx";
 import { GridView } from "./views/grid.tsx";
 import { HistoryView } from "./views/history.tsx";
@@ -38,6 +39,7 @@ const TABS = [
   { view: "grid", label: "Grid", hasFilter: true },
   { view: "schedules", label: "Schedules", hasFilter: false },
   { view: "batches", label: "Batches", hasFilter: false },
+  { view: "changes", label: "Changes", hasFilter: true },
   { view: "history", label: "History", hasFilter: true },
 ];
 
@@ -125,7 +127,7 @@ function Header({ route, onLogOut }: { route: Route; onLogOut: () => void }): VN
         <span
           class={`connection ${state}`}
           title={`Served by ${session.node}, version ${session.version}, for the token ` +
-            `${session.name} with the role ${session.role}`}
+            `${session.name} with ${session.role} rights`}
         >
           <span class="verb">{CONNECTION_LABELS[state]}</span> {session.node}
         </span>
@@ -159,6 +161,8 @@ function viewOf(route: Route): VNode {
       return name ? <ScheduleView name={name} route={route} /> : <SchedulesView route={route} />;
     case "batches":
       return name ? <BatchView id={name} /> : <BatchesView />;
+    case "changes":
+      return <ChangesView route={route} />;
     case "history":
       return <HistoryView route={route} />;
     default:

@@ -93,6 +93,11 @@ export class Senders {
     return names.filter((name) => name !== this.#members.self);
   }
 
+  /** The senders of a receiver that are up. */
+  listUp(key: string): string[] {
+    return this.#up(key);
+  }
+
   /** The sender with the first rank; undefined if none is up. */
   first(key: string): string | undefined {
     return rendezvous(key, this.#up(key))[0];

@@ -136,6 +136,8 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly batch?: string;
   /** In words: the selected members that have run a `batch` if they are few, and its target. */
   readonly ran_on?: string;
+  /** The names of the check files of a `batch`. */
+  readonly file?: string;
   /** The outcomes `repaired` of a `batch`; absent if there is none. */
   readonly repaired?: Integer;
   /** The first checks that a `batch` has repaired on one member, each with what it had found. */
@@ -293,7 +295,8 @@ function eventRecord(event: TimelineEvent): HistoryEventRecord {
     const repaired = batch.counts?.repaired || undefined;
     const interruption = findInterruption(batch);
     const causes = batch.causes?.map(outcomeRecord);
-    return { ...head, ...subject, status, repaired, causes, interruption, author, signer };
+    const work = { file: sender?.file, status, repaired, causes };
+    return { ...head, ...subject, ...work, interruption, author, signer };
   }
   return event.type === "member"
     ? { ...head, change: event.change, seen_by: event.seenBy }

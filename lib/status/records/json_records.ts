@@ -209,6 +209,7 @@ export function batchRecord(batch: BatchInfo): BatchRecord {
       not_passing: counts.notPassing,
       ...(counts.repaired !== undefined && { repaired: counts.repaired }),
       ...(counts.planned !== undefined && { planned: counts.planned }),
+      ...(counts.changes !== undefined && { changes: counts.changes }),
     },
   };
 }

@@ -205,6 +205,8 @@ export interface SenderRecord {
   readonly user?: string;
   /** The name of the token; absent for the daemon's own. */
   readonly token?: string;
+  /** The names of the check files of `gcheck check`, without their folders. */
+  readonly file?: string;
 }
 
 /** The state of a batch as a whole. */
@@ -363,7 +365,8 @@ export interface BatchRecord extends StateRecord {
   /**
    * Numbers of members: `targeted`, `answered`, `unreached`, `owed`, `skipped`, `refused`,
    * `not_passing`; `planned`, those of them that a dry run would only change, if there are any; and
-   * `repaired`, the number of repairs. Absent if the origin did not answer.
+   * `repaired`, the number of repairs. A dry run or a `copy` has its number of `changes`, if there are
+   * any. Absent if the origin did not answer.
    */
   readonly counts?: Readonly<Record<string, Integer>>;
 }

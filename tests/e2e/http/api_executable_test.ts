@@ -76,6 +76,10 @@ Deno.test("the API shows and steers a cluster", (t) =>
       }
       const { member, status } = await api.ok("GET", "/members/n01");
       assertEquals([member.name, status.results[0].performance.length > 0], ["n01", true]);
+      const { hosts } = await api.ok("GET", "/hosts?nodes=n01");
+      assertEquals(hosts.map(({ name, uptime_s }: Json) => [name, uptime_s > 0]), [["n01", true]]);
+      assertEquals(await api.ok("GET", "/receivers"), { receivers: [] });
+      assertEquals((await api.ok("GET", "/history/files?since=1h&check=base")).files, []);
       const { nodes } = await api.ok("GET", "/status?passing=false&nodes=n01");
       assertEquals(nodes[0].results.map(({ check }: Json) => check), ["data", "made"]);
     });

@@ -47,6 +47,8 @@ import {
   RUN_SAMPLE,
 } from "../../support/samples/fleet_samples.ts";
 import { type Subject, subject } from "../subject.ts";
+import { HOST_FIGURES } from "../../../lib/fleet/host_figures.ts";
+import { RECEIVER_STATES } from "../../../lib/fleet/receiver_states.ts";
 import { REPLACED_FILES } from "../../../lib/fleet/replaced_files.ts";
 
 function values<T>(
@@ -144,6 +146,8 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
     released: table.leases,
     failed: ["b"],
   }),
+  call(HOST_FIGURES, {}, { uptimeS: 9, pendingUpdates: 2, securityUpdates: 1, updatesAtMs: 5 }),
+  call(RECEIVER_STATES, {}, [{ name: "ops", kind: "webhook", queued: 0, sent: 2, failed: 1 }]),
   call(REPLACED_FILES, { query: QUERY_SAMPLE, before: 9 }, {
     files: [{ node: "a", atMs: 5, path: "/a", check: "a", cause: "drift", difference: "-a" }],
     next: 7,

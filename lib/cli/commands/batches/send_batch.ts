@@ -2,6 +2,7 @@
  * Sends the batch of `check`, `run` or `copy`, and shows its results.
  * @module
  */
+import { basename } from "@std/path";
 import { firstReleaseWith, isOlder, supports } from "../../../base/features.ts";
 import { type BatchBody, encodeBody } from "../../../model/body.ts";
 import type { Check } from "../../../model/check.ts";
@@ -11,9 +12,11 @@ import { EXIT_STATUS } from "../../../base/errors.ts";
 import {
   ACTIONS_EXPIRE_DEFAULT_MS,
   BATCH_EXPIRES_DEFAULT_MS,
+  NAME_MAX_BYTES,
   ROLLOUT_EXPIRES_DEFAULT_MS,
 } from "../../../base/limits.ts";
 import { printable } from "../../../base/printable.ts";
+import { utf8Length } from "../../../base/utf8.ts";
 import { owedNodes } from "../../../status/batch_report.ts";
 import { missingRecords, sentRecord } from "../../../status/records/json_records.ts";
 import { type NodeResults, nodeResults } from "../../../status/node_results.ts";
@@ -223,7 +226,7 @@ function unsignedBatch(
       body,
       target,
       expiresInMs: expiresInMs ?? (rollout === undefined ? defaultMs : ROLLOUT_EXPIRES_DEFAULT_MS),
-      sender: { user: context.user() },
+      sender: { user: context.user(), ...nameFiles(context) },
     },
     ...(limit === undefined ? {} : { limit }),
     ...(rollout === undefined ? {} : { rollout }),
@@ -231,6 +234,12 @@ function unsignedBatch(
     wait,
     ...(context.settings.follows && { follow: true }),
   };
+}
+
+/** The names of the check files of `gcheck check`, which are the title of its batch. */
+function nameFiles({ settings: { command, files = [] } }: CommandContext): { file?: string } {
+  const file = files.filter((path) => path !== "-").map((path) => basename(path)).join(", ");
+  return command === "check" && file !== "" && utf8Length(file) <= NAME_MAX_BYTES ? { file } : {};
 }
 
 /**

@@ -13,6 +13,7 @@ import {
   useMemo,
   type VNode,
 } from "../../../std/preact.ts";
+import type { HostsRecord } from "../../api/types.ts";
 import { type ApiResource, useResource } from "./resource.ts";
 import { type PageQuery, withQuery } from "./route.ts";
 import { useConnectionState, useShell } from "./shell.ts";
@@ -20,6 +21,8 @@ import { showState } from "./tab.ts";
 
 /** The interval at which a hidden tab, which has no stream of events, reads the status. */
 const HIDDEN_POLL_MS = 20_000;
+/** Each member is asked for the figures of its host, so they are read at most this often. */
+const HOSTS_PAUSE_MS = 30_000;
 const PATH = "status?passing=false";
 const TOPICS = ["status", "members", "schedules", "silences"] as const;
 const LOST = { tone: "unknown", text: "Not connected" } as const;
@@ -58,4 +61,9 @@ export function useStatus({ target, nodes }: PageQuery): ApiResource<StatusRecor
 /** The status of one check, with its output on some members. */
 export function useCheckStatus(schedule: string, check: string): ApiResource<StatusRecord> {
   return useResource(withQuery("status", { schedule, check }), TOPICS);
+}
+
+/** The members that `target` and `nodes` of a query select, with the figures of their hosts. */
+export function useHosts({ target, nodes }: PageQuery): ApiResource<HostsRecord> {
+  return useResource(withQuery("hosts", { target, nodes }), ["status", "members"], HOSTS_PAUSE_MS);
 }

@@ -9,10 +9,11 @@ import type {
   ReportRecord,
   StateRecord,
 } from "../../../status/records/json_types.ts";
+import { findEffect } from "../../../status/changes.ts";
 import { describePhase } from "../../../status/text/phases.ts";
 import type { Verdict } from "../../../status/verdict.ts";
-import { compareTones, outcomeTone, type Tone, TONES } from "./tones.ts";
-import { groupsOf, listText } from "./words.ts";
+import { compareTones, outcomeTone, succeeded, type Tone, TONES } from "./tones.ts";
+import { counted, groupsOf, listText } from "./words.ts";
 
 /** Outputs that differ in more lines are shown whole. */
 const DIFFERENCES_MAX_LINES = 200;
@@ -35,9 +36,11 @@ const VERDICTS: Readonly<Record<Verdict, Labelled>> = {
   incomplete: { tone: "unknown", label: "incomplete" },
 };
 
+const PLANNED: Labelled = { tone: "planned", label: TONES.planned };
+
 /** The state of a batch, from its entry in the list: how far it is, or else its verdict. */
 export function batchState(
-  batch: Pick<BatchRecord, "verdict" | "counts"> & Partial<StateRecord>,
+  batch: Pick<BatchRecord, "verdict" | "counts" | "dry_run"> & Partial<StateRecord>,
 ): BatchPhase {
   const { cancelled, rollout, counts } = batch;
   if (cancelled) return { tone: "skipped", label: "cancelled", isOpen: false };
@@ -50,19 +53,64 @@ export function batchState(
   if (answered + unreached + skipped + refused < targeted && isOpen) {
     return { tone: "busy", label: stage ?? "running", isOpen };
   }
-  return { ...VERDICTS[batch.verdict], isOpen: isOpen && owed > 0 };
+  return { ...labelVerdict(batch), isOpen: isOpen && owed > 0 };
+}
+
+/** A batch that has changed something says so, and a dry run that only finds work has not failed. */
+function labelVerdict(
+  { verdict, counts = {}, dry_run }: Pick<BatchRecord, "verdict" | "counts" | "dry_run">,
+): Labelled {
+  const { repaired = 0, changes = repaired, planned = 0, not_passing, refused = 0 } = counts;
+  if (changes === 0 || verdict === "incomplete") return VERDICTS[verdict];
+  if (!dry_run) return verdict === "pass" ? labelChanges(changes) : VERDICTS[verdict];
+  return verdict === "pass" || planned === not_passing && refused === 0
+    ? PLANNED
+    : VERDICTS[verdict];
+}
+
+function labelChanges(count: number): Labelled {
+  return { tone: "repaired", label: counted(count, "change") };
+}
+
+/** The tone of a result of a batch, which may have a `command`. */
+export function resultTone(result: Result, command?: string): Tone {
+  const effect = findEffect(result, command);
+  return effect === undefined ? outcomeTone(result) : effect === "planned" ? effect : "repaired";
+}
+
+/** The command of a batch, or its check files, or else the names of its checks. */
+export function titleBatch(
+  { command, sender, checks = [] }: Partial<Pick<BatchRecord, "command" | "sender" | "checks">>,
+): string {
+  return command ?? sender?.file ?? listText(checks);
 }
 
 /** The state of a batch, from its report. */
 export function reportState(report: ReportRecord): BatchPhase {
   if (report.partial) return batchState(report);
   const { nodes = 0, skipped_nodes = 0 } = report.summary;
-  const counts = { ...report.summary, targeted: nodes, skipped: skipped_nodes };
-  return batchState({ ...report, counts });
+  const all = report.nodes.map(({ results = [] }) => results);
+  const hasEffect = (result: Result) => findEffect(result, report.command) !== undefined;
+  const failures = all.map((results) => results.filter((result) => !succeeded(result)))
+    .filter(({ length }) => length > 0);
+  const counts = {
+    ...report.summary,
+    targeted: nodes,
+    skipped: skipped_nodes,
+    changes: all.flat().filter(hasEffect).length,
+    not_passing: failures.length,
+    planned: failures.filter((results) =>
+      results.some(hasEffect) &&
+      results.every((each) => hasEffect(each) || !["fail", "error"].includes(each.status))
+    ).length,
+  };
+  // Only the client that has sent a batch knows that it is a dry run.
+  const isPlan = all.flat().some((result) => findEffect(result, report.command) === "planned");
+  return batchState({ ...report, counts, ...isPlan && { dry_run: true } });
 }
 
 /** The state of one member in a batch. */
-export function nodeState(node: NodeRecord): Labelled {
+export function nodeState(node: NodeRecord, command?: string): Labelled {
   const { state, results = [], skip_reason, running, waits_for } = node;
   const phase = waits_for === undefined ? describePhase(node) : `waiting for ${waits_for}`;
   if (running || phase) return { tone: "busy", label: phase ?? "running" };
@@ -73,8 +121,12 @@ export function nodeState(node: NodeRecord): Labelled {
     const why = skip_reason?.replace("rollout", "roll-out").replaceAll("_", " ");
     return { tone: "skipped", label: `skipped: ${why}` };
   }
-  const tones = results.filter(({ planned }) => !planned).map(outcomeTone);
+  const tones = results.filter(({ planned }) => !planned).map((result) =>
+    resultTone(result, command)
+  );
   const tone = tones.sort(compareTones)[0] ?? (state === "done" ? "pass" : "unknown");
+  if (tone === "repaired") return labelChanges(tones.filter((each) => each === tone).length);
+  if (results.some(({ undone }) => undone)) return { tone, label: "change undone" };
   return { tone, label: tone === "pass" ? "passed" : tone === "fail" ? "failed" : TONES[tone] };
 }
 
@@ -105,7 +157,7 @@ export function resultGroups(nodes: readonly NodeRecord[]): Map<string, ResultGr
     check,
     groupsOf(results, ({ result: { status, reason, output, output_digest, action } }) => [
       [status, reason, output_digest ?? output],
-      [action?.end, action?.code, action?.reason, action?.output],
+      [action?.end, action?.code, action?.reason, action?.words, action?.output],
     ]).map((same) => ({ result: same[0].result, nodes: same.map(({ node }) => node) })),
   ]));
 }

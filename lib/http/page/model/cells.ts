@@ -46,6 +46,13 @@ export function columnsOf(schedules: readonly ScheduleRecord[]): GridColumn[] {
 export function cellOf(member: MemberStatusRecord, column: GridColumn): GridCell | undefined {
   const { name, version, state, checks, staged_nodes, staged_checks } = column.schedule;
   const run = member.runs.find(({ schedule }) => schedule === name);
+  if (run?.version !== version && isWaitingJob(member, column.schedule)) {
+    // The findings of the version before stay until the job runs.
+    const hasResult = member.results.some((each) =>
+      each.schedule === name && each.check === column.check && !succeeded(each)
+    );
+    if (!hasResult) return { tone: "due", label: "waits for its next run" };
+  }
   if (run === undefined) {
     return member.schedules.includes(name) ? { tone: "unknown", label: "no result" } : undefined;
   }
@@ -71,6 +78,20 @@ export function cellOf(member: MemberStatusRecord, column: GridColumn): GridCell
   if (state === "paused") return { tone: "paused", label: `paused, ${lastKnown}`, ...known };
   if (lacksRun(member, name)) return { tone: "unknown", label: lastKnown, ...known };
   return { tone, label: TONES[tone], ...known };
+}
+
+/** Whether a schedule is a job of a member that reports, and that has missed no run of it. */
+function isWaitingJob(member: MemberStatusRecord, { name, job }: ScheduleRecord): boolean {
+  return !!job && !member.stale && member.schedules.includes(name) && !lacksRun(member, name);
+}
+
+/** The start of the latest run of a schedule on some members. */
+export function findLastRun(
+  members: readonly MemberStatusRecord[],
+  schedule: string,
+): string | undefined {
+  return members.flatMap(({ runs }) => runs.find((run) => run.schedule === schedule)?.ran_at ?? [])
+    .sort().at(-1);
 }
 
 /** Whether a member that reports has no current run of a schedule. */

@@ -8,6 +8,7 @@ import type {
   MemberStatusRecord,
 } from "../../../status/records/fleet_records.ts";
 import { outcomeTone, succeeded, type Tone, TONES } from "./tones.ts";
+import { counted } from "./words.ts";
 
 /** More changes of a schedule in one second are folded. */
 const UNFOLDED_MAX = 8;
@@ -24,7 +25,10 @@ export function eventLabel(
   const { event, change, action } = record;
   if (event === "member") {
     const isBack = change === "started" || change === "returned";
-    return { tone: isBack ? "pass" : "down", label: `member ${change}` };
+    return {
+      tone: isBack ? "pass" : "down",
+      label: `member ${change === "failed" ? "down" : change}`,
+    };
   }
   if (event === "edit") {
     return { tone: "edit", label: editLabel(record.subject!, change!, record.reason) };
@@ -32,12 +36,15 @@ export function eventLabel(
   if (event === "batch") {
     if (record.interruption) return { tone: "paused", label: `${change} ${record.interruption}` };
     const hasFailed = record.status === "fail";
-    if (record.repaired && !hasFailed) return { tone: "repaired", label: "repaired" };
+    if (record.repaired && !hasFailed) {
+      return { tone: "repaired", label: counted(record.repaired, "change") };
+    }
     return { tone: hasFailed ? "fail" : "edit", label: `${change}${hasFailed ? " failed" : ""}` };
   }
   if (event === "edit_lost") return { tone: "warning", label: "edit lost" };
   if (event === "flapping") return { tone: "warning", label: "flapping" };
   if (event === "held") return { tone: "paused", label: "repair held" };
+  if (record.undone) return { tone: "fail", label: "change undone" };
   const tone = outcomeTone(record);
   if (event === "change" || succeeded(record)) return { tone, label: TONES[tone] };
   return { tone: "fail", label: action?.code === 0 ? "repair did not help" : "repair failed" };

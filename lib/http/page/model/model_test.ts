@@ -1,5 +1,5 @@
 /** What the page derives from the documents of the API. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { MEMBER_SAMPLE, RUN_SAMPLE } from "../../../../tests/support/samples/fleet_samples.ts";
 import type { MemberStatus } from "../../../status/fleet_model.ts";
 import { type HistoryEventRecord, statusRecord } from "../../../status/records/fleet_records.ts";
@@ -8,15 +8,19 @@ import { ReportBuilder } from "../../../status/batch_report.ts";
 import { batchRecord, reportRecord } from "../../../status/records/json_records.ts";
 import { type ScheduleInfo, stagedVersion } from "../../../status/schedule_model.ts";
 import { skippedCount, verdictCounts } from "../../../status/verdict.ts";
+import { splitLogLines } from "../../../model/reason_patterns.ts";
 import { href, parseRoute } from "../data/route.ts";
-import { batchState, differences, reportState, resultGroups } from "./batches.ts";
+import { batchState, differences, nodeState, reportState, resultGroups } from "./batches.ts";
 import { cellOf, columnsOf, scheduleTone } from "./cells.ts";
+import { listChanges } from "./changes.ts";
 import { eventLabel, eventRows, foldedRows, periodsOf } from "./events.ts";
+import { describeUpdates, exportHosts, sortHosts } from "./hosts.ts";
 import { flappingTexts, sectionsOf } from "./overview.ts";
 import { describeMember, failingChecks } from "./problems.ts";
+import { listReceivers } from "./receivers.ts";
 import { filterQuery } from "./search.ts";
 import { memberTone } from "./tones.ts";
-import { percentText, shownText, spanText } from "./words.ts";
+import { percentText, shownText, spanText, valueName } from "./words.ts";
 
 const SCHEDULE: ScheduleInfo = {
   name: "base",
@@ -356,15 +360,135 @@ Deno.test("the page writes a length of time in at most two units", () => {
 
 Deno.test("a tile counts only the checks of its worst kind", () => {
   const tile = (...statuses: string[]) => {
-    const results = statuses.map((status, index) => ({ check: `c${index}`, status }));
+    const results = statuses.map((status, index) => ({
+      schedule: "web",
+      check: `c${index}`,
+      status,
+    }));
     return describeMember({ ...statusOf([MEMBER_SAMPLE]).nodes[0]!, results });
   };
-  assertEquals(tile("warning", "fail", "skipped"), "failing: c1");
-  assertEquals(tile("fail", "warning", "fail"), "failing: c0 and 1 more");
+  assertEquals(tile("warning", "fail", "skipped"), "failing: web/c1");
+  assertEquals(tile("fail", "warning", "fail"), "failing: web/c0 and 1 more");
 });
 
 Deno.test("the page does not call a roll-out failed that was only paused", () => {
   const event = { event: "batch", change: "roll-out", status: "fail" };
   assertEquals(eventLabel(event).label, "roll-out failed");
   assertEquals(eventLabel({ ...event, interruption: "paused" }).label, "roll-out paused");
+});
+
+Deno.test("a job that waits for its time is not unknown on the page, unless it has missed it", () => {
+  const job = { ...SCHEDULE, job: true };
+  const waiting = { ...HEALTHY, runs: [] };
+  assertEquals(tonesOf(waiting, job), ["due", "due"]);
+  assertEquals(tonesOf(HEALTHY, job), ["pass", "pass"]);
+  assertEquals(tonesOf(MEMBER_SAMPLE, { ...job, version: { counter: 2, hash: "cd" } })[0], "fail");
+  for (const more of [LATE, FAILED]) {
+    assertEquals(tonesOf({ ...waiting, ...more }, job), ["unknown", "unknown"]);
+  }
+});
+
+Deno.test("the page tells a batch that would change, has changed or was undone from a failure", () => {
+  const labels = (...results: object[]) => {
+    const node = { node: "a", state: "done", results };
+    const repaired = results.filter(({ status }) => status === "repaired").length;
+    const verdict = results.some(({ status }) => status !== "repaired") ? "fail" : "pass";
+    const report = {
+      verdict,
+      summary: { nodes: 1, answered: 1, repaired },
+      nodes: [node],
+    };
+    return [reportState(report).label, nodeState(node).label];
+  };
+  const planned = { status: "fail", action: { end: "would_run" } };
+  const repaired = { status: "repaired" };
+  assertEquals(labels(planned), ["would change", "would change"]);
+  assertEquals(labels(planned, { status: "fail" }), ["failed", "failed"]);
+  assertEquals(labels({ status: "fail", action: { end: "refused" } }), ["failed", "failed"]);
+  assertEquals(labels(repaired, repaired), ["2 changes", "2 changes"]);
+  assertEquals(labels({ status: "fail", undone: true }), ["failed", "change undone"]);
+});
+
+Deno.test("a change is one row for its members, with the files that its repair has replaced", () => {
+  const repair = (atMs: number, node: string, more = {}) =>
+    change(atMs, "repaired", { event: "repair", node, ...more });
+  const file = (atMs: number, node: string, difference: string, more = {}) => (
+    { ...change(atMs, ""), node, path: "/etc/motd", cause: "drift", difference, ...more }
+  );
+  const rows = listChanges([
+    change(5, "fail"),
+    repair(10, "a"),
+    repair(60_000, "b"),
+    repair(61_000, "c"),
+    repair(70_000, "a"),
+    repair(80_000, "a", { status: "fail", undone: true }),
+    change(85_000, "", { event: "edit", subject: "schedule", change: "paused" }),
+  ], [
+    file(9, "a", "+x"),
+    file(59_000, "b", "+x"),
+    file(60_500, "c", "+other"),
+    file(69_000, "a", "+x"),
+    file(90_000, "a", "+y", { schedule: undefined, cause: "batch" }),
+  ]);
+  assertEquals(
+    rows.map((
+      { event, nodes, files },
+    ) => [event && eventLabel(event).label, nodes, files[0]?.difference]),
+    [
+      [undefined, ["a"], "+y"],
+      ["change undone", ["a"], undefined],
+      ["repaired", ["a"], "+x"],
+      ["repaired", ["c"], "+other"],
+      ["repaired", ["a", "b"], "+x"],
+    ],
+  );
+});
+
+Deno.test("the table of members sorts by numbers with the unknown last, and exports no formula", () => {
+  const hosts = [{ uptime_s: 86_400, pending_updates: 0 }, undefined, { uptime_s: 7_200 }];
+  const { nodes } = statusOf(hosts.map(() => ({ ...HEALTHY, tags: { note: "=1+1" } })));
+  const rows = nodes.map((status, index) => ({ status, host: hosts[index] }));
+  const order = (by: string) => sortHosts(rows, by).map(({ status }) => status.node).join(" ");
+  assertEquals(["uptime", "-uptime", "-name", "toString"].map(order), [
+    "n2 n0 n1",
+    "n0 n2 n1",
+    "n2 n1 n0",
+    "n0 n1 n2",
+  ]);
+  assertEquals(
+    describeUpdates({ pending_updates: 0, security_updates: 2 }),
+    "0 pending, 2 security",
+  );
+  assertMatch(exportHosts(rows), /,tags\.note\r\nn0,passing,,,,,1\.00,0,.*,'=1\+1\r\n/);
+});
+
+Deno.test("a receiver works on the page only once it has accepted a notification", () => {
+  const state = { name: "ops", kind: "webhook", queued: 0, sent: 0, failed: 0 };
+  const label = (senders: string[], states: object[], reported: object[] = []) =>
+    listReceivers([{ name: "ops", senders, states }], [{ receivers: reported }])[0]!.label;
+  assertEquals(label(["a"], [state]), "nothing sent yet");
+  assertEquals(label(["a", "b"], [state, { ...state, sent: 1 }]), "works");
+  assertEquals(label(["a"], []), "not known");
+  assertEquals(label(["a"], [], [{ ...state, error: "refused" }]), "down");
+  assertEquals(label([], []), "no sender is up");
+});
+
+Deno.test("the page names measured values in words, and leaves paths as they are", () => {
+  const labels = ["/my_data inodes_free_percent", "load15", "/my_data", "Queue_A"];
+  assertEquals(labels.map((label) => valueName({ label, unit: "%" })), [
+    "inodes free on /my_data",
+    "load over 15 min",
+    "/my_data",
+    "Queue_A",
+  ]);
+});
+
+Deno.test("the page shows the lines of a log without escapes, also if the last is cut off", () => {
+  const head = "3 lines within 15m in /a.log";
+  assertEquals(splitLogLines({ reason: `${head}: "open \\"a\\", no", "b\\\\", "cut \\` }), {
+    head,
+    lines: ['open "a", no', "b\\"],
+    rest: '"cut \\',
+  });
+  assertEquals(splitLogLines({ reason: '/a: "b"' }), undefined);
 });

@@ -17,6 +17,8 @@ import { compareNaturally, counted, groupsOf } from "./words.ts";
 const LISTED_MAX = 8;
 /** For this time, a check of an audit is shown if it began to fail apart from the others. */
 const NEW_MS = 24 * 3_600_000;
+/** Schedules with these tones come last. */
+const IDLE: readonly Tone[] = ["skipped", "due"];
 
 /** One schedule in the overview. */
 export interface Section {
@@ -72,7 +74,8 @@ export function sectionsOf(status: StatusRecord, nowMs: number, text?: string): 
   }).filter(({ failing, others }) => !text || failing.length + others.length > 0).sort((a, b) => {
     const [first, second] = [a.failing[0], b.failing[0]];
     return (first && second ? compareUrgency(first, second) : Number(!first) - Number(!second)) ||
-      Number(a.tone === "skipped") - Number(b.tone === "skipped") || compareTones(a.tone, b.tone) ||
+      Number(IDLE.includes(a.tone)) - Number(IDLE.includes(b.tone)) ||
+      compareTones(a.tone, b.tone) ||
       compareNaturally(a.schedule.name, b.schedule.name);
   });
 }

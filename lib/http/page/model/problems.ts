@@ -91,7 +91,7 @@ function findFailedAction(
   return action?.code === 0 || action?.end === "refused" ? undefined : action;
 }
 
-/** The label of a member, and its checks of the worst kind: `failing: nginx and 2 more`. */
+/** The label of a member, and its checks of the worst kind: `failing: web/nginx and 2 more`. */
 export function describeMember(member: MemberStatusRecord): string {
   const label = memberLabel(member);
   if (member.standing !== "failing") return label;
@@ -99,7 +99,7 @@ export function describeMember(member: MemberStatusRecord): string {
     .sort((a, b) => compareTones(outcomeTone(a), outcomeTone(b)));
   if (worst?.check === undefined) return label;
   const others = rest.filter((result) => outcomeTone(result) === outcomeTone(worst));
-  return `${label}: ${worst.check}${
+  return `${label}: ${worst.schedule}/${worst.check}${
     others.length > 0 ? ` and ${numberText(others.length)} more` : ""
   }`;
 }

@@ -10,7 +10,7 @@ import type { OutcomeRecord } from "../../../status/records/json_types.ts";
 export const TONES = {
   fail: "failing",
   error: "error",
-  down: "failed or left",
+  down: "down or left",
   warning: "warning",
   unknown: "unknown",
   busy: "repairing",
@@ -18,6 +18,8 @@ export const TONES = {
   skipped: "skipped",
   accepted: "accepted",
   tolerated: "tolerated",
+  due: "waiting",
+  planned: "would change",
   edit: "changed",
   repaired: "repaired",
   pass: "passing",
@@ -42,11 +44,12 @@ export function countTones(tones: readonly Tone[]): [Tone, number][] {
 
 /** What decides the tone of a result. */
 export type ToneInput = Partial<
-  Pick<OutcomeRecord, "status" | "planned" | "accepted" | "tolerated">
+  Pick<OutcomeRecord, "status" | "planned" | "accepted" | "tolerated" | "due">
 >;
 
 /** The tone of an outcome. One that this release does not know is `unknown`. */
-export function outcomeTone({ status, accepted, tolerated }: ToneInput): Tone {
+export function outcomeTone({ status, accepted, tolerated, due }: ToneInput): Tone {
+  if (due) return "due";
   if (accepted) return tolerated ? "tolerated" : "accepted";
   return (["pass", "repaired", "warning", "fail", "error", "skipped"] as const)
     .find((known) => known === status) ?? "unknown";
@@ -73,6 +76,7 @@ export function memberTone(member: MemberStatusRecord): Tone {
 export function memberLabel(member: MemberStatusRecord): string {
   const tone = memberTone(member);
   if (tone === "skipped") return "no schedule";
+  if (member.standing === "failed") return "down";
   return member.standing === "ok" || member.standing === "failing"
     ? TONES[tone]
     : member.standing.replace("_", " ");

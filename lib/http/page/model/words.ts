@@ -2,11 +2,11 @@
  * Numbers, times and actions as text, and the order of names and groups.
  * @module
  */
-import { failureLine } from "../../../model/action_line.ts";
+import { failureLine, lastLine } from "../../../model/action_line.ts";
 import { isHeldReason } from "../../../model/reason_patterns.ts";
 import { formatDuration } from "../../../base/duration.ts";
 import { printable } from "../../../base/printable.ts";
-import { withPlainShellName } from "../../../status/cause.ts";
+import { describeCopy, withPlainShellName, type Worded } from "../../../status/cause.ts";
 import type { ActionRecord, PerformanceRecord } from "../../../status/records/json_types.ts";
 import type { ScheduleRecord } from "../../../status/records/schedule_records.ts";
 import type { SilenceRecord } from "../../../status/silence_model.ts";
@@ -88,10 +88,20 @@ export function stepText(timeMs: number, period: string): string {
 /** A measured value with its unit; bytes in the largest binary unit that fits. */
 export function valueText({ value, unit = "" }: PerformanceRecord): string {
   if (value === undefined) return "unknown";
+  if (unit === "s" && value >= 3_600) return spanText(1_000 * value);
   if (unit !== "B") return `${numberText(value)} ${unit}`.trim();
   const power = Math.min(4, Math.floor(Math.log2(Math.max(1, value)) / 10));
   const amount = Number((value / 1_024 ** power).toFixed(1));
   return `${numberText(amount)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
+}
+
+/** The name of a measured value in words: `/ inodes_free_percent` is `inodes free on /`. */
+export function valueName({ label, unit }: PerformanceRecord): string {
+  const [, path, name] = /^(?:(\/.*) )?([a-z][a-z\d_]*)$/.exec(label) ?? [];
+  if (name === undefined) return label;
+  const words = (unit === "%" ? name.replace(/_percent$/, "") : name).replaceAll("_", " ")
+    .replace(/^load(\d+)$/, "load over $1 min");
+  return path === undefined ? words : `${words} on ${path}`;
 }
 
 /** How an action has ended: `exit 1`, `timed out`. */
@@ -110,6 +120,19 @@ export function describeActionEnd(
 export function describeAction(action: ActionRecord): string {
   const line = action.code === 0 ? "" : failureLine(action.output ?? "");
   return describeActionEnd(action) + (line && `: ${withPlainShellName(line)}`);
+}
+
+/** What the action of an outcome has done or would do: `would install nginx`, or else how it has ended. */
+export function describeWork(outcome: Worded, action: ActionRecord): string {
+  const { words, code, output } = action;
+  const done = code === 0 ? lastLine(output) : "";
+  return describeCopy(outcome, words ?? done) ??
+    (words ? `would ${words}` : `action: ${done || describeAction(action)}`);
+}
+
+/** Whether the output of an action has more than the line that `describeWork` shows. */
+export function hasFurtherLines({ code, output }: ActionRecord): boolean {
+  return output.trim() !== (code === 0 ? lastLine(output) : "");
 }
 
 /** When a schedule runs. */

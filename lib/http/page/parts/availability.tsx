@@ -13,6 +13,8 @@ import { rangeOf } from "./history.tsx";
 
 /** The availability asks each member, so it is read at most this often. */
 const PAUSE_MS = 60_000;
+/** A shorter bar has no time at its middle. */
+const MIDDLE_FROM_STEPS = 4;
 /** The tones of the numbers of a step. */
 const STEP_TONES = ["pass", "warning", "fail", "unknown"] as const;
 
@@ -38,10 +40,12 @@ export function Bar(
   const row = check === undefined ? whole : whole?.checks?.find((each) => each.check === check);
   if (data === undefined || row === undefined) return <div class="past" />;
   const figure = row.availability === null ? "no data" : percentText(row.availability);
+  const first = findFirstStep(data);
+  const [bar, fromMs] = [row.bar.slice(first), Date.parse(data.from) + first * data.step_ms];
   return (
     <div class="past" role="img" aria-label={`Availability in the last ${data.period}: ${figure}`}>
       <div class="steps">
-        {row.bar.map((step, index) => {
+        {bar.map((step, index) => {
           const total = step.reduce((sum, seconds) =>
             sum + seconds
           );
@@ -49,7 +53,7 @@ export function Bar(
             .filter(({ share }) =>
               share > 0
             );
-          const from = clockText(Date.parse(data.from) + index * data.step_ms, nowMs);
+          const from = clockText(fromMs + index * data.step_ms, nowMs);
           const texts = parts.map(({ tone, share }) => `${percentText(share)} ${TONES[tone]}`);
           return (
             <span key={index} title={`From ${from}: ${texts.join(", ") || "no data"}`}>
@@ -63,13 +67,22 @@ export function Bar(
       <b>{figure}</b>
       <div class="times">
         {[0, 0.5].map((share) => {
-          const atMs = Date.parse(data.from) + share * row.bar.length * data.step_ms;
-          return <span key={share}>{stepText(atMs, data.period)}</span>;
+          const atMs = fromMs + share * bar.length * data.step_ms;
+          const isShown = share === 0 || bar.length >= MIDDLE_FROM_STEPS;
+          return <span key={share}>{isShown && stepText(atMs, data.period)}</span>;
         })}
         <span>now</span>
       </div>
     </div>
   );
+}
+
+/** The first step in which any schedule has run, so that a new cluster shows no empty past. */
+function findFirstStep({ schedules }: AvailabilityRecord): number {
+  return Math.min(...schedules.map(({ bar }) => {
+    const first = bar.findIndex((step) => step.some((seconds) => seconds > 0));
+    return first === -1 ? bar.length - 1 : first;
+  }));
 }
 
 /** Explains the bars, and says what they lack. */

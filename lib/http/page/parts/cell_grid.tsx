@@ -3,7 +3,7 @@
  * grow with the fleet. It is one stop of the Tab key; the arrow keys select a cell.
  * @module
  */
-import { withCauseFirst } from "../../../status/cause.ts";
+import { shortReasonText } from "../../../status/cause.ts";
 import type { MemberStatusRecord } from "../../../status/records/fleet_records.ts";
 import {
   Fragment,
@@ -264,7 +264,7 @@ function Detail({ member, column }: { member: MemberStatusRecord; column: GridCo
       <Badge tone={tone} label={label} />
       <CheckName schedule={column.schedule.name} check={column.check} />
       <Members names={[member.node]} />
-      <span>{withCauseFirst(result?.reason ?? member.reason ?? "")}</span>
+      <span>{shortReasonText(result?.reason ? result : { reason: member.reason })}</span>
       {result?.since && !member.stale && (
         <span class="muted" aria-live="off">
           for <Elapsed at={result.since} />

@@ -2,7 +2,7 @@
  * The history as a list of events and as a timeline.
  * @module
  */
-import { withCauseFirst } from "../../../status/cause.ts";
+import { shortReasonText } from "../../../status/cause.ts";
 import { authorText } from "../../../status/author.ts";
 import type {
   HistoryEventRecord,
@@ -10,9 +10,9 @@ import type {
   MemberStatusRecord,
 } from "../../../status/records/fleet_records.ts";
 import { describeSilenceEdit } from "../../../status/text/silence_edits.ts";
-import { Fragment, h, useState, type VNode } from "../../../std/preact.ts";
+import { type ComponentChildren, Fragment, h, useState, type VNode } from "../../../std/preact.ts";
 import { type ApiResource, useResource } from "../data/resource.ts";
-import { href, type PageQuery, type Route, withQuery } from "../data/route.ts";
+import { href, hrefWith, type PageQuery, type Route, withQuery } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import {
   eventLabel,
@@ -28,13 +28,14 @@ import {
   clockText,
   compareNaturally,
   counted,
-  describeAction,
-  describeActionEnd,
+  describeWork,
+  hasFurtherLines,
   listText,
 } from "../model/words.ts";
 import { Choice } from "./controls.tsx";
 import { Caution, CheckName, Empty, Loaded, Members, Output, Some } from "./layout.tsx";
 import { Badge } from "./marks.tsx";
+import { Reason } from "./results.tsx";
 import { Clock } from "./time.tsx";
 
 const HOUR_MS = 3_600_000;
@@ -57,12 +58,32 @@ export function rangeOf({ query }: Route): typeof RANGES[number] {
   return RANGES.find(({ since }) => since === query.since) ?? RANGES[1];
 }
 
-/** The history in the range of a route; `query` has `nodes` or `check`. */
-export function useHistory(route: Route, query: PageQuery): ApiResource<HistoryRecord> {
+/** The parameters `since` and `until` for the range of a route. */
+export function selectPeriod(route: Route): PageQuery {
   const { until } = route.query;
   const { since, durationMs } = rangeOf(route);
-  const from = new Date(Date.parse(until ?? "") - durationMs).toJSON() ?? since;
-  const path = withQuery("history", { since: from, until, timeline: "true", ...query });
+  return { since: new Date(Date.parse(until ?? "") - durationMs).toJSON() ?? since, until };
+}
+
+/** The check and the end that a route selects, with a link that drops both. */
+export function Selection({ route }: { route: Route }): VNode {
+  const { until, check } = route.query;
+  return (
+    <>
+      {check} {until && (
+        <>
+          until <Clock at={until} />
+        </>
+      )}
+      {" · "}
+      <a href={hrefWith(route, { until: undefined, check: undefined })}>See all up to now</a>
+    </>
+  );
+}
+
+/** The history in the range of a route; `query` has `nodes` or `check`. */
+export function useHistory(route: Route, query: PageQuery): ApiResource<HistoryRecord> {
+  const path = withQuery("history", { ...selectPeriod(route), timeline: "true", ...query });
   return useResource(path, ["status", "batches"], HISTORY_PAUSE_MS);
 }
 
@@ -81,12 +102,13 @@ export function Range({ route }: { route: Route }): VNode {
   );
 }
 
-/** What a history lacks; with `only`, of these members. `query` selects its older events. */
+/** What a history lacks; with `only`, of these members. `query` selects its older events in `view`. */
 export function Gaps(
-  { history, query, only }: {
+  { history, query, only, view = "history" }: {
     history: HistoryRecord;
     query: PageQuery;
     only?: ReadonlySet<string> | undefined;
+    view?: string;
   },
 ): VNode {
   const unanswered = history.unanswered.filter((node) => only?.has(node) ?? true);
@@ -98,7 +120,7 @@ export function Gaps(
       {history.more && (
         <Caution>
           Only the newest events are here.{" "}
-          <a href={href({ view: "history", query: { ...query, until: history.next_until } })}>
+          <a href={href({ view, query: { ...query, until: history.next_until } })}>
             See the older ones.
           </a>
         </Caution>
@@ -132,7 +154,14 @@ function keyOf({ first: { at, node, event, schedule, check, name, batch } }: Eve
   return [at, node, event, schedule, check, name, batch].join();
 }
 
-function Event({ row: { first: event, nodes }, ofOne }: { row: EventRow; ofOne?: boolean }): VNode {
+/** One row of the history, with further details as children. */
+export function Event(
+  { row: { first: event, nodes }, ofOne, children }: {
+    row: EventRow;
+    ofOne?: boolean;
+    children?: ComponentChildren;
+  },
+): VNode {
   const nowMs = useShell().connection.now();
   return (
     <div class="event">
@@ -145,23 +174,37 @@ function Event({ row: { first: event, nodes }, ofOne }: { row: EventRow; ofOne?:
           {event.schedule && event.subject !== "silence" && (
             <CheckName schedule={event.schedule} check={event.check} />
           )}
-          {event.batch && <a href={href({ view: "batches", name: event.batch })}>{event.reason}</a>}
+          {event.batch && (
+            <a href={href({ view: "batches", name: event.batch })}>{event.file ?? event.reason}</a>
+          )}
           {isChange(event)
             ? <span class="muted">{originText(event)}</span>
             : !ofOne && <Members names={nodes} />}
         </div>
-        {event.reason && !event.batch && <p class="muted">{describeEvent(event, nowMs)}</p>}
+        {event.subject === "silence"
+          ? <p class="muted">{describeSilence(event, nowMs)}</p>
+          : !event.batch && (
+            <div class="muted">
+              <Reason of={event} />
+            </div>
+          )}
+        {event.causes?.map((cause) => (
+          <p class="muted" key={cause.check}>
+            <b>{cause.check}</b> {shortReasonText(cause)}
+          </p>
+        ))}
         {event.seen_by?.includes(event.node) === false && (
           <p class="muted">seen by {listText(event.seen_by)}</p>
         )}
-        {event.action && (event.action.output === ""
-          ? <p class="muted">Action: {describeActionEnd(event.action)}</p>
+        {event.action && (!hasFurtherLines(event.action)
+          ? <p class="muted">{describeWork(event, event.action)}</p>
           : (
             <details>
-              <summary>Action: {describeAction(event.action)}</summary>
+              <summary>{describeWork(event, event.action)}</summary>
               <Output text={event.action.output} />
             </details>
           ))}
+        {children}
       </div>
     </div>
   );
@@ -197,12 +240,11 @@ export function ChangesBefore({ since }: { since: string }): VNode {
   return <a href={href({ view: "history", query: { until } })}>What changed before?</a>;
 }
 
-/** The reason of an event: its cause first, and the period of a silence in local times. */
-function describeEvent(
-  { subject, change = "", reason = "" }: HistoryEventRecord,
+/** The change of a silence, with its period in local times. */
+function describeSilence(
+  { change = "", reason = "" }: HistoryEventRecord,
   nowMs: number,
 ): string {
-  if (subject !== "silence") return withCauseFirst(reason);
   return describeSilenceEdit(
     reason,
     change,

@@ -1,29 +1,49 @@
 /**
- * The parts of results that several views show: measured values, and repairs.
+ * The parts of results that several views show: reasons, measured values, repairs and differences.
  * @module
  */
-import type { MemberStatusRecord } from "../../../status/records/fleet_records.ts";
-import type { PerformanceRecord } from "../../../status/records/json_types.ts";
+import { splitLogLines } from "../../../model/reason_patterns.ts";
+import { shortReasonText } from "../../../status/cause.ts";
+import type { OutcomeRecord, PerformanceRecord } from "../../../status/records/json_types.ts";
 import { h, type VNode } from "../../../std/preact.ts";
-import { useShell } from "../data/shell.ts";
-import { eventLabel } from "../model/events.ts";
 import type { MemberFailure } from "../model/problems.ts";
-import type { Tone } from "../model/tones.ts";
 import {
   describeAction,
   describeActionEnd,
   groupsOf,
   listText,
+  valueName,
   valueText,
 } from "../model/words.ts";
-import { Card, CheckName, Members, Some } from "./layout.tsx";
-import { Mark } from "./marks.tsx";
-import { Elapsed } from "./time.tsx";
-
-/** Repairs that ended longer ago are only in the history. */
-const RECENT_MS = 24 * 3_600_000;
+import { Output, Some } from "./layout.tsx";
 
 const FAILED = "Repair failed: ";
+
+/** Why a check has its outcome. The lines of a log are shown as the log has them. */
+export function Reason({ of: outcome }: { of: Partial<OutcomeRecord> }): VNode | null {
+  if (!outcome.reason) return null;
+  const log = splitLogLines(outcome);
+  if (log === undefined) return <p>{shortReasonText(outcome)}</p>;
+  return (
+    <div class="lines">
+      <p>{log.head}</p>
+      <Output text={log.lines.join("\n")} />
+      {log.rest && <p>{log.rest}</p>}
+    </div>
+  );
+}
+
+/** The lines of a difference, each behind its sign. */
+export function Difference({ lines }: { lines: readonly string[] }): VNode {
+  return (
+    <pre tabIndex={0} class="differences">
+      {lines.map((line, index) => {
+        const Line = line.startsWith("+") ? "ins" : line.startsWith("-") ? "del" : "span";
+        return <Line key={index}>{line.replace(/^[-+ ]/, "$& ")}</Line>;
+      })}
+    </pre>
+  );
+}
 
 /** What a check has measured. */
 export function Values(
@@ -36,7 +56,7 @@ export function Values(
         const { label, value, unit, minimum = 0, maximum = unit === "%" ? 100 : undefined } = each;
         return (
           <span key={label}>
-            <span class="muted">{label}</span> <b>{valueText(each)}</b>
+            <span class="muted" title={label}>{valueName(each)}</span> <b>{valueText(each)}</b>
             {value !== undefined && maximum !== undefined && maximum > minimum && (
               <span class="meter">
                 <span style={{ width: `${100 * (value - minimum) / (maximum - minimum)}%` }} />
@@ -82,52 +102,4 @@ function listRemedies(
       ? `Repair ${describeActionEnd(action)}`
       : held && `Repair held: ${held.replace("_", " ")}`,
   ].flatMap((text) => text || []);
-}
-
-/** The repairs under way, and then those that have ended, the newest first. */
-export function Repairs(
-  { members }: { members: readonly MemberStatusRecord[] },
-): VNode | null {
-  const oldestMs = useShell().connection.now() - RECENT_MS;
-  const all = members.flatMap(({ node, repairing, repairs, stale }) => [
-    ...(stale ? [] : repairing).map((repair) => (
-      { node, repair, tone: "busy" as Tone, label: "under way" }
-    )),
-    ...repairs.filter(({ at }) => Date.parse(at) > oldestMs).map((repair) => (
-      { node, repair, ...eventLabel({ ...repair, node, event: "repair" }) }
-    )),
-  ]).sort((a, b) => Date.parse(b.repair.at) - Date.parse(a.repair.at));
-  if (all.length === 0) return null;
-  const groups = groupsOf(all, ({ repair, label }) => [repair.schedule, repair.check, label])
-    .sort(([a], [b]) =>
-      Number(b.tone === "busy") - Number(a.tone === "busy") ||
-      Date.parse(b.repair.at) - Date.parse(a.repair.at)
-    );
-  return (
-    <Card title="Repairs" aside={<a href="#/history">See the history</a>}>
-      <div class="rows">
-        <Some of={groups} first={5}>
-          {(same) => {
-            const { repair: { schedule, check, at }, tone, label } = same[0];
-            return (
-              <div class="item" key={[schedule, check, label].join()}>
-                <Mark tone={tone} />
-                <div class="lines">
-                  <h3>
-                    <CheckName schedule={schedule} check={check} />
-                  </h3>
-                  <p class="muted sentence">
-                    {label} {tone === "busy" && "for "}
-                    <Elapsed at={at} />
-                    {tone !== "busy" && " ago"}
-                  </p>
-                  <Members names={same.map(({ node }) => node)} />
-                </div>
-              </div>
-            );
-          }}
-        </Some>
-      </div>
-    </Card>
-  );
 }

@@ -2,7 +2,6 @@
  * One batch: its stages and progress, and its results and outputs grouped with their differences.
  * @module
  */
-import { withCauseFirst } from "../../../status/cause.ts";
 import type {
   BatchesRecord,
   ReportRecord,
@@ -17,20 +16,24 @@ import {
   reportState,
   type ResultGroup,
   resultGroups,
+  resultTone,
+  titleBatch,
 } from "../model/batches.ts";
-import { outcomeTone, TONES } from "../model/tones.ts";
+import { compareTones, TONES } from "../model/tones.ts";
 import {
   compareNaturally,
   counted,
-  describeActionEnd,
   describeTarget,
+  describeWork,
   groupsOf,
+  hasFurtherLines,
   listText,
   numberText,
 } from "../model/words.ts";
 import { Action } from "../parts/actions.tsx";
 import { Card, Caution, Fields, Heading, Loaded, Members, Output, Some } from "../parts/layout.tsx";
 import { Badge, Counts, Mark, Shares } from "../parts/marks.tsx";
+import { Difference, Reason } from "../parts/results.tsx";
 import { Tiles } from "../parts/tiles.tsx";
 import { Clock } from "../parts/time.tsx";
 import { describeSender } from "./batches.tsx";
@@ -40,6 +43,7 @@ const STEPS_MAX = 20;
 const LABELS = {
   pass: "passed",
   fail: "failed",
+  repaired: "changed",
   busy: "running",
   unknown: "waiting",
   down: "unreached",
@@ -54,8 +58,8 @@ export function BatchView({ id }: { id: string }): VNode {
   // A report names a check only with its first result.
   const listed = useResource<BatchesRecord>("batches", []).data?.batches
     .find(({ batch }) => batch === id);
-  const subject = shorten(report?.command ?? "") || listText(listed?.checks ?? []);
-  const kind = report?.dry_run ? "Dry run" : report?.rollout ? "Roll-out" : "Batch";
+  const subject = shorten(report?.command ?? "") || titleBatch({ ...listed, ...report });
+  const kind = listed?.dry_run ? "Dry run" : report?.rollout ? "Roll-out" : "Batch";
   const badge = state && !resource.stale && <Badge {...state} />;
   return (
     <>
@@ -73,12 +77,13 @@ export function BatchView({ id }: { id: string }): VNode {
             <div class="columns">
               <div class="stack">
                 <Progress report={report} state={state!} />
-                <Some of={[...resultGroups(report.nodes)]} first={20}>
+                <Some of={sortByWorst(resultGroups(report.nodes))} first={20}>
                   {([check, groups]) => (
                     <Results
                       key={check}
                       title={report.command === undefined ? check : "Output"}
                       groups={groups}
+                      command={report.command}
                     />
                   )}
                 </Some>
@@ -90,6 +95,13 @@ export function BatchView({ id }: { id: string }): VNode {
       </Loaded>
     </>
   );
+}
+
+/** The checks that fail, then those that change, then those that pass; otherwise in their order. */
+function sortByWorst(checks: ReadonlyMap<string, ResultGroup[]>): [string, ResultGroup[]][] {
+  const worst = (groups: readonly ResultGroup[]) =>
+    groups.map(({ result }) => result.planned ? "pass" : resultTone(result)).sort(compareTones)[0]!;
+  return [...checks].sort(([, a], [, b]) => compareTones(worst(a), worst(b)));
 }
 
 /** The start of a command's first line. */
@@ -111,7 +123,7 @@ function cautionsOf(report: ReportRecord): string[] {
     partial && `These are only some of the results: ${origin} has all, and did not give them.`,
     unjoined_peers && `The daemon has not joined its cluster: ${listText(unjoined_peers)}.`,
     left && `Not asked, because they left the cluster: ${listText(left)}.`,
-    ...report.name_conflicts?.map(({ node }) => `Two live nodes are named ${node}.`) ?? [],
+    ...report.name_conflicts?.map(({ node }) => `Two live members are named ${node}.`) ?? [],
     ...groupsOf(notes, ({ note }) => [note]).slice(0, 10)
       .map((same) => `On ${listText(same.map(({ node }) => node))}: ${same[0].note}.`),
   ].filter((line) => line !== undefined);
@@ -150,7 +162,10 @@ function Steps({ report, state }: { report: ReportRecord; state: BatchPhase }): 
 }
 
 function Progress({ report, state }: { report: ReportRecord; state: BatchPhase }): VNode {
-  const tiles = report.nodes.map((node) => ({ name: node.node, ...nodeState(node) }))
+  const tiles = report.nodes.map((node) => ({
+    name: node.node,
+    ...nodeState(node, report.command),
+  }))
     .sort((a, b) => compareNaturally(a.name, b.name));
   const tones = tiles.map(({ tone }) => tone);
   const { answered = 0 } = report.summary;
@@ -216,10 +231,17 @@ function Details({ report }: { report: ReportRecord }): VNode {
 
 /** What the command of a check wrote, or else its action. */
 function outputOf({ result }: ResultGroup): string {
-  return result.output ?? result.action?.output ?? "";
+  const { action } = result;
+  return result.output ?? (action && hasFurtherLines(action) ? action.output : "");
 }
 
-function Results({ title, groups }: { title: string; groups: readonly ResultGroup[] }): VNode {
+function Results(
+  { title, groups, command }: {
+    title: string;
+    groups: readonly ResultGroup[];
+    command: string | undefined;
+  },
+): VNode {
   const usual = groups[0]!;
   const aside = groups.length > 1 && <span class="muted">{groups.length} different results</span>;
   return (
@@ -228,8 +250,8 @@ function Results({ title, groups }: { title: string; groups: readonly ResultGrou
         <Some of={groups} first={10}>
           {(group) => {
             const { result, nodes } = group;
-            const { reason, action, output, dropped_bytes = action?.dropped_bytes } = result;
-            const tone = outcomeTone(result);
+            const { action, output, dropped_bytes = action?.dropped_bytes } = result;
+            const tone = resultTone(result, command);
             return (
               <div class="item" key={nodes[0]}>
                 <Mark tone={tone} label={TONES[tone]} />
@@ -238,9 +260,17 @@ function Results({ title, groups }: { title: string; groups: readonly ResultGrou
                     <h3>{counted(nodes.length, "member")}</h3>
                     <Members names={nodes} />
                   </div>
-                  {reason && <p>{withCauseFirst(reason)}</p>}
-                  {action && <p class="muted">Action: {describeActionEnd(action)}</p>}
-                  {outputOf(group) && <Compared group={group} usual={usual} />}
+                  <Reason of={result} />
+                  {action && <p class="muted">{describeWork(result, action)}</p>}
+                  {outputOf(group) && (tone === "planned" && output === undefined
+                    ? (
+                      <Difference
+                        lines={outputOf(group).replace(/^--- old\n\+\+\+ new\n|\n$/g, "").split(
+                          "\n",
+                        )}
+                      />
+                    )
+                    : <Compared group={group} usual={usual} />)}
                   {output !== undefined && action?.output && <Output text={action.output} />}
                   {result.validate_output && <Output text={result.validate_output} />}
                   {!!dropped_bytes && (
@@ -264,14 +294,7 @@ function Compared({ group, usual }: { group: ResultGroup; usual: ResultGroup }):
   if (lines === undefined) return <Output text={text} />;
   return (
     <>
-      {isWhole ? <Output text={text} /> : (
-        <pre tabIndex={0} class="differences">
-          {lines.map((line, index) => {
-            const Line = line.startsWith("+") ? "ins" : line.startsWith("-") ? "del" : "span";
-            return <Line key={index}>{`${line[0]} ${line.slice(1)}`}</Line>;
-          })}
-        </pre>
-      )}
+      {isWhole ? <Output text={text} /> : <Difference lines={lines} />}
       <p class="muted">
         {!isWhole && "Differences from the first output. "}
         <button type="button" class="link" onClick={() => setWhole(!isWhole)}>

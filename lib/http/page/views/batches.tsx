@@ -11,8 +11,8 @@ import type {
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useResource } from "../data/resource.ts";
 import { href } from "../data/route.ts";
-import { batchState, listPhases } from "../model/batches.ts";
-import { counted, describeTarget, listText, numberText } from "../model/words.ts";
+import { batchState, listPhases, titleBatch } from "../model/batches.ts";
+import { counted, describeTarget, numberText } from "../model/words.ts";
 import { Card, Caution, Heading, Loaded, Some } from "../parts/layout.tsx";
 import { Badge, Mark } from "../parts/marks.tsx";
 import { Elapsed } from "../parts/time.tsx";
@@ -89,10 +89,10 @@ function Phases({ id }: { id: string }): VNode {
   return <>{listPhases(nodes).map((line) => <p key={line}>{line}</p>)}</>;
 }
 
-function BatchLink({ batch: { batch, command, checks } }: { batch: BatchRecord }): VNode {
+function BatchLink({ batch }: { batch: BatchRecord }): VNode {
   return (
-    <a href={href({ view: "batches", name: batch })}>
-      {command === undefined ? listText(checks) : <code>{command}</code>}
+    <a href={href({ view: "batches", name: batch.batch })}>
+      {batch.command === undefined ? titleBatch(batch) : <code>{batch.command}</code>}
     </a>
   );
 }
@@ -104,7 +104,16 @@ export function describeSender({ signer, sender }: Partial<StateRecord>): string
 
 function Row({ batch }: { batch: BatchRecord }): VNode {
   const { counts, origin } = batch;
-  const { targeted = 0, answered = 0, not_passing = 0, repaired = 0 } = counts ?? {};
+  const {
+    targeted = 0,
+    answered = 0,
+    not_passing = 0,
+    repaired = 0,
+    changes = repaired,
+    planned = 0,
+  } = counts ??
+    {};
+  const [state, failing] = [batchState(batch), not_passing - planned];
   const sender = describeSender(batch);
   return (
     <div class="summary">
@@ -119,12 +128,14 @@ function Row({ batch }: { batch: BatchRecord }): VNode {
         </p>
       </div>
       <div class="inline">
-        <Badge {...batchState(batch)} />
+        <Badge {...state} />
         {counts && (
           <span class="muted">
             {numberText(answered)} of {numberText(targeted)} answered
-            {not_passing > 0 && `, ${numberText(not_passing)} failing`}
-            {repaired > 0 && `, ${counted(repaired, "repair")}`}
+            {failing > 0 && `, ${numberText(failing)} failing`}
+
+            {changes > 0 && state.tone !== "repaired" &&
+              `, ${counted(changes, batch.dry_run ? "planned change" : "change")}`}
           </span>
         )}
       </div>

@@ -2,7 +2,6 @@
  * One check: what to do about it, where it fails and why, its output, its definition and its past.
  * @module
  */
-import { withCauseFirst } from "../../../status/cause.ts";
 import type { MemberStatusRecord, StatusRecord } from "../../../status/records/fleet_records.ts";
 import type { ScheduleRecord } from "../../../status/records/schedule_records.ts";
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
@@ -15,10 +14,12 @@ import { silencesOf } from "../model/silences.ts";
 import { compareTones, type Tone } from "../model/tones.ts";
 import { counted, describeTarget, groupsOf, timingText } from "../model/words.ts";
 import { Bar, Legend, useAvailability } from "../parts/availability.tsx";
+import { LatestChanges } from "../parts/changes.tsx";
 import { ChangesBefore, CheckHistory, Range } from "../parts/history.tsx";
+import { JobRuns } from "../parts/jobs.tsx";
 import { Card, Empty, Fields, Heading, Loaded, Members, Output, Some } from "../parts/layout.tsx";
 import { Badge, Counts, Mark } from "../parts/marks.tsx";
-import { Remedies, Repairs, Values } from "../parts/results.tsx";
+import { Reason, Remedies, Values } from "../parts/results.tsx";
 import { Acknowledge, NAMED_MAX, Silence, SilenceBadges, Silences } from "../parts/silences.tsx";
 import { Since } from "../parts/time.tsx";
 import { Brake, RunNow } from "./schedules.tsx";
@@ -86,15 +87,19 @@ export function CheckView(
                 <Brake schedule={schedule} />
                 <Card title="History" aside={<Range route={route} />}>
                   <div class="lines padded large">
-                    <Bar of={past} schedule={name} check={check} />
-                    <Legend of={past} />
+                    {schedule.job ? <JobRuns job={schedule} members={nodes} /> : (
+                      <>
+                        <Bar of={past} schedule={name} check={check} />
+                        <Legend of={past} />
+                      </>
+                    )}
                   </div>
                   <CheckHistory route={route} schedule={name} check={check} members={nodes} />
                 </Card>
               </div>
               <div class="stack">
                 <Silences silences={silencesOf(silences, schedule, nodes)} />
-                <Repairs members={nodes} />
+                <LatestChanges members={nodes} query={{ check: `${name}/${check}` }} />
                 <Definition schedule={schedule} check={check} />
               </div>
             </div>
@@ -158,7 +163,9 @@ function Group(
     <div class="item">
       <Mark tone={tone} />
       <div class="lines">
-        {reason && <p class={own.length > 0 ? "reason" : undefined}>{withCauseFirst(reason)}</p>}
+        <div class={own.length > 0 ? "reason" : undefined}>
+          <Reason of={tone === "unknown" ? { reason } : places[0].result ?? {}} />
+        </div>
         <div class="inline">
           <Members names={[...names]} />
           <span class="muted">

@@ -5,30 +5,19 @@
 import type { HistoryEventRecord } from "../../../status/records/fleet_records.ts";
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useStatus } from "../data/status.tsx";
-import { hrefWith, type Route } from "../data/route.ts";
+import type { Route } from "../data/route.ts";
 import { isChange } from "../model/events.ts";
 import { finds } from "../model/search.ts";
 import { Choice, Filter } from "../parts/controls.tsx";
-import { Events, Gaps, Range, useHistory } from "../parts/history.tsx";
+import { Events, Gaps, Range, Selection, useHistory } from "../parts/history.tsx";
 import { Heading, Loaded } from "../parts/layout.tsx";
-import { Clock } from "../parts/time.tsx";
 
 const KINDS = [["", "all events"], ["changes", "changes by operators"]] as const;
 
 /** The view `#/history`. */
 export function HistoryView({ route }: { route: Route }): VNode {
   const { until, check, show = "" } = route.query;
-  const kind = (until || check) && (
-    <>
-      {check} {until && (
-        <>
-          until <Clock at={until} />
-        </>
-      )}
-      {" · "}
-      <a href={hrefWith(route, { until: undefined, check: undefined })}>See all up to now</a>
-    </>
-  );
+  const kind = (until || check) && <Selection route={route} />;
   return (
     <>
       <Heading title="History" kind={kind}>

@@ -24,7 +24,7 @@ export function Login({ reason, onLogin }: { reason: string; onLogin: () => void
       <h1>Log in to gossipcheck</h1>
       <div role="alert">{(problem || reason) && <Caution>{problem || reason}</Caution>}</div>
       <form class="card" onSubmit={logIn}>
-        <p>Run this on the node, and open the link that it prints:</p>
+        <p>Run this on the member, and open the link that it prints:</p>
         <pre>gcheck ui</pre>
         <label>
           Or paste a token

@@ -2,7 +2,7 @@
  * One member: its checks with their values, its facts, and its timeline.
  * @module
  */
-import { withCauseFirst } from "../../../status/cause.ts";
+import { findDrainingBatch } from "../../../model/reason_patterns.ts";
 import type {
   CheckStateRecord,
   MemberStatusRecord,
@@ -16,10 +16,11 @@ import type { MemberDetailRecord } from "../../api/types.ts";
 import { describeError } from "../data/request.ts";
 import { useResource } from "../data/resource.ts";
 import { href, type Route } from "../data/route.ts";
-import { useStatus } from "../data/status.tsx";
+import { useHosts, useStatus } from "../data/status.tsx";
 import { lacksRun } from "../model/cells.ts";
 import { periodsOf } from "../model/events.ts";
-import { failingChecks, openAbsences } from "../model/problems.ts";
+import { describeUpdates } from "../model/hosts.ts";
+import { failingChecks, type MemberFailure, openAbsences } from "../model/problems.ts";
 import { isInMaintenance, silenceOf } from "../model/silences.ts";
 import {
   compareTones,
@@ -29,9 +30,11 @@ import {
   outcomeTone,
   TONES,
 } from "../model/tones.ts";
-import { describeActionEnd } from "../model/words.ts";
+import { describeWork, spanText } from "../model/words.ts";
 import { Action } from "../parts/actions.tsx";
+import { Changes } from "../parts/changes.tsx";
 import { Events, Gaps, Range, Timeline, useHistory } from "../parts/history.tsx";
+import { JobRuns } from "../parts/jobs.tsx";
 import {
   Card,
   Caution,
@@ -44,7 +47,7 @@ import {
   Some,
 } from "../parts/layout.tsx";
 import { Badge, Mark } from "../parts/marks.tsx";
-import { Values } from "../parts/results.tsx";
+import { Reason, Remedies, Values } from "../parts/results.tsx";
 import { AcknowledgeAbsence, Silence, Silences } from "../parts/silences.tsx";
 import { Elapsed } from "../parts/time.tsx";
 
@@ -55,7 +58,10 @@ const LISTED_MAX = 30;
 export function MemberView({ name, route }: { name: string; route: Route }): VNode {
   const path = `members/${encodeURIComponent(name)}`;
   const resource = useResource<MemberDetailRecord>(path, ["status", "members"]);
-  const silences = useStatus({}).data?.silences?.filter((each) => coversMember(each, name)) ?? [];
+  const fleet = useStatus({}).data;
+  const silences = fleet?.silences?.filter((each) => coversMember(each, name)) ?? [];
+  const own = resource.data?.status?.schedules ?? [];
+  const jobs = fleet?.schedules.filter((each) => each.job && own.includes(each.name)) ?? [];
   const current = resource.stale ? undefined : resource.data?.status;
   const inMaintenance = isInMaintenance(silences, name);
   const isUnseen = current?.drain === "failed"
@@ -92,10 +98,28 @@ export function MemberView({ name, route }: { name: string; route: Route }): VNo
                     <Empty>No result of a schedule is known.</Empty>
                   </Card>
                 )}
+                {status && (
+                  <Card title="What has changed" aside={<Range route={route} />}>
+                    <Changes route={route} query={{ nodes: name }} first={5} ofOne />
+                  </Card>
+                )}
                 {status && <History member={status} route={route} />}
               </div>
               <div class="stack">
                 <Facts member={member} />
+                {status &&
+                  jobs.map((job) => (
+                    <Card
+                      key={job.name}
+                      title={
+                        <a href={href({ view: "schedules", name: job.name })}>Job {job.name}</a>
+                      }
+                    >
+                      <div class="padded">
+                        <JobRuns job={job} members={[status]} />
+                      </div>
+                    </Card>
+                  ))}
                 <Silences silences={silences} />
               </div>
             </div>
@@ -108,7 +132,7 @@ export function MemberView({ name, route }: { name: string; route: Route }): VNo
 
 /** Why a member is drained, with a link to the roll-out that has failed. */
 function Drain({ member: { drain_reason: reason } }: { member: MemberStatusRecord }): VNode {
-  const batch = /^roll-out (\w{26}) /.exec(reason ?? "")?.[1];
+  const batch = findDrainingBatch(reason ?? "");
   return (
     <Caution>
       It is drained: its health routes answer 503. {reason && describeError(reason)}{" "}
@@ -137,9 +161,9 @@ function cautionsOf(member: MemberRecord, status: MemberStatusRecord | undefined
     status?.reason && `${status.stale ? "these are its last known results: " : ""}${status.reason}`,
     member.unsupported ?? (!member.gossipcheck && "it does not run gossipcheck"),
     member.degraded && `only ${member.degraded.toUpperCase()} reaches it`,
-    member.indirect && "this node reaches it only through other members",
+    member.indirect && "this daemon reaches it only through other members",
     member.unreachable && `no member reaches it at ${member.address}, although it reaches them`,
-    member.name_conflict && `the node at ${member.name_conflict} has the same name`,
+    member.name_conflict && `the daemon at ${member.name_conflict} has the same name`,
     ...status?.receivers.flatMap(receiverProblems).map((text) => `its ${text}`) ?? [],
   ].flatMap((line) => line ? [describeError(line)] : []);
 }
@@ -148,7 +172,8 @@ function cautionsOf(member: MemberRecord, status: MemberStatusRecord | undefined
 function Runs(
   { member, silences }: { member: MemberStatusRecord; silences: readonly SilenceRecord[] },
 ): VNode {
-  const urgent = failingChecks([member], silences).map(({ failures }) => failures[0]!.result);
+  const failures = failingChecks([member], silences).map(({ failures }) => failures[0]!);
+  const urgent = failures.map(({ result }) => result);
   const others = member.results.toSorted((a, b) => compareTones(outcomeTone(a), outcomeTone(b)));
   const results = Map.groupBy(new Set([...urgent, ...others]), ({ schedule }) => schedule);
   const order = [...results.keys()];
@@ -161,6 +186,7 @@ function Runs(
             member={member}
             run={run}
             results={results.get(run.schedule) ?? []}
+            failures={failures}
           />
         ))}
     </>
@@ -168,10 +194,11 @@ function Runs(
 }
 
 function Run(
-  { member, run, results }: {
+  { member, run, results, failures }: {
     member: MemberStatusRecord;
     run: RunRecord;
     results: readonly CheckStateRecord[];
+    failures: readonly MemberFailure[];
   },
 ): VNode {
   const title = <a href={href({ view: "schedules", name: run.schedule })}>{run.schedule}</a>;
@@ -188,7 +215,9 @@ function Run(
       <div class="rows">
         <Some of={results} first={results.length > LISTED_MAX ? 5 : LISTED_MAX}>
           {(result) => {
-            const { check, title, reason, description, action, performance, since } = result;
+            const { check, title, description, action, performance, since } = result;
+            const failure = failures.find((each) => each.result === result);
+            const output = action?.output || failure?.failedAction?.output;
             const tone = isRepairing(member, result) ? "busy" : outcomeTone(result);
             const isOld = member.stale || (tone === "pass" && isOutdated);
             const label = `${isOld ? "last known: " : ""}${TONES[tone]}`;
@@ -203,12 +232,14 @@ function Run(
                     {title && <span class="muted">{title}</span>}
                     {result.flapping && <Badge tone="warning" label="flapping" />}
                   </div>
-                  {reason && <p>{withCauseFirst(reason)}</p>}
+                  <Reason of={result} />
                   {description && <p class="muted">{description}</p>}
                   <Values values={performance} />
                   {result.output && <Output text={result.output} />}
-                  {action && <p class="muted">Action: {describeActionEnd(action)}</p>}
-                  {action?.output && <Output text={action.output} />}
+                  {failure
+                    ? <Remedies failures={[failure]} />
+                    : action && <p class="muted">{describeWork(result, action)}</p>}
+                  {output && <Output text={output} />}
                 </div>
                 <span class="muted side">
                   {label}
@@ -228,6 +259,8 @@ function Run(
 }
 
 function Facts({ member }: { member: MemberRecord }): VNode {
+  const { data } = useHosts({ nodes: member.name });
+  const host = data?.hosts.find(({ name }) => name === member.name);
   const tags = Object.entries(member.tags).map(([key, value]) => {
     const target = [key, value].map((text) => /^[\w.-]+$/.test(text) ? text : quoted(text));
     const link = href({ view: "members", query: { target: target.join("=") } });
@@ -239,8 +272,10 @@ function Facts({ member }: { member: MemberRecord }): VNode {
         of={{
           Tags: tags.length > 0 && <span class="chips">{tags}</span>,
           Address: member.address,
-          Membership: member.state,
+          Membership: member.state === "failed" ? "down" : member.state,
           Version: member.version,
+          Uptime: host?.uptime_s !== undefined && spanText(1_000 * host.uptime_s),
+          Updates: host && describeUpdates(host),
           ...member.facts,
         }}
       />
@@ -256,7 +291,7 @@ function quoted(text: string): string {
 function History({ member, route }: { member: MemberStatusRecord; route: Route }): VNode {
   const resource = useHistory(route, { nodes: member.node });
   return (
-    <Card title="Timeline" aside={<Range route={route} />}>
+    <Card title="Timeline">
       <Loaded resource={resource}>
         {(history) => {
           const periods = Map.groupBy(periodsOf(history.events, [member]), (each) => each.subject);

@@ -1,5 +1,5 @@
 /**
- * All members, grouped by a tag.
+ * All members: as tiles that are grouped by a tag, or as a table.
  * @module
  */
 import type { MemberStatusRecord } from "../../../status/records/fleet_records.ts";
@@ -11,6 +11,7 @@ import { foundMembers } from "../model/search.ts";
 import { isInMaintenance } from "../model/silences.ts";
 import { compareNaturally, groupsOf } from "../model/words.ts";
 import { Choice, Filter } from "../parts/controls.tsx";
+import { HostTable } from "../parts/host_table.tsx";
 import { Card, Empty, Heading, Loaded, Some } from "../parts/layout.tsx";
 import { Counts } from "../parts/marks.tsx";
 import { memberTile, Tiles } from "../parts/tiles.tsx";
@@ -18,6 +19,7 @@ import { memberTile, Tiles } from "../parts/tiles.tsx";
 /** The value of the parameter `by` for no grouping; no tag has this name. */
 const NO_TAG = "=";
 const LABELS = { skipped: "without a schedule" };
+const FORMS = [["", "tiles"], ["table", "a table"]] as const;
 
 /** The view `#/members`. */
 export function MembersView({ route }: { route: Route }): VNode {
@@ -27,16 +29,30 @@ export function MembersView({ route }: { route: Route }): VNode {
   const by = route.query.by ?? (tags.includes("role") ? "role" : tags[0] ?? NO_TAG);
   const options = [...new Set([...tags, by, NO_TAG])]
     .map((tag) => [tag, tag === NO_TAG ? "nothing" : tag] as const);
+  const isTable = route.query.as === "table";
   return (
     <>
       <Heading title="Members">
-        <Choice route={route} name="by" label="Group by" value={by} options={options} />
+        <Choice
+          route={route}
+          name="as"
+          label="Show as"
+          value={isTable ? "table" : ""}
+          options={FORMS}
+        />
+        {!isTable && (
+          <Choice route={route} name="by" label="Group by" value={by} options={options} />
+        )}
         <Filter route={route} />
       </Heading>
       <Loaded resource={resource}>
-        {({ nodes, silences = [] }) => (
-          <Groups members={foundMembers(route.query.text, nodes)} silences={silences} by={by} />
-        )}
+        {({ nodes, silences = [] }) => {
+          const members = foundMembers(route.query.text, nodes);
+          if (members.length === 0) return <Empty>No member is selected.</Empty>;
+          return isTable
+            ? <HostTable route={route} members={members} />
+            : <Groups members={members} silences={silences} by={by} />;
+        }}
       </Loaded>
     </>
   );
@@ -49,7 +65,6 @@ function Groups(
     by: string;
   },
 ): VNode {
-  if (members.length === 0) return <Empty>No member is selected.</Empty>;
   const sorted = members.toSorted((a, b) => compareNaturally(a.node, b.node));
   const byValue = Map.groupBy(sorted, ({ tags }) => Object.hasOwn(tags, by) ? tags[by] : undefined);
   // `sort` puts undefined last.

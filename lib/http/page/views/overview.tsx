@@ -2,10 +2,9 @@
  * The overview: is anything wrong; what, where and since when; what was done about it.
  * @module
  */
-import { withCauseFirst } from "../../../status/cause.ts";
 import type { AvailabilityRecord } from "../../../status/availability.ts";
 import type { MemberStatusRecord, StatusRecord } from "../../../status/records/fleet_records.ts";
-import { statusHeadline } from "../../../status/fleet/headline.ts";
+import { NAMED_MEMBERS_MAX, statusHeadline } from "../../../status/fleet/headline.ts";
 import { receiverProblems } from "../../../status/receiver_model.ts";
 import { Fragment, h, useMemo, useState, type VNode } from "../../../std/preact.ts";
 import { describeError } from "../data/request.ts";
@@ -19,8 +18,10 @@ import { finds, foundMembers } from "../model/search.ts";
 import { memberLabel, memberTone, type Tone, TONES } from "../model/tones.ts";
 import { counted, groupsOf, timingText } from "../model/words.ts";
 import { Bar, Legend, useAvailability } from "../parts/availability.tsx";
+import { LatestChanges } from "../parts/changes.tsx";
 import { Filter } from "../parts/controls.tsx";
 import { Range } from "../parts/history.tsx";
+import { JobRuns } from "../parts/jobs.tsx";
 import {
   Card,
   Caution,
@@ -31,8 +32,9 @@ import {
   Members,
   Some,
 } from "../parts/layout.tsx";
-import { Counts, Mark, Shares } from "../parts/marks.tsx";
-import { Remedies, Repairs } from "../parts/results.tsx";
+import { Badge, Counts, Mark, Shares } from "../parts/marks.tsx";
+import { Receivers } from "../parts/receivers.tsx";
+import { Reason, Remedies } from "../parts/results.tsx";
 import {
   Acknowledge,
   AcknowledgeAbsence,
@@ -75,9 +77,10 @@ export function Overview({ route }: { route: Route }): VNode {
                 <div class="stack">
                   <Rollouts />
                   <Drained members={nodes} />
+                  <LatestChanges members={nodes} query={route.query} />
                   <Silences title="In maintenance" silences={inMaintenance} />
-                  <Repairs members={nodes} />
                   <Silences silences={silences.filter((each) => !inMaintenance.includes(each))} />
+                  {schedules.length > 0 && <Receivers />}
                 </div>
               </div>
             </>
@@ -115,7 +118,13 @@ function Sections(
   const sections = useMemo(() => sectionsOf(status, connection.now(), text), [status, text]);
   const urgent = sections.filter(({ failing }) => failing[0]?.isKnown === false).length;
   const cards = sections.map((each) => (
-    <Schedule key={each.schedule.name} section={each} past={past} isFound={!!text} />
+    <Schedule
+      key={each.schedule.name}
+      section={each}
+      members={status.nodes}
+      past={past}
+      isFound={!!text}
+    />
   ));
   const members = foundMembers(text, status.nodes);
   const named = text ? members.filter(({ node }) => finds(text, { node })) : [];
@@ -139,7 +148,12 @@ function Sections(
 }
 
 function Schedule(
-  { section, past, isFound }: { section: Section; past: Past; isFound: boolean },
+  { section, members, past, isFound }: {
+    section: Section;
+    members: readonly MemberStatusRecord[];
+    past: Past;
+    isFound: boolean;
+  },
 ): VNode {
   const { schedule, tone, tones, failing, listed, accepted, tolerated, others, waiting } = section;
   const { name, checks } = schedule;
@@ -158,6 +172,7 @@ function Schedule(
                 <a href={href({ view: "schedules", name })}>{name}</a>
               </h2>
               <span class="muted">
+                {schedule.job && "job, "}
                 {counted(checks.length, "check")} on {counted(tones.length, "member")},{" "}
                 {timingText(schedule)}
                 {accepted > 0 && `, ${counted(accepted, "check")} accepted`}
@@ -174,7 +189,9 @@ function Schedule(
             )}
           </div>
         </div>
-        <Bar of={past} schedule={name} />
+        {schedule.job
+          ? <JobRuns job={schedule} members={members} />
+          : <Bar of={past} schedule={name} />}
       </div>
       <Brake schedule={schedule} />
       {waiting > 0 && (
@@ -234,7 +251,7 @@ function Check({ failing }: { failing: FailingCheck }): VNode {
           {(cause) => (
             <div class={`cause ${tone}`} key={cause[0]!.result.reason}>
               <div class="inline">
-                <p>{withCauseFirst(cause[0]!.result.reason ?? "")}</p>
+                <Reason of={cause[0]!.result} />
                 <Members names={cause.map(({ node }) => node)} />
               </div>
               <Remedies failures={cause} />
@@ -261,14 +278,22 @@ function Absences(
             const unseen = nodes.filter((node) => open.includes(node));
             const heard = same.flatMap(({ stale, heard_at }) => stale ? heard_at ?? [] : []).sort();
             const isFailing = first.standing === "failing";
+            const isNamed = nodes.length <= NAMED_MEMBERS_MAX;
             return (
               <div class="item" key={first.node}>
-                <Mark tone={isFailing ? "unknown" : memberTone(first)} />
                 <div class="lines">
-                  <h3>
-                    {counted(same.length, "member")}:{" "}
-                    {isFailing ? "incomplete" : memberLabel(first)}
-                  </h3>
+                  <div class="inline">
+                    {(isNamed ? nodes : []).map((name) => (
+                      <h3 key={name} class="absent">
+                        <a href={href({ view: "members", name })}>{name}</a>
+                      </h3>
+                    ))}
+                    {!isNamed && <h3 class="absent">{counted(same.length, "member")}</h3>}
+                    <Badge
+                      tone={isFailing ? "unknown" : memberTone(first)}
+                      label={isFailing ? "incomplete" : memberLabel(first)}
+                    />
+                  </div>
                   <p class="muted">
                     {first.reason && describeError(first.reason)}
                     {heard.length > 0 && (
@@ -277,7 +302,7 @@ function Absences(
                       </>
                     )}
                   </p>
-                  <Members names={nodes} />
+                  {!isNamed && <Members names={nodes} />}
                 </div>
                 {unseen.length > 0
                   ? <AcknowledgeAbsence nodes={unseen} />

@@ -16,6 +16,7 @@ import { counted, describeTarget, timingText } from "../model/words.ts";
 import { Action } from "../parts/actions.tsx";
 import { Bar, Legend, useAvailability } from "../parts/availability.tsx";
 import { CheckHistory, Range } from "../parts/history.tsx";
+import { JobRuns } from "../parts/jobs.tsx";
 import { Card, CheckLink, Empty, Fields, Heading, Loaded, Some } from "../parts/layout.tsx";
 import { Counts } from "../parts/marks.tsx";
 import { Silence, Silences } from "../parts/silences.tsx";
@@ -70,7 +71,7 @@ export function ScheduleView({ name, route }: { name: string; route: Route }): V
                   </Card>
                 </div>
                 <div class="stack">
-                  <Settings schedule={schedule} />
+                  <Settings schedule={schedule} members={members} />
                   <Silences silences={silencesOf(silences, schedule, members)} />
                 </div>
               </div>
@@ -96,8 +97,12 @@ function Checks({ schedule, members, route }: Props): VNode {
     <Card title="Checks" aside={<a href={grid}>See {counted(members.length, "member")}</a>}>
       <div class="rows">
         <div class="lines large">
-          <Bar of={past} schedule={schedule.name} />
-          <Legend of={past} />
+          {schedule.job ? <JobRuns job={schedule} members={members} /> : (
+            <>
+              <Bar of={past} schedule={schedule.name} />
+              <Legend of={past} />
+            </>
+          )}
         </div>
         <Some of={checks} first={30}>
           {({ name, type, title, has_action }) => {
@@ -115,7 +120,7 @@ function Checks({ schedule, members, route }: Props): VNode {
                   <Counts tones={tones} unit="member" />
                   <span class="muted side">{type}{has_action && ", with a repair"}</span>
                 </div>
-                <Bar of={past} schedule={schedule.name} check={name} />
+                {!schedule.job && <Bar of={past} schedule={schedule.name} check={name} />}
               </div>
             );
           }}
@@ -125,14 +130,15 @@ function Checks({ schedule, members, route }: Props): VNode {
   );
 }
 
-function Settings({ schedule }: { schedule: ScheduleRecord }): VNode {
+function Settings({ schedule, members }: Omit<Props, "route">): VNode {
   const { next_run_at, max_repairs, max_repairing, max_failures, arbiters, alert_when } = schedule;
   const { drain_ms, healthy, fail_when } = schedule;
   const { node } = useShell().session;
   const window = formatDuration(schedule.repair_window_ms);
-  const next = next_run_at === undefined
-    ? schedule.state === "paused" ? "none, it is paused" : `none on ${node}`
-    : (
+  // Each member has its own times, and the daemon knows only those of its member.
+  const next = schedule.state === "paused"
+    ? "none, it is paused"
+    : next_run_at && members.some((member) => member.node === node) && (
       <>
         <Remaining at={next_run_at} /> on {node}
       </>
@@ -142,7 +148,7 @@ function Settings({ schedule }: { schedule: ScheduleRecord }): VNode {
       <Fields
         of={{
           Runs: timingText(schedule),
-          "Next run": next,
+          "Next run": !schedule.job && next,
           Job: schedule.job && "its repairs are planned work",
           Target: describeTarget(schedule.target),
           Repairs: `at most ${max_repairs} of a check in ${window}`,

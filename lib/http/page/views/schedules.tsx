@@ -12,6 +12,7 @@ import { counted, describeTarget, listText, timingText } from "../model/words.ts
 import { Action } from "../parts/actions.tsx";
 import { Bar, useAvailability } from "../parts/availability.tsx";
 import { Range } from "../parts/history.tsx";
+import { JobRuns } from "../parts/jobs.tsx";
 import { Card, Heading, Loaded } from "../parts/layout.tsx";
 import { Badge, Counts, Mark } from "../parts/marks.tsx";
 
@@ -32,7 +33,9 @@ export function SchedulesView({ route }: { route: Route }): VNode {
                   key={each.name}
                   schedule={each}
                   members={nodes}
-                  bar={<Bar of={past} schedule={each.name} />}
+                  bar={each.job
+                    ? <JobRuns job={each} members={nodes} />
+                    : <Bar of={past} schedule={each.name} />}
                 />
               ))}
             </div>
@@ -61,6 +64,7 @@ function Row(
           <ScheduleState schedule={schedule} />
         </div>
         <p class="muted">
+          {schedule.job && "Job · "}
           {counted(checks.length, "check")} · {timingText(schedule)} · {describeTarget(target)}
         </p>
         {tones.length > 0

@@ -1,0 +1,41 @@
+/**
+ * The last and the next run of a job, which stand in place of a bar of availability.
+ * @module
+ */
+import type { MemberStatusRecord } from "../../../status/records/fleet_records.ts";
+import type { ScheduleRecord } from "../../../status/records/schedule_records.ts";
+import { Fragment, h, type VNode } from "../../../std/preact.ts";
+import { findLastRun } from "../model/cells.ts";
+import { Fields } from "./layout.tsx";
+import { Clock, Elapsed, Remaining } from "./time.tsx";
+
+/** When a job last ran on some members, and when it runs next. */
+export function JobRuns(
+  { job, members }: { job: ScheduleRecord; members: readonly MemberStatusRecord[] },
+): VNode {
+  const [last, next] = [findLastRun(members, job.name), job.next_run_at];
+  return (
+    <div class="runs">
+      <Fields
+        of={{
+          "Last run": last === undefined ? "none yet" : (
+            <>
+              <Clock at={last} />{" "}
+              <span class="muted">
+                (<Elapsed at={last} /> ago)
+              </span>
+            </>
+          ),
+          "Next run": next === undefined ? job.state === "paused" && "none, it is paused" : (
+            <>
+              <Clock at={next} />{" "}
+              <span class="muted">
+                (<Remaining at={next} />)
+              </span>
+            </>
+          ),
+        }}
+      />
+    </div>
+  );
+}
