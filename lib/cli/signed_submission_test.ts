@@ -83,7 +83,7 @@ Deno.test("-sign signs every part of the batch", async () => {
       ...expected,
       id: batch.id,
       originName: "desk",
-      sender: { user: "ada", file: "f" },
+      sender: { user: "ada", ...args[0] === "check" && { file: "f" } },
       ...(acts && { precedence: PRECEDENCE }),
       issuedAtMs,
       expiresAtMs: expiresInMs === 0 ? 0 : issuedAtMs + expiresInMs,

@@ -119,7 +119,7 @@ Deno.test("slips, and what happened", async (t) => {
     });
     assertEquals([newest?.checks, newest?.sender, newest?.counts?.repaired], [
       ["made"],
-      { user },
+      { user, file: "repair.json" },
       2,
     ]);
     assertEquals(older.at(-1)?.command, `sh -c '${stamp}' -nodes web-2 -dry-run`);

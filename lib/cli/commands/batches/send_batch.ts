@@ -238,7 +238,8 @@ function unsignedBatch(
 
 /** The names of the check files of `gcheck check`, which are the title of its batch. */
 function nameFiles({ settings: { command, files = [] } }: CommandContext): { file?: string } {
-  const file = files.filter((path) => path !== "-").map((path) => basename(path)).join(", ");
+  const file = files.filter((path) => !/^-$|^\/dev\//.test(path)).map((path) => basename(path))
+    .join(", ");
   return command === "check" && file !== "" && utf8Length(file) <= NAME_MAX_BYTES ? { file } : {};
 }
 
