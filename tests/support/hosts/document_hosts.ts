@@ -53,6 +53,11 @@ done
 echo "$2 does not contain $1"; exit 1
 `;
 
+/** Gives the next daemon of this host a receiver, so that commands do not say that none is set. */
+const ADD_RECEIVER = `#!/bin/sh -eu
+echo 'notify: [{ name: ops, command: "cat >/dev/null" }]' | install -Dm600 /dev/stdin /etc/gossipcheck/config.yaml
+`;
+
 /** Kills the daemon of this host, as a crash does. */
 const KILL_DAEMON = `#!/bin/sh -eu
 kill -s KILL "$(cat ${HOME}/.daemon.pid)"
@@ -178,6 +183,7 @@ export async function writeTools(folder: string): Promise<void> {
     "gossipcheckd": `#!/bin/sh\necho $$ >${HOME}/.daemon.pid\n${start("gossipcheckd")}`,
     "gcheck": `#!/bin/sh\n${start("gcheck")}`,
     "scp": SCP,
+    "add-receiver": ADD_RECEIVER,
     "await-members": AWAIT_MEMBERS,
     "await-text": AWAIT_TEXT,
     "kill-daemon": KILL_DAEMON,
