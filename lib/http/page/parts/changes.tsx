@@ -164,7 +164,10 @@ export function LatestChanges(
     )),
   ]).sort((a, b) => Date.parse(b.repair.at) - Date.parse(a.repair.at));
   if (all.length === 0) return null;
-  const groups = groupsOf(all, ({ repair, label }) => [repair.schedule, repair.check, label])
+  const groups = groupsOf(
+    all,
+    ({ repair, label }) => [repair.schedule, repair.check, label, repair.reason],
+  )
     .sort(([a], [b]) =>
       Number(b.tone === "busy") - Number(a.tone === "busy") ||
       Date.parse(b.repair.at) - Date.parse(a.repair.at)
@@ -177,7 +180,7 @@ export function LatestChanges(
           {(same) => {
             const { repair, repair: { schedule, check, at }, tone, label } = same[0];
             return (
-              <div class="item" key={[schedule, check, label].join()}>
+              <div class="item" key={[schedule, check, label, repair.reason].join()}>
                 <Mark tone={tone} />
                 <div class="lines">
                   <div class="inline">
