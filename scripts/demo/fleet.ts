@@ -114,7 +114,7 @@ export async function addChanges(demo: DemoCluster): Promise<void> {
   const add = (file: string) =>
     mustRun(demo, [
       ...["schedule", "add", "config", "-file", file],
-      ...["-every=5s", "-target=role=web", "-max-repairs=30", "-wait"],
+      ...["-every=2s", "-target=role=web", "-max-repairs=30", "-wait"],
     ]);
   await add(write(4));
   await demo.gcheck(["check", write(8), "-dry-run", "-diff", "-target=role=web"]);

@@ -33,7 +33,7 @@ Deno.test("the demo's link logs in to a fleet with failures, a repair and a fail
             nodes.length,
             of("db-2")?.standing,
             of("cache-3")?.standing,
-            of("web-3")?.repairs[0]?.status,
+            of("web-3")?.repairs.find(({ schedule }) => schedule === "shop")?.status,
           ],
           [12, "failing", "failed", "repaired"],
         );
