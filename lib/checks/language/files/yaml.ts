@@ -49,6 +49,8 @@ export function parseYamlData(source: SourceText): readonly SourceNode[] {
   return new Reader(source, { isData: true, isPrivate: false }).documents();
 }
 
+const NOT_INDENTED =
+  "is not YAML: a bracket or quote is still open at this line; close it before, or indent the line further than its key";
 /** A line whose value YAML reads as something else than a text: `free: >10%`, `command: echo a: b`. */
 const NEEDS_QUOTES = /^\s*(?:-|[\w -]+:)\s+([>|]\S*[^\s+-]|[@%`*!].*|\w.*:\s.*)/;
 
@@ -138,6 +140,7 @@ class Reader {
       if (!(error instanceof YAMLException)) throw error;
       const offset = error.mark?.position ?? 0;
       if (error.reason.includes("maxDepth")) throw this.#source.tooDeep(offset);
+      if (error.reason === "deficient indentation") throw this.#refusal(NOT_INDENTED, offset);
       // The parser quotes a tag or a name in quotes, or after a colon.
       const reason = this.#isPrivate ? error.reason.replace(/(?: "|: )[^]*/, "") : error.reason;
       throw this.#refusal(`is not YAML: ${reason}`, offset);

@@ -55,3 +55,9 @@ Deno.test("a text in YAML is what its form, its quotes or its tag make it", () =
   const atStart = () => parseYaml(new SourceText("!!set {a: 1}"));
   assertThrows(atStart, CheckFileError, "does not fit its value or is unknown");
 });
+
+Deno.test("a closing bracket below its key is refused with the remedy", () => {
+  const read = (indent) => valueOf(parseYaml(new SourceText(`a: {\n  b: 1,\n${indent}}\n`)));
+  assertThrows(() => read(""), CheckFileError, "indent the line further than its key");
+  assertEquals(read(" "), { a: { b: 1 } });
+});
