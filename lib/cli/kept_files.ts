@@ -7,7 +7,11 @@ import { printable } from "../base/printable.ts";
 import { quote } from "../base/quote.ts";
 import { decodeText, diffLines } from "../base/text_difference.ts";
 import { isPackedTemplate, unpackTemplate } from "../checks/templates/packed.ts";
-import { keptInPrunedFolder, keptTwice } from "../checks/language/files/kept_twice.ts";
+import {
+  keptInPrunedFolder,
+  keptTwice,
+  madeAndRemoved,
+} from "../checks/language/files/kept_twice.ts";
 import { checkType } from "../checks/registry.ts";
 import { INPUT } from "../checks/probes/command_input.ts";
 import type { Check } from "../model/check.ts";
@@ -25,6 +29,20 @@ interface KeepingSchedule {
   readonly name: string;
   readonly target: Target;
   readonly checks: readonly Check[];
+}
+
+/** The checks of the other schedules that run on all members of a schedule's `target`. */
+export function listCoveringChecks(
+  { name, target }: { readonly name: string; readonly target: Target | undefined },
+  schedules: readonly KeepingSchedule[],
+  members: readonly MemberInfo[],
+): Check[] {
+  const own = members.filter((member) => target !== undefined && isTargeted(member, target));
+  return schedules
+    .filter((other) =>
+      other.name !== name && own.every((member) => isTargeted(member, other.target))
+    )
+    .flatMap(({ checks }) => checks);
 }
 
 /** A warning for each path that two schedules keep on one member. */
@@ -46,6 +64,12 @@ export function sharedPathWarnings(
     ...keptTwice(all, meet).map(({ path, first, second }) =>
       `the checks ${nameOf(first)} and ${nameOf(second)} both keep ${quote(path)} on the same ` +
       "members, and may overwrite it in turn: remove one"
+    ),
+    ...madeAndRemoved(all, meet).map(({ subject, first, second }) =>
+      `the check ${nameOf(first)} makes ${printable(subject)} and ${
+        nameOf(second)
+      } removes it on the ` +
+      "same members, so they may undo each other in turn: remove one"
     ),
     ...keptInPrunedFolder(all, meet).map(({ path, first, second }) =>
       `the check ${nameOf(second)} keeps ${quote(path)} in the folder of ${nameOf(first)}, which ` +

@@ -2,7 +2,7 @@
  * What stays on the hosts when no check keeps it any more: nothing undoes the repair of a dropped check.
  * @module
  */
-import { findKeptPath, findRepair } from "../checks/repairs/traits.ts";
+import { keepsAbsent, listSubjects } from "../checks/repairs/traits.ts";
 import type { Check } from "../model/check.ts";
 
 /** Without `-v`, a warning names this many. */
@@ -19,7 +19,8 @@ export function describeLeftBehind(
 ): string | undefined {
   const kept = new Set(after.flatMap(listSubjects));
   const left = new Map(
-    before.filter(leavesSomething).flatMap((check) =>
+    // A check that keeps something absent has made nothing.
+    before.filter((check) => !keepsAbsent(check)).flatMap((check) =>
       listSubjects(check).filter((subject) => !kept.has(subject))
         .map((subject) => [subject, `${subject} (check ${check.name})`] as const)
     ),
@@ -29,20 +30,4 @@ export function describeLeftBehind(
   const more = left.size > named.length ? ` and ${left.size - named.length} more (-v)` : "";
   return `schedule ${schedule} no longer keeps ${named.join(", ")}${more}; what its repairs ` +
     "have made stays on the members: remove it by a check, or by hand";
-}
-
-function listSubjects(check: Check): string[] {
-  const repair = check.skip ? undefined : findRepair(check);
-  if (repair === undefined || repair.upgradeStep) return [];
-  // Of a list of packages, some may stay in the next version.
-  const { fields } = check;
-  return Array.isArray(fields.name)
-    ? fields.name.map((name) => repair.subject({ ...fields, name }))
-    : [repair.subject(fields)];
-}
-
-/** A check that keeps something absent has made nothing. */
-function leavesSomething(check: Check): boolean {
-  const { exists, installed } = check.fields;
-  return exists !== false && installed !== false && findKeptPath(check)?.extent !== "absence";
 }

@@ -10,6 +10,7 @@ import {
   CHECKS_MAX_LENGTH,
 } from "../../base/limits.ts";
 import { nearWord } from "../../base/near_word.ts";
+import { printable } from "../../base/printable.ts";
 import { quote } from "../../base/quote.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import type { Check, Condition, FieldValue } from "../../model/check.ts";
@@ -18,7 +19,7 @@ import type { CheckType } from "../check_type.ts";
 import { commonOf, dependencyProblems, expandDependencies } from "./common.ts";
 import { COMMON_FIELDS, type FieldProblem, fieldProblems, valueProblem } from "./fields.ts";
 import { fieldValueOf } from "./files/field_value.ts";
-import { keptTwice } from "./files/kept_twice.ts";
+import { keptTwice, madeAndRemoved } from "./files/kept_twice.ts";
 import { findRiskyLayouts } from "./files/risky_layouts.ts";
 import { mistakesIn } from "./files/mistakes.ts";
 import { reviewFields } from "./files/review.ts";
@@ -256,6 +257,15 @@ class CheckFileReader {
       const message = `is ${quote(path)}, which check ${quote(first.check.name)} keeps too; they ` +
         "may overwrite it in turn: remove one";
       this.#warnOfField(found, { field: "path", message });
+    }
+    for (const { subject, first, second } of madeAndRemoved(checks.map((check) => ({ check })))) {
+      const found = this.#found.find(({ name }) => name === second.check.name);
+      if (found === undefined) continue;
+      this.#source = found.source;
+      const message =
+        `removes ${printable(subject)}, which check ${quote(first.check.name)} makes; they ` +
+        "may undo each other in turn: remove one";
+      this.#warnOfField(found, { field: "absent", message });
     }
   }
 

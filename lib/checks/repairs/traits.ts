@@ -23,6 +23,22 @@ export function findKeptPath(check: Probed): KeptPath | undefined {
   return findRepair(check)?.keeps?.(check.fields);
 }
 
+/** What a check keeps by its repair, such as `user "bob"` or a path: one for each name of a list. */
+export function listSubjects(check: Check): string[] {
+  const repair = check.skip ? undefined : findRepair(check);
+  if (repair === undefined || repair.upgradeStep) return [];
+  const { fields } = check;
+  return Array.isArray(fields.name)
+    ? fields.name.map((name) => repair.subject({ ...fields, name }))
+    : [repair.subject(fields)];
+}
+
+/** Whether the repair of a check removes its subjects. */
+export function keepsAbsent(check: Check): boolean {
+  const kept = findKeptPath(check);
+  return kept ? kept.extent === "absence" : check.fields.absent === true;
+}
+
 /** The command of a check's own action, which follows its repair; undefined if there is none. */
 export function followingAction({ action }: Check): string | undefined {
   return action === NO_COMMAND ? undefined : action;

@@ -1,5 +1,5 @@
 /** `gcheck apply` at the limit of schedules, and with a token that cannot read all of them. */
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertNotMatch, assertStringIncludes } from "@std/assert";
 import { parseNamedToken } from "../../../lib/access/named_token.ts";
 import { GUESS_INTERVAL_MS } from "../../../lib/api/hidden_comparisons.ts";
 import { SCHEDULES_MAX } from "../../../lib/schedules/definition.ts";
@@ -67,4 +67,26 @@ Deno.test("the role view finds each difference in a hidden value, but no value",
   }
   assertEquals(await drift(), [0]);
   assert(world.operator.host.clock.nowMs() - startMs >= 4 * GUESS_INTERVAL_MS, "guesses are slow");
+});
+
+Deno.test("apply warns of a user who stays behind, or whom two checks make and remove", async () => {
+  using world = await DaemonWorld.of(2);
+  const bob = { type: "user", name: "bob", repair: true };
+  const former = { ...bob, absent: true };
+  const apply = async (name, nodes, file) => {
+    const input = { schedules: { [name]: { file: "c.json", cron: "0 0 1 1 *", nodes } } };
+    return (await world.daemons[0].gcheck("apply f.json", { input, file })).stderr;
+  };
+  const [n0, n1] = world.daemons.map(({ name }) => name);
+  await apply("production", n0, { bob });
+  await apply("staging", n1, { bob });
+  assertStringIncludes(await apply("staging", n1, check("ok")), 'no longer keeps user "bob"');
+  assertStringIncludes(await apply("staging", n1, { bob, former }), 'which check "bob" makes');
+  assertNotMatch(await apply("staging", n1, { former }), /bob/);
+  assertNotMatch(await apply("staging", n1, check("ok")), /bob/);
+  assertStringIncludes(
+    await apply("all", "*", { former }),
+    'production/bob makes user "bob" and all/former removes it',
+  );
+  assertNotMatch(await apply("production", n0, check("ok")), /bob/);
 });

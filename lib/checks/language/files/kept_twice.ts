@@ -1,5 +1,5 @@
 /**
- * Finds the files that two checks keep: each repair would undo the other one.
+ * Finds the files, users and packages that two checks keep: each repair would undo the other one.
  * @module
  */
 import { join } from "@std/path";
@@ -7,7 +7,7 @@ import { compileExclusions } from "../../../base/path_patterns.ts";
 import { isWithin } from "../../../base/paths.ts";
 import type { Check } from "../../../model/check.ts";
 import type { KeptPath } from "../../repairs/repair.ts";
-import { findKeptPath } from "../../repairs/traits.ts";
+import { findKeptPath, keepsAbsent, listSubjects } from "../../repairs/traits.ts";
 
 const CONTENTS: readonly KeptPath["extent"][] = ["file", "folder", "lines"];
 
@@ -36,6 +36,31 @@ export function keptTwice<T extends { readonly check: Check }>(
       return first === undefined ? [] : { path, first: first.item, second };
     })
   );
+}
+
+/**
+ * Each subject, such as `user "bob"`, that one check makes (`first`) and another one removes (`second`).
+ * To remove only some versions of a package is no conflict.
+ */
+export function madeAndRemoved<T extends { readonly check: Check }>(
+  checks: readonly T[],
+  shareMembers: (first: T, second: T) => boolean = () => true,
+): { readonly subject: string; readonly first: T; readonly second: T }[] {
+  const all = checks.flatMap((item) =>
+    listSubjects(item.check).map((subject) => ({ subject, item }))
+  );
+  const makers = Map.groupBy(
+    all.filter(({ item }) => !keepsAbsent(item.check)),
+    (each) => each.subject,
+  );
+  return all.flatMap(({ subject, item: second }) => {
+    const { version, versions } = second.check.fields;
+    if (!keepsAbsent(second.check) || (version ?? versions) !== undefined) return [];
+    const first = makers.get(subject)?.find(({ item }) =>
+      !areAlternatives(item.check, second.check) && shareMembers(item, second)
+    );
+    return first === undefined ? [] : { subject, first: first.item, second };
+  });
 }
 
 /** Each path that a check keeps (`second`) in the folder of one that removes it (`first`). */

@@ -118,7 +118,7 @@ export function warnOfNameInValue(text: string): string | undefined {
   const [name] = NAME_IN_BRACES.exec(text) ?? [];
   if (name === undefined) return undefined;
   return `has ${name.replace(/\s/g, "")}}} in a value, where it stays as written; ` +
-    "write it in the check or the template itself";
+    'write it in the check, in the template, or in the "with" of an include';
 }
 
 /** The warnings of `warnOfNameInValue` for all texts in a value. */

@@ -10,7 +10,12 @@ import { matchesPattern } from "../../../model/node_patterns.ts";
 import { SCHEDULES_MAX } from "../../../schedules/definition.ts";
 import type { ApplyRecord } from "../../../status/records/schedule_records.ts";
 import { parseFleetFile, parseFleetSecrets } from "../../fleet_file.ts";
-import { fileDifferences, hasFileContent, sharedPathWarnings } from "../../kept_files.ts";
+import {
+  fileDifferences,
+  hasFileContent,
+  listCoveringChecks,
+  sharedPathWarnings,
+} from "../../kept_files.ts";
 import { printOutput } from "../../output.ts";
 import {
   changeRecord,
@@ -101,8 +106,9 @@ export async function planApply(context: CommandContext): Promise<PlannedChange>
   const secrets = values &&
     await planFleetSecrets(context, values, { ...cluster, signer, remaining });
   const steps = withinLimit(writes, removals, cluster).map((step): Step => {
-    const others = remaining.filter(({ name }) => name !== step.name);
-    return { ...step, plan: { ...step.plan, otherChecks: others.flatMap(({ checks }) => checks) } };
+    const before = { name: step.name, target: step.plan.versions.present?.target };
+    const otherChecks = listCoveringChecks(before, remaining, cluster.members);
+    return { ...step, plan: { ...step.plan, otherChecks } };
   });
   for (const warning of sharedPathWarnings(remaining, cluster.members)) warn(context, warning);
   if (showsFiles && plans.some(({ current }) => current.hidden)) {

@@ -75,7 +75,7 @@ export interface Plan extends Stored {
   readonly next: DefinitionVersions;
   /** Whether values that are hidden from the token may differ too: the daemon cannot compare them. */
   readonly isUnsure?: boolean | undefined;
-  /** The checks of the other schedules afterwards, if they are known: a check may have moved there. */
+  /** The checks of the other schedules on the same members, if known: a check may have moved there. */
   readonly otherChecks?: readonly Check[] | undefined;
 }
 
