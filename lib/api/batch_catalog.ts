@@ -5,7 +5,7 @@
 import { indexOfNeedle } from "@std/bytes";
 import type { Batch } from "../model/batch.ts";
 import { type BodySummary, readBody, summaryOf } from "../model/body.ts";
-import { allPassed, type CheckResult } from "../model/check.ts";
+import { allPassed, type CheckResult, isSuccess } from "../model/check.ts";
 import { type BatchDescription, describeBatch } from "../model/description.ts";
 import { type BatchId, issueTimeOf } from "../model/id.ts";
 import { type MemberProgress, owedMembers } from "../model/progress.ts";
@@ -94,7 +94,8 @@ export class BatchCatalog {
     if (members === undefined) return undefined;
     const { rollout } = this.state(batchId);
     const counts = this.#counts(batchId, shown(members, peers), nodes);
-    const causes = counts.repaired ? findCauses(members, nodes) : undefined;
+    const hasFailedAction = counts.hasActed && this.#description(batchId)?.command === undefined;
+    const causes = counts.repaired || hasFailedAction ? findCauses(members, nodes) : undefined;
     return { batchId, counts, rollout, ...causes && { causes } };
   }
 
@@ -233,14 +234,41 @@ function listRepairs(progress: MemberProgress): CheckResult[] {
   return results.filter(({ outcome }) => outcome.status === "repaired");
 }
 
-/** What the first selected member with repairs had found. */
+/** The answers of `listFailures`, by report. */
+const FAILURES = new WeakMap<Uint8Array, CheckResult[]>();
+
+/** The first failures and errors of a member that does not pass, or else its other findings. */
+function listFailures(progress: MemberProgress): CheckResult[] {
+  if (progress.state !== "done" || progress.passed) return [];
+  const search = () => {
+    const answered = nodeResults({ node: "", ...progress });
+    const results = answered.state === "done" ? answered.results : [];
+    const critical = results.filter(({ outcome }) => isCritical(outcome));
+    return toCauses(
+      critical.length > 0 ? critical : results.filter(({ outcome }) => !isSuccess(outcome)),
+    );
+  };
+  const failures = FAILURES.get(progress.report) ?? search();
+  FAILURES.set(progress.report, failures);
+  return failures;
+}
+
+function toCauses(results: readonly CheckResult[]): CheckResult[] {
+  return results.slice(0, CAUSES_MAX)
+    .map(({ check, outcome }) => ({ check, outcome, durationMs: 0 }));
+}
+
+/** The reasons for a batch's verdict, from one selected member: failures, else warnings, else repairs. */
 function findCauses(
   members: ReadonlyMap<string, MemberProgress>,
   nodes: readonly string[] | undefined,
 ): CheckResult[] | undefined {
-  return members.entries().filter(([name]) => nodes === undefined || matchesNames(nodes, name))
-    .map(([, progress]) => listRepairs(progress)).find((repairs) => repairs.length > 0)
-    ?.slice(0, CAUSES_MAX).map(({ check, outcome }) => ({ check, outcome, durationMs: 0 }));
+  const selected = [...members].filter(([name]) => nodes === undefined || matchesNames(nodes, name))
+    .map(([, progress]) => progress);
+  const findFirst = (list: typeof listFailures, accepts = (_: CheckResult) => true) =>
+    selected.values().map(list).find((results) => results.some(accepts));
+  return findFirst(listFailures, ({ outcome }) => isCritical(outcome)) ??
+    findFirst(listFailures) ?? findFirst((progress) => toCauses(listRepairs(progress)));
 }
 
 /** The bytes of the ends of an action that has started. */

@@ -172,3 +172,27 @@ Deno.test("batches: a member that a dry run would only change is counted as plan
   const [{ counts }] = await linesOf(bench);
   assertEquals([counts.notPassing, counts.planned], [2, 1]);
 });
+
+Deno.test("the history of a failed batch names what has failed, not what was repaired", async () => {
+  const result = (check, status) => ({ check, outcome: { status, reason: "why" }, durationMs: 1 });
+  const repairs = [result("dir", "repaired"), result("conf", "repaired")];
+  const historyOf = async (...parts: MemberProgress[]) => {
+    const bench = new HandlerBench();
+    bench.collected.set(testId(0), new Map(parts.map((part, index) => [`n${index}`, part])));
+    const history = { events: [], unanswered: [], more: false };
+    const { events } = timelineOf(history, await linesOf(bench), {});
+    return /\(([^()]*why[^()]*)\)/.exec(historyText(events, { color: false, nowMs: 0 }))![1];
+  };
+  const [warned, failed] = [result("disk", "warning"), result("lines", "fail")];
+  assertEquals(await historyOf(done([...repairs, warned, failed])), "lines: why; also 2 repairs");
+  assertEquals(
+    await historyOf(done(repairs), done([warned]), done([failed])),
+    "lines: why; also 2 repairs",
+  );
+  assertEquals(await historyOf(done(repairs), done([warned])), "disk: why; also 2 repairs");
+  assertEquals(await historyOf({ ...done(repairs), passed: true }), "dir: why; conf: why");
+  assertEquals(
+    await historyOf(done(repairs), { state: "unreached", memberState: "dead" }),
+    "repaired dir: why; repaired conf: why",
+  );
+});

@@ -236,10 +236,10 @@ export const RAN_ON_MAX_LENGTH = 60;
 /** The names of those members. */
 export const RAN_ON = optional(text({ max: 3 * RAN_ON_MAX_LENGTH }));
 
-/** A row of the list of batches has the reasons of at most so many repairs. */
+/** A row of the list of batches has the reasons of at most so many checks. */
 export const CAUSES_MAX = 3;
 
-/** Those repairs. */
+/** Those checks. */
 export const CAUSES = optional(list(CHECK_RESULT, CAUSES_MAX));
 
 /** A row of the list of batches. */

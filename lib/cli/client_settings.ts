@@ -65,8 +65,9 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
   if (name === "help" && !mayBeTopic(args[0])) return helpOn(args);
   if (args[0] === "ls" && steps?.list) args[0] = "list";
   const { hasTerminator } = parsed;
-  const { given, settings } = command.argument === "[FILE]" && args.length > 0
-    ? withFile(parsed, name, args.pop()!)
+  const takesFiles = command.argument?.startsWith("[FILE");
+  const { given, settings } = takesFiles && args.length > 0
+    ? withFiles(parsed, name, args.length === 1 ? args.splice(0) : args)
     : parsed;
   checkLine({ name, args, given, settings }, words);
   const [argument, secondArgument] = args;
@@ -74,7 +75,7 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
     .flatMap((flag) => parsed.texts.get(flag)?.map((path) => `-${flag}=${path}`) ?? []);
   return {
     command: name,
-    ...(maxArguments === Infinity
+    ...(maxArguments === Infinity && (!takesFiles || args.length > 0)
       ? { words: args, ...(hasTerminator && { wordsAreVerbatim: true }) }
       : {
         ...(argument !== undefined && { argument }),
@@ -172,14 +173,17 @@ function syntaxOf(words: readonly string[]) {
   return [flags, isVerbatim ? { verbatimAfter: firstArgument(words, flags)! } : {}] as const;
 }
 
-/** The flags as if an argument were the value of `-file`. */
-function withFile(
+/** The flags as if the arguments were the values of `-file`. */
+function withFiles(
   { given, settings }: Pick<Line, "given" | "settings">,
   name: string,
-  path: string,
+  files: readonly string[],
 ): Pick<Line, "given" | "settings"> {
-  if (given.has("file")) throw unexpectedArgument(name, path);
-  return { given: new Set([...given, "file" as const]), settings: { ...settings, files: [path] } };
+  if (given.has("file")) throw unexpectedArgument(name, files[0]!);
+  return {
+    given: new Set([...given, "file" as const]),
+    settings: { ...settings, files: [...files] },
+  };
 }
 
 /** Whether the command `help` must look the word up among the topics and check types. */

@@ -87,11 +87,19 @@ export async function withDifferences(
     const before = await readFileText(task, operation.path);
     const withheld = after.withheld ?? before.withheld;
     const lines = withheld ? [] : diffLines(before.text ?? "", after.text ?? "");
+    details += describeAttributes(operation.report);
     if (withheld) details += `no lines are shown: ${WITHHELD_WORDS[withheld]}\n`;
     else if (lines.length > 0) details += `${HEAD}${lines.join("\n")}\n`;
   }
   const { text: output, droppedBytes } = truncateUtf8(details, ACTION_OUTPUT_MAX_BYTES);
   return details === "" ? action : { ...action, output, droppedBytes };
+}
+
+/** A line with the mode and the owner that a write sets, in the words of `copy -dry-run`; else empty. */
+function describeAttributes(report = ""): string {
+  const [, verb, changes] = /^(create|change)d: (.*)$/.exec(report) ?? [];
+  if (changes === undefined || changes === "content") return "";
+  return `would ${verb}: ${changes.replace(/\b(mode (?:\d+ to )?)0(?=\d{3})/, "$1")}\n`;
 }
 
 /** The daemon's own files hold its keys and tokens. A file may have a secret that its check does not name. */

@@ -124,7 +124,7 @@ export interface BatchInfo extends BatchState {
   readonly summary: BodySummary;
   /** The selected members that have started it, in words; absent if they are many, or not known. */
   readonly ranOn?: string;
-  /** The first checks that it has repaired on one of those members, with their reasons; absent for old batches of a long list. */
+  /** If it has acted: the first checks that do not pass on one of those members, or else the first repaired ones; absent for old batches of a long list. */
   readonly causes?: readonly CheckResult[] | undefined;
   /** Numbers of members by progress; absent if its origin is another node that did not answer. */
   readonly counts?: VerdictCounts & {

@@ -23,6 +23,8 @@ export interface ReportOptions extends TextOptions {
   readonly showPassing?: boolean;
   /** Whether to show what the repairs of a dry run would change in files. */
   readonly showsFiles?: boolean | undefined;
+  /** Whether to say that a dry run has not run the `validate` of a change. */
+  readonly isUnvalidated?: boolean | undefined;
   /** Whether the line that names the batch was printed already. */
   readonly batchShown?: boolean;
   /** The command that shows later results; absent if there will be none. */

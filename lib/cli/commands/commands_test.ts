@@ -397,3 +397,16 @@ Deno.test("an error that is no lost connection stays what it is, also after the 
   const before = new CommandBench({ script: [[early]], file: FILE });
   assertEquals(await assertRejects(() => before.run("check", "-file=f"), UnreachableError), early);
 });
+
+Deno.test("validate takes several files, each by itself", async () => {
+  const good = new CommandBench({ file: '{"a": {"type": "file_exists", "path": "/a"}}' });
+  assertEquals(await good.run("validate", "a.json", "b.json"), 0);
+  assertEquals(good.stdout, "a.json: good, 1 check\nb.json: good, 1 check\n");
+  const bad = new CommandBench({ file: '{"a": {"type": "file_exists"}}' });
+  assertEquals(await bad.run("validate", "a.json", "b.json", "-output=json"), 2);
+  const { valid, files } = JSON.parse(bad.stdout);
+  assertEquals([valid, files.map(({ problems }) => problems[0].file)], [false, [
+    "a.json",
+    "b.json",
+  ]]);
+});

@@ -2,33 +2,71 @@
  * The command `validate`, of check files or of a fleet file.
  * @module
  */
-import { EXIT_STATUS } from "../../base/errors.ts";
-import { printOutput } from "../output.ts";
+import { EXIT_STATUS, type Problem, UsageError } from "../../base/errors.ts";
+import { shownPath } from "../../base/paths.ts";
+import { type Output, printOutput } from "../output.ts";
 import { findFleet, readCheckFiles, validationOutput } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 
-/** The command `validate`: shows every error in the file. Returns the exit status. */
+/** What was found in a file. `checks` and `schedules` are names. */
+interface Validation {
+  readonly file: string;
+  readonly problems: readonly Problem[];
+  readonly checks: readonly string[];
+  readonly schedules?: readonly string[];
+}
+
+/** The command `validate`: shows every error in the files. Returns the exit status. */
 export async function validate(context: CommandContext): Promise<number> {
+  const { words: paths = [] } = context.settings;
+  const found = paths.length > 1
+    ? await validateEach(context, paths)
+    : [await validateFile(context)];
+  const outputs = found.map(({ file, checks, problems, schedules }) =>
+    validationOutput(file, problems.length > 0 ? [] : checks, problems, schedules)
+  );
+  const valid = found.every(({ problems }) => problems.length === 0);
+  printOutput(context, outputs.length === 1 ? outputs[0]! : joinOutputs(outputs, valid));
+  return valid ? EXIT_STATUS.ok : EXIT_STATUS.usage;
+}
+
+/** Validates each file by itself. Every problem names its file, and none keeps the next file unread. */
+async function validateEach(
+  context: CommandContext,
+  paths: readonly string[],
+): Promise<Validation[]> {
+  const all: Validation[] = [];
+  for (const path of paths) {
+    const file = shownPath(path);
+    const settings = { ...context.settings, files: [path] };
+    const found = await validateFile({ ...context, settings }).catch((error): Validation => {
+      if (!(error instanceof UsageError)) throw error;
+      return { file, checks: [], problems: [{ message: error.message }] };
+    });
+    const problems = found.problems.map((each) => ({ ...each, file: each.file ?? file }));
+    all.push({ ...found, problems });
+  }
+  return all;
+}
+
+function joinOutputs(outputs: readonly Output[], valid: boolean): Output {
+  return {
+    text: (options) => outputs.map((each) => each.text(options)).join(""),
+    document: { valid, files: outputs.map(({ document }) => document) },
+    lines: outputs.flatMap(({ lines = [] }) => lines),
+  };
+}
+
+/** Validates the files of `-file` as one. Raises `UsageError`. */
+async function validateFile(context: CommandContext): Promise<Validation> {
   const { file, found = [], problems: errors } = await readCheckFiles(context, context.loadChecks);
   const source = await findFleet(context, errors);
   if (source !== undefined) {
     const { validateFleet } = await import("./validate_fleet.ts");
-    const { schedules, checks, problems } = await validateFleet(
-      context,
-      context.settings.files![0]!,
-      source,
-    );
-    printOutput(
-      context,
-      validationOutput(file, problems.length > 0 ? [] : checks, problems, schedules),
-    );
-    return problems.length === 0 ? EXIT_STATUS.ok : EXIT_STATUS.usage;
+    return { file, ...await validateFleet(context, context.settings.files![0]!, source) };
   }
   // What `convert` has made of a broken resource of a Goss file.
   const broken = found.filter(({ type, skip }) => type === "invalid" && !skip)
     .map(({ name, fields }) => ({ check: name, message: `is always an error: ${fields.reason}` }));
-  const problems = [...errors, ...broken];
-  const names = problems.length > 0 ? [] : found.map(({ name }) => name);
-  printOutput(context, validationOutput(file, names, problems));
-  return problems.length === 0 ? EXIT_STATUS.ok : EXIT_STATUS.usage;
+  return { file, problems: [...errors, ...broken], checks: found.map(({ name }) => name) };
 }

@@ -37,9 +37,12 @@ export const CHECK_FILE_COMMANDS = {
   validate: defineCommand({
     brief: "find errors in a file",
     summary: "show every error in a check file or a fleet file, with its position",
-    details: "Needs no daemon and sends nothing. Exit status: 0 the file is valid, 2 it is not.",
-    examples: ["validate web.yaml", "validate fleet.yaml"],
-    argument: "[FILE]",
+    details:
+      "Needs no daemon and sends nothing. Each FILE is validated by itself; the files of a " +
+      "repeated -file are validated as one. Exit status: 0 all files are valid, 2 one is not.",
+    examples: ["validate web.yaml", "validate fleet.yaml db.yaml"],
+    argument: "[FILE…]",
+    maxArguments: Infinity,
     completes: "files",
     flags: { ...READING, ...OUTPUT },
     validate: requireChecks,

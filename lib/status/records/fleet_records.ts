@@ -140,7 +140,7 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly file?: string;
   /** The outcomes `repaired` of a `batch`; absent if there is none. */
   readonly repaired?: Integer;
-  /** The first checks that a `batch` has repaired on one member, each with what it had found. */
+  /** If a `batch` has acted: the first checks that do not pass on one member, or else the first repaired ones. */
   readonly causes?: readonly OutcomeRecord[];
   /** `paused` or `cancelled`, if an operator has stopped a `batch` that has failed nowhere. */
   readonly interruption?: string;

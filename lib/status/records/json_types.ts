@@ -326,7 +326,7 @@ export interface MembersRecord {
   readonly members: readonly MemberRecord[];
 }
 
-/** What `validate` found in a check file. */
+/** What `validate` found in a check file. For several arguments, it prints `valid` and a list of these, `files`. */
 export interface ValidationRecord {
   /** The values of `-file`, with `stdin` for `-`. */
   readonly file: string;

@@ -3,6 +3,7 @@
  * @module
  */
 import { printable } from "../../base/printable.ts";
+import { isCopy } from "../changes.ts";
 import { summaryNames } from "../node_results.ts";
 import type { BatchInfo } from "../read_model.ts";
 import { isOpen, senderText, shortAgeText, stateText, targetText } from "./batch_status.ts";
@@ -52,12 +53,11 @@ export function batchesText(
     const planned = terminal ? counts?.planned ?? 0 : 0;
     const failing = (counts?.notPassing ?? 0) + (counts?.refused ?? 0) - planned;
     const state = stateText(batch, { nowMs, isShort: isNarrow, terminal });
+    const effect = terminal && state === "finished" ? describeEffect(batch, isNarrow) : undefined;
     return [
       { text: printableCell(batch.batchId.slice(0, idLength)) },
       { text: shortAgeText(nowMs - batch.issuedAtMs) },
-      planned > 0 && state === "finished"
-        ? { text: `${planned} to change`, style: "cyan" }
-        : { text: state },
+      effect ?? { text: state },
       { text: printableCell(senderText(batch) ?? "") },
       { text: printableCell(batch.origin) },
       {
@@ -70,7 +70,7 @@ export function batchesText(
       },
       { text: showsRepairs ? String(counts?.repaired ?? "-") : "" },
       { text: printableCell(targetText(batch.target), whole) },
-      { text: contentText(batch, verbose) },
+      { text: contentText(batch, { verbose, isNarrow, hasEffect: effect !== undefined }) },
     ];
   });
   const heads = isNarrow ? COLUMNS.map((each) => NARROW_COLUMNS[each.head] ?? each) : COLUMNS;
@@ -84,12 +84,36 @@ function distinctLength(ids: readonly string[]): number {
   return length;
 }
 
-function contentText({ summary, command }: BatchInfo, verbose: boolean): string {
-  const isDryRun = summary.type === "checks" && summary.dryRun === true;
-  const text = command === undefined
-    ? listText(summaryNames(summary), verbose)
-    : printableCell(`$ ${command}`, { whole: verbose });
-  return `${isDryRun ? "dry run: " : ""}${text}`;
+function isDryRun({ summary }: BatchInfo): boolean {
+  return summary.type === "checks" && summary.dryRun === true;
+}
+
+/** In place of the state `finished`: how many members a dry run would change, or a `copy` has changed. */
+function describeEffect(batch: BatchInfo, isNarrow: boolean): Cell | undefined {
+  const { planned = 0, changes = 0 } = batch.counts ?? {};
+  // A copy has one result for each member, and that of a file passes in a dry run too.
+  const members = isCopy(batch.command) ? changes : planned;
+  if (!isDryRun(batch) && isCopy(batch.command)) {
+    return members > 0 ? { text: `${members} changed` } : undefined;
+  }
+  if (members > 0) return { text: `${members} to change`, style: "cyan" };
+  return isNarrow && isDryRun(batch) ? { text: "dry run" } : undefined;
+}
+
+/** The flags at the start of the command of `gcheck copy`, each a word of the shell. */
+const COPY_FLAGS = /^copy (?:(?='?-[a-z])(?:'[^']*'|\\.|[^ '\\])+ )*/;
+
+/** A narrow row leaves out the flags of a `copy`, and `dry run` if its state says that. */
+function contentText(
+  batch: BatchInfo,
+  { verbose, isNarrow, hasEffect }: Record<"verbose" | "isNarrow" | "hasEffect", boolean>,
+): string {
+  const { summary, command } = batch;
+  const text = command === undefined ? listText(summaryNames(summary), verbose) : printableCell(
+    isNarrow && isCopy(command) ? command.replace(COPY_FLAGS, "copy ") : `$ ${command}`,
+    { whole: verbose },
+  );
+  return `${isDryRun(batch) && !(isNarrow && hasEffect) ? "dry run: " : ""}${text}`;
 }
 
 /** Three names and the number of the others, or all. */

@@ -34,7 +34,7 @@ export function plannedDifferences(nodes: readonly NodeResults[], color = false)
   const groups = Map.groupBy(all, ({ check, action }) => JSON.stringify([check, action.output]));
   return Array.from(groups.values(), (same) => {
     const { check, action: { output, droppedBytes } } = same[0]!;
-    const lines = output.replace(/^--- old\n\+\+\+ new\n/, "").replace(/\n$/, "").split("\n");
+    const lines = output.replace(/^--- old\n\+\+\+ new\n/m, "").replace(/\n$/, "").split("\n");
     const rest = droppedBytes === 0 ? [] : [`(${droppedBytes} more bytes were not kept)`];
     const names = foldNames(same.map(({ node }) => node)).join(", ");
     return differenceBlock(`${check} would change on ${names}:`, [...lines, ...rest], color);

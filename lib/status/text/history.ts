@@ -14,6 +14,7 @@ import { blockOf, linesOf } from "./action_output.ts";
 import { ID_START_LENGTH } from "./batches.ts";
 import { type BlockRow, isForScreen, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
 import { actionLine } from "../../model/action_line.ts";
+import { plural } from "./counts.ts";
 import { printableCell } from "./cell_text.ts";
 import type { Column } from "./columns.ts";
 import { explainAction, explainResult, membersOnScreen } from "./screen_rows.ts";
@@ -201,7 +202,7 @@ function cellsOf(event: TimelineEvent, whole: { readonly whole: boolean }): Cell
     const listed = listedVerdict(batch);
     const verdict = listed === "pass" && batch.counts?.repaired ? "repaired" : listed;
     const { change, reason } = batchSubject(batch);
-    const causes = describeCauses(batch, reasonText);
+    const causes = batch.counts?.repaired ? describeCauses(batch, reasonText) : "";
     const by = byText({ ...batch, author: { ...batch.sender, atMs: 0 } });
     return [
       { text: batch.batchId },
@@ -220,14 +221,21 @@ function cellsOf(event: TimelineEvent, whole: { readonly whole: boolean }): Cell
   ];
 }
 
-/** What the repairs of a check file have found: `motd: /etc/motd does not exist; 5 repairs in all`. */
-function describeCauses(
-  { causes = [], command, counts }: BatchInfo,
-  explain: (result: CheckResult) => string,
-): string {
+/**
+ * Why a check file has failed, or else what its repairs have found:
+ * `motd: /etc/motd does not exist; 5 repairs in all`.
+ */
+function describeCauses(batch: BatchInfo, explain: (result: CheckResult) => string): string {
+  const { causes = [], command, counts } = batch;
   if (command !== undefined || causes.length === 0) return "";
-  const rest = counts?.repaired! > causes.length ? [`${counts!.repaired} repairs in all`] : [];
-  return [...causes.map((each) => `${each.check}: ${explain(each)}`), ...rest].join("; ");
+  const areRepairs = causes[0]!.outcome.status === "repaired";
+  // If a member has refused the batch or is missing, the repairs must not read as the reason.
+  const label = areRepairs && listedVerdict(batch) !== "pass" ? "repaired " : "";
+  const repaired = counts?.repaired ?? 0;
+  const rest = repaired <= (areRepairs ? causes.length : 0)
+    ? []
+    : [areRepairs ? `${repaired} repairs in all` : `also ${plural(repaired, "repair")}`];
+  return [...causes.map((each) => `${label}${each.check}: ${explain(each)}`), ...rest].join("; ");
 }
 
 /** A token or a key says who it was. The name of a local user needs its member. */

@@ -134,6 +134,8 @@ export function senderLine({ state, elapsedMs }: BatchReport): string[] {
 export interface NoteOptions extends Omit<TextOptions, "color"> {
   /** Set if the caller shows the members that are down, so that they need no note. */
   readonly omitsDown?: boolean;
+  /** As in `ReportOptions`. */
+  readonly isUnvalidated?: boolean | undefined;
 }
 
 /** The lines about members without results, and about the batch as a whole. */
@@ -167,6 +169,7 @@ export function noteLines(
     ...(state === undefined ? [] : standingLines(state, counts.unanswered > 0, noun)),
     ...(state === undefined ? [] : partialLines(state, batchId, noun)),
     ...(report.dryRun ? [dryRunLine(report)] : []),
+    ...(options.isUnvalidated ? ["validate has not run: it may still refuse the change"] : []),
   ];
 }
 

@@ -46,6 +46,27 @@ Deno.test("a dry run shows lines only with -diff, equal ones once, and no secret
   assertEquals((await n0.gcheck("check c.json -diff", { file })).status, 2);
 });
 
+Deno.test("a dry run shows a new mode with -diff, and tells a terminal of validate", async () => {
+  using world = await DaemonWorld.of(1);
+  const [n0] = world.daemons;
+  for (const name of ["mode", "same"]) put(n0, name, "a\n");
+  const validate = 'test -s "$GOSSIPCHECK_FILE"';
+  const file = {
+    ...kept("new", "a\n", { mode: "0600" }),
+    ...kept("mode", "a\n", { mode: "0640" }),
+    ...kept("same", "a\n", { validate }),
+  };
+  const context = { terminal: true, columns: 80 };
+  const { stdout } = await n0.gcheck("check c.json -dry-run -diff", { file, context });
+  assertMatch(stdout, /new would change on n0:\n {2}\| would create: mode 600\n {2}\| @@/);
+  assertMatch(stdout, /mode would change on n0:\n {2}\| would change: mode 644 to 640\n/);
+  assertNotMatch(stdout, /validate/);
+  const changed = { file: kept("same", "b\n", { validate }) };
+  const dry = "check c.json -dry-run";
+  assertMatch((await n0.gcheck(dry, { ...changed, context })).stdout, /validate has not run/);
+  assertNotMatch((await n0.gcheck(dry, changed)).stdout, /validate has not run/);
+});
+
 Deno.test("history -diff tells a drift from a new version, and outlasts a restart", async () => {
   using world = await DaemonWorld.of(2);
   const [n0, n1] = world.daemons;

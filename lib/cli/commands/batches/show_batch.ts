@@ -22,6 +22,7 @@ import type { CommandContext } from "../context.ts";
 import { follow, silent } from "../daemon_replies.ts";
 import { cancelCommand, seeLater } from "./find_batch.ts";
 import { pauseAfterInterrupt } from "./pause.ts";
+import { skipsValidate } from "./unvalidated.ts";
 import { Interrupted } from "../interrupted.ts";
 import type { LinesReply } from "../../../api/followed_lines.ts";
 import { linesOf } from "../../../status/text/action_output.ts";
@@ -62,7 +63,10 @@ export async function showBatch(
       nodes.flatMap((node) => node.state === "done" ? { ...node, batchId } : []),
     );
   }
-  return printReport(context, withoutShownOutput(report, followed), { ...later, batchShown });
+  const isUnvalidated = dryRun && sends && context.terminal &&
+    skipsValidate(report, sentChecks, context.settings.validateCommand !== undefined);
+  const shown = { ...later, batchShown, isUnvalidated };
+  return printReport(context, withoutShownOutput(report, followed), shown);
 }
 
 /** Says what to do about members whose release lacks what `run`, `copy` or `tags` has sent. */
