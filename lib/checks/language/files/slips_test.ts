@@ -49,6 +49,16 @@ Deno.test("a typo in a section is named, in defaults and in variables", async ()
   }
 });
 
+Deno.test("a typo in a file of variables is named, if it leaves another value in force", async () => {
+  const check = "a: { type: file_exists, path: '/{{vars.workers}}' }";
+  const typo = /^[^\n]*line 2.* the file sets "wokers", which no check uses; [^\n]* "workers"$/;
+  assertMatch(await messagesOf(check, ["workers: 4", "other: 1\nwokers: 6"]), typo);
+  assertMatch(await messagesOf(`defaults: { workers: 4 }\n${check}`, ["b: 1\nwokers: 6"]), typo);
+  // Another check file may use a variable that a file sets beside the used one.
+  assertMatch(await messagesOf(check, ["workers: 4\nworkers2: 1", "workers2: 6"]), /^$/);
+  assertMatch(await messagesOf(check, ["workers: 4", "workers: 6\nother: 1"]), /^$/);
+});
+
 Deno.test("no message about the syntax of variables quotes a value", async () => {
   const values = ["*", "!", "! ", "!a!", "!%", "@", ">", "%", "a: ", 'a" #"', "!<"];
   for (const value of values) {

@@ -15,6 +15,7 @@ import {
   findNamesInValues,
   findSectionSlips,
   listLoneNames,
+  listPlainNames,
   type LoneName,
   warnOfNameInValue,
 } from "./slips.ts";
@@ -30,7 +31,7 @@ export interface VariableSources {
   readonly variables?: Variables;
   /** Gets each warning as it is found, also if the files are then refused. */
   readonly warn?: (warning: Problem) => void;
-  /** Gets the variables that only sections of their file set. */
+  /** Gets the variables of each file, for `warnOfLoneNames`. */
   readonly onLoneNames?: (names: readonly LoneName[]) => void;
 }
 
@@ -115,6 +116,7 @@ async function parseVariables(
     if (++warnings > CHECK_PROBLEMS_MAX) continue;
     warn?.({ file, ...source.position(offset), message: `the file ${message}` });
   }
-  onLoneNames?.(listLoneNames(root, (offset) => ({ file, ...source.position(offset) })));
+  const placeOf = (offset: number) => ({ file, ...source.position(offset) });
+  onLoneNames?.([...listPlainNames(root, placeOf), ...listLoneNames(root, placeOf)]);
   return asWritten(root) as Written<Variables>;
 }

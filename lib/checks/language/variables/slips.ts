@@ -68,21 +68,37 @@ function whyUnused(key: string, { type }: SourceNode): string | undefined {
   return `${section}, which is for one name with a blank; write "member ${names.join(",")}"`;
 }
 
-/** A variable that a section sets, and that has no plain value in the same file. */
+/** A variable that may be mistyped: a plain one, or one that only sections of its file set. */
 export interface LoneName {
   readonly name: string;
-  readonly section: string;
-  /** All variables of that section. */
+  /** Absent for a plain value. */
+  readonly section?: string;
+  /** All variables of that section, or of the file for a plain value. */
   readonly siblings: ReadonlySet<string>;
   place(): Omit<Problem, "message">;
 }
 
-/** The lone names of an object of variables. `placeOf` finds the place of an offset. */
+/** The plain variables of an object of variables. `placeOf` finds the place of an offset. */
+export function listPlainNames(
+  { children = [] }: SourceNode,
+  placeOf: (offset: number) => Omit<Problem, "message">,
+): LoneName[] {
+  const plain = children.filter((each) => !/\s/.test(nameOf(each)));
+  const inSections = children.filter((each) => SECTION_KEY.test(nameOf(each)))
+    .flatMap(({ children: [, body] = [] }) => body?.type === "object" && body.children || []);
+  const siblings = new Set([...plain, ...inSections].map(nameOf));
+  return plain.map((each) => ({ name: nameOf(each), siblings, place: () => placeOf(each.offset) }));
+}
+
+function nameOf({ children: [key] = [] }: SourceNode): string {
+  return String(key?.value);
+}
+
+/** The variables that only sections of an object set. `placeOf` finds the place of an offset. */
 export function listLoneNames(
   { children = [] }: SourceNode,
   placeOf: (offset: number) => Omit<Problem, "message">,
 ): LoneName[] {
-  const nameOf = ({ children: [key] = [] }: SourceNode) => String(key?.value);
   const plain = new Set(children.map(nameOf));
   return children.flatMap((property) => {
     const [section, body] = [nameOf(property), property.children?.[1]];
@@ -98,18 +114,23 @@ export function listLoneNames(
   });
 }
 
-/** Warns of the names that nothing uses and that are near a used one, whose default stays in force. */
+/**
+ * Warns of the names that nothing uses and that are near a used one, whose default stays in force.
+ * Two names that one file or section sets side by side are different variables.
+ */
 export function warnOfLoneNames(names: readonly LoneName[], used: ReadonlySet<string>): Problem[] {
-  const nearest = new Map(
-    new Set(names.map(({ name }) => name)).difference(used).values()
-      .map((name) => [name, nearWord(name, [...used])]),
-  );
-  return names.flatMap(({ name, section, siblings, place }) => {
-    const meant = nearest.get(name);
-    if (meant === undefined || siblings.has(meant)) return [];
-    const message = `the section ${quote(section)} sets ${quote(name)}, which no check uses; ` +
-      `the nearest is ${quote(meant)}`;
-    return { ...place(), message };
+  const unused = Map.groupBy(names.filter(({ name }) => !used.has(name)), ({ name }) => name);
+  return [...unused].flatMap(([name, all]) => {
+    // A large file that sets every used variable needs no search.
+    if (all.every(({ siblings }) => used.isSubsetOf(siblings))) return [];
+    const meant = nearWord(name, [...used]);
+    if (meant === undefined) return [];
+    if (all.some(({ section, siblings }) => !section && siblings.has(meant))) return [];
+    return all.filter(({ siblings }) => !siblings.has(meant)).map(({ section, place }) => ({
+      ...place(),
+      message: `the ${section ? `section ${quote(section)}` : "file"} sets ${quote(name)}, ` +
+        `which no check uses; the nearest is ${quote(meant)}`,
+    }));
   });
 }
 
