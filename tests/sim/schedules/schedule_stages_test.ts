@@ -28,6 +28,16 @@ for (const repairMs of [10, 2_000]) {
   });
 }
 
+Deno.test("the status passes right after a roll-out, of a new schedule and of a change", async () => {
+  using world = await DaemonWorld.of(2);
+  const [n0] = world.daemons;
+  for (const title of ["first", "second"]) {
+    assertEquals((await n0.gcheck(STAGED, { file: check("ok", { title }) })).status, 0);
+    const { status, stdout } = await n0.gcheck("status");
+    assertEquals(status, 0, stdout);
+  }
+});
+
 Deno.test("after a rollback, a check that the old version's repair has mended passes", async () => {
   using world = await DaemonWorld.of(1);
   const [node] = world.daemons;

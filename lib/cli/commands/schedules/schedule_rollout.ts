@@ -11,9 +11,12 @@ import { pause } from "../../../runtime/on_abort.ts";
 import { DEFINITIONS } from "../../../schedules/definition.ts";
 import { diffDefinitions } from "../../../schedules/difference.ts";
 import { encodeVersions } from "../../../schedules/versions.ts";
+import { listAwaited } from "../../../status/fleet/awaited_runs.ts";
+import type { MemberStatus } from "../../../status/fleet_model.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
 import { describeNames } from "../../../status/name_list.ts";
 import { findingsOf } from "../../../status/outcomes.ts";
+import { isUp } from "../../../status/read_model.ts";
 import { isStagedVersion } from "../../../status/schedule_model.ts";
 import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
 import { printDifference, printLine, type ScheduleChange } from "../../schedule_output.ts";
@@ -30,7 +33,7 @@ import {
   warnOfForeignVersion,
   writePlan,
 } from "./schedule_plan.ts";
-import { judgeStage, stopsRollout } from "./stage_verdict.ts";
+import { judgeStage, pollMs, stopsRollout } from "./stage_verdict.ts";
 
 /** The width of a list of members in a line. */
 const NAMES = { maxColumns: 60 };
@@ -77,14 +80,45 @@ export function stagedMembers(plan: Plan, { members, schedules }: ClusterFacts):
 }
 
 /** Writes a change, in stages if `members` are given. Raises `UsageError` if someone else changes it. */
-export function carryOut(
+export async function carryOut(
   plan: Plan,
   { members, signer }: { readonly members: readonly string[]; readonly signer: Signer | undefined },
 ): Promise<ScheduleChange> {
   if (members.length === 0 || plan.context.settings.dryRun) return writePlan(plan, signer);
   const hint = `the roll-out of ${plan.name} has not ended: repeat the command, or run ` +
     `"gcheck schedule rollback ${plan.name}"`;
-  return ifInterrupted(rollOut(plan, members, signer), hint);
+  const change = await ifInterrupted(rollOut(plan, members, signer), hint);
+  if (change.failures) return change;
+  await ifInterrupted(
+    awaitPresentVersion(plan, change),
+    `the roll-out of ${plan.name} has ended, and all members get its version`,
+  );
+  return change;
+}
+
+/**
+ * The entry that ends a roll-out is a new version, for which the runs of the stages do not count.
+ * Waits until the members have run it, so that a status right afterwards is complete. Gives up
+ * silently after `-timeout`.
+ */
+async function awaitPresentVersion(
+  { context, name, next }: Plan,
+  { version, receipts = [] }: ScheduleChange,
+): Promise<void> {
+  const { clock, timers, interrupted, settings } = context;
+  // A cron schedule runs a new version only at its next time.
+  if (next.present!.timing.type !== "every") return;
+  const holders = new Set(receipts.filter(({ state }) => state === "held").map(({ node }) => node));
+  for (const deadlineMs = clock.nowMs() + settings.timeoutMs; clock.nowMs() < deadlineMs;) {
+    const status = await apiOf(context).status();
+    const info = status.schedules.find((each) => each.name === name);
+    if (info?.version.counter !== version) return;
+    const isAwaited = (member: MemberStatus) =>
+      holders.has(member.name) && isUp(member) && member.schedules.includes(name) &&
+      listAwaited(member, [info]).length > 0;
+    if (!status.members.some(isAwaited)) return;
+    await pause(pollMs(status), timers, interrupted);
+  }
 }
 
 async function rollOut(
