@@ -61,3 +61,8 @@ export function dependencyOrder(checks: readonly Dependent[]): DependencyOrder {
   }
   return { order: [...order] };
 }
+
+/** The reason of a check that is skipped for a dependency: `it depends on "a", which failed`. */
+export function dependencyReason(name: string, how: string): string {
+  return `it depends on ${JSON.stringify(name)}, which ${how}`;
+}

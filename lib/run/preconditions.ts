@@ -3,7 +3,7 @@
  * @module
  */
 import { type Check, type Condition, isSettled, isSuccess, type Outcome } from "../model/check.ts";
-import { listAwaited } from "../model/dependencies.ts";
+import { dependencyReason, listAwaited } from "../model/dependencies.ts";
 import { matchesTarget, type TargetedMember } from "../model/target.ts";
 import type { Probe, Prober } from "../checks/probe.ts";
 import { joinOutlooks, type Outlook } from "../checks/repairs/outlook.ts";
@@ -78,7 +78,7 @@ export class Dependencies {
       if (outcome !== undefined && outcome.status !== "skipped" && isSettled(outcome)) continue;
       if (outcome && outcome.status !== "skipped" && this.#isAccepted?.(name)) continue;
       const how = outcome === undefined ? "is not decided" : ENDED[outcome.status];
-      const reason = `it depends on ${JSON.stringify(name)}, which ${how}`;
+      const reason = dependencyReason(name, how);
       const planned = outcome !== undefined && isSuccess(outcome);
       const skipped = { status: "skipped", reason, ...(planned && { planned }) } as const;
       if (!this.#hopeful.has(name)) return skipped;

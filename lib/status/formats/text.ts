@@ -14,7 +14,7 @@ import { plannedDifferences } from "../text/differences.ts";
 import { foldNames } from "../name_list.ts";
 import { memberNoun } from "../text/counts.ts";
 import { proseText } from "../text/wrap.ts";
-import { groupOutcomes, outcomeTable } from "../text/outcome_rows.ts";
+import { groupOutcomes, outcomeTable, withPlannedDependencies } from "../text/outcome_rows.ts";
 import { describeRow, downLine, outcomesOnScreen } from "../text/screen_rows.ts";
 import {
   batchLine,
@@ -35,7 +35,10 @@ export const TEXT_FORMAT: ReportFormat = {
   write: reportText,
 };
 
-function reportText(report: BatchReport, options: ReportOptions): string {
+function reportText(given: BatchReport, options: ReportOptions): string {
+  const report = options.terminal || isForScreen(options)
+    ? { ...given, nodes: given.nodes.map(withPlannedDependencies) }
+    : given;
   if (isForScreen(options)) return reportOnScreen(report, options);
   const { nodes } = report;
   const { showPassing = false, color } = options;

@@ -14,6 +14,7 @@ import {
 } from "../../model/check.ts";
 import { printable } from "../../base/printable.ts";
 import { actionLine } from "../../model/action_line.ts";
+import { dependencyReason } from "../../model/dependencies.ts";
 import { printableCell } from "./cell_text.ts";
 import { describeNames, foldNames } from "../name_list.ts";
 import type { NodeResults } from "../node_results.ts";
@@ -136,6 +137,22 @@ export function outcomeCell({ outcome, action }: CheckResult, terminal = true): 
   const excuse = isTolerated(outcome) ? "tolerated" : "accepted";
   const text = isAccepted(outcome) ? excuse : isDue(outcome) ? "due" : outcome.status;
   return { text, style: STYLES[outcome.status] };
+}
+
+/** The results of a node for a terminal, where a dependency that is shown as `plan` has not failed. */
+export function withPlannedDependencies(node: NodeResults): NodeResults {
+  if (node.state !== "done") return node;
+  const starts = node.results.filter(({ action }) => action?.end.type === "would_run")
+    .map(({ check }) => dependencyReason(check, ""));
+  if (starts.length === 0) return node;
+  const results = node.results.map((result) => {
+    const { outcome } = result;
+    if (outcome.status !== "skipped") return result;
+    const start = starts.find((each) => outcome.reason?.startsWith(each));
+    if (start === undefined) return result;
+    return { ...result, outcome: { ...outcome, reason: `${start}would be repaired first` } };
+  });
+  return { ...node, results };
 }
 
 /** How the action of a group ended, with its `actionLine`; empty without an action. */

@@ -1,10 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { ReportBuilder } from "../batch_report.ts";
+import { TEXT_FORMAT } from "../formats/text.ts";
 import { screenLabel, summaryText } from "./summary.ts";
 
 const FAIL = { outcome: { status: "fail", reason: "no" } };
 const PASS = { outcome: { status: "pass" } };
-const PLANNED = { ...FAIL, action: { end: { type: "would_run", command: "x" } } };
+const PLANNED = { ...FAIL, action: { end: { type: "would_run", command: "x" }, output: "" } };
 const REFUSED = { ...FAIL, action: { end: { type: "refused", reason: "no" } } };
 const SKIPPED = { outcome: { status: "skipped", reason: "skip", planned: true } };
 const wrote = (text) => ({ ...PASS, output: { text } });
@@ -46,4 +47,20 @@ Deno.test("a copy says whether it has changed a file, and another command is not
   assertEquals(lastLine([changed], { command: "cat a" }), "0 PASS 1 member answered: 1 passed");
   const planned = { command: "uptime", dryRun: true };
   assertEquals(lastLine([[SKIPPED]], planned), "0 PLAN 1 member would run the command");
+});
+
+Deno.test("a terminal does not say that a planned dependency has failed", () => {
+  const skipped = (name) => ({
+    check: `after ${name}`,
+    outcome: { status: "skipped", reason: `it depends on "${name}", which failed` },
+  });
+  const results = [{ check: "a", ...PLANNED }, { check: "b", ...FAIL }, skipped("a"), skipped("b")];
+  const builder = new ReportBuilder();
+  builder.update({ node: "n0", state: "done", about: "checks", results });
+  const causes = (options) =>
+    TEXT_FORMAT.write(builder.report({ dryRun: true }), options).match(/"\w", which( \w+)+/g);
+  const planned = ['"a", which would be repaired first', '"b", which failed'];
+  assertEquals(causes({ terminal: true, columns: 80 }), planned);
+  assertEquals(causes({ terminal: true, verbose: true }), planned);
+  assertEquals(causes({}), ['"a", which failed', '"b", which failed']);
 });
