@@ -15,6 +15,7 @@ import {
 import { checkType } from "../checks/registry.ts";
 import { INPUT } from "../checks/probes/command_input.ts";
 import type { Check } from "../model/check.ts";
+import { withoutMemberValues } from "../model/member_values.ts";
 import type { Target } from "../model/target.ts";
 import { isTargeted } from "../status/member_selection.ts";
 import type { MemberInfo } from "../status/read_model.ts";
@@ -56,13 +57,14 @@ export function sharedPathWarnings(
   const overlap = ({ target: one }: KeepingSchedule, { target: other }: KeepingSchedule) =>
     JSON.stringify(one) === JSON.stringify(other) ||
     members.some((member) => isTargeted(member, one) && isTargeted(member, other));
+  const shown = (path: string) => quote(withoutMemberValues(path));
   const nameOf = ({ schedule, check }: typeof all[number]) => `${schedule.name}/${check.name}`;
   // The reader of check files warns of two checks of one schedule, whose folders spare each other.
   const meet = (a: typeof all[number], b: typeof all[number]) =>
     a.schedule !== b.schedule && overlap(a.schedule, b.schedule);
   return [
     ...keptTwice(all, meet).map(({ path, first, second }) =>
-      `the checks ${nameOf(first)} and ${nameOf(second)} both keep ${quote(path)} on the same ` +
+      `the checks ${nameOf(first)} and ${nameOf(second)} both keep ${shown(path)} on the same ` +
       "members, and may overwrite it in turn: remove one"
     ),
     ...madeAndRemoved(all, meet).map(({ subject, first, second }) =>
@@ -72,7 +74,7 @@ export function sharedPathWarnings(
       "same members, so they may undo each other in turn: remove one"
     ),
     ...keptInPrunedFolder(all, meet).map(({ path, first, second }) =>
-      `the check ${nameOf(second)} keeps ${quote(path)} in the folder of ${nameOf(first)}, which ` +
+      `the check ${nameOf(second)} keeps ${shown(path)} in the folder of ${nameOf(first)}, which ` +
       "deletes what its source lacks: exclude that path there, or put both into one schedule"
     ),
   ];
@@ -92,7 +94,8 @@ export function fileDifferences(
   return after.filter(hasFileContent).map((check) => {
     const old = before.find(({ name, type }) => name === check.name && type === check.type);
     if (JSON.stringify(old?.fields.content) === JSON.stringify(check.fields.content)) return "";
-    const head = printable(`file ${check.fields.path} of check ${check.name}:`);
+    const path = withoutMemberValues(String(check.fields.path));
+    const head = printable(`file ${path} of check ${check.name}:`);
     if (check.fields.secret || old?.fields.secret) return `${head} it is secret\n`;
     if (listContents([check, ...old ? [old] : []]).length > 0) {
       return `${head} it is large\n`;

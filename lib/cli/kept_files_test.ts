@@ -17,3 +17,13 @@ Deno.test("the difference of a template has its changed lines and values", async
     "+vars.port = 81",
   ]);
 });
+
+Deno.test("the heading of a file names a variable without its values by target", () => {
+  const path = '/etc/{{vars.v ("default": null, "target a=(b)": 14) | default "(c)"}}/d (e)';
+  const [before, after] = ["a\n", "b\n"]
+    .map((content) => [{ name: "conf", type: "file_equals", fields: { path, content } }]);
+  assertEquals(
+    fileDifferences(before, after).split("\n")[0],
+    'file /etc/{{vars.v | default "(c)"}}/d (e) of check conf:',
+  );
+});

@@ -4,6 +4,7 @@
  */
 import { keepsAbsent, listSubjects } from "../checks/repairs/traits.ts";
 import type { Check } from "../model/check.ts";
+import { withoutMemberValues } from "../model/member_values.ts";
 
 /** Without `-v`, a warning names this many. */
 const NAMED_MAX = 10;
@@ -22,7 +23,9 @@ export function describeLeftBehind(
     // A check that keeps something absent has made nothing.
     before.filter((check) => !keepsAbsent(check)).flatMap((check) =>
       listSubjects(check).filter((subject) => !kept.has(subject))
-        .map((subject) => [subject, `${subject} (check ${check.name})`] as const)
+        .map((subject) =>
+          [subject, `${withoutMemberValues(subject)} (check ${check.name})`] as const
+        )
     ),
   );
   if (left.size === 0) return undefined;

@@ -17,6 +17,7 @@ const STRING = String.raw`"(?:[^"\\]|\\.)*"`;
 export const MEMBER_VALUES_PATTERN: string = String.raw`\(((?:${STRING}|[^"()\\])*)\)`;
 
 const TERM = new RegExp(`${MEMBER_VALUES_PATTERN}|${STRING}`, "g");
+const SPACED_TERM = new RegExp(` ?${MEMBER_VALUES_PATTERN}|(${STRING})`, "g");
 const EXPRESSION = new RegExp(String.raw`\{\{(?:${TERM.source}|[^"(){}\\])*\}\}`, "g");
 
 /** The values as they follow their name. No search for names finds double braces in them. */
@@ -33,6 +34,11 @@ export function readMemberValues(text: string): MemberValues | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** A text for a heading: each variable has its name alone, as in `/etc/{{vars.version}}/main`. */
+export function withoutMemberValues(text: string): string {
+  return text.replace(EXPRESSION, (all) => all.replace(SPACED_TERM, "$2"));
 }
 
 /** The keys of all values by target in a value. */

@@ -14,6 +14,7 @@ import { printable } from "../../base/printable.ts";
 import { quote } from "../../base/quote.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import type { Check, Condition, FieldValue } from "../../model/check.ts";
+import { withoutMemberValues } from "../../model/member_values.ts";
 import { isPattern } from "../../model/node_patterns.ts";
 import type { CheckType } from "../check_type.ts";
 import { commonOf, dependencyProblems, expandDependencies } from "./common.ts";
@@ -254,8 +255,8 @@ class CheckFileReader {
       const found = this.#found.find(({ name }) => name === second.check.name);
       if (found === undefined) continue;
       this.#source = found.source;
-      const message = `is ${quote(path)}, which check ${quote(first.check.name)} keeps too; they ` +
-        "may overwrite it in turn: remove one";
+      const message = `is ${quote(withoutMemberValues(path))}, which check ` +
+        `${quote(first.check.name)} keeps too; they may overwrite it in turn: remove one`;
       this.#warnOfField(found, { field: "path", message });
     }
     for (const { subject, first, second } of madeAndRemoved(checks.map((check) => ({ check })))) {

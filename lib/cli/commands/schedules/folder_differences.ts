@@ -7,6 +7,7 @@ import { UnreachableError } from "../../../base/errors.ts";
 import { checkType } from "../../../checks/registry.ts";
 import type { Check } from "../../../model/check.ts";
 import { decodeList, type ListEntry, readContentName } from "../../../model/content.ts";
+import { withoutMemberValues } from "../../../model/member_values.ts";
 import { differenceBlock } from "../../../status/text/differences.ts";
 import type { CommandContext } from "../context.ts";
 import { repliesTo } from "../daemon_replies.ts";
@@ -25,7 +26,7 @@ export async function folderDifferences(
     const old = before.find(({ name, type }) => name === check.name && type === check.type);
     const [from, to] = [old, check].map((each) => readContentName(each?.fields.content)?.list);
     if (from === to) continue;
-    const head = `folder ${check.fields.path} of check ${check.name}:`;
+    const head = `folder ${withoutMemberValues(String(check.fields.path))} of check ${check.name}:`;
     try {
       const lines = compareLists(await readList(context, from), await readList(context, to));
       const shown = context.verbose ? lines : lines.slice(0, PATHS_MAX);
