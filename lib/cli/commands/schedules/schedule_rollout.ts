@@ -90,7 +90,7 @@ export async function carryOut(
   const change = await ifInterrupted(rollOut(plan, members, signer), hint);
   if (change.failures) return change;
   await ifInterrupted(
-    awaitPresentVersion(plan, change),
+    awaitPresentVersion(plan, change, members),
     `the roll-out of ${plan.name} has ended, and all members get its version`,
   );
   return change;
@@ -98,17 +98,19 @@ export async function carryOut(
 
 /**
  * The entry that ends a roll-out is a new version, for which the runs of the stages do not count.
- * Waits until the members have run it, so that a status right afterwards is complete. Gives up
+ * Waits until their members have run it, so that a status right afterwards is complete. Gives up
  * silently after `-timeout`.
  */
 async function awaitPresentVersion(
   { context, name, next }: Plan,
   { version, receipts = [] }: ScheduleChange,
+  members: readonly string[],
 ): Promise<void> {
   const { clock, timers, interrupted, settings } = context;
   // A cron schedule runs a new version only at its next time.
   if (next.present!.timing.type !== "every") return;
-  const holders = new Set(receipts.filter(({ state }) => state === "held").map(({ node }) => node));
+  const holders = new Set(receipts.filter(({ state }) => state === "held").map(({ node }) => node))
+    .intersection(new Set(members));
   for (const deadlineMs = clock.nowMs() + settings.timeoutMs; clock.nowMs() < deadlineMs;) {
     const status = await apiOf(context).status();
     const info = status.schedules.find((each) => each.name === name);
