@@ -46,7 +46,7 @@ export interface ScheduleChange {
   readonly change: ScheduleChangeRecord["change"];
   /** Of `add`. */
   readonly differences?: readonly DefinitionChange[];
-  /** Of `add`: the present members in the target. */
+  /** Of `add` and `run`: the present members in the target. */
   readonly runsOn?: readonly string[];
   /** Whether `printDifference` has printed them. */
   readonly isDifferenceShown?: true;
@@ -213,13 +213,17 @@ export function changeText(change: ScheduleChange, options: TextOptions): string
 /** The results of `-wait` for people. */
 export function resultsText(
   schedule: string,
-  { passed, failures, unanswered }: FirstResultsRecord,
+  { passed, failures, unanswered, waiting = [] }: FirstResultsRecord,
   options: TextOptions,
 ): string {
   const failed = new Set(failures.map(({ node }) => node));
+  const verdict = `schedule ${schedule} passes on ${plural(passed.length, "member")}` +
+    (failed.size > 0 ? `, and fails on ${failed.size}` : "");
+  const later = `schedule ${schedule} is not awaited on ${plural(waiting.length, "member")}: ` +
+    "it runs at its next cron time";
   const lines = [
-    `schedule ${schedule} passes on ${plural(passed.length, "member")}` +
-    (failed.size > 0 ? `, and fails on ${failed.size}` : ""),
+    ...waiting.length === 0 || passed.length + failed.size > 0 ? [verdict] : [],
+    ...waiting.length > 0 ? [later] : [],
     ...unanswered.length > 0
       ? [`  ${describeNames(unanswered, { terminal: options.terminal })}: no result`]
       : [],
@@ -237,7 +241,8 @@ function failuresText(all: readonly StageFailureRecord[], options: TextOptions):
     const line = `failed on ${
       describeNames(all.map(({ node }) => node), { terminal: options.terminal })
     }: ${text}`;
-    return `${paint(printable(line), { style: "red", color: options.color })}\n`;
+    const wrapped = proseText(printable(line), options);
+    return `${paint(wrapped, { style: "red", color: options.color })}\n`;
   });
   return lines.join("");
 }
@@ -302,7 +307,10 @@ function summaryText(
   if (dryRun) {
     const effect = change === "unchanged" ? "is unchanged" : `would be ${done}`;
     const where = place && change === "added" ? `, to run on ${place}` : "";
-    return proseText(`schedule ${schedule} ${effect}${where}; nothing was sent\n`, options);
+    const back = options.terminal && change === "rolled_back"
+      ? ` to its previous definition, as version ${version}`
+      : "";
+    return proseText(`schedule ${schedule} ${effect}${where}${back}; nothing was sent\n`, options);
   }
   const what = change === "removed" ? change : `${done}, version ${version}`;
   if (!place) return receiptsText(`schedule ${schedule} ${what}`, receipts, options);

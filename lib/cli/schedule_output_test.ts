@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { changeText } from "./schedule_output.ts";
 
 Deno.test("a terminal shows a hidden value that changes in one line, and a pipe in two", () => {
@@ -12,4 +12,12 @@ Deno.test("a terminal shows a hidden value that changes in one line, and a pipe 
   const path = ["- path: /a", "+ path: /b"];
   assertEquals(lines(true), ["~ content: (hidden), changed", ...path]);
   assertEquals(lines(false), ["- content: (hidden)", "+ content: (hidden)", ...path]);
+});
+
+Deno.test("a terminal wraps a failure at blanks, and names the version of a planned rollback", () => {
+  const failures = [{ node: "web-1", check: "site", reason: "the file is missing; ".repeat(6) }];
+  const change = { schedule: "web", version: 5, change: "rolled_back", dryRun: true, failures };
+  const text = changeText(change, { color: false, terminal: true, columns: 80 });
+  assertEquals(text.split("\n").filter(({ length }) => length > 80), []);
+  assertMatch(text, /rolled back to its previous definition, as version 5;/);
 });

@@ -24,7 +24,7 @@ export function briefStatus(status: FleetStatus, name?: string): FleetStatus {
     if (member === undefined || !isPassing(member)) return member !== undefined;
     const kind = member.runs.map(({ schedule, version, checks }) =>
       [schedule, version.counter, version.hash, ...checks.map(({ result }) => result.check)].join()
-    ).join(";");
+    ).concat(member.schedules).join(";");
     if (!kinds.has(kind)) return Boolean(kinds.add(kind));
     passing.members++;
     for (const { counts } of member.runs) {

@@ -128,7 +128,8 @@ const WAITING = {
     field: "awaitsResults",
     on: true,
     meaning: "Wait until each targeted member has run the checks and their repairs. Exit with " +
-      "status 1 if a check then fails, and with 3 if a member has no result.",
+      "status 1 if a check then fails, and with 3 if a member has no result. A -cron time after " +
+      "-timeout is not awaited.",
   },
 } as const;
 const CHANGING = shared("comment", "sign");

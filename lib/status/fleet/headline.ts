@@ -9,6 +9,7 @@ import type { MemberStatusRecord, StatusRecord } from "../records/fleet_records.
 /** Up to this many members are named, if their names have at most `NAMED_MAX_LENGTH` characters together. */
 export const NAMED_MEMBERS_MAX = 3;
 const NAMED_MAX_LENGTH = 60;
+const FIRST_RUN: Predicate = ["waits for its first run", "wait for their first run"];
 
 /** The answer to "is anything wrong?". */
 export interface Headline {
@@ -67,9 +68,13 @@ export function statusHeadline(
   const texts = parts.toSorted((a, b) => Number(b.tone === "down") - Number(a.tone === "down"))
     .map(({ text }) => text);
   const watched = counted(nodes.filter(isWatched).length + passing, "member");
-  if (parts.length > 0) {
-    const rest = exit_status === 0 ? [`all other checks pass on ${watched}`] : [];
-    return { tone: parts[0]!.tone, text: [...texts, ...rest].join("; ") };
+  const hasResults = nodes.some(({ runs }) => runs.length > 0);
+  // A job before its first run leaves the status complete, but its checks have not passed.
+  const jobs = exit_status === 0 ? describeNewJobs(status) : [];
+  if (parts.length + jobs.length > 0) {
+    const rest = exit_status === 0 && hasResults ? [`all other checks pass on ${watched}`] : [];
+    const tone = parts[0]?.tone ?? (hasResults ? "pass" : "unknown");
+    return { tone, text: [...texts, ...jobs, ...rest].join("; ") };
   }
   if (nodes.length === 0) return { tone: "unknown", text: "No member is selected" };
   if (schedules.length === 0) return { tone: "unknown", text: "Nothing is checked yet" };
@@ -136,9 +141,20 @@ function describeGaps(
   const lacking = gaps.filter((each) => !onlyWaits(each));
   return [
     ...sayOf("unknown", nameMembers(lacking), ["lacks current results", "lack current results"]),
-    ...sayOfSchedules("unknown", first, ["waits for its first run", "wait for their first run"]),
+    ...sayOfSchedules("unknown", first, FIRST_RUN),
     ...sayOfSchedules("unknown", again, ["waits for its next run", "wait for their next run"]),
   ];
+}
+
+/** The jobs that are not paused, apply to a member, and have run on none. */
+function describeNewJobs(
+  { nodes, schedules }: Pick<StatusRecord, "nodes" | "schedules">,
+): string[] {
+  const names = schedules.filter(({ name, job, state }) =>
+    job && state !== "paused" && nodes.some((each) => each.schedules.includes(name)) &&
+    !nodes.some(({ runs }) => runs.some(({ schedule }) => schedule === name))
+  ).map(({ name }) => name);
+  return sayOfSchedules("unknown", names, FIRST_RUN).map(({ text }) => text);
 }
 
 /** What is said of one subject, and of several. */

@@ -137,8 +137,10 @@ export interface FirstResultsRecord {
   readonly passed: readonly string[];
   /** Without those that `-fail-when` tolerates. */
   readonly failures: readonly StageFailureRecord[];
-  /** The targeted members that have no result. */
+  /** The targeted members that have no result, without those in `waiting`. */
   readonly unanswered: readonly string[];
+  /** The members that run a cron schedule only after `-timeout`, and so were not awaited. */
+  readonly waiting?: readonly string[];
 }
 
 /** What has failed on a member of a stage, or with `-wait`. */

@@ -18,7 +18,7 @@ import { plural } from "./counts.ts";
 import { printableCell } from "./cell_text.ts";
 import type { Column } from "./columns.ts";
 import { explainAction, explainResult, membersOnScreen } from "./screen_rows.ts";
-import { describeSilenceEdit, spanFrom } from "./silence_edits.ts";
+import { beginsAfter, describeSilenceEdit, spanFrom } from "./silence_edits.ts";
 import { type Cell, table, type TextOptions } from "./table.ts";
 import { ageText, timeText } from "./times.ts";
 import type { BatchInfo } from "../read_model.ts";
@@ -107,7 +107,8 @@ function blockRow({ first, nodes, cells }: Row, options: HistoryTextOptions, cou
     [action, members] = [describeAuthor(first.type === "edited" ? first : {}, members), ""];
   }
   if (first.type === "edited" && first.kind === "silence") {
-    event = { text: editLabel(first.kind, first.change, first.detail) };
+    const label = editLabel(first.kind, first.change, first.detail);
+    event = { text: beginsAfter(cause, first.atMs) ? label.replace(/started$/, "planned") : label };
     [name, cause] = [
       "",
       describeSilenceEdit(cause, first.change, spanFrom(first.atMs, "", { isPast: true })),

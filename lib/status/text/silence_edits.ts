@@ -45,6 +45,11 @@ export function shortenSilence(text: string, format: SpanFormat): string {
     );
 }
 
+/** Whether the silence of a text begins only after a Unix time. */
+export function beginsAfter(text: string, atMs: number): boolean {
+  return Date.parse(SPAN.exec(text)?.groups?.from ?? "") > atMs;
+}
+
 /** What follows the label of a silence's edit: `web-3 for 1h: new disk`. An ended one has no period. */
 export function describeSilenceEdit(text: string, change: string, format: SpanFormat): string {
   const timed = change === "removed" ? text.replace(SPAN, "").replace(WINDOWS, "") : text;

@@ -33,6 +33,8 @@ const NEWEST_MAX = 2;
 const DRAINED_MAX = 5;
 /** Members that went down at more different times share one line. */
 const DOWN_LINES_MAX = 5;
+/** The label of a complete status without any result, as of a job before its first run. */
+const WAITING = { text: "WAITING", style: "cyan" } as const;
 const WORST_FIRST = ["fail", "error", "warning", "skipped"];
 
 /** Options of `statusOnScreen`. */
@@ -107,8 +109,11 @@ export function screenText(
     ...Array.from(awaited, (name) => `"gcheck schedule run ${name}" runs ${name} now`),
     summaryText(report, "member"),
   ];
+  const verdict = screenVerdict(report);
+  const waits = verdict === "pass" && nodes.some(isWatched) &&
+    nodes.every(({ runs }) => runs.length === 0);
   const head = labelledText(
-    verdictCell({ verdict: screenVerdict(report) }),
+    waits ? WAITING : verdictCell({ verdict }),
     printable(headline),
     options,
   );

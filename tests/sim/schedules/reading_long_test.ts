@@ -148,3 +148,50 @@ Deno.test("an inventory and validate cut no name and no word at the edge of a te
   assertStringIncludes(problems, "is unknown");
   assertEquals((inventory + problems).split("\n").filter((line) => line.length > 80), []);
 });
+
+Deno.test("nothing waits for a nightly job before its first run, or says that it passes", async () => {
+  using world = await DaemonWorld.of(2);
+  const [n0, n1] = world.daemons;
+  const add = async (name, cron, ...flags) => {
+    const line = ["schedule", "add", name, "-file", "c.json", "-wait", "-cron", cron, ...flags];
+    const { status, stdout } = await n0.gcheck(line, { file: repaired("a") });
+    return `${status} ${stdout.split("\n").slice(1).join("\n")}`;
+  };
+  const nightly = () => add("job", "30 4 * * *", "-job", "-nodes", "n1");
+  assertEquals(
+    await nightly(),
+    "0 schedule job is not awaited on 1 member: it runs at its next cron time\n",
+  );
+  await world.pass(5_000);
+  assertMatch(await onScreen(n0, "status job"), /^WAITING +job waits for its first run\n/);
+  assertEquals((await n0.gcheck("status job")).status, 0);
+  assertMatch(await add("often", "* * * * *", "-timeout", "2m"), /^0 .* passes on 2 members\n$/);
+  assertMatch(await onScreen(n0, "status"), /^PASS +job waits for its first run; all other/);
+  await n0.gcheck("schedule remove often");
+  n1.break("a");
+  n1.machine.repairHelps = false;
+  assertEquals(
+    await onScreen(n0, "schedule run job"),
+    "schedule job started, version 1: runs on n1\n",
+  );
+  await world.pass(60_000);
+  assertMatch(await nightly(), /^1 failed on n1/);
+  assertStringIncludes(await onScreen(n0, "schedule run job"), "its back-off goes on");
+});
+
+Deno.test("a terminal names the brake that -retry leaves, and a maintenance that is planned", async () => {
+  using world = await DaemonWorld.of(1);
+  const [n0] = world.daemons;
+  n0.break("a");
+  n0.machine.repairHelps = false;
+  await n0.addSchedule("held", "-every 10s -max-repairs 1", repaired("a"));
+  await world.pass(60_000);
+  assertMatch(
+    await onScreen(n0, "schedule run held -retry"),
+    /-max-repairs has held a repair on n0: "gcheck schedule resume held"/,
+  );
+  await n0.gcheck("maintenance start -nodes n0 -from 22:00");
+  assertMatch(await onScreen(n0, "history"), /maintenance planned/);
+  await n0.gcheck("maintenance start -nodes n0");
+  assertMatch(await onScreen(n0, "history"), /maintenance started/);
+});

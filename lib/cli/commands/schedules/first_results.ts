@@ -2,10 +2,12 @@
  * `-wait` of `schedule add` and `apply`: waits until the members have run a version with its repairs.
  * @module
  */
+import { weightOf } from "../../../base/rendezvous.ts";
 import { mayUseSecret } from "../../../checks/secrets/named.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import type { Definition } from "../../../schedules/definition.ts";
-import { changeMs, guardMs, runMs } from "../../../schedules/timing.ts";
+import { changeMs, guardMs, makeTimetable, runMs } from "../../../schedules/timing.ts";
+import type { MemberStatus } from "../../../status/fleet_model.ts";
 import { sortNames } from "../../../status/name_list.ts";
 import { isUp } from "../../../status/read_model.ts";
 import type {
@@ -51,12 +53,28 @@ async function findSecretChanges(
   return changes;
 }
 
+/** Whether a member neither works on a cron schedule nor has one of its times within `-timeout`. */
+function waitsForCronTime(
+  { context: { settings }, name, next }: Plan,
+  member: MemberStatus,
+  startMs: number,
+): boolean {
+  const { timing } = next.present!;
+  const isBusy = member.repairing.some(({ schedule }) => schedule === name) ||
+    member.runs.some(({ schedule, provisional }) => schedule === name && provisional);
+  if (timing.type !== "cron" || member.stale || isBusy) return false;
+  const dueMs = makeTimetable(timing).next(startMs, weightOf(name, member.name)) ?? Infinity;
+  return dueMs > startMs + settings.timeoutMs;
+}
+
 /** Gives up if no member is decided within `-timeout` plus the time that its repairs may take. */
 async function awaitResults(
-  { context, name, next }: Plan,
+  plan: Plan,
   { version, receipts = [] }: ScheduleChange,
 ): Promise<FirstResultsRecord> {
+  const { context, name, next } = plan;
   const { clock, timers, interrupted, settings } = context;
+  const startMs = clock.wallMs();
   const definition = next.present!;
   const { checks, guard } = definition;
   const patienceMs = settings.timeoutMs + Math.max(runMs(checks), changeMs(checks)) +
@@ -70,6 +88,7 @@ async function awaitResults(
     .map((each) => each.name);
   const holders = new Set(receipts.filter(({ state }) => state === "held").map(({ node }) => node));
   const [open, decided] = [new Set(nodes).intersection(holders), new Set<string>()];
+  const waiting = new Set<string>();
   const found: StageFailureRecord[] = [];
   let failures: StageFailureRecord[] = [];
   for (let deadlineMs = clock.nowMs() + patienceMs; open.size > 0 && clock.nowMs() < deadlineMs;) {
@@ -85,13 +104,20 @@ async function awaitResults(
       // A member that is down may be in a reboot that its repair has asked for.
       if (member.drain?.isChanging || !isUp(member) && member.repairing.length > 0) continue;
       const own = isUp(member) ? await judgeMember(context, written, member) : [];
-      if (own === undefined) continue;
+      if (own === undefined) {
+        if (waitsForCronTime(plan, member, startMs)) {
+          waiting.add(member.name);
+          open.delete(member.name);
+        }
+        continue;
+      }
       found.push(...own);
       open.delete(member.name);
       if (isUp(member)) decided.add(member.name);
       deadlineMs = clock.nowMs() + patienceMs;
     }
-    failures = countingFailures(found, written, { ...status, schedules: [info] }, open);
+    const lacking = open.union(waiting);
+    failures = countingFailures(found, written, { ...status, schedules: [info] }, lacking);
     if (open.size === 0) break;
     await pause(pollMs(status), timers, interrupted);
     status = await apiOf(context).status();
@@ -100,6 +126,7 @@ async function awaitResults(
   return {
     passed: sortNames(decided.difference(failed)),
     failures,
-    unanswered: sortNames(new Set(nodes).difference(decided)),
+    unanswered: sortNames(new Set(nodes).difference(decided).difference(waiting)),
+    ...waiting.size > 0 && { waiting: sortNames(waiting) },
   };
 }

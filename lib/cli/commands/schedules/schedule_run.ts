@@ -3,8 +3,11 @@
  * @module
  */
 import type { WrittenEntry } from "../../../api/entry_changes.ts";
-import { UsageError } from "../../../base/errors.ts";
+import { UnreachableError, UsageError } from "../../../base/errors.ts";
 import type { Entry } from "../../../cluster/replication/entry.ts";
+import { isSuccess } from "../../../model/check.ts";
+import type { CheckState } from "../../../status/fleet_model.ts";
+import { describeNames } from "../../../status/name_list.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import { allChecks, type ScheduleInfo } from "../../../status/schedule_model.ts";
@@ -22,14 +25,16 @@ export async function runSchedule(
   info: ScheduleInfo,
   entry: Entry,
 ): Promise<number> {
-  const [sent, isIdle] = await Promise.all([
+  const [sent, runsOn, states] = await Promise.all([
     sendRequest(context, info, entry),
-    targetsNobody(context, info),
+    findTargeted(context, info),
+    context.terminal ? readCheckStates(context, info) : undefined,
   ]);
+  const isIdle = runsOn?.length === 0;
   const { name: schedule } = info;
   const receipts = isIdle ? [] : sent.receipts;
   const change = { schedule, version: entry.counter, change: "started", receipts } as const;
-  const status = printChange(context, change);
+  const status = printChange(context, { ...change, ...!isIdle && runsOn && { runsOn } });
   if (isIdle) {
     warn(context, `the target of schedule ${schedule} selects none of the present members`);
     return status;
@@ -38,15 +43,57 @@ export async function runSchedule(
   if (skipsRepairs || !allChecks(info).some(({ hasAction }) => hasAction)) return status;
   if (info.haltedBy) {
     printLine(context, `its repairs stay halted until "gcheck schedule resume ${schedule}"`);
-  } else if (!endsBackOff) {
+    return status;
+  }
+  const limited = states?.filter(({ held }) => held === "max_repairs") ?? [];
+  if (limited.length > 0) {
+    const names = describeNames([...new Set(limited.map(({ node }) => node))], { terminal: true });
+    printLine(
+      context,
+      `-max-repairs has held a repair on ${names}: "gcheck schedule resume ${schedule}" allows more`,
+    );
+  }
+  if (!endsBackOff && (states?.some(mayBackOff) ?? true)) {
     printLine(context, "if a repair has failed, its back-off goes on: -retry ends it");
   }
   return status;
 }
 
-async function targetsNobody(context: CommandContext, info: ScheduleInfo): Promise<boolean> {
-  if (info.target.where === undefined && info.target.nodes === undefined) return false;
-  return !(await apiOf(context).members()).some((member) => runsSchedule(member, info));
+/** The last states of the checks on the selected members; undefined if the daemon does not answer. */
+async function readCheckStates(
+  context: CommandContext,
+  { name }: ScheduleInfo,
+): Promise<(CheckState & { readonly node: string })[] | undefined> {
+  const api = apiOf(context);
+  try {
+    const [status, members] = await Promise.all([api.status(), api.members()]);
+    const selected = new Set(
+      members.filter((each) => isTargeted(each, context.settings.target)).map((each) => each.name),
+    );
+    return status.members.filter((each) => selected.has(each.name)).flatMap((member) =>
+      member.runs.filter(({ schedule }) => schedule === name)
+        .flatMap(({ checks }) => checks.map((state) => ({ ...state, node: member.name })))
+    );
+  } catch (error) {
+    if (error instanceof UnreachableError) return undefined;
+    throw error;
+  }
+}
+
+function mayBackOff({ result, held, failedRepairs }: CheckState): boolean {
+  return held === "back_off" ||
+    held !== "max_repairs" && failedRepairs > 0 && !isSuccess(result.outcome);
+}
+
+/** The members that are to run a schedule with a target; undefined if it has none. */
+async function findTargeted(
+  context: CommandContext,
+  info: ScheduleInfo,
+): Promise<string[] | undefined> {
+  if (info.target.where === undefined && info.target.nodes === undefined) return undefined;
+  return (await apiOf(context).members())
+    .filter((member) => runsSchedule(member, info) && isTargeted(member, context.settings.target))
+    .map(({ name }) => name);
 }
 
 function runsSchedule(member: MemberInfo, { target, stage }: ScheduleInfo): boolean {
