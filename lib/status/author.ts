@@ -64,19 +64,20 @@ export function authorRecord({ atMs, user, token, comment }: Author): AuthorReco
 
 /**
  * What a change of a schedule or a silence is called: `schedule paused`, `maintenance started`. In the
- * table that scripts read, a plain silence is `silence added`.
+ * table that scripts read, a plain silence is `silence added`. `isPlanned`: the silence had not begun.
  */
 export function editLabel(
   subject: string,
   change: string,
   detail = "",
-  { isPiped = false } = {},
+  { isPiped = false, isPlanned = false } = {},
 ): string {
   const verb = detail.split(" ", 1)[0]!;
   const isSpecial = subject === "silence" && Object.hasOwn(SILENCE_LABELS, verb) &&
     !(isPiped && verb === "holds");
-  if (isSpecial) return SILENCE_LABELS[verb]![change === "removed" ? 1 : 0];
-  return `${subject} ${change.replaceAll("_", " ")}`;
+  if (!isSpecial) return `${subject} ${change.replaceAll("_", " ")}`;
+  const label = SILENCE_LABELS[verb]![change === "removed" ? 1 : 0];
+  return isPlanned ? label.replace(/started$/, "planned").replace(/ended$/, "cancelled") : label;
 }
 
 /** For example `alice with token ci, signed by ops`; empty if nothing is known. */

@@ -41,6 +41,7 @@ export interface Query {
   readonly passing?: boolean;
   readonly strict?: boolean;
   readonly timeline?: boolean;
+  readonly fold?: boolean;
   readonly comment?: string;
 }
 
@@ -67,6 +68,7 @@ const PARAMETERS: { readonly [K in keyof Query]-?: (text: string, nowMs: number)
   passing: booleanOf,
   strict: booleanOf,
   timeline: booleanOf,
+  fold: booleanOf,
   comment: (text) => textUpTo(text, COMMENT_MAX_BYTES),
 };
 

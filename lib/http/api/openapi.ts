@@ -35,6 +35,7 @@ const PARAMETERS: Readonly<Record<keyof Query, readonly [object, string]>> = {
   passing: [BOOLEAN, "With false, results leaves out the checks that simply pass. Default true."],
   strict: [BOOLEAN, "With true, a repair counts as a failure, as with -strict."],
   timeline: [BOOLEAN, "With true, also batches and changes of schedules and silences."],
+  fold: [BOOLEAN, "With true, the stages of a schedule's roll-out are one event of the timeline."],
   comment: [TEXT, "Why the change is made, as in -comment."],
 };
 

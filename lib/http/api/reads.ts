@@ -29,6 +29,7 @@ import type { MemberInfo } from "../../status/read_model.ts";
 import { checkOf, type ScheduleInfo } from "../../status/schedule_model.ts";
 import { periodOf } from "../../status/since.ts";
 import { isoTime } from "../../status/text/times.ts";
+import { foldRollouts } from "../../status/rollout_events.ts";
 import { timelineOf } from "../../status/timeline.ts";
 import {
   scheduleDetailRecord,
@@ -202,7 +203,7 @@ export function parseBatchId(text: string): string {
 /** The events that a query selects. */
 export async function history(
   client: CallerClient,
-  { since, until, limit, nodes, check, timeline }: Query,
+  { since, until, limit, nodes, check, timeline, fold }: Query,
 ): Promise<HistoryRecord> {
   const period = readPeriod(client, { since, until });
   const query = { ...period, edits: timeline, timeline, nodes, check };
@@ -212,7 +213,7 @@ export async function history(
   if (nodes && found.events.every(({ type }) => type === "edited")) {
     mustKnowNames({ nodes }, await client.members());
   }
-  return historyRecord(found);
+  return historyRecord(fold ? { ...found, events: foldRollouts(found.events).events } : found);
 }
 
 /** The replaced files that a query selects. Only the role `admin` may ask for them. */

@@ -172,7 +172,7 @@ export const ROUTES: readonly ApiRoute[] = [
     method: "GET",
     path: "/history",
     summary: "Failures, repairs, roll-outs, and changes of members, schedules and silences",
-    query: ["since", "until", "limit", "nodes", "check", "timeline"],
+    query: ["since", "until", "limit", "nodes", "check", "timeline", "fold"],
     response: "History",
     isShared: true,
     answer: ({ client, query }) => reads.history(client, query),

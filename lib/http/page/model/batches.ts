@@ -13,7 +13,7 @@ import { findEffect } from "../../../status/changes.ts";
 import { describePhase } from "../../../status/text/phases.ts";
 import type { Verdict } from "../../../status/verdict.ts";
 import { compareTones, outcomeTone, succeeded, type Tone, TONES } from "./tones.ts";
-import { counted, groupsOf, listText } from "./words.ts";
+import { counted, groupsOf, listText, spanText } from "./words.ts";
 
 /** Outputs that differ in more lines are shown whole. */
 const DIFFERENCES_MAX_LINES = 200;
@@ -107,6 +107,28 @@ export function reportState(report: ReportRecord): BatchPhase {
   // Only the client that has sent a batch knows that it is a dry run.
   const isPlan = all.flat().some((result) => findEffect(result, report.command) === "planned");
   return batchState({ ...report, counts, ...isPlan && { dry_run: true } });
+}
+
+/**
+ * The time of the checks and actions on the member that took longest; undefined before the first result.
+ * A report has no time of its end, so the waits between stages are not included.
+ */
+export function describeDuration(nodes: readonly NodeRecord[]): string | undefined {
+  const timed = nodes.filter(({ results }) => results?.length).map(({ node, results }) => ({
+    node,
+    ms: results!.reduce(
+      (sum, { duration_ms = 0, action }) => sum + duration_ms + (action?.duration_ms ?? 0),
+      0,
+    ),
+  })).sort((a, b) => b.ms - a.ms);
+  if (timed[0] === undefined) return undefined;
+  const { node, ms } = timed[0];
+  const text = ms < 1_000
+    ? `${Math.round(ms)} ms`
+    : ms < 60_000
+    ? `${(ms / 1_000).toFixed(1)} s`
+    : spanText(ms);
+  return timed.length === 1 ? text : `${text} on the slowest member, ${node}`;
 }
 
 /** The state of one member in a batch. */

@@ -7,6 +7,7 @@ import type {
   HistoryEventRecord,
   MemberStatusRecord,
 } from "../../../status/records/fleet_records.ts";
+import { beginsAfter } from "../../../status/text/silence_edits.ts";
 import { outcomeTone, succeeded, type Tone, TONES } from "./tones.ts";
 import { counted } from "./words.ts";
 
@@ -31,7 +32,9 @@ export function eventLabel(
     };
   }
   if (event === "edit") {
-    return { tone: "edit", label: editLabel(record.subject!, change!, record.reason) };
+    const { subject, reason = "", at } = record;
+    const isPlanned = beginsAfter(reason, Date.parse(at));
+    return { tone: "edit", label: editLabel(subject!, change!, reason, { isPlanned }) };
   }
   if (event === "batch") {
     if (record.interruption) return { tone: "paused", label: `${change} ${record.interruption}` };

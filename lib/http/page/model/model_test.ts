@@ -10,7 +10,15 @@ import { type ScheduleInfo, stagedVersion } from "../../../status/schedule_model
 import { skippedCount, verdictCounts } from "../../../status/verdict.ts";
 import { splitLogLines } from "../../../model/reason_patterns.ts";
 import { href, parseRoute } from "../data/route.ts";
-import { batchState, differences, nodeState, reportState, resultGroups } from "./batches.ts";
+import { listSteps } from "./bars.ts";
+import {
+  batchState,
+  describeDuration,
+  differences,
+  nodeState,
+  reportState,
+  resultGroups,
+} from "./batches.ts";
 import { cellOf, columnsOf, scheduleTone } from "./cells.ts";
 import { listChanges } from "./changes.ts";
 import { eventLabel, eventRows, foldedRows, periodsOf } from "./events.ts";
@@ -19,8 +27,9 @@ import { flappingTexts, sectionsOf } from "./overview.ts";
 import { describeMember, failingChecks } from "./problems.ts";
 import { listReceivers } from "./receivers.ts";
 import { filterQuery } from "./search.ts";
+import { describeRemoval } from "./silences.ts";
 import { memberTone } from "./tones.ts";
-import { percentText, shownText, spanText, valueName } from "./words.ts";
+import { percentText, shownText, spanText, valueName, zoneText } from "./words.ts";
 
 const SCHEDULE: ScheduleInfo = {
   name: "base",
@@ -491,4 +500,65 @@ Deno.test("the page shows the lines of a log without escapes, also if the last i
     rest: '"cut \\',
   });
   assertEquals(splitLogLines({ reason: '/a: "b"' }), undefined);
+});
+
+Deno.test("a bar colours only the time since its schedule began", () => {
+  const day = { from: new Date(0).toISOString(), step_ms: 3_600_000 };
+  const colouredS = (...last: number[]) => {
+    const bar = [...Array(24 - last.length).fill(0), ...last].map((seconds) => [0, 0, seconds, 0]);
+    const steps = listSteps(day, bar, { members: 3, nowMs: 23 * day.step_ms + 170_000 });
+    assertEquals(steps.length, 24);
+    return Math.round(steps.reduce((sum, { length, filled }) => sum + 3_600 * length * filled, 0));
+  };
+  assertEquals([colouredS(), colouredS(3 * 40), colouredS(3 * 10, 3 * 170)], [0, 40, 180]);
+});
+
+Deno.test("a silence that has not begun is planned, and can be cancelled", () => {
+  const label = (change: string, reason: string) =>
+    eventLabel({
+      at: "2026-01-01T00:00:00Z",
+      node: "a",
+      event: "edit",
+      subject: "silence",
+      change,
+      reason,
+    }).label;
+  const [from, until] = ["from 2026-01-01T06:00:00Z", "until 2026-01-01T08:00:00Z"];
+  assertEquals(label("added", `keeps a in maintenance ${from} ${until}`), "maintenance planned");
+  assertEquals(
+    label("removed", `keeps a in maintenance ${from} ${until}`),
+    "maintenance cancelled",
+  );
+  assertEquals(
+    label("added", `keeps a in maintenance ${until}: ${from} ${until}`),
+    "maintenance started",
+  );
+  assertEquals(label("added", `holds alerts of */* on a ${from} ${until}`), "silence planned");
+  const texts = { id: "1", author: "", comment: "", created_at: "", ends_at: "" };
+  const button = (active: boolean) =>
+    describeRemoval({ ...texts, kind: "maintenance", effects: [], active }).label;
+  assertEquals([button(true), button(false)], ["End maintenance", "Cancel"]);
+});
+
+Deno.test("the duration of a batch is that of its slowest member", () => {
+  const done = (node: string, ...times: number[]) => (
+    {
+      node,
+      state: "done",
+      results: times.map((duration_ms) => ({ status: "pass" as const, duration_ms })),
+    }
+  );
+  assertEquals(describeDuration([{ node: "a", state: "unanswered" }]), undefined);
+  assertEquals(describeDuration([done("a", 12.3)]), "12 ms");
+  assertEquals(
+    describeDuration([done("a", 2_000), done("b", 1_500, 1_000)]),
+    "2.5 s on the slowest member, b",
+  );
+});
+
+Deno.test("the page names a zone with its offset at that time", () => {
+  const zones = ["2026-01-01", "2026-07-01"].map((day) =>
+    zoneText(Date.parse(day), "Europe/Berlin")
+  );
+  assertEquals(zones, ["GMT+1", "GMT+2"]);
 });

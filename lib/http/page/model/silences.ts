@@ -12,6 +12,7 @@ import {
   type SilenceRecord,
 } from "../../../status/silence_model.ts";
 import { checksOf } from "./cells.ts";
+import { scopeText } from "./words.ts";
 
 /** For each kind: the state of what it covers, and the button that ends it. */
 export const KINDS = {
@@ -20,6 +21,31 @@ export const KINDS = {
   silence: { state: "silenced", end: "End silence" },
   accept: { state: "accepted", end: "Withdraw" },
 } as const;
+
+/** The button that removes a silence, its question and its answer. One that has not begun is cancelled. */
+export function describeRemoval(
+  silence: SilenceRecord,
+): {
+  readonly label: string;
+  readonly submit?: string;
+  readonly question: string;
+  readonly done: string;
+} {
+  const { state, end } = KINDS[silence.kind];
+  const scope = scopeText(silence);
+  return silence.active
+    ? {
+      label: end,
+      question: `No longer ${state}: ${scope}. Alerts and repairs may start.`,
+      done: "It has ended.",
+    }
+    : {
+      label: "Cancel",
+      submit: "Remove the plan",
+      question: `Will not be ${state} as planned: ${scope}.`,
+      done: "It is cancelled.",
+    };
+}
 
 /** The silence that shows that someone knows of a problem. One that holds only repairs does not. */
 export function silenceOf(

@@ -77,6 +77,12 @@ export function clockText(timeMs: number, nowMs: number): string {
   return `${time.toDateString().slice(4, 10)}, ${clock.slice(0, 5)}`;
 }
 
+/** The short name of the local zone at a time: `EST`, `GMT+1`. */
+export function zoneText(timeMs: number, timeZone?: string): string {
+  return new Intl.DateTimeFormat("en", { timeZone, timeZoneName: "short" }).formatToParts(timeMs)
+    .find(({ type }) => type === "timeZoneName")!.value;
+}
+
 /** The start of a step of a bar in the local zone: `14:02`, `Mon 14:00` or `Jan 31`. */
 export function stepText(timeMs: number, period: string): string {
   const time = new Date(timeMs);

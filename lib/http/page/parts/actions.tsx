@@ -66,9 +66,11 @@ export function Guarded(
 
 /** A button that sends one request. With `question`, a dialog asks first. */
 export function Action(
-  { right, label, path, method = "POST", body, done, question }: {
+  { right, label, submit = label, path, method = "POST", body, done, question }: {
     right: Ability;
     label: string;
+    /** The title and the button of the dialog, if they differ from `label`. */
+    submit?: string;
     path: string;
     method?: Write["method"];
     body?: object;
@@ -87,7 +89,7 @@ export function Action(
   };
   const ask = () =>
     shell.showDialog(
-      <Dialog title={`${label}?`} submit={label} onSubmit={act}>
+      <Dialog title={`${submit}?`} submit={submit} onSubmit={act}>
         <p>{question}</p>
       </Dialog>,
     );

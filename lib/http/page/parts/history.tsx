@@ -83,7 +83,12 @@ export function Selection({ route }: { route: Route }): VNode {
 
 /** The history in the range of a route; `query` has `nodes` or `check`. */
 export function useHistory(route: Route, query: PageQuery): ApiResource<HistoryRecord> {
-  const path = withQuery("history", { ...selectPeriod(route), timeline: "true", ...query });
+  const path = withQuery("history", {
+    ...selectPeriod(route),
+    timeline: "true",
+    fold: "true",
+    ...query,
+  });
   return useResource(path, ["status", "batches"], HISTORY_PAUSE_MS);
 }
 

@@ -9,7 +9,7 @@ import { findLastRun } from "../model/cells.ts";
 import { Fields } from "./layout.tsx";
 import { Clock, Elapsed, Remaining } from "./time.tsx";
 
-/** When a job last ran on some members, and when it runs next. */
+/** When a job last ran on some members, and when it runs next. The job may have another zone than the browser. */
 export function JobRuns(
   { job, members }: { job: ScheduleRecord; members: readonly MemberStatusRecord[] },
 ): VNode {
@@ -20,7 +20,7 @@ export function JobRuns(
         of={{
           "Last run": last === undefined ? "none yet" : (
             <>
-              <Clock at={last} />{" "}
+              <Clock at={last} hasZone />{" "}
               <span class="muted">
                 (<Elapsed at={last} /> ago)
               </span>
@@ -28,7 +28,7 @@ export function JobRuns(
           ),
           "Next run": next === undefined ? job.state === "paused" && "none, it is paused" : (
             <>
-              <Clock at={next} />{" "}
+              <Clock at={next} hasZone />{" "}
               <span class="muted">
                 (<Remaining at={next} />)
               </span>

@@ -7,7 +7,7 @@ import type { SilenceRecord, SilenceScope } from "../../../status/silence_model.
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useShell } from "../data/shell.ts";
 import { type MemberFailure, needsAttention } from "../model/problems.ts";
-import { KINDS } from "../model/silences.ts";
+import { describeRemoval, KINDS } from "../model/silences.ts";
 import { groupsOf, scopeText } from "../model/words.ts";
 import { Action, Dialog, Guarded, send } from "./actions.tsx";
 import { Card, Some } from "./layout.tsx";
@@ -65,7 +65,7 @@ export function Silences(
 
 function Row({ silence }: { silence: SilenceRecord }): VNode {
   const { id, kind, effects, active, author, comment, cron, starts_at, ends_at } = silence;
-  const { state, end } = KINDS[kind];
+  const { state } = KINDS[kind];
   return (
     <div class="item">
       <div class="lines">
@@ -94,11 +94,9 @@ function Row({ silence }: { silence: SilenceRecord }): VNode {
       </div>
       <Action
         right="silence"
-        label={end}
+        {...describeRemoval(silence)}
         method="DELETE"
         path={`silences/${encodeURIComponent(id)}`}
-        question={`No longer ${state}: ${scopeText(silence)}. Alerts and repairs may start.`}
-        done="It has ended."
       />
     </div>
   );

@@ -4,18 +4,20 @@
  */
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useNow, useShell } from "../data/shell.ts";
-import { clockText, spanText } from "../model/words.ts";
+import { clockText, spanText, zoneText } from "../model/words.ts";
 
 /** A time in ISO 8601 or in Unix milliseconds. */
 interface TimeProps {
   readonly at: string | number;
 }
 
-/** The time of day, with the date if that is not today. */
-export function Clock({ at }: TimeProps): VNode {
+/** The time of day, with the date if that is not today. `hasZone`: it names the zone. */
+export function Clock({ at, hasZone }: TimeProps & { hasZone?: boolean }): VNode {
   const time = new Date(at);
   const text = clockText(time.getTime(), useShell().connection.now());
-  return <time title={time.toString()}>{text}</time>;
+  return (
+    <time title={time.toString()}>{hasZone ? `${text} ${zoneText(time.getTime())}` : text}</time>
+  );
 }
 
 /** The time since `at`: `5 min`. */

@@ -2,6 +2,7 @@
  * One batch: its stages and progress, and its results and outputs grouped with their differences.
  * @module
  */
+import { issueTimeOf } from "../../../model/id.ts";
 import type {
   BatchesRecord,
   ReportRecord,
@@ -11,6 +12,7 @@ import { Fragment, h, useMemo, useState, type VNode } from "../../../std/preact.
 import { useResource } from "../data/resource.ts";
 import {
   type BatchPhase,
+  describeDuration,
   differences,
   nodeState,
   reportState,
@@ -35,7 +37,7 @@ import { Card, Caution, Fields, Heading, Loaded, Members, Output, Some } from ".
 import { Badge, Counts, Mark, Shares } from "../parts/marks.tsx";
 import { Difference, Reason } from "../parts/results.tsx";
 import { Tiles } from "../parts/tiles.tsx";
-import { Clock } from "../parts/time.tsx";
+import { Clock, Elapsed } from "../parts/time.tsx";
 import { describeSender } from "./batches.tsx";
 
 /** A roll-out with more stages has only the number of its stage. */
@@ -209,7 +211,8 @@ function Stages({ rollout, state }: { rollout: RolloutRecord; state: BatchPhase 
 }
 
 function Details({ report }: { report: ReportRecord }): VNode {
-  const { target, origin, expires_at, rollout } = report;
+  const { target, origin, expires_at, rollout, batch } = report;
+  const sentMs = issueTimeOf(batch!);
   return (
     <Card title="Details">
       <Fields
@@ -217,6 +220,15 @@ function Details({ report }: { report: ReportRecord }): VNode {
           Target: target && describeTarget(target),
           Sender: describeSender(report),
           Origin: origin && <Members names={[origin]} />,
+          Sent: (
+            <>
+              <Clock at={sentMs} />{" "}
+              <span class="muted">
+                (<Elapsed at={sentMs} /> ago)
+              </span>
+            </>
+          ),
+          Duration: describeDuration(report.nodes),
           Expires: expires_at
             ? <Clock at={expires_at} />
             : expires_at === null

@@ -89,7 +89,7 @@ export function CheckView(
                   <div class="lines padded large">
                     {schedule.job ? <JobRuns job={schedule} members={nodes} /> : (
                       <>
-                        <Bar of={past} schedule={name} check={check} />
+                        <Bar of={past} members={nodes} schedule={name} check={check} />
                         <Legend of={past} />
                       </>
                     )}

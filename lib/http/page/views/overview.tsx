@@ -191,7 +191,7 @@ function Schedule(
         </div>
         {schedule.job
           ? <JobRuns job={schedule} members={members} />
-          : <Bar of={past} schedule={name} />}
+          : <Bar of={past} members={members} schedule={name} />}
       </div>
       <Brake schedule={schedule} />
       {waiting > 0 && (

@@ -99,7 +99,7 @@ function Checks({ schedule, members, route }: Props): VNode {
         <div class="lines large">
           {schedule.job ? <JobRuns job={schedule} members={members} /> : (
             <>
-              <Bar of={past} schedule={schedule.name} />
+              <Bar of={past} members={members} schedule={schedule.name} />
               <Legend of={past} />
             </>
           )}
@@ -120,7 +120,9 @@ function Checks({ schedule, members, route }: Props): VNode {
                   <Counts tones={tones} unit="member" />
                   <span class="muted side">{type}{has_action && ", with a repair"}</span>
                 </div>
-                {!schedule.job && <Bar of={past} schedule={schedule.name} check={name} />}
+                {!schedule.job && (
+                  <Bar of={past} members={members} schedule={schedule.name} check={name} />
+                )}
               </div>
             );
           }}

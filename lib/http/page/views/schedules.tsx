@@ -35,7 +35,7 @@ export function SchedulesView({ route }: { route: Route }): VNode {
                   members={nodes}
                   bar={each.job
                     ? <JobRuns job={each} members={nodes} />
-                    : <Bar of={past} schedule={each.name} />}
+                    : <Bar of={past} members={nodes} schedule={each.name} />}
                 />
               ))}
             </div>

@@ -1,0 +1,41 @@
+/**
+ * The steps of a bar of availability, drawn to the scale of its whole period.
+ * @module
+ */
+import type { AvailabilityRecord, Bar } from "../../../status/availability.ts";
+
+/** The tones of the numbers of a step. */
+export const STEP_TONES = ["pass", "warning", "fail", "unknown"] as const;
+
+/** One step of a bar. */
+export interface BarStep {
+  readonly fromMs: number;
+  /** The share of the step that has passed; below 1 only for the last step. */
+  readonly length: number;
+  /** The share of that length, at its end, in which the schedule existed. */
+  readonly filled: number;
+  /** The shares of the recorded time. */
+  readonly parts: readonly { readonly tone: typeof STEP_TONES[number]; readonly share: number }[];
+}
+
+/** All steps of a period. The number of `members` tells how much time the first step with data covers. */
+export function listSteps(
+  { from, step_ms }: Pick<AvailabilityRecord, "from" | "step_ms">,
+  bar: Bar,
+  { members, nowMs }: { members: number; nowMs: number },
+): BarStep[] {
+  const totals = bar.map((step) => step.reduce((sum, seconds) => sum + seconds, 0));
+  const first = totals.findIndex((total) => total > 0);
+  return bar.map((step, index) => {
+    const [fromMs, total] = [Date.parse(from) + index * step_ms, totals[index]!];
+    const lengthMs = Math.min(step_ms, Math.max(1, nowMs - fromMs));
+    const recordedMs = 1_000 * total / Math.max(1, members);
+    return {
+      fromMs,
+      length: lengthMs / step_ms,
+      filled: index === first ? Math.min(1, recordedMs / lengthMs) : Number(total > 0),
+      parts: STEP_TONES.map((tone, at) => ({ tone, share: step[at]! / total }))
+        .filter(({ share }) => share > 0),
+    };
+  });
+}
