@@ -285,6 +285,25 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     await gcheck("schedule", "remove", "rare");
   });
 
+  await step(
+    "a schedule's roll-out is one event, and planned maintenance is cancelled",
+    async () => {
+      for (const [path, ...flags] of [["/"], ["/etc", "-batch-size=2"]]) {
+        const file = cluster.writeChecks("staged.json", { root: { type: "file_exists", path } });
+        await gcheck("schedule", "add", "site", "-every=1h", ...flags, `-file=${file}`);
+      }
+      await gcheck("schedule", "remove", "site");
+      const from = new Date(Date.now() + 6 * 3_600_000).toISOString();
+      await gcheck("maintenance", "start", "-nodes=web-2", `-from=${from}`, "-for=1h");
+      await open("", "Silences");
+      await press(page, "Cancel");
+      await press(page, "Remove the plan", "dialog");
+      await open("history", "maintenance cancelled");
+      for (const text of ["maintenance planned", "in 2 stages"]) await see(page, text);
+      assertEquals(await page.getByText("schedule staged").count(), 0);
+    },
+  );
+
   await step("a member is killed and shows so", async () => {
     await open("grid", "3 members, 2 checks");
     await cluster.node(2).kill();

@@ -227,7 +227,7 @@ export async function replacedFiles(
   if (nodes) mustKnowNames({ nodes }, await client.members());
   const { unanswered, tooOld, more } = pages[0]!;
   const files = pages.flatMap(({ files }) => files)
-    .map(({ atMs, ...file }) => ({ at: isoTime(atMs), ...file }));
+    .map(({ atMs, isUndone, ...file }) => ({ at: isoTime(atMs), ...file, undone: isUndone }));
   return { files, unanswered, too_old: tooOld, more };
 }
 

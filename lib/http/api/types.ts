@@ -78,6 +78,8 @@ export interface ReplacedFileRecord {
   readonly cause: "new_version" | "drift" | "batch";
   /** Why the old or the new text was not kept. */
   readonly withheld?: "secret" | "large" | "binary" | "unreadable";
+  /** True if the file is back as it was, because the change of its service was undone. */
+  readonly undone?: boolean;
   /** The hunks of a unified diff. */
   readonly difference: string;
 }

@@ -29,7 +29,7 @@ import { listReceivers } from "./receivers.ts";
 import { filterQuery } from "./search.ts";
 import { describeRemoval } from "./silences.ts";
 import { memberTone } from "./tones.ts";
-import { percentText, shownText, spanText, valueName, zoneText } from "./words.ts";
+import { describeWork, percentText, shownText, spanText, valueName, zoneText } from "./words.ts";
 
 const SCHEDULE: ScheduleInfo = {
   name: "base",
@@ -561,4 +561,18 @@ Deno.test("the page names a zone with its offset at that time", () => {
     zoneText(Date.parse(day), "Europe/Berlin")
   );
   assertEquals(zones, ["GMT+1", "GMT+2"]);
+});
+
+Deno.test("an undone change is one event of that name, without an exit status", () => {
+  const record = { at: "", node: "a", status: "fail", undone: true };
+  const labels = ["change", "repair"].map((event) => eventLabel({ ...record, event }).label);
+  assertEquals(labels, ["failing", "change undone"]);
+  const action = {
+    end: "exited",
+    code: 1,
+    output: "changed: content\n",
+    dropped_bytes: 0,
+    duration_ms: 1,
+  };
+  assertEquals(describeWork(record, action), "action undone: changed: content");
 });

@@ -128,8 +128,18 @@ export function describeAction(action: ActionRecord): string {
   return describeActionEnd(action) + (line && `: ${withPlainShellName(line)}`);
 }
 
+/** `undone: changed: content`. The exit status of an undone action is not that of a command. */
+export function describeUndone({ output }: ActionRecord): string {
+  const line = withPlainShellName(failureLine(output ?? ""));
+  return line ? `undone: ${line}` : "undone";
+}
+
 /** What the action of an outcome has done or would do: `would install nginx`, or else how it has ended. */
-export function describeWork(outcome: Worded, action: ActionRecord): string {
+export function describeWork(
+  outcome: Worded & { readonly undone?: boolean },
+  action: ActionRecord,
+): string {
+  if (outcome.undone && action.end === "exited") return `action ${describeUndone(action)}`;
   const { words, code, output } = action;
   const done = code === 0 ? lastLine(output) : "";
   return describeCopy(outcome, words ?? done) ??

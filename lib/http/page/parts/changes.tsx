@@ -128,13 +128,14 @@ function Row(
 }
 
 function File(
-  { file: { path, cause, withheld, difference } }: { file: ReplacedFileRecord },
+  { file: { path, cause, withheld, undone, difference } }: { file: ReplacedFileRecord },
 ): VNode {
   const lines = difference === "" ? [] : difference.split("\n");
   const head = (
     <>
       <code>{path}</code> {CAUSES[cause]}
       {cause === "drift" && withheld === "secret" && " or a new secret"}
+      {undone && ", and undone"}
       {withheld &&
         `: ${lines.length > 0 ? "the new file is " : ""}not kept, since ${
           WITHHELD_WORDS[withheld]

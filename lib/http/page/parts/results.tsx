@@ -4,12 +4,17 @@
  */
 import { splitLogLines } from "../../../model/reason_patterns.ts";
 import { shortReasonText } from "../../../status/cause.ts";
-import type { OutcomeRecord, PerformanceRecord } from "../../../status/records/json_types.ts";
+import type {
+  ActionRecord,
+  OutcomeRecord,
+  PerformanceRecord,
+} from "../../../status/records/json_types.ts";
 import { h, type VNode } from "../../../std/preact.ts";
 import type { MemberFailure } from "../model/problems.ts";
 import {
   describeAction,
   describeActionEnd,
+  describeUndone,
   groupsOf,
   listText,
   valueName,
@@ -90,14 +95,16 @@ export function Remedies({ failures }: { failures: readonly MemberFailure[] }): 
 
 /** What was done about a failure. The error of a repair stays while the next one is held. */
 function listRemedies(
-  { isRepairing, failedAction, result: { action, held } }: MemberFailure,
+  { isRepairing, failedAction, result: { action, held, undone } }: MemberFailure,
 ): string[] {
   if (isRepairing) return ["A repair is under way"];
+  const describeFailure = (failed: ActionRecord) =>
+    undone ? `Repair ${describeUndone(failed)}` : FAILED + describeAction(failed);
   if (action !== undefined && action.end !== "refused") {
-    return [action.code === 0 ? "The repair did not help" : FAILED + describeAction(action)];
+    return [action.code === 0 ? "The repair did not help" : describeFailure(action)];
   }
   return [
-    failedAction && FAILED + describeAction(failedAction),
+    failedAction && describeFailure(failedAction),
     action
       ? `Repair ${describeActionEnd(action)}`
       : held && `Repair held: ${held.replace("_", " ")}`,
