@@ -277,7 +277,10 @@ function Results(
                   {outputOf(group) && (tone === "planned" && output === undefined
                     ? (
                       <Difference
-                        lines={outputOf(group).replace(/^--- old\n\+\+\+ new\n|\n$/g, "").split(
+                        lines={outputOf(group).replace(/^--- old\n\+\+\+ new\n/m, "").replace(
+                          /\n$/,
+                          "",
+                        ).split(
                           "\n",
                         )}
                       />
