@@ -107,8 +107,8 @@ function blockRow({ first, nodes, cells }: Row, options: HistoryTextOptions, cou
     [action, members] = [describeAuthor(first.type === "edited" ? first : {}, members), ""];
   }
   if (first.type === "edited" && first.kind === "silence") {
-    const label = editLabel(first.kind, first.change, first.detail);
-    event = { text: beginsAfter(cause, first.atMs) ? label.replace(/started$/, "planned") : label };
+    const isPlanned = beginsAfter(cause, first.atMs);
+    event = { text: editLabel(first.kind, first.change, first.detail, { isPlanned }) };
     [name, cause] = [
       "",
       describeSilenceEdit(cause, first.change, spanFrom(first.atMs, "", { isPast: true })),
