@@ -31,7 +31,8 @@ const NO_ACCESS = 4;
 
 /**
  * Prints a line for each of some units that the host's needrestart would not restart. Its configuration
- * is a program in Perl. If that has an error, nobody knows what the host spares.
+ * is a program in Perl. If that has an error, nobody knows what the host spares. The daemon's own unit is left
+ * out: its installation exempts it only so that needrestart does not end an upgrade that it runs.
  */
 const NEEDRESTART = `
   spared() {
@@ -39,7 +40,7 @@ const NEEDRESTART = `
     perl -e 'our (%nrconf, $LOGPREF);
       eval do { local (@ARGV, $/) = "/etc/needrestart/needrestart.conf"; <> };
       die "error: the configuration of needrestart: " . ($@ =~ s/\\s+/ /gr) . "\\n" if $@;
-      for my $unit (@ARGV) {
+      for my $unit (grep { $_ ne "gossipcheck.service" } @ARGV) {
         my ($rule) = grep { $unit =~ /$_/ } sort keys %{$nrconf{override_rc}};
         my $ignored = grep { $unit =~ /$_/ } @{$nrconf{blacklist_rc}};
         print "Spared=$unit\\n" if $ignored || defined $rule && !$nrconf{override_rc}{$rule};
