@@ -3,7 +3,8 @@
  * client that sent the batch. Both limit the rate, and count the lines that they leave out.
  * @module
  */
-import { BATCH_ID_TEXT, type BatchId } from "../model/id.ts";
+import type { BatchId } from "../model/id.ts";
+import { BATCH_ID_TEXT } from "../model/id_codec.ts";
 import type { OutputFollower } from "../checks/check_type.ts";
 import type { OutputStream } from "../runtime/host.ts";
 import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";

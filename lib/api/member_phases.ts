@@ -8,7 +8,8 @@ import { boolean, oneOf, row } from "../base/msgpack_codec.ts";
 import type { Dissemination } from "../batches/dissemination.ts";
 import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { Batch } from "../model/batch.ts";
-import { BATCH_ID_TEXT, type BatchId } from "../model/id.ts";
+import type { BatchId } from "../model/id.ts";
+import { BATCH_ID_TEXT } from "../model/id_codec.ts";
 import { type MemberProgress, type Phase, PHASES } from "../model/progress.ts";
 import type { Clock } from "../runtime/runtime.ts";
 

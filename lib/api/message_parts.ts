@@ -48,7 +48,7 @@ import { AMOUNT, PERCENT } from "../model/amount.ts";
 import { ADDRESS } from "../model/batch.ts";
 import type { BodySummary } from "../model/body.ts";
 import { GUARD_SCHEDULE } from "../model/guard.ts";
-import { BATCH_ID_TEXT } from "../model/id.ts";
+import { BATCH_ID_TEXT } from "../model/id_codec.ts";
 import {
   MEMBER_STATES,
   type RolloutOptions,

@@ -4,7 +4,8 @@
  * @module
  */
 import { concat } from "@std/bytes";
-import { BATCH_ID_TEXT, type BatchId } from "../model/id.ts";
+import type { BatchId } from "../model/id.ts";
+import { BATCH_ID_TEXT } from "../model/id_codec.ts";
 import { NODE_PATTERNS } from "../model/target.ts";
 import type { Peer, PeerView } from "../batches/types.ts";
 import { REPORT_BODY_MAX_BYTES, RESULTS_IN_MEMORY_MAX } from "../base/limits.ts";

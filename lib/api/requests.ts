@@ -29,7 +29,8 @@ import {
 import { AMOUNT } from "../model/amount.ts";
 import { CHECK, FIELD_NAME } from "../model/check.ts";
 import { FETCH_END, FETCH_PART_BYTES } from "../model/fetch.ts";
-import { BATCH_ID_TEXT, ID_CHARACTERS } from "../model/id.ts";
+import { ID_CHARACTERS } from "../model/id.ts";
+import { BATCH_ID_TEXT } from "../model/id_codec.ts";
 import { ORDER } from "../model/order.ts";
 import { PRECEDENCE } from "../model/precedence.ts";
 import { NODE_PATTERNS, TARGET } from "../model/target.ts";
@@ -54,7 +55,7 @@ import {
   TOKEN_INFO,
 } from "./message_parts.ts";
 import { MEMBER_PULL, PIECE_BYTES, PIECE_RECORD } from "../model/content.ts";
-import { REPLACED_FILE } from "../model/replaced_file.ts";
+import { REPLACED_FILE } from "../model/replaced_file_codec.ts";
 import { SALTED_VALUE, SIGNED_COMPARISON } from "../secrets/entry.ts";
 
 /** The most names in `entriesOf`. A cluster cannot have that many schedules. */

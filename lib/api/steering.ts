@@ -8,7 +8,8 @@ import { UsageError } from "../base/errors.ts";
 import { count, oneOf, optional, record, text } from "../base/msgpack_codec.ts";
 import type { Dissemination } from "../batches/dissemination.ts";
 import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
-import { BATCH_ID_TEXT, type BatchId } from "../model/id.ts";
+import type { BatchId } from "../model/id.ts";
+import { BATCH_ID_TEXT } from "../model/id_codec.ts";
 import type { Random } from "../runtime/runtime.ts";
 import type { ReplyTo } from "./protocol.ts";
 

@@ -5,7 +5,7 @@
  */
 import type { NodeReference } from "../base/address.ts";
 import { BATCH, type BatchCopy, NODE_REFERENCE, TIME_MAX_MS } from "../model/batch.ts";
-import { BATCH_ID, batchIds } from "../model/id.ts";
+import { BATCH_ID, batchIds } from "../model/id_codec.ts";
 import { WireError } from "../base/errors.ts";
 import {
   AWAY_MAX_MS,

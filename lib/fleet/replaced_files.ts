@@ -6,7 +6,8 @@ import { type Codec, count, list, optional, row } from "../base/msgpack_codec.ts
 import { askEach } from "../cluster/transport/parallel_calls.ts";
 import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { matchesNames } from "../model/node_patterns.ts";
-import { type FileReplacement, REPLACED_FILE, type ReplacedFile } from "../model/replaced_file.ts";
+import type { FileReplacement, ReplacedFile } from "../model/replaced_file.ts";
+import { REPLACED_FILE } from "../model/replaced_file_codec.ts";
 import type { HistoryQuery } from "../status/fleet_model.ts";
 import { sortNames } from "../status/name_list.ts";
 import { isUp } from "../status/read_model.ts";

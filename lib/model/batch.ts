@@ -30,7 +30,8 @@ import {
   text,
 } from "../base/msgpack_codec.ts";
 import type { Address } from "../runtime/runtime.ts";
-import { BATCH_ID, type BatchId } from "./id.ts";
+import type { BatchId } from "./id.ts";
+import { BATCH_ID } from "./id_codec.ts";
 import { PRECEDENCE, type Precedence } from "./precedence.ts";
 import { SENDER, type Sender } from "./sender.ts";
 import { TARGET, type Target } from "./target.ts";

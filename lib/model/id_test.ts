@@ -3,16 +3,8 @@ import { encode, type ValueType } from "@std/msgpack";
 import { SeededRandom } from "../../tests/sim/simulator/time.ts";
 import { WireError } from "../base/errors.ts";
 import { decodeMessage, encodeMessage } from "../base/msgpack_codec.ts";
-import {
-  BATCH_ID,
-  BATCH_ID_TEXT,
-  batchIds,
-  idFromBytes,
-  idToBytes,
-  isBatchId,
-  issueTimeOf,
-  newBatchId,
-} from "./id.ts";
+import { idFromBytes, idToBytes, isBatchId, issueTimeOf, newBatchId } from "./id.ts";
+import { BATCH_ID, BATCH_ID_TEXT, batchIds } from "./id_codec.ts";
 
 const zeros = { next: () => 0, bytes: (length: number) => new Uint8Array(length) };
 

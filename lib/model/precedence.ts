@@ -6,7 +6,8 @@
 import { type Codec, count, list, row } from "../base/msgpack_codec.ts";
 import type { ReadBody } from "./body.ts";
 import type { Check } from "./check.ts";
-import { BATCH_ID, type BatchId } from "./id.ts";
+import type { BatchId } from "./id.ts";
+import { BATCH_ID } from "./id_codec.ts";
 
 /** Maximum number of predecessors that a batch names. */
 export const PREDECESSORS_MAX = 32;

@@ -18,11 +18,8 @@ import { diffLines } from "../base/text_difference.ts";
 import type { RepairPlan } from "../checks/repairs/repair.ts";
 import { findKeptPath } from "../checks/repairs/traits.ts";
 import type { CheckResult } from "../model/check.ts";
-import {
-  FILE_REPLACEMENT,
-  type FileReplacement,
-  KEPT_FILE_MAX_BYTES,
-} from "../model/replaced_file.ts";
+import { type FileReplacement, KEPT_FILE_MAX_BYTES } from "../model/replaced_file.ts";
+import { FILE_REPLACEMENT } from "../model/replaced_file_codec.ts";
 import type { Records } from "../runtime/records.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
 import {

@@ -105,7 +105,13 @@ Deno.test(`the quick start ends with the page${missing ? ` (needs ${missing})` :
       assertStringIncludes(stdout, "nothing was changed");
       assertNotMatch(stdout, /ecret|earlier build/);
       assertEquals(code, 0);
-      for (const host of [laptop, db]) assertNotMatch(await host.sh("ls /tmp"), /tmp\.|gossip/);
+      for (const host of [laptop, db]) {
+        // The containers also see the folder of the clone, wherever that is.
+        const left = (await host.sh("ls /tmp")).split("\n").filter((name) =>
+          !folder.startsWith(`/tmp/${name}/`)
+        );
+        assertNotMatch(left.join(), /tmp\.|gossip/);
+      }
     });
 
     await test.step("the page is served over HTTPS, by the daemon and behind nginx", async () => {

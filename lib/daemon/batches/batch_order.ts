@@ -4,7 +4,8 @@
  */
 import type { Batch } from "../../model/batch.ts";
 import { type ReadBody, readBody } from "../../model/body.ts";
-import { BATCH_ID, type BatchId } from "../../model/id.ts";
+import type { BatchId } from "../../model/id.ts";
+import { BATCH_ID } from "../../model/id_codec.ts";
 import { changesHost, compareRanks } from "../../model/precedence.ts";
 import type { Dissemination } from "../../batches/dissemination.ts";
 import { isSettled } from "../../batches/stages.ts";
