@@ -36,7 +36,13 @@ export async function systemCertificates(): Promise<string> {
       throw new HostError(`the CA certificates in ${path} cannot be read`, { cause });
     }
   }
-  return (await import("node:tls")).rootCertificates.join("\n");
+  try {
+    return (await import("node:tls")).rootCertificates.join("\n");
+  } catch (error) {
+    // Deno 2.9 wants a permission for these that Deno 2.6 refuses as unknown.
+    if (error instanceof Deno.errors.NotCapable) return "";
+    throw error;
+  }
 }
 
 /** Encrypts a connection, which it owns, and verifies the certificate of the service if it should. */
