@@ -75,7 +75,10 @@ Deno.test("only the role for PostgreSQL has a shell command beside validate", ()
   }
 });
 
-for (const [manager, preparation] of [["apt", ""], ["dnf", BECOME_RED_HAT]] as const) {
+/** `ONLY_APT=1` leaves out dnf, for which the test first repacks Debian's programs. */
+const MANAGERS = { apt: "", ...!Deno.env.has("ONLY_APT") && { dnf: BECOME_RED_HAT } };
+
+for (const [manager, preparation] of Object.entries(MANAGERS)) {
   containerTest(`nginx serves two sites with TLS, with ${manager}`, async (host) => {
     await host.sh(`${preparation}
       install -d -m 700 ${SECRETS}; cd ${SECRETS}; umask 077
