@@ -100,6 +100,8 @@ export class ChangeRecords {
   readonly #options: ChangeRecordsOptions;
   readonly #records: Records | undefined;
   readonly #debts = new Map<string, string>();
+  /** Changes whose end could not be recorded, as on a full disk. */
+  readonly #unended: ChangeRecord[] = [];
   /** Resolves when the changes of an earlier session have been undone. */
   readonly recovered: Promise<unknown>;
 
@@ -118,6 +120,10 @@ export class ChangeRecords {
 
   /** Enters a state. Rejects with `HostError`. */
   async enter(record: ChangeRecord): Promise<void> {
+    // The next session would undo an earlier change that is still open, and with it this one.
+    if (record.state === "open") {
+      for (const earlier of this.#unended.splice(0)) await this.endOrPostpone(earlier);
+    }
     const error = await this.#records?.put(record.id, encodeMessage(CHANGE_RECORD, record));
     if (error) throw new HostError(`this node could not record the change: ${error.message}`);
   }
@@ -143,6 +149,11 @@ export class ChangeRecords {
     if (problem === undefined) await this.#records?.put(record.id, undefined, { lazy: true });
   }
 
+  /** Ends a change now, or else before the next one. Never rejects. */
+  async endOrPostpone(record: ChangeRecord): Promise<void> {
+    await this.end(record).catch(() => this.#unended.push(record));
+  }
+
   /** The reason of a check's debt, of one of these kinds; undefined if it has none. */
   findDebt(check: Check, kinds: readonly Debt[] = DEBTS): string | undefined {
     if (this.#debts.size === 0 || !check.isFollowed) return undefined;
@@ -166,7 +177,7 @@ export class ChangeRecords {
     const booted = record.boot === boot?.id ? [] : record.active;
     const byUnit = new Map([...booted, ...record.restarted].map((each) => [each.unit, each]));
     if (record.state === "open") await this.undo({ ...record, restarted: [...byUnit.values()] });
-    await this.end(record).catch(() => {});
+    await this.endOrPostpone(record);
   }
 
   #callWriter({ id }: ChangeRecord, kind: "restore" | "discard"): ShellCall {

@@ -61,14 +61,14 @@ export async function undoChange(error: unknown, change: FailedChange): Promise<
   if (!change.canGoBack) {
     const reason = `it is in place, but its service has not started with it: ${cause}`;
     await changes.setDebt("unstarted", changed.map((each) => each.check), reason);
-    await changes.end(record).catch(() => {});
+    await changes.endOrPostpone(record);
     return { ...failure, kind, state: "left" };
   }
   let undoProblem = await changes.undo(record);
   const outcome = undoProblem ?? "exit 0";
   run.audit?.after({ event: "action_ended", check: check.name, command: "undo", outcome });
   // A machine that shuts down starts no service, so the next session has to.
-  if (undoProblem === undefined || !isClosed(first)) await changes.end(record).catch(() => {});
+  if (undoProblem === undefined || !isClosed(first)) await changes.endOrPostpone(record);
   if (hasRestarted && !stopping.aborted) {
     await pause(SETTLE_MS, timers, stopping);
     const regression = await witnesses.askAfterUndo(change.recheckMs);
