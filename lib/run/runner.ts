@@ -58,7 +58,7 @@ export class Runner {
       prober: new Prober(options),
       checkSlots: new Slots({ count: options.maxParallel }),
       owed: new OwedActions(options.owedActions),
-      changes: new ChangeRecords(options),
+      changes: new ChangeRecords({ ...options, closing: this.#closing.signal }),
       detached: new DetachedRunner(options.detached, this.#closing.signal),
       closing: this.#closing.signal,
     };

@@ -38,7 +38,9 @@ import { failureLine } from "../../model/action_line.ts";
 import { type Verb, VERBS } from "../../model/change_groups.ts";
 import { type Check, endText } from "../../model/check.ts";
 import type { Host } from "../../runtime/host.ts";
+import { pause } from "../../runtime/on_abort.ts";
 import type { Records } from "../../runtime/records.ts";
+import type { Timers } from "../../runtime/runtime.ts";
 import { hasSucceeded } from "../ended_action.ts";
 import type { BootView } from "../reboots.ts";
 import type { ReplacedFiles } from "../replaced_files.ts";
@@ -48,6 +50,9 @@ import type { ReplacedFiles } from "../replaced_files.ts";
  * repair cannot be undone, as that of a package, and its service has not restarted since.
  */
 const DEBTS = ["unstarted", "unread"] as const;
+
+/** How often the end of a change is written again, while the disk does not take it. */
+const END_RETRY_MS = 5_000;
 
 /** One of `DEBTS`. */
 export type Debt = typeof DEBTS[number];
@@ -84,9 +89,12 @@ const CHANGE_RECORD = row<ChangeRecord>({
   boot: optional(text({ max: 256 })),
 });
 
-/** Options of `ChangeRecords`. All but the host are absent without a daemon. */
+/** Options of `ChangeRecords`. The optional ones are absent without a daemon. */
 export interface ChangeRecordsOptions {
   readonly host: Host;
+  readonly timers: Timers;
+  /** Aborts when the session ends. */
+  readonly closing: AbortSignal;
   readonly writer?: WriterAccess;
   readonly boot?: BootView;
   readonly serviceChanges?: Records;
@@ -101,7 +109,7 @@ export class ChangeRecords {
   readonly #records: Records | undefined;
   readonly #debts = new Map<string, string>();
   /** Changes whose end could not be recorded, as on a full disk. */
-  readonly #unended: ChangeRecord[] = [];
+  readonly #unended = new Set<ChangeRecord>();
   /** Resolves when the changes of an earlier session have been undone. */
   readonly recovered: Promise<unknown>;
 
@@ -122,7 +130,7 @@ export class ChangeRecords {
   async enter(record: ChangeRecord): Promise<void> {
     // The next session would undo an earlier change that is still open, and with it this one.
     if (record.state === "open") {
-      for (const earlier of this.#unended.splice(0)) await this.endOrPostpone(earlier);
+      for (const earlier of this.#unended) await this.end(earlier);
     }
     const error = await this.#records?.put(record.id, encodeMessage(CHANGE_RECORD, record));
     if (error) throw new HostError(`this node could not record the change: ${error.message}`);
@@ -145,13 +153,14 @@ export class ChangeRecords {
   /** Makes the present state final. Rejects with `HostError` if a crash could still undo it. */
   async end(record: ChangeRecord): Promise<void> {
     await this.enter({ ...record, state: "ended" });
+    this.#unended.delete(record);
     const problem = await this.#run(record, this.#callWriter(record, "discard"));
     if (problem === undefined) await this.#records?.put(record.id, undefined, { lazy: true });
   }
 
-  /** Ends a change now, or else before the next one. Never rejects. */
+  /** Ends a change now, or else as soon as that can be recorded. Never rejects. */
   async endOrPostpone(record: ChangeRecord): Promise<void> {
-    await this.end(record).catch(() => this.#unended.push(record));
+    await this.end(record).catch(() => void this.#endLater(record));
   }
 
   /** The reason of a check's debt, of one of these kinds; undefined if it has none. */
@@ -168,6 +177,14 @@ export class ChangeRecords {
       else if (!this.#debts.delete(key)) return;
       await this.#records?.put(key, reason === undefined ? undefined : encodeUtf8(reason));
     }));
+  }
+
+  async #endLater(record: ChangeRecord): Promise<void> {
+    const { timers, closing } = this.#options;
+    if (closing.aborted) return;
+    this.#unended.add(record);
+    await pause(END_RETRY_MS, timers, closing);
+    if (this.#unended.has(record) && !closing.aborted) await this.endOrPostpone(record);
   }
 
   async #recover(record: ChangeRecord): Promise<void> {

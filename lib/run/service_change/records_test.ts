@@ -1,35 +1,65 @@
 import { assertEquals } from "@std/assert";
+import { VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
 import { ChangeRecords } from "./records.ts";
 
-Deno.test("a change that ended on a full disk is not undone after a later one", async () => {
+const change = (id) => (
+  { id, state: "open", active: [], restarted: [], changesUnits: false, timeoutMs: 1000 }
+);
+
+/** A node whose disk was full when its first change ended, and still is. */
+async function afterEndOnFullDisk() {
   const stored = new Map();
-  let [isFull, steps] = [false, 0];
+  const disk = { isFull: false };
+  const [time, session] = [new VirtualTime(), new AbortController()];
+  let steps = 0;
   const options = {
+    timers: time,
+    closing: session.signal,
     host: {
       runShell: () => (steps++, Promise.resolve({ end: { type: "exited", code: 0 }, output: "" })),
     },
     serviceChanges: {
       list: () => [...stored],
       put(key, bytes) {
-        if (isFull) return Promise.resolve(new Error("disk is full"));
+        if (disk.isFull) return Promise.resolve(new Error("disk is full"));
         if (bytes === undefined) stored.delete(key);
         else stored.set(key, bytes);
         return Promise.resolve(undefined);
       },
     },
   };
-  const [first, second] = ["first", "second"].map((id) => (
-    { id, state: "open", active: [], restarted: [], changesUnits: false, timeoutMs: 1000 }
-  ));
   const changes = new ChangeRecords(options);
-  await changes.enter(first);
-  isFull = true;
-  await changes.endOrPostpone(first);
-  isFull = false;
-  await changes.enter(second);
-  await changes.end(second);
+  await changes.enter(change("first"));
+  disk.isFull = true;
+  await changes.endOrPostpone(change("first"));
+  const assertNextStartDoesNothing = async () => {
+    steps = 0;
+    await new ChangeRecords(options).recovered;
+    assertEquals([steps, [...stored.keys()]], [0, []]);
+  };
+  return { changes, disk, time, session, assertNextStartDoesNothing };
+}
 
-  steps = 0;
-  await new ChangeRecords(options).recovered;
-  assertEquals([steps, [...stored.keys()]], [0, []]);
+Deno.test("a change that ended on a full disk is not undone after a later one", async () => {
+  const { changes, disk, assertNextStartDoesNothing } = await afterEndOnFullDisk();
+  disk.isFull = false;
+  await changes.enter(change("second"));
+  await changes.end(change("second"));
+  await assertNextStartDoesNothing();
+});
+
+Deno.test("a change that ended on a full disk is not undone again once the disk has room", async () => {
+  const { disk, time, assertNextStartDoesNothing } = await afterEndOnFullDisk();
+  await time.pass(60_000);
+  disk.isFull = false;
+  await time.pass(10_000);
+  assertEquals(time.pending, 0);
+  await assertNextStartDoesNothing();
+});
+
+Deno.test("a full disk does not keep the daemon from stopping", async () => {
+  const { time, session } = await afterEndOnFullDisk();
+  session.abort();
+  await time.pass(0);
+  assertEquals(time.pending, 0);
 });
