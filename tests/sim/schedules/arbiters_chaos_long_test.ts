@@ -1,6 +1,5 @@
 /** Arbiters change while calls are lost, proposers die, the network splits and state is wiped. */
 import { assert } from "@std/assert";
-import { seeds } from "../../support/seeds.ts";
 import { DaemonWorld, mostAtOnce } from "../simulator/daemons.ts";
 
 /** Runs one seed. Returns how often arbiters were replaced, and the last state of the schedule. */
@@ -95,6 +94,7 @@ export async function arbiterChaos(seed) {
 
 Deno.test("the brakes hold while the arbiters change amid faults", async () => {
   let replaced = 0;
-  for (const seed of seeds(3)) replaced += (await arbiterChaos(seed)).replaced;
-  assert(replaced > 0);
+  // Not a share of the seeds: some replace no arbiter.
+  for (const seed of [1, 2, 3]) replaced += (await arbiterChaos(seed)).replaced;
+  assert(replaced > 0, "no arbiter was replaced, so the seeds have tried nothing");
 });
