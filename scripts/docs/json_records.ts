@@ -208,7 +208,8 @@ function wordsOf(schema: Schema): string {
   if (items) return `list of ${wordsOf(items)}`;
   if (values) return `object of ${wordsOf(values)}`;
   if (required) return `object with ${listed(required)}`;
-  return type === "string" ? "text" : type === "boolean" ? "true or false" : String(type);
+  if (typeof type !== "string") return type.join(" or ");
+  return type === "string" ? "text" : type === "boolean" ? "true or false" : type;
 }
 
 function link(title: string): string {
