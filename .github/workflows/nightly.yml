@@ -11,7 +11,7 @@ permissions:
 jobs:
   all:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 120
     # Debian with Go. The tests make network namespaces and containers of their own.
     container:
       image: golang:1.26-bookworm
@@ -23,3 +23,4 @@ jobs:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: bash .ci/run
+      - run: npx -y deno@2.9.6 task test:distributions
