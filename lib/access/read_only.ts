@@ -8,9 +8,6 @@ import { guardOf, type ReadBody } from "../model/body.ts";
 import type { Check, Probed } from "../model/check.ts";
 import { renewsLists } from "../checks/repairs/traits.ts";
 
-/** The safe methods of HTTP (RFC 9110 section 9.2.1). */
-const SAFE_METHODS: readonly unknown[] = ["GET", "HEAD", "OPTIONS"];
-
 /** What a batch does beside reading, such as `check "app" has an action`; undefined if nothing. */
 export function effectOf(body: ReadBody): string | undefined {
   if (body.type === "unreadable") return `the batch cannot be read: ${body.reason}`;
@@ -42,7 +39,5 @@ function effectOfProbe({ type, fields }: Probed): string | undefined {
   if (known.commandOf !== undefined) return "runs a command";
   const unknown = Object.keys(fields).find((field) => !Object.hasOwn(known.fields, field));
   if (unknown !== undefined) return `has the unknown field ${JSON.stringify(unknown)}`;
-  const { method = "GET" } = fields;
-  if (type !== "http" || SAFE_METHODS.includes(method)) return undefined;
-  return `sends a request with the method ${JSON.stringify(method)}`;
+  return known.findEffect?.(fields);
 }

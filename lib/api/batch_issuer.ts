@@ -5,7 +5,8 @@
 import { type Batch, decodeBatchContent } from "../model/batch.ts";
 import { decodeBody } from "../model/body.ts";
 import { type BatchId, issueTimeOf } from "../model/id.ts";
-import { changesHost, type Precedence } from "../model/precedence.ts";
+import { changesHost } from "../checks/effects.ts";
+import type { Precedence } from "../model/precedence.ts";
 import type { Target } from "../model/target.ts";
 import type { Order } from "../model/order.ts";
 import type { ReplyOf, Request } from "./protocol.ts";

@@ -83,6 +83,15 @@ export interface CheckType {
   scriptOf?(fields: FieldValues): string | undefined;
   /** Whether that command is meant to change the host, as that of `gcheck run` is. */
   changesHost?(fields: FieldValues): boolean;
+  /** The fields with which the result has the output of that command; undefined if it has it anyway. */
+  withOutput?(fields: FieldValues): FieldValues | undefined;
+  /**
+   * What the probe does beside reading and running a command, to follow the check's name: `sends a
+   * request with the method "POST"`. The role `check` may not send such a check. The fields may be invalid.
+   */
+  findEffect?(fields: FieldValues): string | undefined;
+  /** Why a schedule cannot have the check, and what to do, to follow the check's name. */
+  whyUnschedulable?(fields: FieldValues): string | undefined;
   /** Present for a check whose action counts as a reboot. */
   reboots?(fields: FieldValues): RebootOptions | undefined;
   /** Whether it reads files or processes that no field of the kind `path` names. */

@@ -3,7 +3,7 @@
  * @module
  */
 import type { Check, CheckResult } from "../model/check.ts";
-import { mayChangeHost } from "../model/precedence.ts";
+import { mayChangeHost } from "../checks/effects.ts";
 
 /** Whether a check changes the host without an action, as those of `gcheck run` and `copy` do. */
 export function isRunCommand(check: Check): boolean {

@@ -5,6 +5,7 @@
 import { readBody } from "../model/body.ts";
 import type { Batch } from "../model/batch.ts";
 import { type Check, type CheckResult, type Outcome, resultOf } from "../model/check.ts";
+import { runsCommand } from "../checks/effects.ts";
 import { followsUpgrade, isDetached } from "../checks/repairs/traits.ts";
 import type { Report } from "../model/report.ts";
 import { tagsReport } from "../model/tag_change.ts";
@@ -111,7 +112,7 @@ export function reportOfInterrupted(run: InterruptedRun): Report {
 
 function interruptedResult(check: Check, run: InterruptedRun): CheckResult {
   if (!run.started.has(check.name)) {
-    const outcome = check.type === "command" && !check.skip ? COMMAND_UNDECIDED : UNDECIDED;
+    const outcome = runsCommand(check) && !check.skip ? COMMAND_UNDECIDED : UNDECIDED;
     return resultOf(check, { outcome, durationMs: 0 });
   }
   const survivors = run.survivors.get(check.name);

@@ -4,8 +4,6 @@
  * @module
  */
 import { type Codec, count, list, row } from "../base/msgpack_codec.ts";
-import type { ReadBody } from "./body.ts";
-import type { Check } from "./check.ts";
 import type { BatchId } from "./id.ts";
 import { BATCH_ID } from "./id_codec.ts";
 
@@ -60,14 +58,4 @@ export function rankOf({ precedence, issuedAtMs }: Ranked): number {
 /** Sorts batches into the order in which nodes start them. */
 export function compareRanks(a: Ranked, b: Ranked): number {
   return rankOf(a) - rankOf(b) || (a.id < b.id ? -1 : Number(a.id > b.id));
-}
-
-/** Whether a batch may change a host: by an action, a command of `gcheck run`, or tags. */
-export function changesHost(body: ReadBody): boolean {
-  return body.type === "tags" || body.type === "checks" && body.checks.some(mayChangeHost);
-}
-
-/** Whether a check has an action, or is the command of `gcheck run`. */
-export function mayChangeHost({ action, type, fields }: Check): boolean {
-  return action !== undefined || (type === "command" && fields.output === true);
 }

@@ -4,6 +4,7 @@
  * @module
  */
 import type { FieldValues } from "../checks/check_type.ts";
+import { runsCommand } from "../checks/effects.ts";
 import type { Probe } from "../checks/probe.ts";
 import type { Check } from "../model/check.ts";
 import { unmetCondition } from "./preconditions.ts";
@@ -19,7 +20,7 @@ export async function listUnwantedPackages(task: Task, probe: Probe): Promise<Fi
     if (decided.has(check.name)) return decided.get(check.name)!;
     decided.set(check.name, false);
     // A command must not run out of its turn.
-    if (check.onlyIf?.type === "check" && check.onlyIf.check.type === "command") return false;
+    if (check.onlyIf?.type === "check" && runsCommand(check.onlyIf.check)) return false;
     const options = { ...probe.options, memory: undefined, keepSeen: undefined };
     if (await unmetCondition({ ...probe, check, options }, prober, self)) return false;
     for (const name of check.dependsOn ?? []) if (!await applies(checks.get(name))) return false;

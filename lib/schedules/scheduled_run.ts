@@ -12,6 +12,7 @@ import {
   namesOf,
   resultOf,
 } from "../model/check.ts";
+import { checkType } from "../checks/registry.ts";
 import { isDetached } from "../checks/repairs/traits.ts";
 import { findChangeGroups } from "../model/change_groups.ts";
 import { heldReason } from "../model/reason_patterns.ts";
@@ -349,8 +350,8 @@ async function resultAfterRestart(
 
 /** A command that does not pass keeps its output, which shows the cause to the operator. */
 function withOutput(check: Check): Check {
-  if (check.type !== "command" || check.fields.output === true) return check;
-  return { ...check, fields: { ...check.fields, output: true }, isOutputUnasked: true };
+  const fields = checkType(check.type)?.withOutput?.(check.fields);
+  return fields ? { ...check, fields, isOutputUnasked: true } : check;
 }
 
 function endRepair(

@@ -4,7 +4,7 @@
  */
 import type { Check } from "../model/check.ts";
 import type { Guard } from "../model/guard.ts";
-import { mayChangeHost } from "../model/precedence.ts";
+import { mayChangeHost } from "../checks/effects.ts";
 import { CHECK_TIMEOUT_MS } from "../base/limits.ts";
 import type { Timing } from "../status/schedule_model.ts";
 import { cronTimes } from "./cron.ts";

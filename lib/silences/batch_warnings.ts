@@ -4,7 +4,7 @@
  */
 import type { Batch } from "../model/batch.ts";
 import { readBody } from "../model/body.ts";
-import { mayChangeHost } from "../model/precedence.ts";
+import { mayChangeHost } from "../checks/effects.ts";
 import { describeNames } from "../status/name_list.ts";
 import { coversMember, type SilenceInfo, withEffect } from "../status/silence_model.ts";
 import { silenceNotes } from "../status/text/silences.ts";

@@ -4,7 +4,7 @@
  */
 import { REPORT_NOTES_MAX } from "../base/limits.ts";
 import type { ReadBody } from "../model/body.ts";
-import { mayChangeHost } from "../model/precedence.ts";
+import { mayChangeHost } from "../checks/effects.ts";
 import type { Report } from "../model/report.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
 import { silenceNotes } from "../status/text/silences.ts";

@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertGreater } from "@std/assert";
 import { dirname, fromFileUrl, globToRegExp, join, relative, resolve } from "@std/path";
 import { EXIT_STATUS } from "../../lib/base/errors.ts";
+import { CHECK_TYPES } from "../../lib/checks/registry.ts";
 import { readDocuments, schemaTexts, withGeneratedParts } from "../../scripts/docs/main.ts";
 import { additionRows, quoted, table } from "./architecture_tables.ts";
 
@@ -255,4 +256,25 @@ Deno.test("every task that a document names is there", () => {
 
 Deno.test("deno.lock names no host: packages come from whichever registry is set up", () => {
   assertEquals(text("deno.lock").match(/https?:\/\/[^"\s]+/g), null);
+});
+
+/** The files that compare the name of a check's type, with the reason why they ask for no trait. */
+const COMPARING_TYPE_NAMES = {
+  "lib/checks/language/files/risky_layouts.ts": "advises on the fields of `service`",
+  "lib/cli/commands/validate.ts": "reports what `convert` writes as `invalid`",
+  "lib/cli/signed_submission.ts": "only spares `run` an import",
+  "lib/fleet/host_figures.ts": "reads the figures of `updates`",
+  "lib/model/body.ts": "keeps the encoding that older members read",
+  "lib/model/description.ts": "recognizes the batches of `run` and `copy`",
+  "lib/run/unwanted_packages.ts": "passes the fields of `package` to its own repair",
+  "lib/status/schedule_model.ts": "is a part of the page, which has no registry",
+};
+
+Deno.test("code asks for the traits of a check type, and does not compare its name", () => {
+  // Messages, shell syntax and certificates have a `type` with such names too.
+  const unrelated = /^lib\/(cluster\/|node\/|checks\/probes\/tls\/|checks\/.*\/shell_text\.ts$)/;
+  const names = CHECK_TYPES.map(({ name }) => name).join("|");
+  const pattern = new RegExp(`\\btype [!=]== "(${names})"`);
+  const found = SOURCES.filter((path) => !unrelated.test(path) && pattern.test(text(path)));
+  assertEquals(found, Object.keys(COMPARING_TYPE_NAMES), "add a trait to lib/checks/check_type.ts");
 });

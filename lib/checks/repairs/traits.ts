@@ -3,6 +3,7 @@
  * @module
  */
 import { type ActionResult, type Check, namesOf, type Probed } from "../../model/check.ts";
+import { runsCommand } from "../effects.ts";
 import { asUser } from "../probes/command_line.ts";
 import { fieldProblems } from "../language/fields.ts";
 import { findType } from "../registry.ts";
@@ -129,7 +130,7 @@ export function isUpgradeStep(check: Probed): boolean {
  */
 export function followsUpgrade(check: Check, checks: readonly Check[]): boolean {
   const { dependsOn } = check;
-  return findType(check)?.commandOf === undefined && dependsOn !== undefined &&
+  return !runsCommand(check) && dependsOn !== undefined &&
     checks.some((other) => dependsOn.includes(other.name) && [check, other].some(isUpgradeStep));
 }
 

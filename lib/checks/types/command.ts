@@ -96,6 +96,7 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
   needsProcesses: true,
   commandOf,
   changesHost: ({ output }) => output === true,
+  withOutput: (fields) => fields.output === true ? undefined : { ...fields, output: true },
   setupOf: digestSetup,
   userOf: ({ user = "root" }) => user === "root" ? undefined : String(user),
   scriptOf: ({ script }) => script === undefined ? undefined : SCRIPT.read(script),

@@ -8,7 +8,8 @@ import { type Check, type CheckResult, type Outcome, resultOf } from "../../mode
 import { isDetached } from "../../checks/repairs/traits.ts";
 import type { BatchId } from "../../model/id.ts";
 import type { KeyOperation } from "../../model/key_operation.ts";
-import { changesHost, compareRanks, rankOf } from "../../model/precedence.ts";
+import { changesHost } from "../../checks/effects.ts";
+import { compareRanks, rankOf } from "../../model/precedence.ts";
 import type { DoneProgress, Phase } from "../../model/progress.ts";
 import { encodeReport, type Report, reportPassed } from "../../model/report.ts";
 import { type TagChange, tagsReport } from "../../model/tag_change.ts";

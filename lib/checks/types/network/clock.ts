@@ -62,6 +62,10 @@ export const CLOCK: CheckType = defineCheckType({
   example: { server: "pool.ntp.org", offset: "<500ms" },
   whyIgnored: (field, { server }) =>
     server === undefined && field === "within" ? 'without "server"' : undefined,
+  whyUnschedulable: ({ server }) =>
+    server === undefined
+      ? "compares the clock with that of the origin, and a schedule has none: give it a server"
+      : undefined,
   async probe({ server, port, offset, within }, context) {
     const { origin, host: { services } } = context;
     if (server === undefined && port !== NTP_PORT) {

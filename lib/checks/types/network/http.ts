@@ -35,6 +35,9 @@ import { bodyText } from "../../probes/http/http_body.ts";
 import { HttpSender } from "../../probes/http/http_sender.ts";
 import { HOST, judgeService, LATENCY, latency, sharedCalls, WITHIN } from "../../probes/service.ts";
 
+/** The safe methods of HTTP (RFC 9110 section 9.2.1). */
+const SAFE_METHODS: readonly unknown[] = ["GET", "HEAD", "OPTIONS"];
+
 /** The definition of `http`. */
 export const HTTP: CheckType = defineCheckType({
   name: "http",
@@ -102,6 +105,10 @@ export const HTTP: CheckType = defineCheckType({
     notTried: ["other proxies"],
   },
   example: { url: "https://example.com/", body: ["Example Domain"], latency: "<2s" },
+  findEffect: ({ method = "GET" }) =>
+    SAFE_METHODS.includes(method)
+      ? undefined
+      : `sends a request with the method ${JSON.stringify(method)}`,
   async probe(fields, context) {
     const { services } = context.host;
     const { clock } = services;

@@ -3,6 +3,7 @@
  * @module
  */
 import { SCHEDULE_COUNT_MAX } from "../../../base/limits.ts";
+import { checkType } from "../../../checks/registry.ts";
 import type { Check } from "../../../model/check.ts";
 import { HEALTHY_TIMEOUT_MS } from "../../../model/guard.ts";
 import { UnreachableError, UsageError } from "../../../base/errors.ts";
@@ -142,13 +143,8 @@ function requireRuns(timing: Timing & { type: "cron" }, wallMs: number): void {
 }
 
 function requireSchedulable({ name, type, fields }: Check): void {
-  if (type !== "clock" || fields.server !== undefined) return;
-  throw new UsageError(
-    `check ${
-      JSON.stringify(name)
-    } compares the clock with that of the origin, and a schedule has ` +
-      "none: give it a server",
-  );
+  const why = checkType(type)?.whyUnschedulable?.(fields);
+  if (why !== undefined) throw new UsageError(`check ${JSON.stringify(name)} ${why}`);
 }
 
 /** A schedule may be for members that join later, so a target that selects nobody is allowed. */

@@ -1,0 +1,23 @@
+/**
+ * Whether checks run commands or may change a host, by the traits of their types.
+ * @module
+ */
+import type { ReadBody } from "../model/body.ts";
+import type { Check, Probed } from "../model/check.ts";
+import { checkType } from "./registry.ts";
+
+/** Whether a check runs a command of its sender. */
+export function runsCommand({ type }: Probed): boolean {
+  return checkType(type)?.commandOf !== undefined;
+}
+
+/** Whether a check has an action, or is the command of `gcheck run` or the `copy` of a file. */
+export function mayChangeHost({ action, type, fields }: Check): boolean {
+  // Not `findType`: the type of a `copy` changes the host by its repair, but the check has no action.
+  return action !== undefined || checkType(type)?.changesHost?.(fields) === true;
+}
+
+/** Whether a batch may change a host: by an action, a command of `gcheck run`, or tags. */
+export function changesHost(body: ReadBody): boolean {
+  return body.type === "tags" || body.type === "checks" && body.checks.some(mayChangeHost);
+}
