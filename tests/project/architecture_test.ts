@@ -188,9 +188,7 @@ Deno.test("a registry has one line for each file of its folder, and nothing else
     const entries = SOURCES.filter((path) => pattern.test(path) && path !== registry);
     assertGreater(entries.length, 1, `${glob} matches ${entries.length} files`);
     for (const entry of entries) {
-      const importers = SOURCES.flatMap(importsOf).filter(({ to, typeOnly }) =>
-        to === entry && !typeOnly
-      );
+      const importers = IMPORTS.filter(({ to, typeOnly }) => to === entry && !typeOnly);
       assertEquals(importers.map(({ from }) => from), [registry], `who imports ${entry}`);
     }
   }
