@@ -10,7 +10,7 @@ import { VERSION } from "../../lib/base/version.ts";
 import { compile, compileFor, EXECUTABLE, NoRuntimeError } from "../build/compile.ts";
 import { outputOf, runTask, writeChecksums } from "../build/steps.ts";
 import { print, printError } from "../print.ts";
-import { writeTree } from "./contents.ts";
+import { writeTree } from "./installed_files.ts";
 import { thirdPartyLicences } from "./licences.ts";
 import { installNfpm, writePackages } from "./packages.ts";
 import { type Target, TARGETS } from "./targets.ts";

@@ -7,7 +7,7 @@ import { gzipSync } from "node:zlib";
 import { VERSION } from "../../lib/base/version.ts";
 import { NEEDRESTART_FILE, NEEDRESTART_TEXT } from "../../lib/cli/service_unit.ts";
 import { outputOf } from "../build/steps.ts";
-import { DOCUMENTS } from "./contents.ts";
+import { DOCUMENTS } from "./installed_files.ts";
 import type { Target } from "./targets.ts";
 
 const NFPM = "github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0";

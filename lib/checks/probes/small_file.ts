@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import { HostError } from "../../base/errors.ts";
 import type { OpenCall } from "../../runtime/host.ts";
 import type { ProbeContext } from "../check_type.ts";
-import { contentOf } from "./text/file_content.ts";
+import { streamChunks } from "./text/file_chunks.ts";
 
 const MIB = 1024 * 1024;
 
@@ -19,7 +19,7 @@ export async function smallFile(
   const file = await context.host.openFile(path, context);
   const chunks: Uint8Array[] = [];
   let size = 0;
-  for await (const chunk of file ? contentOf(file, context) : []) {
+  for await (const chunk of file ? streamChunks(file, context) : []) {
     size += chunk.length;
     if (size > maxMiB * MIB) throw new HostError(`${path} is larger than ${maxMiB} MiB`);
     chunks.push(Uint8Array.from(chunk));

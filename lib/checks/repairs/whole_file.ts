@@ -9,7 +9,7 @@ import type { FileStatus } from "../../runtime/host.ts";
 import { NEW_FILE_MODE } from "../../writer/operations.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { readBlocks } from "../probes/text/file_blocks.ts";
-import { contentOf } from "../probes/text/file_content.ts";
+import { streamChunks } from "../probes/text/file_chunks.ts";
 import { requireContents } from "../content_access.ts";
 import { type Input, readInputBytes } from "../probes/command_input.ts";
 import type { Operation } from "./repair.ts";
@@ -159,7 +159,7 @@ async function firstDifference(
   const file = await context.host.openFile(path, context);
   if (file === undefined) throw new HostError(`${path} was deleted while it was examined`);
   let [offset, line] = [0, 1];
-  for await (const piece of contentOf(file, context)) {
+  for await (const piece of streamChunks(file, context)) {
     for (let index = 0; index < piece.length; index++) {
       if (piece[index] !== expected[offset++]) return line;
       if (piece[index] === LINE_FEED) line++;

@@ -16,8 +16,8 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { CONTENT } from "../probes/text/content.ts";
-import { contentOf } from "../probes/text/file_content.ts";
+import { WANTED_TEXT } from "../probes/text/wanted_text.ts";
+import { streamChunks } from "../probes/text/file_chunks.ts";
 import { BOOLEAN, type Kind, MATCHER, PATH, quantity } from "../language/kinds.ts";
 import type { Matcher } from "../matching/matcher.ts";
 import { type Attribute, judge, measured, sized } from "../matching/observed.ts";
@@ -113,7 +113,7 @@ export const FILE_EXISTS: CheckType = defineCheckType({
       "What the symbolic link at the path points to, as `readlink` shows it.",
     ),
     content: optional(
-      CONTENT,
+      WANTED_TEXT,
       'What it contains: a list of patterns, each for a line, as ["listen 80", "/^user .*;/", ' +
         '"!debug"], or a matcher of its whole text of at most 1 MiB.',
     ),
@@ -285,7 +285,7 @@ async function checksum(
   const file = await context.host.openFile(path, context);
   if (file === undefined) throw new HostError(`${path} was deleted while it was examined`);
   const hash = createHash(algorithm);
-  for await (const chunk of contentOf(file, context)) hash.update(chunk);
+  for await (const chunk of streamChunks(file, context)) hash.update(chunk);
   return hash.digest("hex");
 }
 

@@ -6,7 +6,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { equals } from "@std/bytes";
 import { join } from "@std/path";
 import { inTemporaryFolder } from "../../../tests/support/temporary_folder.ts";
-import { contentOf } from "../../checks/probes/text/file_content.ts";
+import { streamChunks } from "../../checks/probes/text/file_chunks.ts";
 import { HostError } from "../../base/errors.ts";
 import type { OpenFile } from "../../runtime/host.ts";
 import { DenoHost } from "./host.ts";
@@ -82,7 +82,7 @@ Deno.test("the pieces of a file are its content, also of a large one; it can be 
         const file = await HOST.openFile(path);
         assert(file !== undefined);
         let bytes = 0;
-        for await (const piece of contentOf(file, new AbortController())) {
+        for await (const piece of streamChunks(file, new AbortController())) {
           assert(equals(piece, content.subarray(bytes, bytes + piece.length)), `at ${bytes}`);
           bytes += piece.length;
           if (--pieces === 0) break;

@@ -6,7 +6,7 @@ import { concat } from "@std/bytes";
 import { HostError } from "../../../base/errors.ts";
 import { decodeText, wideEncodingOf } from "../../../base/text_encoding.ts";
 import type { ProbeContext } from "../../check_type.ts";
-import { contentOf } from "./file_content.ts";
+import { streamChunks } from "./file_chunks.ts";
 import { decodeUtf8OrLatin1 } from "./text_stream.ts";
 
 /**
@@ -21,7 +21,7 @@ export async function readText(
   if (file === undefined) return undefined;
   const pieces: Uint8Array<ArrayBuffer>[] = [];
   let length = 0;
-  for await (const piece of contentOf(file, context)) {
+  for await (const piece of streamChunks(file, context)) {
     length += piece.length;
     if (length > maxBytes) throw new HostError(`${path} is larger than ${maxBytes} bytes`);
     pieces.push(piece.slice());

@@ -12,7 +12,7 @@ import {
 import { encodeUtf8 } from "../../../base/utf8.ts";
 import type { Computation } from "../../../runtime/host.ts";
 import type { ProbeContext } from "../../check_type.ts";
-import { contentOf } from "./file_content.ts";
+import { streamChunks } from "./file_chunks.ts";
 import type { SoughtLine } from "./line_patterns.ts";
 import {
   decodeUtf8OrLatin1,
@@ -44,7 +44,7 @@ export async function searchFile(
   let lines = sought.filter((each): each is SoughtLine => !("text" in each));
   const cleaner = texts.some(({ search }) => search.needsCleaning) ? new TextCleaner() : undefined;
   const blocks = new LineBlocks();
-  const content = contentOf(file, { signal, isQuick: cleaner === undefined });
+  const content = streamChunks(file, { signal, isQuick: cleaner === undefined });
   for await (const piece of narrowed(content, path)) {
     const cleaned = cleaner && await host.pace(() => cleaner.push(piece));
     for (const { each, search } of texts) {

@@ -13,7 +13,7 @@ import {
   encodePem,
 } from "./certificate.ts";
 import type { ProbeContext } from "../../check_type.ts";
-import { contentOf } from "../text/file_content.ts";
+import { streamChunks } from "../text/file_chunks.ts";
 import type { Matcher } from "../../matching/matcher.ts";
 import { canonicalName } from "../../matching/name_matchers.ts";
 import { type Attribute, measured } from "../../matching/observed.ts";
@@ -81,7 +81,7 @@ async function readDer(path: string, context: ProbeContext): Promise<Certificate
   const file = await context.host.openFile(path, context);
   if (file === undefined) return undefined;
   // The first piece is larger than any certificate.
-  for await (const piece of contentOf(file, context)) {
+  for await (const piece of streamChunks(file, context)) {
     try {
       return decodeCertificate(piece.slice());
     } catch (error) {

@@ -17,11 +17,11 @@ const LARGE_AFTER_READS = 32;
 const BUFFER_OFFSET_BYTES = 48;
 
 /**
- * The content of an open file in pieces, each valid until the next one is asked for. Closes the file
+ * Reads an open file in chunks, each valid until the next one is asked for. Closes the file
  * at the end, also if its reader stops before. `isQuick`: the reader handles megabytes without holding
  * up the event loop. Rejects with `HostError`.
  */
-export async function* contentOf(
+export async function* streamChunks(
   file: OpenFile,
   { signal, isQuick = false }: { readonly signal: AbortSignal; readonly isQuick?: boolean },
 ): AsyncGenerator<Uint8Array, void> {
@@ -37,7 +37,7 @@ export async function* contentOf(
       if (isQuick && fullReads >= LARGE_AFTER_READS && other.length === READ_BYTES) {
         other = readBuffer(LARGE_READ_BYTES);
       }
-      // The next piece is read while this one is searched.
+      // The next chunk is read while this one is searched.
       next = file.read(other);
       next.catch(() => {});
       yield buffer.subarray(0, count);

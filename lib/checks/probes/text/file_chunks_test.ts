@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { contentOf } from "./file_content.ts";
+import { streamChunks } from "./file_chunks.ts";
 
 Deno.test("a quick reader gets larger pieces after 8 MiB, if the file fills them", async () => {
   const piecesOf = async (isQuick: boolean, maxBytes = Infinity) => {
@@ -7,7 +7,7 @@ Deno.test("a quick reader gets larger pieces after 8 MiB, if the file fills them
     const read = (buffer: Uint8Array) =>
       Promise.resolve(++reads > 35 ? undefined : Math.min(maxBytes, buffer.fill(reads).length));
     const { signal } = new AbortController();
-    const pieces = contentOf({ read, close() {} }, { signal, isQuick });
+    const pieces = streamChunks({ read, close() {} }, { signal, isQuick });
     return (await Array.fromAsync(pieces, (piece) => `${piece.at(-1)}: ${piece.length / 1024}`))
       .slice(31);
   };
@@ -18,5 +18,5 @@ Deno.test("a quick reader gets larger pieces after 8 MiB, if the file fills them
 
 Deno.test("a check that has ended before the first read leaves no unhandled rejection", async () => {
   const file = { read: () => Promise.reject(new Error("the check has ended")), close() {} };
-  await assertRejects(() => contentOf(file, { signal: AbortSignal.abort() }).next());
+  await assertRejects(() => streamChunks(file, { signal: AbortSignal.abort() }).next());
 });

@@ -15,10 +15,10 @@ import { readText } from "./read_text.ts";
 import { searchFile, type Sought } from "./text_search.ts";
 
 /** Makes the attribute `content` of the file at a path. */
-export type WantedContent = (path: string, context: ProbeContext) => Attribute;
+export type WantedText = (path: string, context: ProbeContext) => Attribute;
 
 /** A list of patterns, or a matcher of the text. */
-export const CONTENT: Kind<WantedContent> = {
+export const WANTED_TEXT: Kind<WantedText> = {
   isSearched: true,
   name: "lines",
   syntax: "line patterns",
@@ -37,7 +37,7 @@ export const CONTENT: Kind<WantedContent> = {
 };
 
 /** The value of the attribute is the list of the patterns that do not hold. */
-function withPatterns(patterns: readonly LinePattern[]): WantedContent {
+function withPatterns(patterns: readonly LinePattern[]): WantedText {
   const expected = {
     expected: `lines with ${patterns.map(({ text }) => shown(text)).join(", ")}`,
     matches: (wrong: FieldValue) => Array.isArray(wrong) && wrong.length === 0,
