@@ -106,3 +106,9 @@ Deno.test("clock refuses bad values", () => {
     assertEquals(problemOf({ type: "clock", ...fields }), problem);
   }
 });
+
+Deno.test("clock needs a server in a schedule, which has no origin", () => {
+  const clock = checkType("clock")!;
+  assertMatch(clock.whyUnschedulable!({})!, /a schedule has none: give it a server$/);
+  assertEquals(clock.whyUnschedulable!({ server: "ntp" }), undefined);
+});
