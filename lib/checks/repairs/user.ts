@@ -147,7 +147,7 @@ function listContradictions(fields: FieldValues, given: ReadonlySet<string>): Fi
     [
       "only_these_keys",
       fields.only_these_keys === true && !given.has("ssh_keys"),
-      'needs "ssh_keys" with at least one key',
+      'needs "ssh_keys" with at least one key; "locked": true stops all logins',
     ],
     ["gid", given.has("gid") && given.has("group"), 'cannot be given with "group" and "repair"'],
     [
