@@ -79,7 +79,7 @@ export function batchRequest(
   };
 }
 
-/** False for `run`, which a confined token may not send, and whose script lacks the check types. */
+/** False for `run`, which a confined token may not send, and which starts sooner without the check types. */
 function mayNeedConfinement(bytes: Uint8Array): boolean {
   const body = readBody(bytes);
   return "checks" in body && body.checks.some(({ type }) => type !== "command");

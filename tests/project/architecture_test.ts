@@ -29,6 +29,7 @@ interface Import {
   readonly from: string;
   readonly to: string;
   readonly typeOnly: boolean;
+  readonly isDynamic: boolean;
 }
 
 /** Static and dynamic imports and re-exports of the project's own files. */
@@ -40,7 +41,12 @@ function importsOf(path: string): Import[] {
     const specifier = match[3] ?? match[6] ?? match[9] ?? "";
     if (!specifier.startsWith(".")) continue;
     const target = relative(ROOT, resolve(join(ROOT, path), "..", specifier));
-    found.push({ from: path, to: target, typeOnly: match[2] !== undefined });
+    found.push({
+      from: path,
+      to: target,
+      typeOnly: match[2] !== undefined,
+      isDynamic: match[7] !== undefined,
+    });
   }
   return found;
 }
@@ -87,6 +93,22 @@ Deno.test("imports form no cycle, neither between files nor between modules", ()
   assertGreater(IMPORTS.length, SOURCES.length);
   assertEquals(findCycle((path) => path), []);
   assertEquals(findCycle(moduleOf), []);
+});
+
+Deno.test("gcheck run and status load no check types, which would slow their start", () => {
+  const edges = Map.groupBy(
+    IMPORTS.filter(({ typeOnly, isDynamic }) => !typeOnly && !isDynamic),
+    ({ from }) => from,
+  );
+  const commands = ["lib/cli/commands/batches/run.ts", "lib/cli/commands/watch/status.ts"];
+  const loaded = new Set(["cli.ts", "lib/cli/run_client.ts", ...commands]);
+  for (const path of loaded) {
+    assert(edges.has(path) || !commands.includes(path), `${path} is not there`);
+    for (const { to } of edges.get(path) ?? []) {
+      assert(to !== "lib/checks/registry.ts", `${path} imports the registry`);
+      loaded.add(to);
+    }
+  }
 });
 
 Deno.test("the name of an exported type or class has one meaning", () => {

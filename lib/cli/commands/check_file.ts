@@ -4,6 +4,7 @@
  * @module
  */
 import type { Check } from "../../model/check.ts";
+import { checkType } from "../../checks/registry.ts";
 import type { LoadOptions } from "../../checks/language/files/load.ts";
 import type { SourceText } from "../../checks/language/files/source.ts";
 import { formatProblem } from "../../checks/language/parse.ts";
@@ -76,7 +77,7 @@ export async function planCheck(context: CommandContext): Promise<PlannedChange>
   const checks = await readChecks(context);
   if (checks === undefined) return planNothing(invalidChecks(context));
   warnOfSame(context, checks);
-  return await (await import("./batches/send_batch.ts")).planChecks(context, checks);
+  return await (await import("./batches/send_batch.ts")).planChecks(context, checks, checkType);
 }
 
 /** Warns that a batch and `local-check` compare no members. */

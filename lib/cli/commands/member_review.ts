@@ -5,7 +5,7 @@
 import { firstReleaseWith, supports } from "../../base/features.ts";
 import { quote } from "../../base/quote.ts";
 import { isPackedTemplate, unpackTemplate } from "../../checks/templates/packed.ts";
-import { checkType } from "../../checks/registry.ts";
+import type { CheckType } from "../../checks/check_type.ts";
 import { readTarget } from "../../checks/language/variables/sections.ts";
 import type { Check, FieldValue } from "../../model/check.ts";
 import { readTemplateText } from "../../model/content.ts";
@@ -21,10 +21,13 @@ import { mistypedCondition } from "../slips.ts";
 const NAMED_CHECKS_MAX = 5;
 const NEW_FACT = /\bos_(?:family|codename)\b/;
 
+/** Finds a check type by its name. It is a parameter, since `run` starts sooner without the registry. */
+export type TypeLookup = (name: string) => CheckType | undefined;
+
 /** Whether `reviewForMembers` can find anything. Most batches then need no list of members. */
-export function needsReview(checks: readonly Check[]): boolean {
+export function needsReview(checks: readonly Check[], checkType: TypeLookup): boolean {
   return checks.some((check) =>
-    check.onlyIf?.type === "target" || findNewFeature(check) !== undefined ||
+    check.onlyIf?.type === "target" || findNewFeature(check, checkType) !== undefined ||
     listSectionTargets(check).length > 0 ||
     listTemplates(check).some(({ text }) => text.includes("tags."))
   );
@@ -35,13 +38,14 @@ export async function reviewForMembers(
   checks: readonly Check[],
   target: Target,
   all: readonly MemberInfo[],
+  checkType: TypeLookup,
 ): Promise<string[]> {
   const members = all.filter((member) => member.runsGossipcheck && isTargeted(member, target));
   if (members.length === 0) return [];
   return [
     ...warnOfLeftOut(checks, members, all),
     ...warnOfMistypedSections(checks, all),
-    ...warnOfOldMembers(checks, members),
+    ...warnOfOldMembers(checks, members, checkType),
     ...await warnOfFalseTags(checks, members),
   ];
 }
@@ -91,18 +95,23 @@ function listSectionTargets(check: Check): string[] {
   ].flatMap(({ where }) => where ?? []);
 }
 
-function warnOfOldMembers(checks: readonly Check[], members: readonly MemberInfo[]): string[] {
+function warnOfOldMembers(
+  checks: readonly Check[],
+  members: readonly MemberInfo[],
+  checkType: TypeLookup,
+): string[] {
   const old = members.filter((member) => member.version && !supports(member, "member_values"));
   if (old.length === 0) return [];
   const names = foldNames(old.map(({ name }) => name)).join(", ");
-  return [...Map.groupBy(checks, findNewFeature)].flatMap(([feature, [check]]) =>
+  const byFeature = Map.groupBy(checks, (check) => findNewFeature(check, checkType));
+  return [...byFeature].flatMap(([feature, [check]]) =>
     feature === undefined ? [] : `check ${quote(check!.name)} has ${feature}, which needs ` +
       `gossipcheckd ${firstReleaseWith("member_values")} or later: upgrade ${names}`
   );
 }
 
 /** What a member without `member_values` refuses, or takes for a fact that it lacks. */
-function findNewFeature(check: Check): string | undefined {
+function findNewFeature(check: Check, checkType: TypeLookup): string | undefined {
   const { fields, action = null, onlyIf, templates } = check;
   const inner = onlyIf?.type === "check" ? onlyIf.check.fields : null;
   const [field] = [check, ...onlyIf?.type === "check" ? [onlyIf.check] : []]

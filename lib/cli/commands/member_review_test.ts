@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { checkType } from "../../checks/registry.ts";
 import { packTemplate } from "../../checks/templates/packed.ts";
 import { needsReview, reviewForMembers } from "./member_review.ts";
 
@@ -13,8 +14,8 @@ Deno.test("a member that lacks a field is named with the release that it needs",
   ];
   const members = [["old", "0.5.0"], ["new", "0.6.0"]]
     .map(([name, version]) => ({ name, version, tags: {}, runsGossipcheck: true }));
-  assertEquals(checks.map((check) => needsReview([check])), [true, true]);
-  assertEquals(await reviewForMembers(checks, {}, members), [
+  assertEquals(checks.map((check) => needsReview([check], checkType)), [true, true]);
+  assertEquals(await reviewForMembers(checks, {}, members, checkType), [
     'check "a" has the field locked, which needs gossipcheckd 0.6.0 or later: upgrade old',
     'check "b" has the field action_user, which needs gossipcheckd 0.6.0 or later: upgrade old',
   ]);
@@ -23,11 +24,11 @@ Deno.test("a member that lacks a field is named with the release that it needs",
 Deno.test("a check is named if no targeted member would run it", async () => {
   const members = [member("a", "0.6.0", { role: "web" }), member("b", "0.6.0", { role: "db" })];
   const checks = [check("x", onlyIf("role=db")), check("y", onlyIf("role=db"))];
-  assertEquals(await reviewForMembers(checks, {}, members), []);
-  assertEquals(await reviewForMembers(checks, { where: "role=web" }, members), [
+  assertEquals(await reviewForMembers(checks, {}, members, checkType), []);
+  assertEquals(await reviewForMembers(checks, { where: "role=web" }, members, checkType), [
     'checks "x", "y" are left out on every member: none meets only_if "role=db"',
   ]);
-  assertEquals(needsReview([check("plain")]), false);
+  assertEquals(needsReview([check("plain")], checkType), false);
 });
 
 Deno.test("a member of 0.5.0 is named for each thing that it lacks", async () => {
@@ -38,13 +39,13 @@ Deno.test("a member of 0.5.0 is named for each thing that it lacks", async () =>
     check("list", { fields: { name: ["a", "b"] } }),
     check("new", { fields: { name: "a", latest: true } }),
   ];
-  assertEquals(await reviewForMembers(checks, {}, members), [
+  assertEquals(await reviewForMembers(checks, {}, members, checkType), [
     'check "x" has values by target in a field, which needs gossipcheckd 0.6.0 or later: upgrade old',
     'check "y" has the fact os_family, which needs gossipcheckd 0.6.0 or later: upgrade old',
     'check "list" has a list of packages, which needs gossipcheckd 0.6.0 or later: upgrade old',
     'check "new" has the field latest, which needs gossipcheckd 0.6.0 or later: upgrade old',
   ]);
-  assertEquals(await reviewForMembers(checks, { nodes: ["new"] }, members), []);
+  assertEquals(await reviewForMembers(checks, { nodes: ["new"] }, members, checkType), []);
 });
 
 Deno.test("a section is named if its tag or value is near one that members have", async () => {
@@ -56,7 +57,9 @@ Deno.test("a section is named if its tag or value is near one that members have"
     const [inField, inTemplate] = await Promise.all(
       [{ fields: { name }, templates: ["name"] }, { fields: { content } }]
         .map((more) => [check("x", more)])
-        .map((checks) => needsReview(checks) && reviewForMembers(checks, {}, members)),
+        .map((checks) =>
+          needsReview(checks, checkType) && reviewForMembers(checks, {}, members, checkType)
+        ),
     );
     assertEquals(inField, inTemplate);
     return inField;

@@ -45,7 +45,7 @@ import { interruptedEarly, showBatch, untilRolloutEnds } from "./show_batch.ts";
 import { ifInterrupted } from "../interrupted.ts";
 import { releaseNeededBy } from "../../../api/compatibility.ts";
 import { type PlannedChange, planNothing } from "../planned_change.ts";
-import { needsReview, reviewForMembers } from "../member_review.ts";
+import { needsReview, reviewForMembers, type TypeLookup } from "../member_review.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { listContents } from "../../../model/content.ts";
 
@@ -57,10 +57,11 @@ export async function sendChecks(
   return await (await planChecks(context, checks)).send();
 }
 
-/** The plan of `sendChecks`. */
+/** The plan of `sendChecks`. The checks of files need `checkType`, for the fields that older members lack. */
 export async function planChecks(
   given: CommandContext,
   checks: readonly Check[],
+  checkType: TypeLookup = () => undefined,
 ): Promise<PlannedChange> {
   const { settings, collector } = given;
   const { failedOf, healthy, rollout, expiresInMs, signKeyFile } = settings;
@@ -108,7 +109,7 @@ export async function planChecks(
       // The batch need not wait for warnings. If the daemon fails, `show` says so.
       const warned = Promise.allSettled([
         unchecked !== undefined && !isRefusing && checkCondition(context, unchecked),
-        needsReview(checks) && review(context, checks, chosen.target),
+        needsReview(checks, checkType) && review(context, checks, chosen.target, checkType),
         settings.showsFiles && warnOfMissingLines(context, chosen.target),
       ]);
       return await show(isRefusing ? refusingMistyped(context, request, unchecked) : request)
@@ -121,9 +122,11 @@ async function review(
   context: CommandContext,
   checks: readonly Check[],
   target: Target,
+  checkType: TypeLookup,
 ): Promise<void> {
   const members = await apiOf(context).members();
-  for (const warning of await reviewForMembers(checks, target, members)) warn(context, warning);
+  const warnings = await reviewForMembers(checks, target, members, checkType);
+  for (const warning of warnings) warn(context, warning);
 }
 
 /** Names the members whose release ignores `-diff`. */

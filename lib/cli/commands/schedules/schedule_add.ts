@@ -167,7 +167,9 @@ export async function reviewChecks(
   members: readonly MemberInfo[],
   head = "",
 ): Promise<void> {
-  for (const each of await reviewForMembers(checks, target, members)) warn(context, head + each);
+  for (const each of await reviewForMembers(checks, target, members, checkType)) {
+    warn(context, head + each);
+  }
 }
 
 /** Warns of a `same` whose tag no targeted member has. Members may get the tag later. */
