@@ -39,7 +39,7 @@ export interface PeerReach {
 }
 
 /** Options of a `Runner`. */
-export interface RunnerOptions extends ChangeRecordsOptions {
+export interface RunnerOptions extends Omit<ChangeRecordsOptions, "closing"> {
   readonly clock: Clock;
   readonly timers: Timers;
   /** Maximum number of checks that run at once over all runs, and of actions; at least 1. */
