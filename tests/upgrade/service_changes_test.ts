@@ -20,6 +20,9 @@ testRelease("0.5.0", "a member of %s is named, and writes no followed file", asy
     /reload_after or restart_after, which needs gossipcheckd 0\.6\.0.*upgrade old/,
   );
   assertMatch(stdout, /conf +error +unsupported/);
+  const masked = fleet.file("masked", { a: { type: "service", name: "a", masked: true } });
+  const warned = await fleet.gcheck("new", ["check", masked, "-nodes=old"]);
+  assertMatch(warned.stderr, /the field masked, which needs gossipcheckd 0\.6\.0.*upgrade old/);
 
   const added = await fleet.gcheck("new", [
     "schedule",
