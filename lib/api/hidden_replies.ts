@@ -106,13 +106,13 @@ function hiddenEntry(reply: ReplyOf<"entry">): ReplyOf<"entry"> {
   // The hashes of earlier versions are digests of their values.
   const { ancestors: _, ...entry } = reply.entry;
   if (entry.value === undefined) return { ...reply, entry };
-  const { present, previous, stage, isRollback } = decodeVersions(entry.value);
+  const { present, previous, stage, ...rest } = decodeVersions(entry.value);
   const encoded = (map: (definition: Definition) => Definition) =>
     encodeVersions({
+      ...rest,
       present: present && map(present),
       previous: previous && encodeDefinition(map(decodeDefinition(previous))),
       stage: stage && { ...stage, definition: map(stage.definition) },
-      isRollback,
     });
   const value = encoded((each) => ({ ...each, checks: each.checks.map(withheldCheck) }));
   if (equals(value, encoded((each) => each))) return { ...reply, entry };

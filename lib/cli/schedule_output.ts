@@ -48,6 +48,8 @@ export interface ScheduleChange {
   readonly differences?: readonly DefinitionChange[];
   /** Of `add` and `run`: the present members in the target. */
   readonly runsOn?: readonly string[];
+  /** Of a rollback: the version whose definition it restores, if that is known. */
+  readonly restores?: number | undefined;
   /** Whether `printDifference` has printed them. */
   readonly isDifferenceShown?: true;
   /** Why a roll-out was taken back. */
@@ -249,7 +251,8 @@ function failuresText(all: readonly StageFailureRecord[], options: TextOptions):
 
 /** The record of a change. */
 export function changeRecord(change: ScheduleChange): ScheduleChangeRecord {
-  const { receipts, dryRun, isDifferenceShown: _, runsOn: _names, ...fields } = change;
+  const { receipts, dryRun, isDifferenceShown: _, runsOn: _names, restores: _version, ...fields } =
+    change;
   return withOldNames<ScheduleChangeRecord>("ScheduleChange", {
     ...fields,
     dry_run: dryRun,
@@ -298,7 +301,7 @@ function differenceText(all: readonly DefinitionChange[], options: TextOptions):
 }
 
 function summaryText(
-  { schedule, version, change, dryRun, runsOn, failures, receipts = [] }: ScheduleChange,
+  { schedule, version, change, dryRun, runsOn, restores, failures, receipts = [] }: ScheduleChange,
   options: TextOptions,
 ): string {
   const done = change.replace("_", " ");
@@ -307,8 +310,9 @@ function summaryText(
   if (dryRun) {
     const effect = change === "unchanged" ? "is unchanged" : `would be ${done}`;
     const where = place && change === "added" ? `, to run on ${place}` : "";
+    const earlier = restores ? `the definition of version ${restores}` : "its previous definition";
     const back = options.terminal && change === "rolled_back"
-      ? ` to its previous definition, as version ${version}`
+      ? ` to ${earlier}, as version ${version}`
       : "";
     return proseText(`schedule ${schedule} ${effect}${where}${back}; nothing was sent\n`, options);
   }

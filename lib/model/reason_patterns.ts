@@ -177,6 +177,14 @@ export function withoutContent(reason: string): string {
     .replace(EMPTY_TARGET, HIDDEN).replace(DIGEST, HIDDEN);
 }
 
+/** An output without its color codes (SGR). Those in the difference of a file are content, and stay. */
+export function withoutColors(output: string): string {
+  if (!output.includes("\x1b")) return output;
+  const end = DIFFERENCE.exec(output)?.index ?? output.length;
+  // deno-lint-ignore no-control-regex
+  return output.slice(0, end).replace(/\x1b\[[\d;:]*m/g, "") + output.slice(end);
+}
+
 /** An output up to the difference of a file, or the words of `validate`; the same text without them. */
 export function withoutDifference(output: string): string {
   const start = output.search(DIFFERENCE);

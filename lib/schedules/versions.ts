@@ -12,6 +12,7 @@ import {
   boolean,
   bytes,
   type Codec,
+  count,
   decodeMessage,
   encodeMessage,
   list,
@@ -45,6 +46,10 @@ export interface DefinitionVersions {
   readonly stage?: StagedVersion | undefined;
   /** Whether a rollback has restored `present`. */
   readonly isRollback?: boolean | undefined;
+  /** The last version number of `previous`. An older gcheck writes none. */
+  readonly previousNumber?: number | undefined;
+  /** Beside a stage: the last version number of `present` before the roll-out. */
+  readonly presentNumber?: number | undefined;
 }
 
 /** The fields that follow the shared definition in an entry. Older releases ignore them. */
@@ -65,6 +70,8 @@ const EXTENSION = optional(row<Extension>({
   isRollback: optional(boolean),
   isFirst: optional(boolean),
   hasStagedBrakes: optional(boolean),
+  previousNumber: optional(count(Number.MAX_SAFE_INTEGER)),
+  presentNumber: optional(count(Number.MAX_SAFE_INTEGER)),
 }));
 /** The index of the extension in the row of the timing. */
 const EXTENSION_AT = 4;

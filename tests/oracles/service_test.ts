@@ -1,5 +1,5 @@
 /** The check types `service` and `failed_units` beside systemd, OpenRC and init scripts. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import type { Container } from "../support/hosts/container.ts";
 import {
   assertRows,
@@ -329,6 +329,30 @@ StartLimitIntervalSec=0'
     await container.sh("systemctl stop loop once");
     await container.reboot();
     await assertRows(container, [...jobs, [job("rebooted"), /^fail: .*with a stop/]]);
+  },
+  { boot: true },
+);
+
+containerTest(
+  "a change has the last lines of the service that it has killed",
+  async (container) => {
+    const conf = { type: "file_equals", path: "/app.sh", mode: "0644", repair: true };
+    const checks = JSON.stringify({
+      conf: { ...conf, content: "echo fatal: no such port; exit 3" },
+      runs: service("app", { repair: true, restart_after: "conf", recheck: "1s" }),
+    });
+    await container.sh(`
+    echo '${checks}' >/checks.json
+    echo 'echo the old version; exec sleep 600' >/app.sh
+    printf '[Service]\\nExecStart=/bin/sh /app.sh\\n' >/etc/systemd/system/app.service
+    systemctl start app
+  `);
+    const { gcheck, startUnit } = logDaemon("/var/lib/node", (line) => container.inside(line));
+    await startUnit();
+    const { stdout } = await gcheck("check", "/checks.json", "-v");
+    assertMatch(stdout, /was undone: afterwards "runs" failed.*\| fatal: no such port\n/s);
+    assertNotMatch(stdout, /\| the old version/);
+    await container.sh("systemctl is-active app");
   },
   { boot: true },
 );

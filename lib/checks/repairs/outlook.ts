@@ -13,6 +13,10 @@ import { revokeAndFail } from "./accounts.ts";
 import { findPlace } from "./places.ts";
 import { isProgram, type Provision, type RepairPlan, RepairRefusal } from "./repair.ts";
 
+/** The remedy for a missing directory. */
+const MAKE_DIRECTORY =
+  'create it, or depend on a file_exists check with "filetype: directory" and "repair: true"';
+
 /** What earlier operations would have brought about. */
 export interface Outlook {
   readonly expected: readonly Provision[];
@@ -120,7 +124,9 @@ async function requireDestination(
   }
   if (missing !== undefined) {
     const isMade = operation.createsParents || mayExist({ kind: "path", name: directory }, before);
-    if (!isMade) throw new RepairRefusal(`the directory ${missing} does not exist`);
+    if (!isMade) {
+      throw new RepairRefusal(`the directory ${missing} does not exist; ${MAKE_DIRECTORY}`);
+    }
   } else if (isDryRun && operation.kind === "write" && !before.isOpen && !/\n/.test(directory)) {
     const { output } = await context.host.inspect('[ -w "$1" ] || echo no', {
       ...context,

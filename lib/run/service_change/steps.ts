@@ -25,6 +25,7 @@ import { planAgain } from "../changing.ts";
 import { hasSucceeded, resultOfAction } from "../ended_action.ts";
 import { lookUntilRepaired } from "../judging.ts";
 import { type FailedResult, makeProbe, type Task } from "../task.ts";
+import { readLastLines } from "./last_lines.ts";
 import type { ChangeRecord } from "./records.ts";
 import { type ChangeFailure, SETTLE_MS, StepError, undoChange } from "./undo.ts";
 import type { Witnesses } from "./witnesses.ts";
@@ -78,6 +79,10 @@ export class ChangeSteps {
   readonly #lasting: string[] = [];
   #record: ChangeRecord;
   #isLockedOut = false;
+  /** The Unix time of its restarts. */
+  #restartedAtMs = 0;
+  /** The service that was down after its restart. */
+  #dead: Follower | undefined;
 
   constructor(change: ServiceChange) {
     const { followed: [first], timeoutMs } = change;
@@ -101,7 +106,7 @@ export class ChangeSteps {
 
   /** Never rejects. */
   async run(): Promise<ServiceChangeEnd> {
-    const { changes } = this.#first.pipeline;
+    const { changes, clock } = this.#first.pipeline;
     const end = { changed: this.#changed, done: this.#done };
     try {
       await this.#enter({});
@@ -117,6 +122,7 @@ export class ChangeSteps {
       ]);
       return end;
     } catch (error) {
+      const period = { sinceMs: this.#restartedAtMs, untilMs: clock.wallMs() };
       const failure = await undoChange(error, {
         ...this.#change,
         first: this.#first,
@@ -125,7 +131,11 @@ export class ChangeSteps {
         lasting: this.#lasting,
         isLockedOut: this.#isLockedOut,
       });
-      return { ...end, failure };
+      // A service that refuses a file may quote it, and nothing hides the text of a secret file.
+      const isHidden = this.#listChanged().some(({ check }) => check.fields.secret === true);
+      if (this.#dead === undefined || isHidden) return { ...end, failure };
+      const output = await readLastLines(this.#dead, period, this.#change.followed);
+      return { ...end, failure: { ...failure, output } };
     }
   }
 
@@ -137,10 +147,10 @@ export class ChangeSteps {
       const { check } = task;
       const operations = await this.#plan(task);
       if (operations === undefined) {
-        const debt = changes.findDebt(check);
-        const outcome = { status: "fail", reason: debt ?? "" } as const;
+        // Only a repaired check keeps this reason, and the cause of its debt is over then.
+        const outcome = { status: "fail", reason: "its service had not started with it" } as const;
         const found = { check: check.name, outcome, durationMs: 0 };
-        if (debt) this.#changed.set(check.name, { found, output: "" });
+        if (changes.findDebt(check)) this.#changed.set(check.name, { found, output: "" });
         continue;
       }
       if (changesUnits(operations)) await this.#enter({ changesUnits: true });
@@ -179,6 +189,7 @@ export class ChangeSteps {
   async #restart(): Promise<void> {
     const [affected, names] = [this.#listAffected(), [...this.#changed.keys()]];
     if (affected.length === 0) return;
+    this.#restartedAtMs = this.#first.pipeline.clock.wallMs();
     if (this.#record.changesUnits || affected.some((each) => each.needsUnitReload)) {
       await this.#reloadUnits();
     }
@@ -215,10 +226,13 @@ export class ChangeSteps {
     const regression = await witnesses.askAfter(recheckMs, started);
     this.#requireRunning();
     this.#isLockedOut = regression?.isLockout === true;
+    this.#dead = this.#change.services.find(({ task }) => task.check.name === regression?.check);
     if (regression) throw new StepError(`afterwards ${regression.reason}`);
     // Its check may have failed before for another reason, such as `enabled`.
-    for (const { task, verbs, unit, wasActive } of this.#listAffected()) {
+    for (const service of this.#listAffected()) {
+      const { task, verbs, unit, wasActive } = service;
       if (!wasActive || (await lookAtFollower(task, verbs)).wasActive) continue;
+      this.#dead = service;
       throw new StepError(`afterwards ${unit} did not run`);
     }
   }

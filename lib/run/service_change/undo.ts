@@ -22,7 +22,7 @@ export interface ChangeFailure {
   /** The steps that no undo takes back. */
   readonly lasting: readonly string[];
   readonly kind: FailureKind;
-  /** What the failed step has written. */
+  /** What the failed step has written, or the last lines of a service that has died. */
   readonly output: string;
 }
 

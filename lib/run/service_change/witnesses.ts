@@ -27,6 +27,8 @@ export interface RunChecks {
 /** Something that worked before a change, and does not after it. */
 export interface Regression {
   readonly reason: string;
+  /** The name of the check, if it is one. */
+  readonly check?: string;
   /** Set if it is the connection from other members. */
   readonly isLockout?: boolean;
 }
@@ -98,7 +100,8 @@ export class Witnesses {
       // One that has not run only waits for another.
       const name = broken.find((name) => failing.get(name) !== undefined) ?? broken[0];
       if (name !== undefined) {
-        return { reason: `${quote(name)} failed: ${failing.get(name) ?? "it could not run"}` };
+        const reason = `${quote(name)} failed: ${failing.get(name) ?? "it could not run"}`;
+        return { reason, check: name };
       }
       const reason = "no other member could open a connection to this one";
       return isReached ? undefined : { reason, isLockout: true };

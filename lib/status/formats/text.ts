@@ -49,12 +49,12 @@ function reportText(given: BatchReport, options: ReportOptions): string {
     options.terminal || options.verbose ? linesText(senderLine(report)) : "",
     rows.length === 0 ? "" : table(columns, { ...options, rows }),
     commandOutputs(nodes, { ...options, isCompared: report.isCompared }),
-    validateOutputs(nodes),
+    validateOutputs(nodes, options.terminal),
     options.verbose ? descriptions(nodes) : "",
     options.showsFiles
       ? plannedDifferences(nodes, color)
       : options.verbose
-      ? actionOutputs(nodes)
+      ? actionOutputs(nodes, options.terminal)
       : "",
     proseText(linesText(noteLines(report, options)), options),
     `${paint(text, { style, color })}  ${summaryText(report, memberNoun(options))}\n`,
@@ -84,7 +84,7 @@ function reportOnScreen(report: BatchReport, options: ReportOptions & ScreenOpti
       ? ""
       : wrappedText(printable(options.completeHints?.(audit) ?? audit), options),
     commandOutputs(nodes, { ...options, isCompared: report.isCompared }),
-    validateOutputs(nodes),
+    validateOutputs(nodes, options.terminal),
     options.showsFiles ? plannedDifferences(nodes, options.color) : "",
     ...noteLines(report, { ...options, omitsDown: true }).map((line) => wrappedText(line, options)),
     labelledText(

@@ -3,6 +3,7 @@
  * @module
  */
 import { type ActionResult, endText, isSuccess } from "../../model/check.ts";
+import { withoutColors } from "../../model/reason_patterns.ts";
 import { printable } from "../../base/printable.ts";
 import { foldNames } from "../name_list.ts";
 import type { NodeResults } from "../node_results.ts";
@@ -24,7 +25,7 @@ interface Group {
  * The output of every action under a heading with its check and nodes; empty if no action wrote
  * anything. Nodes with the same output share it.
  */
-export function actionOutputs(nodes: readonly NodeResults[]): string {
+export function actionOutputs(nodes: readonly NodeResults[], terminal = false): string {
   const groups = new Map<string, Group>();
   for (const progress of nodes) {
     if (progress.state !== "done") continue;
@@ -37,11 +38,11 @@ export function actionOutputs(nodes: readonly NodeResults[]): string {
       groups.set(key, group);
     }
   }
-  return [...groups.values()].map(groupText).join("");
+  return [...groups.values()].map((group) => groupText(group, terminal)).join("");
 }
 
 /** What `validate` has said of each file that it refused, under a heading with its check and nodes. */
-export function validateOutputs(nodes: readonly NodeResults[]): string {
+export function validateOutputs(nodes: readonly NodeResults[], terminal = false): string {
   const refusals = nodes.flatMap((progress) =>
     progress.state !== "done" ? [] : progress.results.flatMap(({ check, validateOutput }) =>
       // The name of the file that it has tested is random.
@@ -52,7 +53,7 @@ export function validateOutputs(nodes: readonly NodeResults[]): string {
   return Array.from(groups.values(), (same) => {
     const { check, text } = same[0]!;
     const names = foldNames(same.map(({ node }) => printable(node))).join(", ");
-    return blockOf(`validate of ${printable(check)} on ${names}:`, linesOf(text));
+    return blockOf(`validate of ${printable(check)} on ${names}:`, linesOf(text, terminal));
   }).join("");
 }
 
@@ -69,10 +70,11 @@ export function descriptions(nodes: readonly NodeResults[]): string {
     .join("");
 }
 
-/** The lines of a text, each printable. */
-export function linesOf(text: string): string[] {
+/** The lines of a text, each printable; for a terminal without color codes. */
+export function linesOf(text: string, terminal = false): string[] {
+  const shown = terminal ? withoutColors(text) : text;
   // A program that redraws its line ends it with a carriage return.
-  return text.replace(/\r?\n$/, "").split(/\r\n|\n|\r/).map(printable);
+  return shown.replace(/\r?\n$/, "").split(/\r\n|\n|\r/).map(printable);
 }
 
 /** A heading and indented lines under it. */
@@ -82,10 +84,10 @@ export function blockOf(head: string, lines: readonly string[]): string {
   );
 }
 
-function groupText({ check, action, nodes }: Group): string {
+function groupText({ check, action, nodes }: Group, terminal: boolean): string {
   const { end, output, droppedBytes } = action;
   const head = `action of ${printable(check)} on ${foldNames(nodes).join(", ")}: ` +
     `${printable(endText(end))}, output:`;
   const rest = droppedBytes === 0 ? [] : [`(${droppedBytes} more bytes were not kept)`];
-  return blockOf(head, [...output === "" ? [] : linesOf(output), ...rest]);
+  return blockOf(head, [...output === "" ? [] : linesOf(output, terminal), ...rest]);
 }

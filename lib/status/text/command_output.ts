@@ -34,15 +34,20 @@ export function commandOutputs(
         ? { ...group, output: { ...group.output, text: withPlainShellName(group.output.text) } }
         : group,
   );
+  const whole = (group: OutputGroup) => wholeText(group, terminal);
   const byCheck = Map.groupBy(groups, ({ check }) => check);
   return Array.from(byCheck.values(), (same) => {
     const [most, ...others] = same.toSorted((a, b) => b.nodes.length - a.nodes.length);
     if (most === undefined) return "";
     if (isCompared && !verbose && findMajority(same.map(({ nodes }) => nodes))) {
-      return others.map((group) => differences(group, most, true) ?? wholeText(group)).join("");
+      return others.map((group) => differences(group, most, terminal, true) ?? whole(group)).join(
+        "",
+      );
     }
-    return wholeText(most) +
-      others.map((group) => (verbose ? undefined : differences(group, most)) ?? wholeText(group))
+    return whole(most) +
+      others.map((group) =>
+        (verbose ? undefined : differences(group, most, terminal)) ?? whole(group)
+      )
         .join("");
   }).join("");
 }
@@ -84,15 +89,20 @@ function headOf({ output: { status = 0 }, nodes }: OutputGroup): string {
   return `${foldNames(nodes).join(", ")}${status === 0 ? "" : ` (exit ${status})`}:`;
 }
 
-function wholeText(group: OutputGroup): string {
+function wholeText(group: OutputGroup, terminal: boolean): string {
   const text = keptText(group.output);
-  const lines = text === "" ? ["(no output)"] : linesOf(text);
+  const lines = text === "" ? ["(no output)"] : linesOf(text, terminal);
   const note = group.output.binary ? ["(binary output: -output json has its bytes)"] : [];
   return blockOf(headOf(group), [...lines, ...note]);
 }
 
 /** The output by its differences; `undefined` if that would hide some, or is not much shorter than an output beside the whole usual one. */
-function differences(group: OutputGroup, most: OutputGroup, isAlone = false): string | undefined {
+function differences(
+  group: OutputGroup,
+  most: OutputGroup,
+  terminal: boolean,
+  isAlone = false,
+): string | undefined {
   const like = `${headOf(group)} as ${foldNames(most.nodes).join(", ")}`;
   const [text, usualText] = [keptText(group.output), keptText(most.output)];
   const isPartial = [group, most].some(({ output }) => output.droppedBytes > 0 || output.binary);
@@ -104,8 +114,8 @@ function differences(group: OutputGroup, most: OutputGroup, isAlone = false): st
     return `${like}, but differs in ${where}\n`;
   }
   if (isPartial) return undefined;
-  const usual = new Set(linesOf(usualText));
-  const lines = new Set(linesOf(text));
+  const usual = new Set(linesOf(usualText, terminal));
+  const lines = new Set(linesOf(text, terminal));
   const changes = [
     ...Array.from(usual.difference(lines), (line) => `- ${line}`),
     ...Array.from(lines.difference(usual), (line) => `+ ${line}`),

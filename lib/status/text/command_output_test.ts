@@ -38,3 +38,10 @@ Deno.test("equal outputs are shown once, and one with few differences by these",
   assertEquals(commandOutputs(nodes, { verbose: true }), text(...most, ...changed, ...rest));
   assertEquals(commandOutputs([], {}), "");
 });
+
+Deno.test("a terminal drops color codes, but no other sequence and none of a file", () => {
+  const nodes = [wrote("a", "\x1b[1;31mred\x1b[m\x1b[2J\n--- old\n+++ new\n+\x1b[0m")];
+  const rest = "\\x1b[2J\n  | --- old\n  | +++ new\n  | +\\x1b[0m\n";
+  assertEquals(commandOutputs(nodes, { terminal: true }), `a:\n  | red${rest}`);
+  assertEquals(commandOutputs(nodes, {}), `a:\n  | \\x1b[1;31mred\\x1b[m${rest}`);
+});

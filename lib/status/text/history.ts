@@ -65,7 +65,7 @@ export function historyText(events: readonly TimelineEvent[], options: HistoryTe
     ...cells,
   ]);
   return table(COLUMNS, { ...options, rows: cells }) +
-    (verbose ? rows.map(outputBlock).join("") : "");
+    (verbose ? rows.map((row) => outputBlock(row, options)).join("") : "");
 }
 
 function historyOnScreen(
@@ -266,11 +266,11 @@ function outputOf(event: TimelineEvent): string {
   return (event.result.action?.output ?? "") + (event.result.validateOutput ?? "");
 }
 
-function outputBlock({ first, nodes }: Row): string {
+function outputBlock({ first, nodes }: Row, { terminal }: TextOptions): string {
   if (first.type !== "repair" || outputOf(first) === "") return "";
   const { schedule, atMs, result: { check, action } } = first;
   const head = `repair of ${printable(`${schedule}/${check}`)} on ${foldNames(nodes).join(", ")} ` +
     `at ${timeText(atMs)}, output:`;
   const rest = action?.droppedBytes ? [`(${action.droppedBytes} more bytes were not kept)`] : [];
-  return blockOf(head, [...linesOf(outputOf(first)), ...rest]);
+  return blockOf(head, [...linesOf(outputOf(first), terminal), ...rest]);
 }

@@ -4,7 +4,7 @@
  */
 import { printable } from "../../base/printable.ts";
 import { type CheckResult, endText } from "../../model/check.ts";
-import { findCode, isHeldReason } from "../../model/reason_patterns.ts";
+import { findCode, isHeldReason, withoutColors } from "../../model/reason_patterns.ts";
 import { describeCopy, shortReason, withPlainShellName } from "../cause.ts";
 import { describeNames } from "../name_list.ts";
 import { type BlockRow, labelledText, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
@@ -56,7 +56,9 @@ export function explainResult(result: CheckResult): [cause: string, source: stri
   const { outcome, comparedPath: path } = result;
   // That a new folder did not exist says no more than its copy does.
   if (findCode(outcome, "folder")?.missing && explainCopy(result)) return ["", ""];
-  const { cause, source = "" } = shortReason(outcome);
+  const { cause: words, source = "" } = shortReason(outcome);
+  // A cause with a source is a line of a command's output.
+  const cause = source ? withoutColors(words) : words;
   const isNamed = path === undefined || cause.includes(path);
   return [printable(isNamed ? cause : `${path}: ${cause}`), printable(source)];
 }
@@ -79,7 +81,8 @@ export function explainAction(result: CheckResult): string {
   if (action === undefined) return "";
   return printable(
     explainHold(result) ?? explainCopy(result) ??
-      [endText(action.end), withPlainShellName(actionLine(action))].filter(Boolean).join(": "),
+      [endText(action.end), withPlainShellName(withoutColors(actionLine(action)))].filter(Boolean)
+        .join(": "),
   );
 }
 
@@ -106,6 +109,8 @@ function rowOf(group: OutcomeGroup, { isLocal, nowMs }: OutcomesOptions): BlockR
     ? printable(describeAction(group))
     : explainAction(result);
   const age = nowMs === undefined || sinceMs === Infinity ? "" : ageText(nowMs - sinceMs);
+  // A status is about the present, and most reasons are in the present tense.
+  if (age && result.outcome.status === "repaired") explanation[0] &&= `before: ${explanation[0]}`;
   return {
     cells: [members, check, label, joinExplanation(explanation), action, age]
       .map((cell) => typeof cell === "string" ? { text: cell } : cell),

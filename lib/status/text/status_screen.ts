@@ -119,7 +119,7 @@ export function screenText(
   );
   const text = head + downText(down, options) +
     outcomesOnScreen(checks.filter((check) => !folded.has(check)), options) +
-    validateOutputs(shown) +
+    validateOutputs(shown, true) +
     lines.map((line) => wrappedText(options.completeHints?.(line) ?? line, options)).join("");
   return text.split("\n").length > (options.rows ?? Infinity) ? text + head : text;
 }

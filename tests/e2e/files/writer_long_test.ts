@@ -215,7 +215,8 @@ Deno.test(
             there: "skipped",
             edit: "fail edit 1 line of bare/app/conf",
             site: "fail add 2 in bare/site",
-            typo: "fail the directory bare does not exist",
+            typo: "fail the directory bare does not exist; create it, or depend on a file_exists " +
+              'check with "filetype: directory" and "repair: true"',
             nobody: "fail no such user: no-such-user",
             belowFile: "fail bare/app/conf would be a file, not a directory",
             unknown: "skipped",

@@ -54,6 +54,21 @@ Deno.test("after a rollback, a check that the old version's repair has mended pa
   assertEquals([status, world.repairs.length], [0, 1], stdout);
 });
 
+Deno.test("the dry run of a rollback names the version that it goes back to", async () => {
+  using world = await DaemonWorld.of(1);
+  const [node] = world.daemons;
+  const planned = async () =>
+    (await node.gcheck("schedule rollback base -dry-run", { context: { terminal: true } })).stdout;
+  await node.addSchedule("base", "-every 1h", check("a"));
+  await node.addSchedule("base", "-every 1h -batch-size 1", check("b"));
+  assertMatch(await planned(), /to the definition of version 1, as version 4;/);
+  node.break("c");
+  await node.addSchedule("base", "-every 1h -batch-size 1", check("c"));
+  assertMatch(await planned(), /to the definition of version 1, as version 6;/);
+  await node.gcheck("schedule rollback base");
+  assertMatch(await planned(), /to the definition of version 5, as version 7;/);
+});
+
 Deno.test("a check that needs its repair in every run does not hold up a stage", async () => {
   using world = await DaemonWorld.of(1);
   const [node] = world.daemons;

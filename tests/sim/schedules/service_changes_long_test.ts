@@ -1,5 +1,5 @@
 /** A service and its files change as one, in whole daemons. */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { seeds } from "../../support/seeds.ts";
 import { check, DaemonWorld, notifying, repaired } from "../simulator/daemons.ts";
 import { shopRole, WorldService } from "../simulator/service.ts";
@@ -168,6 +168,46 @@ Deno.test("the files of a service that did not run stay, and fail until it has s
   assertEquals((await run(OLD)).status, 0);
   assertEquals((await run(OLD)).status, 0);
   assertEquals(service.starts, ["one refused", "one one"]);
+});
+
+Deno.test("the status names no failure of a change that has since succeeded", async () => {
+  using world = await DaemonWorld.of(1);
+  const [member] = world.daemons;
+  new WorldService(member, world);
+  const status = async (b) => {
+    await member.addSchedule("shop", "-every 1h", shopRole({ a: "one", b }));
+    await world.pass(MINUTE);
+    return (await member.gcheck("status", { context: { terminal: true, columns: 80 } })).stdout;
+  };
+  assertMatch(await status("refused"), /validate failed/);
+  const text = await status("one");
+  assertMatch(text, /before: its service had not started with it/);
+  assertMatch(text, /before: .srv.shop.b: content differs/);
+  assertNotMatch(text, /validate failed/);
+});
+
+Deno.test("a service that dies after its restart leaves its last lines, without secrets", async () => {
+  const encryptionKey = new Uint8Array(32).fill(1).toBase64();
+  using world = await DaemonWorld.of(1, { settings: { encryptionKey } });
+  const [member] = world.daemons;
+  const service = new WorldService(member, world, OLD);
+  const readInput = () => Promise.resolve({ bytes: new TextEncoder().encode("correct horse") });
+  await member.gcheck("secret set db -nodes *", { context: { readInput } });
+  const run = async (fields) => {
+    const file = shopRole({ ...OLD, b: "crashes" });
+    Object.assign(file["file b"], fields);
+    const { stdout } = await member.gcheck("check checks.json -v", { file });
+    assertMatch(stdout, /was undone: afterwards "runs" failed/);
+    assertEquals(states([service]), ["one one/one one"]);
+    return stdout;
+  };
+  assertMatch(
+    await run({ content: "crashes {{secrets.db}}" }),
+    /\| starting\n +\| fatal: read one crashes \{\{secrets.db\}\}\n/,
+  );
+  assertNotMatch(await run({ secret: true }), /fatal/);
+  service.readJournal = () => Promise.reject(new Error("no journal"));
+  assertNotMatch(await run({}), /journal/);
 });
 
 Deno.test("a service that has crashed goes back too, and reads the old files", async () => {

@@ -2,7 +2,7 @@
  * A service of a simulated machine, which reads the files of its folder when it starts or reloads.
  * @module
  */
-import type { ShellResult } from "../../../lib/runtime/host.ts";
+import type { Inspection, ShellResult } from "../../../lib/runtime/host.ts";
 import { check, type DaemonWorld, type WorldDaemon } from "./daemons.ts";
 
 const FOLDER = "/srv/shop";
@@ -11,7 +11,8 @@ const STEP_MS = 400;
 
 /**
  * A role with a file for each text. The word `refused` in a file fails `validate`, `dies` the start, and
- * `sick` the check that depends on the service. With `deaf`, no member can open a connection to it.
+ * `sick` the check that depends on the service. With `deaf`, no member can open a connection to it. With
+ * `crashes`, it ends after its start and quotes its files in the journal.
  */
 export function shopRole(
   texts: Record<string, string>,
@@ -39,6 +40,9 @@ export class WorldService {
   validations = 0;
   /** Is called when a program begins: `write`, `validate`, `restart`, `start`, `restore` or `discard`. */
   onStep: (step: string) => void = () => {};
+  /** Answers for `journalctl`. */
+  readJournal = (): Promise<Inspection> =>
+    Promise.resolve({ code: 0, output: `starting\nfatal: read ${this.starts.at(-2)}\n` });
   readonly member: WorldDaemon;
 
   /** The service runs with `texts`, or is down without them. */
@@ -57,6 +61,7 @@ export class WorldService {
       endRepairs(ids);
     };
     machine.inspect = (script, call) => {
+      if (call?.args?.includes("--unit=shop.service")) return this.readJournal();
       const state = `ActiveState=${this.loaded === undefined ? "failed" : "active"}`;
       const output = call?.args?.includes("shop.service")
         ? `Id=shop.service\nLoadState=loaded\nUnitFileState=enabled\n${state}\n`
@@ -100,8 +105,8 @@ export class WorldService {
   /** Starts it, as a boot does. Returns whether it runs. */
   start(): boolean {
     this.starts.push(this.files);
-    this.#load(this.files.includes("dies") ? undefined : this.files);
-    return this.loaded !== undefined;
+    this.#load(/dies|crashes/.test(this.files) ? undefined : this.files);
+    return !this.files.includes("dies");
   }
 
   /** Stops it. */

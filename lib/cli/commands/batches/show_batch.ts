@@ -177,7 +177,9 @@ async function streamResults(
         if (text !== "") line.above(() => printError(text));
       }
       if (reply.type !== "lines") return;
-      line.above(() => (isText ? context.print : printError)(followedText(reply)));
+      line.above(() =>
+        (isText ? context.print : printError)(followedText(reply, isText && context.terminal))
+      );
       if (reply.complete && isText) followed.add(reply.node);
     }, sends && !hasTimeout ? patienceMs : undefined);
     return { batchShown, followed };
@@ -237,11 +239,12 @@ export function interruptedEarly(context: CommandContext): string {
 }
 
 /** The lines of a reply, each after the name of its node. */
-function followedText({ node, skipped, lines }: LinesReply): string {
+function followedText({ node, skipped, lines }: LinesReply, terminal: boolean): string {
   const name = printable(node);
   const gap = skipped === 0 ? "" : `${name} (${plural(skipped, "line")} not shown)\n`;
-  return gap + lines.flatMap((line) => linesOf(`${line}\n`)).map((line) => `${name}: ${line}\n`)
-    .join("");
+  return gap +
+    lines.flatMap((line) => linesOf(`${line}\n`, terminal)).map((line) => `${name}: ${line}\n`)
+      .join("");
 }
 
 /** The report without the outputs of the nodes whose lines were all shown. */

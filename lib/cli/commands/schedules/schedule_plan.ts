@@ -205,20 +205,30 @@ export function planOf(
       differences: found,
       runsOn,
     },
-    next: { present: definition, previous: present && encodeDefinition(present) },
+    next: {
+      present: definition,
+      previous: present && encodeDefinition(present),
+      previousNumber: findPresentNumber(facts),
+    },
   };
+}
+
+/** The version number under which all members last had the present definition, if that is known. */
+export function findPresentNumber({ current, versions }: Omit<Stored, "name">): number | undefined {
+  return versions.stage ? versions.presentNumber : versions.present && current.entry!.counter;
 }
 
 /** The change that takes the members of a stage back to the present version. */
 export function planToEndStage(context: CommandContext, { name, current, versions }: Stored): Plan {
-  const { present, previous, stage } = versions;
+  const { present, previous, previousNumber, stage } = versions;
   const change = {
     schedule: name,
     version: current.entry!.counter + 1,
     change: present ? "rolled_back" : "removed",
     differences: present ? diffDefinitions(stage!.definition, present) : [],
+    restores: versions.presentNumber,
   } as const;
-  const next = { present, previous, isRollback: true };
+  const next = { present, previous, previousNumber, isRollback: true };
   return { context, name, current, versions, change, next };
 }
 

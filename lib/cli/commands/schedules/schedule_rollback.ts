@@ -52,7 +52,7 @@ function isStagedRollback({ versions: { stage, previous } }: Stored): boolean {
 
 /** The arbiters that were chosen for the version before may have been replaced since. */
 function restoring(context: CommandContext, facts: ClusterFacts & Stored): Plan {
-  const { name, versions: { present, previous } } = facts;
+  const { name, versions: { present, previous, previousNumber } } = facts;
   if (present === undefined) throw unknownSchedule(name, facts.schedules);
   if (previous === undefined) {
     throw new UsageError(
@@ -69,6 +69,6 @@ function restoring(context: CommandContext, facts: ClusterFacts & Stored): Plan 
   const settings = { ...context.settings, arbiters };
   const plan = planOf({ ...context, settings }, { ...definition, name }, facts);
   if (plan.change.change === "unchanged") return plan;
-  const change = { ...plan.change, change: "rolled_back" } as const;
+  const change = { ...plan.change, change: "rolled_back", restores: previousNumber } as const;
   return { ...plan, change, next: { ...plan.next, isRollback: true } };
 }

@@ -10,7 +10,7 @@ import { resolveRollout, sizeOfStage } from "../../../model/stage_sizes.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import { DEFINITIONS } from "../../../schedules/definition.ts";
 import { diffDefinitions } from "../../../schedules/difference.ts";
-import { encodeVersions } from "../../../schedules/versions.ts";
+import { encodeVersions, type StagedVersion } from "../../../schedules/versions.ts";
 import { listAwaited } from "../../../status/fleet/awaited_runs.ts";
 import type { MemberStatus } from "../../../status/fleet_model.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
@@ -27,6 +27,7 @@ import { writerOf } from "../entries.ts";
 import { ifInterrupted } from "../interrupted.ts";
 import {
   type ClusterFacts,
+  findPresentNumber,
   type Plan,
   planToEndStage,
   readStored,
@@ -65,7 +66,7 @@ export function stagedMembers(plan: Plan, { members, schedules }: ClusterFacts):
   }
   const nodes = able.map((each) => each.name);
   // Raises now what the last stage would raise.
-  encodeVersions({ ...versions, stage: { definition, nodes } });
+  encodeStage(plan, { definition, nodes });
   const others = [...new Set(targeted).difference(new Set(able))].map((each) => each.name);
   if (others.length > 0) {
     warn(
@@ -123,12 +124,19 @@ async function awaitPresentVersion(
   }
 }
 
+/** The entry for one stage of a change. Raises `UsageError`. */
+function encodeStage(plan: Plan, stage: StagedVersion): Uint8Array {
+  const { present, previous, previousNumber } = plan.versions;
+  const presentNumber = findPresentNumber(plan);
+  return encodeVersions({ present, previous, previousNumber, presentNumber, stage });
+}
+
 async function rollOut(
   plan: Plan,
   members: readonly string[],
   signer: Signer | undefined,
 ): Promise<ScheduleChange> {
-  const { context, name, versions: { present, previous, stage: earlier } } = plan;
+  const { context, name, versions: { stage: earlier } } = plan;
   const definition = plan.next.present!;
   const rollout = resolveRollout(context.settings.rollout!, members.length);
   const failedBefore = await failuresBefore(plan);
@@ -152,7 +160,7 @@ async function rollOut(
     const added = order.slice(nodes.length, size);
     // A member of the interrupted stage that has gone down since counts against the version.
     nodes = [...new Set([...isResumed ? reached : [], ...order.slice(0, size)])];
-    const value = encodeVersions({ present, previous, stage: { definition, nodes } });
+    const value = encodeStage(plan, { definition, nodes });
     const { entry, receipts } = await writerOf(context, signer)
       .write(stored.current, { collection: DEFINITIONS, key: name, value });
     printLine(
