@@ -181,7 +181,7 @@ export function withoutContent(reason: string): string {
 export function withoutColors(output: string): string {
   if (!output.includes("\x1b")) return output;
   const end = DIFFERENCE.exec(output)?.index ?? output.length;
-  // deno-lint-ignore no-control-regex
+  // deno-lint-ignore no-control-regex -- a color code begins with ESC
   return output.slice(0, end).replace(/\x1b\[[\d;:]*m/g, "") + output.slice(end);
 }
 
