@@ -55,7 +55,7 @@ Deno.test({ name: "on call in Chromium", ignore: !hasChromium() }, async (t) => 
     [CHECK]: {
       type: "command",
       command: `test ! -e ${cluster.path("broken-$GOSSIPCHECK_NODE")} || ` +
-        `{ printf 'GET /cart\\033[31m\\n'; echo ${CAUSE} >&2; exit 7; }`,
+        `{ printf 'GET \\033[31m/cart\\033[2J\\n'; echo ${CAUSE} >&2; exit 7; }`,
       title: "\u202eThe shop",
       description: `${ADVICE} See ${RUNBOOK}.`,
     },
@@ -98,7 +98,7 @@ Deno.test({ name: "on call in Chromium", ignore: !hasChromium() }, async (t) => 
       }
     }
     assertEquals(await page.getByRole("link", { name: "wiki" }).getAttribute("href"), RUNBOOK);
-    await page.locator("pre").getByText("GET /cart\\x1b[31m").waitFor();
+    await page.locator("pre").getByText("GET /cart\\x1b[2J").waitFor();
     await see(page, "\\u{202e}The shop");
     await page.getByRole("img", { name: /Availability in the last day: \d/ }).waitFor();
     await titled(/^301 checks fail on [^·]+ · shop/);

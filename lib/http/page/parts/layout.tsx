@@ -2,6 +2,7 @@
  * The parts that all views are made of: headings, cards, lists, and the states of a document.
  * @module
  */
+import { withoutColors } from "../../../model/reason_patterns.ts";
 import { type ComponentChildren, Fragment, h, useState, type VNode } from "../../../std/preact.ts";
 import { describeError } from "../data/request.ts";
 import type { ApiResource } from "../data/resource.ts";
@@ -160,7 +161,8 @@ export function Fields({ of }: { of: Readonly<Record<string, ComponentChildren>>
   );
 }
 
-/** The output of a command. */
-export function Output({ text }: { text: string }): VNode {
-  return <pre tabIndex={0}>{text.replaceAll("\r\n", "\n").replace(/\n$/, "")}</pre>;
+/** The output of a command, without its color codes unless it `isExact`, as a command itself is. */
+export function Output({ text, isExact }: { text: string; isExact?: boolean }): VNode {
+  const shown = isExact ? text : withoutColors(text);
+  return <pre tabIndex={0}>{shown.replaceAll("\r\n", "\n").replace(/\n$/, "")}</pre>;
 }

@@ -177,7 +177,7 @@ function Progress({ report, state }: { report: ReportRecord; state: BatchPhase }
   return (
     <Card title="Progress" aside={aside}>
       <div class="lines padded progress">
-        {report.command !== undefined && <Output text={`$ ${report.command}`} />}
+        {report.command !== undefined && <Output text={`$ ${report.command}`} isExact />}
         {report.rollout && <Stages rollout={report.rollout} state={state} />}
         <Shares tones={tones} />
         <Counts tones={tones} labels={LABELS} />

@@ -219,7 +219,7 @@ function Definition({ schedule, check }: { schedule: ScheduleRecord; check: stri
     ) => [
       name,
       value.length > INLINE_MAX
-        ? <Output key={name} text={value} />
+        ? <Output key={name} text={value} isExact />
         : <code key={name}>{value}</code>,
     ]);
   return (
