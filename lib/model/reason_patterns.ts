@@ -9,6 +9,8 @@ import { HIDDEN } from "./passwords.ts";
 
 /** Precedes the cause of a loss in the reason of a log. */
 export const LOSS_TEXT = "lines may be lost";
+/** Precedes the last lines of a service that has died, which end the output of its change. */
+export const SERVICE_LOG_HEAD = "--- the last lines of its service\n";
 /** Follows the count of lines if the line with the last new words has expired. */
 export const NO_NEWS = ", none with new words";
 
@@ -185,8 +187,12 @@ export function withoutColors(output: string): string {
   return output.slice(0, end).replace(/\x1b\[[\d;:]*m/g, "") + output.slice(end);
 }
 
-/** An output up to the difference of a file, or the words of `validate`; the same text without them. */
-export function withoutDifference(output: string): string {
+/**
+ * An output up to what may quote a file: its difference, the words of `validate`, or the log of its
+ * service. The same text without these.
+ */
+export function withoutDifference(whole: string): string {
+  const [output = ""] = whole.split(SERVICE_LOG_HEAD, 1);
   const start = output.search(DIFFERENCE);
   const open = start === -1 ? output : `${output.slice(0, start)}difference: ${HIDDEN}`;
   return open.includes("validate ") ? open.replace(VALIDATE_WORDS, HIDDEN) : open;

@@ -3,6 +3,7 @@
  * @module
  */
 import { truncateUtf8 } from "../../base/utf8.ts";
+import { SERVICE_LOG_HEAD } from "../../model/reason_patterns.ts";
 import type { Task } from "../task.ts";
 
 const LINES_MAX = 20;
@@ -13,7 +14,7 @@ const LAST_LINES = `timeout -s KILL 3 journalctl -q -o cat -n ${LINES_MAX} "$@" 
 
 /**
  * The last lines of a unit in the journal between two Unix times, without the secrets of its check and of
- * the `followed` ones. Empty if they cannot be read. Never rejects.
+ * the `followed` ones, under a head that keeps them for `admin`. Empty if they cannot be read. Never rejects.
  */
 export async function readLastLines(
   { task, unit }: { readonly task: Task; readonly unit: string },
@@ -26,7 +27,8 @@ export async function readLastLines(
     .catch(() => ({ output: "" }));
   const end = { type: "exited", code: 1 } as const;
   const own = task.revealed.action({ end, output, droppedBytes: 0, durationMs: 0 }).output;
-  return followed.reduce((text, each) => each.revealed.output(text), own)
+  const lines = followed.reduce((text, each) => each.revealed.output(text), own)
     .split("\n").filter(Boolean).slice(-LINES_MAX)
     .map((line) => `${truncateUtf8(line, LINE_MAX_BYTES).text}\n`).join("");
+  return lines && SERVICE_LOG_HEAD + lines;
 }

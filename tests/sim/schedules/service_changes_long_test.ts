@@ -1,5 +1,6 @@
 /** A service and its files change as one, in whole daemons. */
 import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { parseNamedToken } from "../../../lib/access/named_token.ts";
 import { seeds } from "../../support/seeds.ts";
 import { check, DaemonWorld, notifying, repaired } from "../simulator/daemons.ts";
 import { shopRole, WorldService } from "../simulator/service.ts";
@@ -184,6 +185,22 @@ Deno.test("the status names no failure of a change that has since succeeded", as
   assertMatch(text, /before: its service had not started with it/);
   assertMatch(text, /before: .srv.shop.b: content differs/);
   assertNotMatch(text, /validate failed/);
+});
+
+Deno.test("the last lines of a service that has died reach neither an alert nor a viewer", async () => {
+  using lab = await shop(1);
+  const { world, world: { daemons: [member] }, send } = lab;
+  await send({ ...OLD, b: "crashes" });
+  await world.pass(3 * MINUTE);
+  assertMatch(JSON.stringify(world.web.notifications), /undone/);
+  assertNotMatch(JSON.stringify(world.web.notifications), /fatal/);
+  const token = parseNamedToken((await member.gcheck("token create v -role view")).stdout.trim());
+  assertMatch((await member.gcheck("history -v")).stdout, /fatal/);
+  for (const line of ["history -v", "history -output json", "status -v", "status -output json"]) {
+    const { stdout } = await member.gcheck(line, { token });
+    assertMatch(stdout, /undone/);
+    assertNotMatch(stdout, /fatal/);
+  }
 });
 
 Deno.test("a service that dies after its restart leaves its last lines, without secrets", async () => {
