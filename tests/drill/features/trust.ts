@@ -35,7 +35,7 @@ export async function addSchedule(
   checks: object,
 ): Promise<void> {
   const file = lab.write(`${name}.json`, checks);
-  await lab.members[0]!.gcheck(
+  await lab.running[0]!.gcheck(
     signed(lab, "schedule", "add", name, "-file", file, ...flags.split(" ")),
     [0, 3],
   );
