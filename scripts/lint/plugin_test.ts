@@ -25,6 +25,8 @@ const CASES: readonly Case[] = [
   { rule: "documented-exports", source: "export const a = 1;", findings: 1 },
   { rule: "documented-exports", source: "/** One. */\nexport const a = 1;", findings: 0 },
   { rule: "documented-exports", path: "tests/a.ts", source: "export const a = 1;", findings: 0 },
+  { rule: "documented-exports", source: "export interface RunOptions {}", findings: 0 },
+  { rule: "documented-exports", source: "export interface OptionsFile {}", findings: 1 },
 
   { rule: "no-default-export", source: "export default 1;", findings: 1 },
   { rule: "no-default-export", source: "export const a = 1;", findings: 0 },

@@ -62,13 +62,17 @@ export function positionalParameters(context: Context): Visitor {
   });
 }
 
-/** Demands a doc comment on each declaration that a file of lib/ exports. Its members need none. */
+/**
+ * Demands a doc comment on each declaration that a file of lib/ exports. Its members need none, and
+ * neither does a type whose name ends in `Options`: that name says what it is.
+ */
 export function documentedExports(context: Context): Visitor {
   const path = pathOf(context);
   if (!path.startsWith("lib/") || /^lib\/std\/|_(test|bench)\.ts$/.test(path)) return {};
   return {
     ExportNamedDeclaration(node) {
       const before = context.sourceCode.text.slice(0, node.range[0]);
+      if (/^export (?:interface|type) \w+Options\b/.test(context.sourceCode.getText(node))) return;
       // The overloads of a function share a comment.
       const isOverload = node.declaration?.type === "FunctionDeclaration" && before.endsWith(";\n");
       if (!node.declaration || isOverload || /\*\/\n(\/\/.*\n)*$/.test(before.slice(-500))) return;
