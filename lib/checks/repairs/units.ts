@@ -61,6 +61,8 @@ export interface UnitBefore extends UnitState {
   readonly dependents: readonly string[];
   /** Whether it is linked or generated, so that a file outside systemd's folders may be its source. */
   readonly hasOutsideSource: boolean;
+  /** Whether the unit or one of its instances is starting. A change must not interrupt that. */
+  readonly isStarting: boolean;
 }
 
 /** Reads the state of a unit. Rejects with `HostError`. */
@@ -79,7 +81,6 @@ export async function readUnitBefore(
   const status = await serviceStatus(name, context);
   const state = toUnitState(name, status);
   const { unit } = state;
-  if (status?.isStarting) throw new HostError(`${unit} is still starting`);
   if (verbs.includes("restart") && await isOwnUnit(unit, context)) {
     throw new HostError(
       "gossipcheck cannot verify its own restart; use reload_after, or an action",
@@ -95,6 +96,7 @@ export async function readUnitBefore(
       ? await listDependents(unit, context)
       : [],
     hasOutsideSource: SourcePath !== "" || real.some((path) => path && !isInUnitFolder(path)),
+    isStarting: status?.isStarting === true,
   };
 }
 

@@ -15,9 +15,7 @@ import { endAction } from "../acting.ts";
 import { renewSharedLists } from "../package_lists.ts";
 import { makePlan } from "../planning.ts";
 import { type FailedResult, hasFailed, makeProbe, type Task } from "../task.ts";
-
-/** The pause between two looks at a service that is starting. */
-const START_POLL_MS = 1_000;
+import { START_POLL_MS } from "./services.ts";
 
 /** What is to be done about a failure, or the result of a check that has nothing to do. */
 export type Prepared =

@@ -2,16 +2,22 @@
  * The services of a change, as the trait `service` of their type describes them.
  * @module
  */
+import { HostError } from "../../base/errors.ts";
+import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
 import type { ServiceTraits } from "../../checks/repairs/repair.ts";
 import { findRepair } from "../../checks/repairs/traits.ts";
 import { readUnitBefore, type UnitBefore, type UnitState } from "../../checks/repairs/units.ts";
 import type { Verb } from "../../model/change_groups.ts";
 import type { Check } from "../../model/check.ts";
+import { pause } from "../../runtime/on_abort.ts";
 import type { Task } from "../task.ts";
 import { isWorking, type RecordedService } from "./states.ts";
 
 /** A service counts as stable if it has not crashed for this time. */
 export const STABLE_MS: number = 5 * 60_000;
+
+/** The interval at which a service that is starting is read again. */
+export const START_POLL_MS: number = 1_000;
 
 /** A service as it was before its change. */
 export interface ChangedService extends UnitBefore {
@@ -27,16 +33,25 @@ export function findServiceTraits(check: Check): ServiceTraits | undefined {
   return findRepair(check)?.service?.(check.fields);
 }
 
-/** Reads the state of a service. Rejects with `HostError` if it cannot be a part of a change now. */
+/**
+ * Reads the state of a service. If the service is starting, waits for that up to the timeout of its
+ * check. Rejects with `HostError` if it cannot be a part of a change now.
+ */
 export async function readService(
   task: Task,
   verbs: ChangedService["verbs"],
 ): Promise<ChangedService> {
   const { name } = findServiceTraits(task.revealed.real)!;
-  const before = await task.pipeline.units.ask((context) =>
-    readUnitBefore(name, [...verbs.values()], context)
-  );
-  return { ...before, task, verbs, runsOnce: isRunOnce(task, before) };
+  const { clock, timers, units } = task.pipeline;
+  const untilMs = clock.nowMs() + (task.check.timeoutMs ?? CHECK_TIMEOUT_MS);
+  for (;;) {
+    const before = await units.ask((context) => readUnitBefore(name, [...verbs.values()], context));
+    if (!before.isStarting) return { ...before, task, verbs, runsOnce: isRunOnce(task, before) };
+    if (task.stopping.aborted || clock.nowMs() >= untilMs) {
+      throw new HostError(`${before.unit} is still starting`);
+    }
+    await pause(START_POLL_MS, timers, task.stopping);
+  }
 }
 
 /** As `runsOnce` of `ChangedService`, for any state of the unit. */

@@ -37,6 +37,26 @@ Deno.test("a change after which no other member can connect is rolled back", asy
   assertEquals(host.state, { files: FIRST_VERSIONS, loaded: FIRST_VERSIONS, hasWorker: true });
 });
 
+Deno.test("a change waits for a service that is starting, up to the timeout of its check", async () => {
+  using world = await DaemonWorld.of(1);
+  const [member] = world.daemons;
+  const host = new ShopHost(member, world);
+  await world.pass(1_000);
+  const unit = host.linux.systemd.unit("shop");
+  const change = (conf) => {
+    unit.state = ["activating", "start-post"];
+    const file = makeRole({}, { ...FIRST_VERSIONS, conf });
+    file.key.content = `${FIRST_VERSIONS.key}\n`;
+    return member.gcheck("check role.json -timeout 2m -v", { file });
+  };
+  assertMatch((await change("conf-1-fine")).stdout, /shop.service is still starting/);
+  assertEquals(host.state.files, FIRST_VERSIONS);
+
+  world.network.schedule.after(10_000, () => unit.state = ["active", "running"]);
+  const { status, stdout } = await change("conf-2-fine");
+  assertEquals([status, host.state.loaded.conf], [0, "conf-2-fine"], stdout);
+});
+
 Deno.test("the checker imports nothing of the product", async () => {
   for (const name of ["checker", "allowances", "trace"]) {
     const source = await Deno.readTextFile(new URL(`${name}.ts`, import.meta.url));
