@@ -156,7 +156,13 @@ export class Daemon {
     const contents = this.#contents = running.spreading?.contents;
     const isDrained = () =>
       drains.of(name) !== undefined || silences.matches({ node: name }, "drain");
-    const service = new ServiceGuard({ ...common, peers: node.peers, drains, isDrained });
+    const service = new ServiceGuard({
+      ...common,
+      peers: node.peers,
+      drains,
+      isDrained,
+      isInMaintenance: (member) => silences.isInMaintenance(member),
+    });
     const { schedules, fleet } = startWatching(core, stores, running, service);
     this.schedules = schedules;
     this.fleet = fleet;

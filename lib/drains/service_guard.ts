@@ -42,6 +42,8 @@ export interface Objection {
   readonly isTemporary: boolean;
   /** Whether a member with a higher name is asking too, and so is about to step back. */
   readonly isContested?: boolean;
+  /** Whether another member is in maintenance, and so is out of service by an operator's choice. */
+  readonly awaitsMaintenance?: boolean;
 }
 
 /** The right to take this member out of service. One roll-out or schedule holds it at a time. */
@@ -67,6 +69,7 @@ export interface ServiceGuardOptions extends Runtime {
   readonly drains: Pick<Drains, "of" | "set">;
   /** Whether the health routes of this node answer 503. */
   readonly isDrained: () => boolean;
+  readonly isInMaintenance: (member: string) => boolean;
 }
 
 /** The guard of one member. */
@@ -184,7 +187,7 @@ export class ServiceGuard implements ServiceLock {
     health: HealthSource,
     within: Target = {},
   ): Promise<Objection | undefined> {
-    const { isDrained, peers, random } = this.#options;
+    const { isDrained, isInMaintenance, peers, random } = this.#options;
     const others = (of: Target | undefined) =>
       [...peers.peers()].filter((peer) => of && peer.runsGossipcheck && matchesTarget(of, peer));
     // A target of one member may be meant to go down, but not during the change of another one.
@@ -208,11 +211,19 @@ export class ServiceGuard implements ServiceLock {
     // A member that is not healthy takes nothing down.
     if (await health.check() !== undefined) return undefined;
     const reason = `no other member of the target is healthy by schedule ${health.schedule}`;
-    if (changing === undefined) return { reason, isTemporary: false };
+    if (changing !== undefined) {
+      return {
+        reason: `${reason} while ${changing.name} is being changed`,
+        isTemporary: true,
+        isContested,
+      };
+    }
+    const absent = members.find(({ name }) => isInMaintenance(name));
+    if (absent === undefined) return { reason, isTemporary: false };
     return {
-      reason: `${reason} while ${changing.name} is being changed`,
-      isTemporary: true,
-      isContested,
+      reason: `${reason} while ${absent.name} is in maintenance`,
+      isTemporary: false,
+      awaitsMaintenance: true,
     };
   }
 }

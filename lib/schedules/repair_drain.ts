@@ -93,7 +93,10 @@ export class RepairDrain {
     return drain?.schedule === this.#name ? drain : undefined;
   }
 
-  /** Present if `begin` would be refused now. */
+  /**
+   * Present if `begin` would be refused now. Waiting for the end of a maintenance does not count as
+   * queued here: it can last for days, and must not keep a job open until an unexpected time.
+   */
   async findRefusal(
     { definition: { guard, target } }: Schedule,
   ): Promise<Pick<RepairHold, "isQueued"> | undefined> {
@@ -165,7 +168,9 @@ export class RepairDrain {
     const notRun = guard.schedule === this.#name ? undefined : whyNotRun(guard.schedule);
     if (notRun !== undefined) return refuse(notRun);
     const objection = await service.takeOut(target, health(guard.schedule));
-    if (objection !== undefined) return refuse(objection.reason, objection.isTemporary);
+    if (objection !== undefined) {
+      return refuse(objection.reason, objection.isTemporary || objection.awaitsMaintenance);
+    }
     this.#guard = guard;
     // After a reboot the load balancer has had its time.
     if (this.#drain?.state === "changing") return undefined;

@@ -147,6 +147,11 @@ export class Silences {
     return this.own(effect).some((silence) => covers(silence, subject));
   }
 
+  /** Whether a member, which need not be this node, is in maintenance now. */
+  isInMaintenance(node: string): boolean {
+    return withEffect(this.list(), "drain").some((silence) => covers(silence, { node }));
+  }
+
   /** The acknowledgements that have not ended, and have at least this age. */
   acks(minAgeMs = 0): SilenceInfo[] {
     const { self, others } = this.#options;

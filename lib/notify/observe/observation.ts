@@ -47,11 +47,13 @@ const CRON_SPREAD_MS = 30_000;
 const SPREAD_MAX_MS = 5 * 60_000;
 
 /** The holds that alert, with their reasons for a schedule. */
-const BRAKES: Readonly<Partial<Record<HoldReason, (schedule: string) => string>>> = {
-  max_repairs: (schedule) =>
+const BRAKES: Readonly<Partial<Record<HoldReason, (schedule: ScheduleInfo) => string>>> = {
+  max_repairs: ({ name }) =>
     "it was already repaired as often as -max-repairs allows; " +
-    `"gcheck schedule resume ${schedule}" allows more`,
-  no_lease: () => "gets no lease from the arbiters",
+    `"gcheck schedule resume ${name}" allows more`,
+  no_lease: ({ guard }) =>
+    "gets no lease from the arbiters" +
+    (guard ? ", or cannot be drained because no other member is healthy" : ""),
 };
 
 /** What a sender needs of the status of the fleet. */
@@ -200,7 +202,7 @@ class AlertFinder {
       const { outcome, isLasting, held } = judged.found[index]!.finding;
       const isDue = isLasting && (outcome.status !== "skipped" || outcome.planned);
       (isDue ? lasting : early).push(incident);
-      const reason = held && BRAKES[held]?.(schedule);
+      const reason = held && BRAKES[held]?.(info);
       if (reason === undefined) continue;
       const hasTurn = held === "no_lease" && this.#context.repairing.includes(schedule);
       const brake = { ...incident, reason, isFlapping: undefined, sinceMs: undefined };

@@ -19,7 +19,7 @@ export const ALLOWANCES = {
   "alert of an absent member": "4: be reported as down within a minute of a crash or a partition",
   "alert of a faulty host": "4: be named in an alert within a minute of its own fault or edit",
   "alert of a blocked repair":
-    "4: alert that its repair waits, within a minute of another's fault or maintenance",
+    "4: alert that its repair waits, within a minute of another member's fault",
   "alert of a bad version": "4: alert of a bad version that a good one has just replaced",
   "last run": "5: be unhealthy until its next run after its service or its daemon was down",
   "drained": "5: be drained while a round lasts",

@@ -270,7 +270,7 @@ class Checker {
         run.failures.some((failure) => failure.includes("[held: "))
       );
     const isBlocked = subject.startsWith("brake") || nodes.length > 0 && nodes.every(waits);
-    return this.#allow("alert of a blocked repair", isBlocked && had([...faults, "maintenance"]));
+    return this.#allow("alert of a blocked repair", isBlocked && had(faults));
   }
 
   #compareWithOld(state: FactOf<"host">, startMs: number, atMs: number): string | undefined {

@@ -12,6 +12,15 @@ export const WRITTEN_STORIES: Readonly<Record<string, Partial<Story> & Pick<Stor
     drains: true,
     rounds: [{ part: "conf", effect: "sick" }, { part: "conf", effect: "fine" }],
   },
+  "a good change that waits for the end of another member's maintenance raises no alert": {
+    size: 2,
+    drains: true,
+    rounds: [{
+      part: "conf",
+      effect: "fine",
+      disturbances: [{ kind: "maintenance", at: "validate", forMs: 90_000 }],
+    }],
+  },
   "a file that validate refuses is rolled back, and its lines stay private": {
     rounds: [{ part: "private", effect: "refused" }],
   },
