@@ -30,7 +30,7 @@ function effectOfCheck(check: Check, { isDryRun }: { isDryRun: boolean }): strin
   if (ofCondition) return `has an only_if that ${ofCondition}`;
   if (check.action === undefined) return undefined;
   if (!isDryRun) return "has an action";
-  return renewsLists(check) ? "renews the lists of packages" : undefined;
+  return renewsLists(check) ? "refreshes the package index" : undefined;
 }
 
 function effectOfProbe({ type, fields }: Probed): string | undefined {

@@ -135,7 +135,7 @@ Deno.test("role check: what changes something, or might on a later release, is f
   const patch = { ...FILE, type: "updates", fields: { pending: 0, repair: true }, action: ":" };
   assertStringIncludes(
     denialOf(sending({ type: "dry_run", checks: [patch] }))!,
-    "renews the lists",
+    "refreshes the package index",
   );
 });
 

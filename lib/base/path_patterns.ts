@@ -12,7 +12,7 @@ const TOKENS = /\\.|\[[!^]?\]?[^\]]*\]|./gsu;
 const FOREIGN_SYNTAX: readonly (readonly [RegExp, string])[] = [
   [/[{}|]/, "has alternatives, which are not expanded: give each as a pattern of its own"],
   [/,/, "has a comma: write a list of patterns, or \\, for a comma in a name"],
-  [/^!/, "is a negation, which is not supported: name what is to be left alone"],
+  [/^!/, "is a negation, which is not supported: list only the paths to exclude"],
   [/^\^|\$$/, "looks like a regular expression: expected wildcards, such as *.log"],
   [/^~[\w.-]*(?:\/|$)|\$[\w(]/, "has a ~ or a variable, which is not expanded: write it out"],
   [/(?:^|\/)\.\.(?:\/|$)/, 'has "..": expected a path inside the folder, such as /uploads'],
@@ -95,7 +95,7 @@ function findSyntaxProblem(pattern: string): string | undefined {
   const foreign = FOREIGN_SYNTAX.find(([syntax]) => syntax.test(bare));
   if (foreign !== undefined) return foreign[1];
   const matchesEveryName = ["", "*"].includes(splitNames(bare).filter((n) => n !== "**").join("/"));
-  return matchesEveryName ? "excludes everything: name what is to be left alone" : undefined;
+  return matchesEveryName ? "excludes everything: list only the paths to exclude" : undefined;
 }
 
 /**
@@ -114,7 +114,7 @@ function findFolderPrefix(pattern: string, folder: readonly string[]): string | 
     if (!isPrefix) continue;
     const inner = [...start.at(-1) === "**" ? ["**"] : [], ...rest].join("/") || "NAME";
     return `begins with the folder itself, but a pattern starts inside it: write /${inner}, ` +
-      `or /./${names.join("/")} if the folder holds that path`;
+      `or /./${names.join("/")} if the folder contains that path`;
   }
   return undefined;
 }

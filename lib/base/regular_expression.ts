@@ -26,7 +26,7 @@ export function expressionOf(pattern: string): (text: string) => boolean {
   return (text) => {
     if (text.length <= maxLength) return (expression ??= compile(pattern)).test(text);
     throw new HostError(
-      `a text of ${text.length} characters is too long for the regular expression ` +
+      `a string of ${text.length} characters is too long for the regular expression ` +
         `${quote(pattern)}; maximum ${maxLength}`,
     );
   };

@@ -22,7 +22,7 @@ export function inSecretPath<T>(path: string, read: () => T): T {
   } catch (error) {
     if (!(error instanceof UsageError) || !looksSecret(path)) throw error;
     throw new UsageError(
-      "the value looks like a secret, so it is not shown; expected the path of a file that holds " +
+      "the value looks like a secret, so it is not shown; expected the path of a file that contains " +
         "the secret, with mode 600",
     );
   }

@@ -64,7 +64,7 @@ export async function findUndecodablePaths(
 export function describeUndecodable(path: string): string {
   const slash = path.lastIndexOf("/");
   const [folder, name] = [path.slice(0, slash) || "/", path.slice(slash + 1)];
-  return printable(`${folder} holds a name that is not UTF-8 ("${name}"): rename or exclude it`);
+  return printable(`${folder} contains a name that is not UTF-8 ("${name}"): rename or exclude it`);
 }
 
 /** The folders that a walk has listed. */

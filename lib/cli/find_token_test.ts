@@ -38,7 +38,7 @@ Deno.test("an error names the file that the user named, and does not repeat its 
   const cases: [string, string][] = [
     ["/missing", "flag -token-file: /missing does not exist"],
     ["/loose", "flag -token-file: /loose can be read by others"],
-    ["/secret", "flag -token-file: /secret holds no token: expected 64 hex digits"],
+    ["/secret", "flag -token-file: /secret contains no token: expected 64 hex digits"],
   ];
   for (const [flag, message] of cases) {
     const { read } = files();

@@ -240,7 +240,7 @@ export class Contents {
   ): Promise<void> {
     const { sizes } = await this.index(content, signal);
     if (!digests.every((digest) => sizes.has(digest))) {
-      throw new HostError("the list of the content names a piece that its index lacks");
+      throw new HostError("the file list of the artifact names a chunk that is not in its index");
     }
     const known = this.#use(content.list);
     const lacking = await this.#findLacking([...new Set(digests)]);
@@ -289,7 +289,9 @@ export class Contents {
   #use(list: string): KnownContent {
     if (!this.#known.has(list)) this.refresh();
     const known = this.#known.get(list);
-    if (known === undefined) throw new HostError("the batch or schedule of the content has ended");
+    if (known === undefined) {
+      throw new HostError("the batch or schedule that uses the artifact has ended");
+    }
     known.usedMs = this.#options.clock.nowMs();
     return known;
   }
@@ -341,7 +343,7 @@ export class Contents {
       const reason = errorText(error);
       if (signal.aborted || reason === known.failure) return;
       known.failure = reason;
-      const message = "this node is to hold the content of a schedule, and cannot";
+      const message = "this node cannot store its replica of a schedule's artifact";
       this.#options.log.write("warn", "content_not_held", message, { reason });
     } finally {
       known.isBeingHeld = false;
@@ -374,7 +376,9 @@ export class Contents {
     const seen = new Set<string>();
     const read = async (digest: string) => {
       const piece = await this.store.read(digest);
-      if (piece === undefined) throw new HostError("a piece of the index is not stored");
+      if (piece === undefined) {
+        throw new HostError("a chunk of the artifact's index is not in the cache");
+      }
       seen.add(digest);
       return piece;
     };
@@ -387,7 +391,9 @@ export class Contents {
     const stored = await this.store.read(digest, buffer);
     if (stored === undefined) await known.puller.pull(digest);
     const piece = stored ?? await this.store.read(digest, buffer);
-    if (piece === undefined) throw new HostError("a piece of the content has left the store");
+    if (piece === undefined) {
+      throw new HostError("a chunk of the artifact is no longer in the cache");
+    }
     return piece;
   }
 
@@ -497,12 +503,12 @@ async function readIndex(
       const piece = await read(digest);
       sizes.set(digest, piece.length);
       for (const record of decodeIndex(piece)) records.push(record);
-      if (records.length > PIECES_MAX) throw new HostError("the content has too many pieces");
+      if (records.length > PIECES_MAX) throw new HostError("the artifact has too many chunks");
     }
     for (const { digest, size } of records) sizes.set(digest, size);
     const parts = records.slice(0, root.parts);
     if (parts.reduce((sum, { size }) => sum + size, 0) > LIST_MAX_BYTES) {
-      throw new HostError("the list of the content is too long");
+      throw new HostError("the file list of the artifact is too long");
     }
     return { type: root.type, parts, sizes };
   } catch (cause) {
@@ -513,7 +519,7 @@ async function readIndex(
 /** Rejects with `HostError` as soon as the signal aborts. */
 async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   const aborted = Promise.withResolvers<never>();
-  const abort = () => aborted.reject(new HostError("the wait for the content was ended"));
+  const abort = () => aborted.reject(new HostError("the wait for the artifact was canceled"));
   const forget = onAbort(signal, abort);
   if (signal.aborted) abort();
   return await Promise.race([aborted.promise, work]).finally(forget);

@@ -50,7 +50,7 @@ export class NodeContents implements ContentAccess {
   async describeFile(content: ContentName, signal: AbortSignal): Promise<FileEntry> {
     const top = readTop(await this.#options.readList(content, signal));
     if (top.type === "file" && top.pack === undefined) return top;
-    throw new HostError("the content is a folder; expected a file");
+    throw new HostError("the artifact is a folder; expected a file");
   }
 
   async readFile(content: ContentName, signal: AbortSignal): Promise<Uint8Array> {
@@ -99,7 +99,7 @@ export class NodeContents implements ContentAccess {
     const { thread, readList, clock, fingerprints: cache } = this.#options;
     const list = await readList(request.content, signal);
     if (readTop(list).type !== "directory") {
-      throw new HostError("the content is a file; expected a folder");
+      throw new HostError("the artifact is a file; expected a folder");
     }
     const wanted = { ...await admitDestination(request, this.#options, signal), list };
     const job: FolderJob = { wanted, isRepaired: request.isRepaired, nowMs: clock.wallMs() };

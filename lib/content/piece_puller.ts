@@ -35,7 +35,7 @@ const SEARCHED_AT_ONCE = 16;
 /** No member that is up has a piece. */
 export class ContentLost extends HostError {
   constructor() {
-    super("no member that is up has the content: apply the file again, or repeat the copy");
+    super("no member that is up has the artifact: apply the file again, or repeat the copy");
   }
 }
 
@@ -117,11 +117,11 @@ export class PiecePuller {
     const [source, next] = this.#choice.rank(open, clock.nowMs());
     if (clock.nowMs() - this.#progressMs > PATIENCE_MS && open.length > 0 && !source) {
       const names = open.slice(0, 3).map(({ name }) => name).join(", ");
-      throw new HostError(`cannot get the content over TCP from ${names}: try again`);
+      throw new HostError(`cannot get the artifact over TCP from ${names}: try again`);
     }
     if (source !== undefined) {
       if (clock.nowMs() - this.#progressMs <= 2 * PATIENCE_MS) return await this.#use(source, next);
-      throw new HostError(`no piece of the content has come from ${source.name}: try again`);
+      throw new HostError(`no chunk of the artifact has arrived from ${source.name}: try again`);
     }
     const mayMissMembers = !knowsMembers() && clock.nowMs() - this.#progressMs <= PATIENCE_MS;
     if (!wanted.isSearched && await this.#search(digest, wanted)) return;

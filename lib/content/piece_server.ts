@@ -40,7 +40,7 @@ export async function servePieces(
     const { data } = await channel.receive();
     // An answer may have arrived before its `send` has resolved.
     if (data.length !== DIGEST_BYTES || ++open > 2 * ASKED_MAX) {
-      throw new StreamError("a member asks for pieces in a wrong way");
+      throw new StreamError("a member sent an invalid request for chunks");
     }
     const digest = data.toHex();
     // All that is asked for is pulled at once, so that a chain of relays stays busy.

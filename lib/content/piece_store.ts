@@ -124,7 +124,7 @@ export class PieceStore {
       if (lack === undefined) return;
       await this.#options.evict(lack.bytes);
       const { why } = await this.#findLack(bytes) ?? {};
-      if (why) throw new HostError(`no room for ${bytesText(bytes)} of the content: ${why}`);
+      if (why) throw new HostError(`no room for ${bytesText(bytes)} of the artifact: ${why}`);
     });
     this.#makingRoom = made.catch(() => {});
     return made;
@@ -134,7 +134,7 @@ export class PieceStore {
     const { maxBytes, fileSystem, clock, files } = this.#options;
     const excess = this.#bytes + bytes - maxBytes;
     if (excess > 0) {
-      const why = `the store of this node holds ${bytesText(this.#bytes)} that is in use; ` +
+      const why = `the cache of this node contains ${bytesText(this.#bytes)} that is in use; ` +
         `maximum ${bytesText(maxBytes)}: raise its -max-store-size`;
       return { bytes: excess, why };
     }
@@ -148,7 +148,7 @@ export class PieceStore {
     };
     if (bytes <= room) return undefined;
     const why = `the disk of ${files.directory} has ${bytesText(availableBytes)} free, of which ` +
-      `${bytesText(reserve)} must stay: free some space`;
+      `${bytesText(reserve)} must stay free: free some space`;
     return { bytes: bytes - room, why };
   }
 

@@ -109,7 +109,7 @@ export class SourceListing {
       const size = found.reduce((sum, { status }) => sum + sizeOfFile(status), 0);
       const maxBytes = Math.min(options.maxBytes, CONTENT_MAX_BYTES);
       if (size > maxBytes) {
-        const remedy = size > CONTENT_MAX_BYTES ? "divide it" : options.remedy;
+        const remedy = size > CONTENT_MAX_BYTES ? "split it" : options.remedy;
         throw new HostError(`it is ${size} bytes long; maximum ${bytesText(maxBytes)}: ${remedy}`);
       }
       this.type = found[0]!.status.type === "file" ? "file" : "folder";
@@ -127,7 +127,7 @@ export class SourceListing {
       const parts = groups.flatMap((group) => cutIntoPieces(encodeListEntries(group)));
       this.list = concat(parts);
       if (this.list.length > LIST_MAX_BYTES) {
-        throw new HostError(`its list is over ${bytesText(LIST_MAX_BYTES)} long: divide it`);
+        throw new HostError(`its file list is over ${bytesText(LIST_MAX_BYTES)} long: split it`);
       }
       const records = [...parts.map((part) => this.#keep(part)), ...data];
       const index = splitAfter(
@@ -181,7 +181,9 @@ export class SourceListing {
       }
       if (utf8Length(path) > PATH_MAX_BYTES) throw new HostError(`${path} is too long`);
       if (found.push({ path, status }) > FOLDER_ENTRIES_MAX + 1) {
-        throw new HostError(`it has over ${FOLDER_ENTRIES_MAX} entries: divide it, or pack it`);
+        throw new HostError(
+          `it has over ${FOLDER_ENTRIES_MAX} entries: split it, or pack it into an archive`,
+        );
       }
       if (status.type !== "directory") return;
       for (const name of this.#reader.names(whole).sort()) {

@@ -40,5 +40,5 @@ export function parseExactJson(text: string): FieldValue {
 export function trailingZeroWarning(written: string): string | undefined {
   if (!/^\d+\.\d+0$/.test(written)) return undefined;
   return `the number ${written}, which equals ${Number(written)}; ` +
-    `write "${written}" in quotes to compare it as a text`;
+    `write "${written}" in quotes to compare it as a string`;
 }

@@ -124,7 +124,7 @@ class Reader {
       ? ""
       : `; if ${
         this.#isPrivate ? "the value" : quote(value.trimEnd())
-      } is a text, put it in quotes`;
+      } is a string, put it in quotes`;
     return this.#source.syntaxError(message + hint, offset);
   }
 
@@ -219,7 +219,7 @@ class Reader {
       return getScalarValue(this.#source.text, event);
     }
     if (!this.#isData) {
-      throw this.#source.refusal("has a key that is no text; write it in quotes", offset);
+      throw this.#source.refusal("has a key that is not a string; write it in quotes", offset);
     }
     const key = valueOf(this.#value(offset));
     return typeof key === "string" ? key : JSON.stringify(key);
@@ -230,7 +230,7 @@ class Reader {
     const known = new Set(own.map(nameOf));
     return merged.flatMap((map) => {
       if (map.type !== "object") {
-        throw this.#source.refusal("merges a value that is no map", map.offset);
+        throw this.#source.refusal("merges a value that is not a map", map.offset);
       }
       return (map.children ?? []).filter((property) => {
         const name = nameOf(property);

@@ -54,7 +54,7 @@ export function printOut(text: string): void {
     if (cause instanceof Deno.errors.BrokenPipe) Deno.exit(BROKEN_PIPE_STATUS);
     const reason = errorText(cause);
     throw new HostError(
-      `cannot write to stdout: ${reason.replace(/ \(os error \d+\)/, "")}; the output is cut`,
+      `cannot write to stdout: ${reason.replace(/ \(os error \d+\)/, "")}; the output is truncated`,
       { cause },
     );
   }

@@ -275,7 +275,7 @@ export class ArchiveReader {
       if (!(error instanceof HostError) || this.#call.signal?.aborted) throw error;
       const isOwn = error instanceof OwnFileError;
       this.#failures.push(
-        isOwn ? `${path} is the daemon's own, or that of a process` : error.message,
+        isOwn ? `${path} belongs to the daemon or to a process` : error.message,
       );
       return undefined;
     }

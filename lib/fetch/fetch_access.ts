@@ -49,7 +49,9 @@ export class FetchAccess {
     const { trust, self } = this.#options;
     const distrust = trust.admit(order);
     if (distrust !== undefined) return distrust.toOrigin ?? distrust.reason;
-    if (caller !== undefined && caller !== order.origin.name) return "the order is of another node";
+    if (caller !== undefined && caller !== order.origin.name) {
+      return "the order was issued by another node";
+    }
     if (!matchesTarget(order.target, self())) return "this node is not in the target";
     const refusal = trust.fetchRefusal(`gcheck fetch ${quoteWord(path)}`, caller === undefined);
     if (refusal !== undefined || trust.signerOf(order) === undefined) return refusal;

@@ -32,7 +32,7 @@ Deno.test("a signed order is served once, also at the same moment and after a re
 
 Deno.test("an order holds only for its origin and its target", async () => {
   const access = accessWith(new MemoryRecords().open("served"));
-  assertMatch(await access.refusal(ORDER, "/a", "stranger"), /of another node/);
+  assertMatch(await access.refusal(ORDER, "/a", "stranger"), /issued by another node/);
   assertMatch(
     await access.refusal({ ...ORDER, target: { nodes: ["b"] } }, "/a"),
     /not in the target/,

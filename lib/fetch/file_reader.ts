@@ -13,7 +13,7 @@ import type { FetchEnd, WantedFile } from "../model/fetch.ts";
 import type { FileStatus, Host, HostCall, OpenFile } from "../runtime/host.ts";
 
 /** The reason of a file that was read whole, and whose path has another file by then. */
-export const REPLACED_MEANWHILE = "replaced or removed meanwhile; this is the file before";
+export const REPLACED_MEANWHILE = "replaced or removed meanwhile; this is the earlier version";
 
 /** The part of a host that a fetch reads. */
 export type ReadableHost = Pick<Host, "fileStatus" | "openFile" | "realPath" | "list" | "inspect">;
@@ -50,7 +50,9 @@ export class FileReader {
       const status = await host.fileStatus(path, call);
       if (status === undefined) return undefined;
       if (status.type !== "file") {
-        const remedy = status.type === "directory" ? ": pack it first, as with gcheck run tar" : "";
+        const remedy = status.type === "directory"
+          ? ": archive it first, for example with gcheck run tar"
+          : "";
         throw new HostError(`${path} is a ${status.type}; expected a regular file${remedy}`);
       }
       const isGenerated = GENERATED.test(await host.realPath(path, call) ?? "");

@@ -39,7 +39,7 @@ const ENDED_MAX = 1_000;
 const WAIT = { type: "wait" } as const;
 const UNKNOWN = failed(
   "error",
-  "the transfer was cut off, as by a restart of the member: try again",
+  "the transfer was cut off, perhaps by a restart of the member: try again",
 );
 
 /** Options of a `FileServer`. */
@@ -210,7 +210,7 @@ class Transfer {
 
   #fail(error: unknown): PartAnswer {
     if (error instanceof OwnFileError) {
-      const what = "is among the daemon's own files, or is that of a process or the kernel";
+      const what = "is among the daemon's own files, or belongs to a process or the kernel";
       return this.#stop(failed("refused", `${this.#wanted.path} ${what}`));
     }
     const reason = error instanceof GossipcheckError ? error.message : `internal error: ${error}`;

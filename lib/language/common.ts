@@ -88,12 +88,12 @@ export function explainUnknown(name: string, names: readonly string[]): string {
   const hint = nearest === undefined
     ? "expected the name of another check"
     : `the nearest is ${quote(nearest)}`;
-  return `names ${quote(name)}, which no check has; ${hint}`;
+  return `names ${quote(name)}, but no check has that name; ${hint}`;
 }
 
 /** The message about checks that wait for each other. */
 export function describeCycle(cycle: readonly string[]): string {
-  return `makes a circle: ${cycle.map(quote).join(" depends on ")}; remove one of them`;
+  return `forms a dependency cycle: ${cycle.map(quote).join(" depends on ")}; remove one of them`;
 }
 
 /**

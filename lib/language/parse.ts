@@ -326,7 +326,7 @@ class CheckFileReader {
       if (found === undefined) continue;
       this.#source = found.source;
       const message = `is ${quote(withoutMemberValues(path))}, which check ` +
-        `${quote(first.check.name)} keeps too; they may overwrite it in turn: remove one`;
+        `${quote(first.check.name)} also manages; they may overwrite each other: remove one`;
       this.#warnOfField(found, { field: "path", message });
     }
     for (const { subject, first, second } of madeAndRemoved(checks, shareMembers)) {
@@ -334,8 +334,8 @@ class CheckFileReader {
       if (found === undefined) continue;
       this.#source = found.source;
       const message =
-        `removes ${printable(subject)}, which check ${quote(first.check.name)} makes; they ` +
-        "may undo each other in turn: remove one";
+        `removes ${printable(subject)}, which check ${quote(first.check.name)} creates; they ` +
+        "may keep undoing each other's changes: remove one";
       this.#warnOfField(found, { field: "absent", message });
     }
   }

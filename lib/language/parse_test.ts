@@ -76,7 +76,7 @@ Deno.test("a file that is not a check file is refused with the position of the e
     ],
     [
       "// x\n{}",
-      "line 1, column 1: the file is not JSON: comments are not allowed in JSON; name the file .jsonc to have them",
+      "line 1, column 1: the file is not JSON: comments are not allowed in JSON; name the file .jsonc to allow them",
     ],
     ["[]", "line 1, column 1: the file is an array; expected an object keyed by check name"],
     ["null", "line 1, column 1: the file is empty; expected an object keyed by check name"],
@@ -273,9 +273,9 @@ const BAD_CHECKS: readonly (readonly [string, string])[] = [
     [
       "depends_on",
       '["b"]',
-      'names "b", which no check has; expected the name of another check',
+      'names "b", but no check has that name; expected the name of another check',
     ],
-    ["depends_on", '"a"', 'makes a circle: "a" depends on "a"; remove one of them'],
+    ["depends_on", '"a"', 'forms a dependency cycle: "a" depends on "a"; remove one of them'],
     ["only_if", "5", "must be a target, a check, true or false, not a number"],
     [
       "only_if",

@@ -19,7 +19,8 @@ export function checkFileSchema(): JsonSchema {
     properties: {
       $schema: { type: "string" },
       include: {
-        description: "Further check files: paths from this file, with the wildcards of a shell.",
+        description:
+          "Other check files to include. Paths are relative to this file, and may contain shell wildcards.",
         anyOf: [
           { type: "string" },
           { type: "array", items: { anyOf: [{ type: "string" }, { $ref: "#/$defs/include" }] } },
@@ -28,7 +29,8 @@ export function checkFileSchema(): JsonSchema {
         ],
       },
       defaults: {
-        description: "The values of variables that neither the user nor an include sets.",
+        description:
+          "Default values of variables. They apply if neither the user nor an include sets the variable.",
         anyOf: [{ type: ["object", "null"], properties: { type: false } }, {
           $ref: "#/$defs/check",
         }],
@@ -56,15 +58,19 @@ export function checkFileSchema(): JsonSchema {
         required: ["file"],
         properties: {
           file: { type: "string" },
-          with: { description: "Parameters: variables that win over all others.", type: "object" },
-          for: { description: "A list: the file is included for each item.", ...ITEMS.schema },
+          with: {
+            description: "Parameters of the included file. They override all other variables.",
+            type: "object",
+          },
+          for: { description: "A list. The file is included once for each item.", ...ITEMS.schema },
           name: {
-            description: "By this name, checks can wait for all its checks.",
+            description:
+              "A name for the include. A check that depends on this name waits for all the included checks.",
             type: "string",
           },
           ...Object.fromEntries(
             (["only_if", "depends_on", "after"] as const).map((field) => [field, {
-              description: "As in a check; it applies to all checks of the file.",
+              description: "Works as in a check, and applies to every check of the included file.",
               ...orTemplate(COMMON_FIELDS[field].kind.schema),
             }]),
           ),

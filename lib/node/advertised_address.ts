@@ -37,8 +37,8 @@ export async function advertisedAddress(
     const [host] = hosts;
     if (advertise.hostname === "" || host === undefined || isUnspecified(host)) {
       throw new AddressError(
-        `-advertise ${formatAddress(advertise)} is no address that others could reach: ` +
-          "give this node's own, as in -advertise 192.0.2.1:3505",
+        `-advertise ${formatAddress(advertise)} is not an address that other members can reach: ` +
+          "give this node's own address, as in -advertise 192.0.2.1:3505",
       );
     }
     return { host, port: advertise.port };

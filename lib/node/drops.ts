@@ -65,7 +65,7 @@ export class Drops {
     this.#untold = undefined;
     const seen = [...this.#counts].filter(([, count]) => count > 0);
     const total = seen.reduce((sum, [, count]) => sum + count, 0);
-    const message = `dropped ${total} pieces of input since the start, by reason`;
+    const message = `dropped ${total} inputs since the start, by reason`;
     this.#log.write(level, "input_dropped_totals", message, Object.fromEntries(seen));
   }
 }

@@ -124,7 +124,7 @@ export class KeyChanges {
       throw new UsageError("this node accepts plaintext: restart it without -plaintext first");
     }
     if (this.#isSuperseded(operation, id)) {
-      throw new UsageError("a newer operation was here first; this one changes nothing");
+      throw new UsageError("a newer operation has already been applied; this one changes nothing");
     }
     const changed = new Keyring({ keys: keyring.keys() });
     change(changed, operation);
@@ -135,7 +135,9 @@ export class KeyChanges {
   async #keep(keyring: Keyring, changed: Keyring): Promise<void> {
     const { file, writeFile } = this.#options;
     if (file === undefined) {
-      throw new UsageError("this node has its key from -encrypt: it needs a -keyring-file to keep");
+      throw new UsageError(
+        "this node has its key from -encrypt: it needs a -keyring-file to store keys",
+      );
     }
     await writeFile(file, formatKeyringFile(changed.keys()));
     this.#replace(keyring, changed);

@@ -88,7 +88,7 @@ function conflict(event: SwimEvent & { type: "name_conflict" }, self: string): s
   const [held, claimed] = [formatAddress(event.held), formatAddress(event.claimed)];
   const name = JSON.stringify(event.name);
   return event.name === self
-    ? `name conflict: the node at ${claimed} is named ${name} as this one (${held}): ` +
+    ? `name conflict: the node at ${claimed} is named ${name}, like this node (${held}): ` +
       "give one of them another -name"
     : `name conflict: the nodes at ${held} and ${claimed} are both named ${name}: ` +
       "give one of them another -name";

@@ -52,7 +52,7 @@ const LINES: readonly [SwimEvent, string | undefined][] = [
   ],
   [
     { type: "name_conflict", name: "me", held: ADDRESS, claimed: OTHER },
-    'error name conflict: the node at 192.0.2.2:2 is named "me" as this one (192.0.2.1:1): ' +
+    'error name conflict: the node at 192.0.2.2:2 is named "me", like this node (192.0.2.1:1): ' +
     "give one of them another -name",
   ],
   [

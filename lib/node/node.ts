@@ -310,7 +310,7 @@ export class Node {
   async #connect(name: string, payload: Uint8Array): Promise<ByteStream> {
     const { runtime: { network }, envelope } = this.#options;
     const address = this.peers.peer(name)?.address;
-    if (address === undefined) throw new StreamError(`${name} is no member`);
+    if (address === undefined) throw new StreamError(`${name} is not a member`);
     const stream = await network.connect(address, { timeoutMs: BULK_CONNECT_MS });
     try {
       await stream.write(envelope.sealStream({ type: "user", payload }, { compress: false }));
@@ -355,7 +355,7 @@ export class Node {
     if (!advertisesInterface(settings, bound)) return undefined;
     if (isLoopback(this.#options.address.host)) {
       const what =
-        "this host has no address but loopback: no other node reaches this one until it has";
+        "this host has no address but loopback: no other node can reach this one until it has one";
       log.write("warn", "no_network", what);
     }
     return new AddressWatch({

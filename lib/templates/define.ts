@@ -41,7 +41,7 @@ export const ANY = { fixed: [], rest: "any" } as const;
 
 const CHECKS: { readonly [K in ParameterKind]: readonly [string, (value: Value) => boolean] } = {
   any: ["a value", () => true],
-  text: ["a text", (value) => typeof value === "string"],
+  text: ["a string", (value) => typeof value === "string"],
   count: ["an integer", (value) => typeof value === "bigint"],
   boolean: ["a boolean", (value) => typeof value === "boolean"],
   list: ["a list", isList],

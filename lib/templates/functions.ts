@@ -101,7 +101,7 @@ export class TemplateFunctions {
 
 function refuseFile(): never {
   throw new UsageError(
-    "readFile works only with local-check: templates are filled in before the checks reach the " +
+    "readFile works only with local-check: templates are rendered before the checks reach the " +
       "nodes; check the file's contents, or pass the value as a variable",
   );
 }

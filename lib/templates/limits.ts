@@ -10,7 +10,7 @@ import { TEMPLATE_MAX_STEPS, TEMPLATE_OUTPUT_MAX_LENGTH } from "../base/limits.t
 export function checkTextLength(length: number): void {
   if (length <= TEMPLATE_OUTPUT_MAX_LENGTH) return;
   throw new UsageError(
-    `makes a text of at least ${length} characters; maximum ${TEMPLATE_OUTPUT_MAX_LENGTH}`,
+    `makes a string of at least ${length} characters; maximum ${TEMPLATE_OUTPUT_MAX_LENGTH}`,
   );
 }
 

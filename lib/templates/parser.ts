@@ -97,7 +97,7 @@ class Parser {
         return this.#control(token, token.text);
       case "break":
       case "continue":
-        if (this.#ranges === 0) this.#refuse(token, `${token.text} stands in no range`);
+        if (this.#ranges === 0) this.#refuse(token, `${token.text} is outside a range`);
         this.#end();
         return { type: token.text, at };
       case "template": {
@@ -125,7 +125,7 @@ class Parser {
   #name(token: Token): string {
     const name = this.#next();
     if (name.type !== "string") this.#refuse(name, `${token.text} needs a name in quotes`);
-    return unquote(name.text) ?? this.#refuse(name, "the text has an unknown escape");
+    return unquote(name.text) ?? this.#refuse(name, "the string has an unknown escape");
   }
 
   #definition(token: Token, name: string): void {
@@ -223,7 +223,7 @@ class Parser {
     if (first.type === "call" && word.type === "word") return { ...first, arguments: given };
     if (given.length === 0) return first;
     if (first.type === "field") return { ...first, arguments: given };
-    this.#refuse(word, `${quote(word.text)} is no function, but has arguments`);
+    this.#refuse(word, `${quote(word.text)} has arguments, but is not a function`);
   }
 
   #operand(): TemplateExpression {
@@ -243,7 +243,7 @@ class Parser {
       case "variable":
         return { type: "variable", name: this.#known(token), at };
       case "string": {
-        const value = unquote(text) ?? this.#refuse(token, "the text has an unknown escape");
+        const value = unquote(text) ?? this.#refuse(token, "the string has an unknown escape");
         return { type: "value", value, at };
       }
       case "number": {

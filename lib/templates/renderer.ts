@@ -210,7 +210,7 @@ export class Renderer {
     this.#length += written.text.length;
     this.#written.push(written);
     if (this.#length <= TEMPLATE_OUTPUT_MAX_LENGTH) return;
-    const message = `the template makes over ${TEMPLATE_OUTPUT_MAX_LENGTH} characters`;
+    const message = `the template produces over ${TEMPLATE_OUTPUT_MAX_LENGTH} characters`;
     refuse(this.#source, { at: written.at, message });
   }
 
@@ -254,7 +254,7 @@ export class Renderer {
       return this.#guard(at, () => of.call(name, values));
     }
     if (given.length > 0) {
-      refuse(this.#source, { at, message: `${quote(name)} is no function, but has arguments` });
+      refuse(this.#source, { at, message: `${quote(name)} has arguments, but is not a function` });
     }
     if (isMap(of) && of.has(name)) return of.get(name);
     const source = parent.type === "field" ? parent.name : "";

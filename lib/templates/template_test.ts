@@ -95,14 +95,14 @@ const REFUSED: readonly (readonly [template: string, place: string, message: str
   ["{{ end }}", "1:4", "unexpected {{end}}"],
   ["x\n{{ .Vars", "2:1", "the braces {{ are not closed; expected }}"],
   ["{{ $x }}", "1:4", "the variable $x is not declared"],
-  ["{{ toLower 5 }}", "1:4", "toLower needs a text, not an integer"],
+  ["{{ toLower 5 }}", "1:4", "toLower needs a string, not an integer"],
   ["{{ toLower }}", "1:4", "toLower has 0 arguments; expected 1"],
-  ['{{ eq "1" 1 }}', "1:4", "cannot compare a text with an integer"],
+  ['{{ eq "1" 1 }}', "1:4", "cannot compare a string with an integer"],
   ["{{ index .Vars.users 2 }}", "1:4", "the index 2 is out of range; there are 2 items"],
-  ["{{ break }}", "1:4", "break stands in no range"],
-  ['{{ "a" "b" }}', "1:4", '"\\"a\\"" is no function, but has arguments'],
+  ["{{ break }}", "1:4", "break is outside a range"],
+  ['{{ "a" "b" }}', "1:4", '"\\"a\\"" has arguments, but is not a function'],
   ["{{ ~ }}", "1:4", 'unexpected "~" in the braces of a template'],
-  ["{{ repeat 2000000 `x` }}", "1:4", `makes a text of at least 2000000 ${MAXIMUM}`],
+  ["{{ repeat 2000000 `x` }}", "1:4", `makes a string of at least 2000000 ${MAXIMUM}`],
   [
     "{{$s := list 1}}{{range until 60}}{{$s = concat $s $s}}{{end}}",
     "1:42",
@@ -111,17 +111,17 @@ const REFUSED: readonly (readonly [template: string, place: string, message: str
   [
     "{{$s := repeat 600000 `x`}}{{replace `x` $s $s}}",
     "1:30",
-    `makes a text of at least 1200000 ${MAXIMUM}`,
+    `makes a string of at least 1200000 ${MAXIMUM}`,
   ],
   [
     "{{$s := repeat 600000 `x`}}{{join $s (until 9999)}}",
     "1:30",
-    `makes a text of at least 1200003 ${MAXIMUM}`,
+    `makes a string of at least 1200003 ${MAXIMUM}`,
   ],
   [
     "{{$s := repeat 600000 `x`}}{{range 60}}{{$s = list $s $s}}{{end}}{{deepCopy $s}}",
     "1:68",
-    `makes a text of at least 1200001 ${MAXIMUM}`,
+    `makes a string of at least 1200001 ${MAXIMUM}`,
   ],
   [
     "{{$all := list}}{{range 999}}{{$all = append $all (repeat 999999 `x`)}}{{end}}",
@@ -137,7 +137,7 @@ const REFUSED: readonly (readonly [template: string, place: string, message: str
   [
     "{{range until 2000}}{{repeat 1000 `x`}}{{end}}",
     "1:23",
-    "the template makes over 1048576 characters",
+    "the template produces over 1048576 characters",
   ],
   [
     "{{range until 2000}}{{range until 2000}}{{end}}{{end}}",

@@ -160,7 +160,12 @@ export function typeOf(value: Value): string {
   if (value instanceof Struct) return `a ${value.goType}`;
   if (isList(value)) return "a list";
   if (isMap(value)) return "a map";
-  const names = { boolean: "a boolean", bigint: "an integer", number: "a float", string: "a text" };
+  const names = {
+    boolean: "a boolean",
+    bigint: "an integer",
+    number: "a float",
+    string: "a string",
+  };
   return names[typeof value as keyof typeof names];
 }
 

@@ -66,7 +66,9 @@ function parseLine(words: readonly string[], where: string): AllowedSigner {
     bytes.length !== ENCODED_PREFIX.length + PUBLIC_KEY_BYTES || !prefix.equals(ENCODED_PREFIX) ||
     bytes.toString("base64") !== encoded
   ) {
-    throw new UsageError(`${where} holds no whole ${KEY_TYPE} key; copy the line again`);
+    throw new UsageError(
+      `${where} does not contain a complete ${KEY_TYPE} key; copy the line again`,
+    );
   }
   const publicKey = new Uint8Array(bytes.subarray(ENCODED_PREFIX.length));
   const name = isNamed ? words[0] : comment;

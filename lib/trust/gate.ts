@@ -81,7 +81,7 @@ export class TrustGate {
       return { refusal: { reason, toOrigin: `${NOT_SIGNED_BY} ${trusted}`, kind: "unsigned" } };
     }
     const read = readBatchSignature(batch.signature);
-    if (read === undefined) return told("its signature is of a form that is not known here");
+    if (read === undefined) return told("its signature has a format that this node does not know");
     const signer = signers.find(({ publicKey }) => equals(publicKey, read.publicKey));
     if (signer === undefined) {
       const claimed = `its signer, ${fingerprint(read.publicKey)}, is not`;
@@ -114,8 +114,10 @@ export class TrustGate {
     }
     if (expiresAtMs === 0 || nowMs < expiresAtMs) return undefined;
     return `by this node's clock its signature expired ${seconds(nowMs - expiresAtMs)} ago: ` +
-      `it was signed ${seconds(nowMs - issuedAtMs)} ago to hold for ` +
-      `${formatDuration(expiresAtMs - issuedAtMs)}; send it anew, or set the clock that is off`;
+      `it was signed ${seconds(nowMs - issuedAtMs)} ago to be valid for ` +
+      `${
+        formatDuration(expiresAtMs - issuedAtMs)
+      }; send it again, or correct the clock that is wrong`;
   }
 }
 

@@ -71,7 +71,7 @@ Deno.test("an unsigned batch, another's and a strange signature are refused", ()
   const cases: [Batch, (keys: string) => RegExp][] = [
     [UNSIGNED, (keys) => new RegExp(`^it is not signed by ${keys}`)],
     [stranger, (keys) => new RegExp(`^its signer, SHA256:[\\w+/]{43}, is not ${keys}`)],
-    [{ ...UNSIGNED, signature: new Uint8Array(95) }, () => /^its signature is of a form/],
+    [{ ...UNSIGNED, signature: new Uint8Array(95) }, () => /^its signature has a format/],
   ];
   for (const [batch, expected] of cases) {
     const { refusal, signer } = gate.judge(batch);
@@ -152,8 +152,8 @@ Deno.test("an expired signature is refused, and says by how much", () => {
   assertEquals(refusal?.toOrigin, refusal?.reason);
   assertEquals(
     refusal?.reason,
-    "by this node's clock its signature expired 2m1s ago: it was signed 1h2m1s ago to hold for " +
-      "1h; send it anew, or set the clock that is off",
+    "by this node's clock its signature expired 2m1s ago: it was signed 1h2m1s ago to be valid for " +
+      "1h; send it again, or correct the clock that is wrong",
   );
 });
 

@@ -107,7 +107,7 @@ export class Policy {
       return lines.has(command) ? undefined : missing;
     }
     return `${missing} with this environment, directory and user: its line must begin with ` +
-      `with:${setup} and a blank`;
+      `with:${setup} and a space`;
   }
 }
 
@@ -123,7 +123,9 @@ export function parseAllowedCommands(text: string, options: { source: string }):
     if (line.trim() === "" || line.startsWith("#")) continue;
     if (line.includes("\0")) {
       throw new UsageError(
-        `${options.source} line ${index + 1} holds a NUL byte; expected one shell command a line`,
+        `${options.source} line ${
+          index + 1
+        } contains a NUL byte; expected one shell command a line`,
       );
     }
     // Blanks at the end of a line mean nothing to the shell, unless a backslash escapes one.

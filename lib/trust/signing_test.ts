@@ -64,9 +64,9 @@ Deno.test("bad lines of allowed signers are refused with their number", () => {
     [`${good}\nbob ssh-rsa AAAA`, /^f line 2 is not/],
     [`${good}\nbob`, /^f line 2 is not/],
     [`bob cert-authority ${good}`, /^f line 1 is not/],
-    [good.slice(0, -4), /^f line 1 holds no whole/],
-    [`${good}AAAA`, /^f line 1 holds no whole/],
-    [good.replace("AAAAC3", "AAAAD3"), /^f line 1 holds no whole/],
+    [good.slice(0, -4), /^f line 1 does not contain a complete/],
+    [`${good}AAAA`, /^f line 1 does not contain a complete/],
+    [good.replace("AAAAC3", "AAAAD3"), /^f line 1 does not contain a complete/],
   ];
   for (const [text, expected] of cases) {
     const error = assertThrows(() => parseAllowedSigners(text, { source: "f" }), UsageError);

@@ -38,7 +38,7 @@ export function parseSshKey(
     key = lines[0] === BEGIN ? privateKeyOf(lines) : publicKeyOf(lines);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    throw new UsageError(`${source} holds no whole key of OpenSSH; copy the file again`);
+    throw new UsageError(`${source} does not contain a complete OpenSSH key; copy the file again`);
   }
   if (key !== undefined) return key;
   throw new UsageError(
@@ -77,5 +77,5 @@ function publicHalfOf(blob: Uint8Array): PublicHalf | undefined {
 }
 
 function malformed(): WireError {
-  return new WireError("malformed", "a key of OpenSSH is malformed");
+  return new WireError("malformed", "an OpenSSH key is malformed");
 }

@@ -31,7 +31,7 @@ export class SshReader {
 
   /** The next bytes, as a view. */
   take(length: number): Uint8Array {
-    if (length > this.#rest.length) throw new WireError("truncated", "the data of SSH ends early");
+    if (length > this.#rest.length) throw new WireError("truncated", "the SSH data ends early");
     const taken = this.#rest.subarray(0, length);
     this.#rest = this.#rest.subarray(length);
     return taken;

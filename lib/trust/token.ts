@@ -23,7 +23,7 @@ export function parseToken(text: string, options: { source: string }): Uint8Arra
   const digits = contentLines(text).join(" ");
   if (!/^[0-9a-f]{64}$/i.test(digits)) {
     throw new UsageError(
-      `${options.source} holds no token: expected ${2 * TOKEN_BYTES} hex digits`,
+      `${options.source} contains no token: expected ${2 * TOKEN_BYTES} hex digits`,
     );
   }
   return new Uint8Array(Buffer.from(digits, "hex"));

@@ -22,7 +22,7 @@ Deno.test("what is no token is refused without quoting it", () => {
     const text of ["", "\n", good.slice(1), `${good}0`, `x${good.slice(1)}`, `${good}\n${good}`]
   ) {
     const error = assertThrows(() => parseToken(text, { source: "my token" }), UsageError);
-    assertMatch(error.message, /^my token holds no token: expected 64 hex digits$/);
+    assertMatch(error.message, /^my token contains no token: expected 64 hex digits$/);
     assert(!error.message.includes(good.slice(1)));
   }
 });

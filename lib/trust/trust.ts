@@ -305,7 +305,7 @@ export class Trust {
     this.#reloading = true;
     const disarm = timers.after(RELOAD_LATE_MS, () => {
       const message = `the file system of ${trustedKeysFile} does not answer; until it does, the ` +
-        "keys from before stay trusted";
+        "previous keys stay trusted";
       log.write("warn", "trusted_keys_late", message);
     });
     await untilAnswered(trustedKeysFile);
@@ -321,7 +321,7 @@ export class Trust {
     } catch (error) {
       if (!(error instanceof GossipcheckError)) throw error;
       const problem = error instanceof FlagError ? error.problem : error.message;
-      const kept = `${problem}; the keys from before stay trusted`;
+      const kept = `${problem}; the previous keys stay trusted`;
       return log.write("error", "trusted_keys_failed", kept);
     }
     log.write(
@@ -341,7 +341,7 @@ export class Trust {
       const who = isLoopback(this.#options.clients.host)
         ? "any local user"
         : "anyone who can reach it";
-      const text = `${who} can command this daemon: it has no token; ${TOKEN_REMEDY}`;
+      const text = `${who} can control this daemon: it has no token; ${TOKEN_REMEDY}`;
       log.write("warn", "clients_unchecked", text);
     }
     if (this.#networkActionsRefusal !== undefined) {
@@ -374,8 +374,8 @@ export class Trust {
     if (isLoopback(clients.host)) return;
     throw new FlagError(
       "-cli-bind",
-      `${formatAddress(clients)} is reached from other machines, and without a ` +
-        `token anyone who can reach it can command this daemon: ${TOKEN_REMEDY}, or give -insecure`,
+      `${formatAddress(clients)} is reachable from other machines, and without a ` +
+        `token anyone who can reach it can control this daemon: ${TOKEN_REMEDY}, or give -insecure`,
     );
   }
 

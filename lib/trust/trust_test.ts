@@ -86,7 +86,7 @@ Deno.test("a node without state warns that it has neither token nor log", () => 
   const { trust, logged } = bench({ keepsState: false });
   trust().logStart();
   assertEquals(logged, [
-    "warn clients_unchecked: any local user can command this daemon: it has no token; keep state " +
+    "warn clients_unchecked: any local user can control this daemon: it has no token; keep state " +
     "(-state-dir) or give -token-file",
     "warn audit_not_kept: no audit log is kept of what runs here (-state-dir none)",
   ]);
@@ -101,13 +101,13 @@ Deno.test("a node that does not listen for gcheck makes no token", () => {
 Deno.test("beyond the machine nobody commands a daemon without a token, unless the operator insists", () => {
   const clients = { host: "0.0.0.0", port: 5924 };
   const open = bench({ clients, keepsState: false });
-  assertThrows(open.trust, UsageError, "flag -cli-bind: 0.0.0.0:5924 is reached from other");
+  assertThrows(open.trust, UsageError, "flag -cli-bind: 0.0.0.0:5924 is reachable from other");
   assertEquals(bench({ clients }).trust().token?.token.length, 32);
   const insisting = bench({ clients, keepsState: false, settings: { insecure: true } });
   insisting.trust().logStart();
   assertStringIncludes(
     insisting.logged[0] ?? "",
-    "anyone who can reach it can command this daemon",
+    "anyone who can reach it can control this daemon",
   );
 });
 
@@ -166,7 +166,7 @@ Deno.test("trusted keys are read at the start and again on demand, a bad file ch
     "error trusted_keys_failed",
     "info trusted_keys",
   ]);
-  assertStringIncludes(logged[1] ?? "", "the keys from before stay trusted");
+  assertStringIncludes(logged[1] ?? "", "the previous keys stay trusted");
   assertEquals(audit, ["reopened", "reopened"]);
   files.delete("keys");
   assertThrows(open, UsageError, "keys is not there");

@@ -32,7 +32,7 @@ export function copyExtended(old: ReadonlyMap<string, Uint8Array>, file: OpenEnt
       // Only these two decide who may use the file.
       if (name !== ACL && name !== LABEL) continue;
       const what = name === ACL ? "ACL" : "SELinux label";
-      throw new HostError(`cannot keep its ${what}: ${(cause as Error).message}`, { cause });
+      throw new HostError(`cannot preserve its ${what}: ${(cause as Error).message}`, { cause });
     }
   }
 }

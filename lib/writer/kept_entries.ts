@@ -284,7 +284,7 @@ export class KeptEntries {
     const { type, mode, modifiedMs, linkTarget } = old.status;
     const copy = { name: partial, owner: {}, old, mode, modifiedMs };
     if (type === "symlink") stageLink(hidden, copy, linkTarget!);
-    else if (type !== "file") throw new HostError(`a ${type} cannot be kept here`);
+    else if (type !== "file") throw new HostError(`a ${type} cannot be saved for a rollback`);
     else useOnce(stageFile(hidden, { ...copy, chunks: readChunks(old) }), (file) => file.sync());
     hidden.rename(partial, hidden, kept.name);
   }
@@ -336,7 +336,7 @@ export class KeptEntries {
     if (status === undefined) return;
     if (status.type === "directory") this.#require(folder).createDirectory(name, 0o700);
     using entry = this.#require(folder).open(name);
-    if (entry?.status.type !== status.type) throw new HostError(`it is no ${status.type} any more`);
+    if (entry?.status.type !== status.type) throw new HostError(`it is no longer a ${status.type}`);
     const { mode, userId, groupId } = entry.status;
     const isOwned = userId === status.userId && groupId === status.groupId;
     if (!isOwned) entry.setOwner(status);

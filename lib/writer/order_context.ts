@@ -20,7 +20,7 @@ import {
 import { TOOL_ENVIRONMENT } from "./tools.ts";
 
 /** Why a piece is not used. */
-export const DAMAGED_PIECE = "a piece in the store of this node is damaged; try again";
+export const DAMAGED_PIECE = "a chunk in the cache of this node is damaged; try again";
 /** The bits of a mode that let the group or everybody write. */
 export const WRITABLE_BY_OTHERS = 0o022;
 
@@ -184,7 +184,7 @@ export class OrderContext {
       if (last?.digest === digest) return last.bytes;
       using piece = store?.entry.open(digest);
       if (piece === undefined) {
-        throw new HostError("a piece has left the store of this node; try again");
+        throw new HostError("a chunk is no longer in the cache of this node; try again");
       }
       last = { digest, bytes: piece.readAt(0, buffer) };
       return last.bytes;

@@ -51,7 +51,7 @@ export async function writeFolder(
 ): Promise<string[]> {
   const top = await place.reach(operation);
   if (top.path !== operation.realPath) {
-    throw new HostError(`${operation.path} leads to another folder than just now; try again`);
+    throw new HostError(`${operation.path} now resolves to a different folder; try again`);
   }
   const readPiece = await place.openStore();
   const entries = await place.readEntries(operation);
@@ -315,5 +315,5 @@ class FolderWriter {
 function requireAttributes({ status }: OpenEntry, owner: Ownership, mode: number): void {
   const { userId = status.userId, groupId = status.groupId } = owner;
   if (status.mode === mode && status.userId === userId && status.groupId === groupId) return;
-  throw new HostError(`its file system has not taken the mode ${mode.toString(8)} or the owner`);
+  throw new HostError(`its file system did not apply the mode ${mode.toString(8)} or the owner`);
 }

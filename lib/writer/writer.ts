@@ -77,7 +77,8 @@ async function takeStep(step: OrderStep, context: WriteContext): Promise<number 
   if (kept && "path" in step) await keepDestination(step, place, kept);
   const report = (line: string | undefined, losses: readonly (string | undefined)[]) => {
     const lost = losses.filter((each) => each !== undefined).map(printable);
-    const more = lost.length > LOSSES_MAX && `${lost.length - LOSSES_MAX} more have lost theirs`;
+    const more = lost.length > LOSSES_MAX &&
+      `${lost.length - LOSSES_MAX} more files have lost their capabilities`;
     const whole = [line, ...lost.slice(0, LOSSES_MAX), more].filter(Boolean).join("; ");
     if (whole !== "") place.system.print(whole);
   };
@@ -146,7 +147,7 @@ async function runShell(
     throw error;
   });
   if (afterUndo !== undefined) await system.run(afterUndo);
-  system.print("the action has failed, so the write was undone");
+  system.print("the action has failed, so the write was rolled back");
   return status;
 }
 

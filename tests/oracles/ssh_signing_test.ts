@@ -80,7 +80,7 @@ Deno.test({
           assertEnds(run("ci.pub"), [2, `does not sign with the key ${fingerprint}`]),
           assertEnds(run("old"), [2, "another type than ssh-ed25519"]),
           assertEnds(run("ops"), [2, "has a passphrase, so ssh-agent must sign"], { socket: "" }),
-          assertEnds(run("ops.pub"), [2, "none answers at"], { socket: `${folder}/absent` }),
+          assertEnds(run("ops.pub"), [2, "no agent answers at"], { socket: `${folder}/absent` }),
           assertEnds(["-stdin", ...run("ops")], [2, "with ssh-agent"], { input }),
         ]);
         assertEquals(read("state/a/audit.log"), before);

@@ -111,7 +111,7 @@ Deno.test("add refuses what it cannot name, see or write, in one line", async ()
     [HOSTS, 'cannot add to "a.yaml": it has a check named "file /etc/hosts" already'],
     [
       "{a: {type: file_exists, path: /}}",
-      'cannot add to "a.yaml": nothing can be added at its end',
+      'cannot add to "a.yaml": a check cannot be appended to it',
     ],
   ];
   for (const [text, message] of files) {

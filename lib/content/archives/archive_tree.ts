@@ -48,7 +48,7 @@ export class ArchiveTree {
   readonly #data: SizedFile;
   readonly #root: TreeNode = { entry: { type: "directory" }, path: "", children: new Map() };
   readonly #nodes: TreeNode[] = [];
-  /** Whether it stands for one compressed file, which is no folder. */
+  /** Whether it stands for one compressed file, which is not a folder. */
   isOneFile = false;
 
   /** `data` has the bytes of the files. */
@@ -62,7 +62,9 @@ export class ArchiveTree {
     let node = this.#root;
     for (const part of splitName(name)) {
       if (node.entry.type !== "directory") {
-        throw new HostError(`it has ${quote(name)} below ${quote(node.path)}, which is no folder`);
+        throw new HostError(
+          `it has ${quote(name)} below ${quote(node.path)}, which is not a folder`,
+        );
       }
       node = node.children.get(part) ?? this.#addFolder(node, part);
     }
@@ -79,7 +81,7 @@ export class ArchiveTree {
   select(pattern: string, type: "file" | "directory"): FolderReader {
     const isTop = /^[./]*$/.test(pattern);
     if (this.isOneFile && type === "directory") {
-      throw new HostError("it is one compressed file, and no archive: use file_equals");
+      throw new HostError("it is a single compressed file, not an archive: use file_equals");
     }
     if (this.isOneFile && isTop) return this.select("*", type);
     const isMatch = compileExclusions([`/${pattern}`]);
@@ -142,7 +144,9 @@ export class ArchiveTree {
   #findLinked(name: string, target: string): ArchiveEntry {
     const entry = descend(this.#root, splitName(target))?.entry;
     if (entry !== undefined && entry.type !== "directory") return entry;
-    throw new HostError(`its hard link ${quote(name)} names ${quote(target)}, which it lacks`);
+    throw new HostError(
+      `its hard link ${quote(name)} names ${quote(target)}, which is not in the archive`,
+    );
   }
 }
 
@@ -193,7 +197,7 @@ function statusOf(node: TreeNode, top: TreeNode): EntryStatus {
       if (resolve(node, top) !== "outside") {
         return { ...common, type: "symlink", mode: 0o777, linkTarget: entry.target };
       }
-      throw refuse(`is a link to ${quote(entry.target)}, which does not stay in the folder`);
+      throw refuse(`is a link to ${quote(entry.target)}, which is outside the folder`);
   }
 }
 
@@ -233,7 +237,7 @@ function descend(top: TreeNode, names: readonly string[]): TreeNode | undefined 
 function splitName(name: string): string[] {
   const names = name.split("/").filter((part) => part !== "" && part !== ".");
   if (name.startsWith("/") || names.includes("..")) {
-    throw new HostError(`it has the name ${quote(name)}, which leads out of it`);
+    throw new HostError(`it has the name ${quote(name)}, which points outside the archive`);
   }
   if (name.length <= PATH_MAX_BYTES) return names;
   throw new HostError(`it has the name ${quote(name)}, which is too long`);

@@ -60,7 +60,7 @@ async function* unxz(file: SizedFile): AsyncGenerator<Uint8Array> {
       // XZ_OPTIONS_ERROR and the two errors of memory.
       if (!/error code [2-46]$/.test(String(cause))) throw cause;
       throw new HostError(
-        "it uses a filter or a check of xz that is not supported; unpack it into a local source",
+        "it uses an xz filter or integrity check that is not supported; unpack it into a local source",
         { cause },
       );
     } finally {
@@ -76,7 +76,7 @@ async function* unxz(file: SizedFile): AsyncGenerator<Uint8Array> {
  */
 function listXzStreams(file: SizedFile): { start: number; end: number }[] {
   const read = (at: number, length: number) => {
-    if (at < 0) throw new Error("its index of xz is not valid");
+    if (at < 0) throw new Error("its xz index is not valid");
     return Buffer.from(file.readAt(at, new Uint8Array(length)));
   };
   const streams = [];
@@ -86,7 +86,7 @@ function listXzStreams(file: SizedFile): { start: number; end: number }[] {
       end -= 4;
       continue;
     }
-    if (footer.toString("latin1", 10) !== "YZ") throw new Error("it lacks the end of xz");
+    if (footer.toString("latin1", 10) !== "YZ") throw new Error("its xz footer is missing");
     const indexBytes = 4 * (footer.readUInt32LE(4) + 1);
     let start = end - XZ_FOOTER_BYTES - indexBytes;
     const [, count = 0, ...sizes] = readVarints(read(start, indexBytes));
@@ -95,7 +95,7 @@ function listXzStreams(file: SizedFile): { start: number; end: number }[] {
       start -= 4 * Math.ceil(size / 4);
     }
     start -= XZ_HEADER_BYTES;
-    if (read(start, 1)[0] !== 0xfd) throw new Error("its index of xz is not valid");
+    if (read(start, 1)[0] !== 0xfd) throw new Error("its xz index is not valid");
     streams.push({ start, end });
     end = start;
   }

@@ -64,7 +64,7 @@ export class Downloader {
     }
     if (!file.keep(source.sha256, showUrl(source.url))) {
       warn(
-        `cannot keep the download of ${showUrl(source.url)} in ${cache.directory ?? "a cache"}, ` +
+        `cannot store the download of ${showUrl(source.url)} in ${cache.directory ?? "a cache"}, ` +
           "so the next command repeats it: set XDG_CACHE_HOME to a folder that only you can write",
       );
     }

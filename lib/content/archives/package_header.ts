@@ -24,7 +24,7 @@ export async function identifyPackage(
   const file = source instanceof Uint8Array ? inMemory(source) : source;
   const read: Read = (offset, length) => {
     const bytes = file.readAt(offset, new Uint8Array(Math.min(length || 0, HEADER_MAX_BYTES)));
-    if (bytes.length !== length) throw new HostError("it is no whole .deb or .rpm package");
+    if (bytes.length !== length) throw new HostError("it is not a complete .deb or .rpm package");
     return Buffer.from(bytes.buffer, bytes.byteOffset, length);
   };
   const magic = read(0, AR_MAGIC.length).toString("latin1");
@@ -33,7 +33,7 @@ export async function identifyPackage(
     : magic.startsWith("\xed\xab\xee\xdb")
     ? readRpm(read)
     : {};
-  if (!name || !version) throw new HostError("it is no .deb or .rpm package");
+  if (!name || !version) throw new HostError("it is not a .deb or .rpm package");
   return { name, version };
 }
 

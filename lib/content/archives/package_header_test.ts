@@ -9,6 +9,6 @@ Deno.test("a package file has a name and a whole version", async () => {
     const found = await identifyPackage(bytes);
     assertEquals(found, { name: "agent", version: "2:1.4-3" });
     assertEquals(withPackage({ name: "agent", version: "1.4" }, found), found);
-    await assertRejects(() => identifyPackage(bytes.subarray(0, -1)), HostError, "no whole");
+    await assertRejects(() => identifyPackage(bytes.subarray(0, -1)), HostError, "not a complete");
   }
 });

@@ -48,7 +48,7 @@ export async function unpackArchive(
   const other = OTHER_FORMATS.find(([magic]) => start.startsWith(magic))?.[1];
   if (other !== undefined) {
     throw new HostError(
-      `it is ${other}; ${EXPECTED}: name such a download, or unpack it into a local source`,
+      `it is ${other}; ${EXPECTED}: use a download in one of these formats, or unpack it into a local source`,
     );
   }
   const unpacker = new Unpacker(scratch, maxBytes);
@@ -58,14 +58,14 @@ export async function unpackArchive(
     if (isZip) await unpacker.readZip(archive);
     else if (compression) await unpacker.readCompressed(compression.decompress(archive), fileName);
     else if (!await unpacker.readTar(readChunks(archive))) {
-      throw new Error("it lacks the mark of its end");
+      throw new Error("its end-of-archive marker is missing");
     }
     return unpacker.tree;
   } catch (cause) {
     if (cause instanceof HostError) throw cause;
     const what = isZip || compression || unpacker.hasEntries
       ? `a damaged archive (${errorText(cause).toLowerCase()})`
-      : `no archive; ${EXPECTED}. For a plain file, use file_equals without extract`;
+      : `not an archive; ${EXPECTED}. For a plain file, use file_equals without extract`;
     throw new HostError(`it is ${what}`, { cause });
   }
 }

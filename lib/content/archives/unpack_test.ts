@@ -67,14 +67,14 @@ Deno.test("a sparse file gets its holes, but only by a valid map", () => {
 });
 
 Deno.test("no name and no link leads out", async () => {
-  const link = "does not stay in the folder";
+  const link = "is outside the folder";
   for (
     const [entries, message] of [
-      [["top/../../x"], "leads out of it"],
-      [["/etc/x"], "leads out of it"],
-      [["top/x => /etc/shadow"], "leads out of it"],
-      [["top/x => etc/shadow"], "which it lacks"],
-      [["top/a -> /etc", "top/a/x"], "which is no folder"],
+      [["top/../../x"], "points outside the archive"],
+      [["/etc/x"], "points outside the archive"],
+      [["top/x => /etc/shadow"], "points outside the archive"],
+      [["top/x => etc/shadow"], "which is not in the archive"],
+      [["top/a -> /etc", "top/a/x"], "which is not a folder"],
       [["top/a/x", "top/a -> /etc"], "both as a folder and as something else"],
       [["top/a -> /etc"], link],
       [["other", "top/a -> ../other"], link],
@@ -109,7 +109,7 @@ Deno.test("another format is named, and a damaged archive gives nothing", async 
       [Uint8Array.fromHex("fd377a585a000004"), "it is a damaged archive"],
       [Uint8Array.fromHex("28b52ffd"), "it is a damaged archive"],
       [gzipSync(TOOL.subarray(0, 520)), "it is a damaged archive"],
-      [text, "it is no archive"],
+      [text, "it is not an archive"],
       [TOOL.subarray(0, 520), "it is a damaged archive"],
       [Uint8Array.fromHex("504b0304"), "it is a damaged archive"],
     ] as const
@@ -144,12 +144,16 @@ const COMPRESSED = {
   zstd: Uint8Array.fromBase64("KLUv/QRYoQAAIyEvYmluL3NoCmVjaG8gdG9vbAqHZo4I"),
 };
 
-Deno.test("one compressed file is unpacked whole, within the bound, and is no folder", async () => {
+Deno.test("one compressed file is unpacked whole, within the bound, and is not a folder", async () => {
   for (const [name, bytes] of Object.entries(COMPRESSED)) {
     for (const pattern of ["*", ".", "file"]) assertEquals(await readFile(bytes, pattern), PROGRAM);
     assertEquals(await readFile(concat([bytes, bytes]), "*"), PROGRAM + PROGRAM, name);
     await assertRejects(() => unpack(bytes, 19), Error, "over 19B long when unpacked");
-    await assertRejects(() => listFolder(bytes, "."), Error, "one compressed file, and no archive");
+    await assertRejects(
+      () => listFolder(bytes, "."),
+      Error,
+      "a single compressed file, not an archive",
+    );
     for (let end = 8; end < bytes.length; end++) {
       await assertRejects(() => unpack(bytes.subarray(0, end)), Error, "damaged", `${name} ${end}`);
     }

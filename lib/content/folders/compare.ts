@@ -111,7 +111,9 @@ class FolderComparison {
         if (isFree && (deletes || paths.length === 1)) {
           for (const each of paths) inTheWay.push(each);
         } else {
-          const why = isFree ? "remove it, or allow deletions" : "it holds what must stay";
+          const why = isFree
+            ? "remove it, or allow deletions"
+            : "it contains entries that must not be deleted";
           obstacles.push(`${path} is a directory, and the source has a ${entry.type}: ${why}`);
         }
       } else if (old !== undefined && entry.type === "directory") {

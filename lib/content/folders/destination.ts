@@ -27,8 +27,8 @@ export async function admitDestination(
   const refusal = deletes ? refuseDeletion(path) : undefined;
   if (refusal !== undefined) throw new HostError(refusal);
   if ((deletes || isConfined) && await holdsOwnFiles(path, ownPaths(), { host, signal })) {
-    const what = deletes ? "nothing is deleted there" : "that needs the role admin";
-    throw new HostError(`${path} holds files of the daemon: ${what}`);
+    const what = deletes ? "nothing is deleted there" : "that needs admin permissions";
+    throw new HostError(`${path} contains files of the daemon: ${what}`);
   }
   const table = deletes ? await host.kernelText("/proc/self/mountinfo", { signal }) : undefined;
   const spared = deletes ? [...kept, ...listMountPoints(table ?? "", path)] : [];

@@ -156,7 +156,7 @@ async function getent<T extends Account>(
   if (code === NOT_INSTALLED) return keys.map(() => "no getent");
   // 2: at least one key was not found.
   if (code !== 0 && code !== 2) {
-    throw new HostError(`getent ${database.name} failed with exit status ${code}`);
+    throw new HostError(`getent ${database.name} failed with exit code ${code}`);
   }
   const accounts = database.parse(new TextDecoder().decode(stdout));
   if (accounts.length === keys.length || keys.length === 1) {

@@ -78,7 +78,7 @@ export async function runFramed(
   const mark = `GOSSIPCHECK_${crypto.randomUUID().replaceAll("-", "")}`;
   const variables = { ...options.variables, GOSSIPCHECK_MARK: mark };
   const { pid, code, stdout } = await runHelper(script, { ...options, variables });
-  if (code !== 0) throw new HostError(`a helper script exited with status ${code}`);
+  if (code !== 0) throw new HostError(`a helper script exited with code ${code}`);
   // One character for each byte, so that offsets agree.
   const text = Buffer.from(stdout.buffer).toString("latin1");
   const frames: Frame[] = [];

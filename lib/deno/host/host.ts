@@ -138,7 +138,7 @@ export class DenoHost implements Host {
   async inspect(script: string, call: InspectionCall = {}): Promise<Inspection> {
     const { args = [] } = call;
     if (args.some((argument) => argument === "" || argument.includes("\n"))) {
-      throw new TypeError("an argument of an inspection is one line that is not empty");
+      throw new TypeError("an argument of an inspection must be a single, non-empty line");
     }
     const helper = this.#inspections.get(script) ?? new BatchedHelper({
       text: INSPECT_EACH,

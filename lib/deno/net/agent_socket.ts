@@ -35,6 +35,8 @@ export async function connectToAgent(
       write: (bytes) => sendAll(socket, bytes).catch(broken),
     };
   } catch (cause) {
-    return new UsageError(`none answers at ${path} (SSH_AUTH_SOCK): start ssh-agent`, { cause });
+    return new UsageError(`no agent answers at ${path} (SSH_AUTH_SOCK): start ssh-agent`, {
+      cause,
+    });
   }
 }

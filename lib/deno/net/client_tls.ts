@@ -12,11 +12,11 @@ import { DenoByteStream, type DenoNetwork } from "./network.ts";
 const FAILURES: readonly (readonly [RegExp, string])[] = [
   [
     /UnknownIssuer|BadSignature/,
-    "no trusted CA issued its certificate: give that of its CA with -ca-file",
+    "no trusted CA issued its certificate: give the certificate of its CA with -ca-file",
   ],
   [
     /CaUsedAsEndEntity/,
-    "its certificate is that of a CA: make one with basicConstraints=CA:FALSE",
+    "its certificate is a CA certificate: issue a server certificate with basicConstraints=CA:FALSE",
   ],
   [/not valid for name|NotValidForName/, "its certificate is not for this name"],
   [/expired/i, "its certificate has expired"],

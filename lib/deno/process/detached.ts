@@ -223,7 +223,9 @@ export class DenoDetachedActions implements DetachedActions {
   }
 
   #folder(id: string): string {
-    if (!ID.test(id)) throw new RangeError(`${JSON.stringify(id)} is no id of a detached action`);
+    if (!ID.test(id)) {
+      throw new RangeError(`${JSON.stringify(id)} is not the id of a detached action`);
+    }
     return join(this.#root, id);
   }
 

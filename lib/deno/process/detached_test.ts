@@ -212,7 +212,7 @@ Deno.test("an id that is none never names a path", async () => {
   await withActions(async ({ actions }) => {
     for (const id of ["../x", "", `${ID}/..`, "01ARZ3NDEKTSV4RRFFQ69G5FAV-99999"]) {
       const start = () => actions.start(id, { command: "", environment: {} });
-      await assertRejects(start, RangeError, "is no id of a detached action");
+      await assertRejects(start, RangeError, "is not the id of a detached action");
     }
   });
 });

@@ -47,5 +47,5 @@ async function bundleScript(folder: URL): Promise<Uint8Array<ArrayBuffer>> {
   }).output();
   if (success) return stdout;
   const reason = new TextDecoder().decode(stderr).trim().replaceAll(/\s+/g, " ");
-  throw new Error(`deno bundle cannot build the page: ${reason}`);
+  throw new Error(`deno bundle cannot build the web UI: ${reason}`);
 }

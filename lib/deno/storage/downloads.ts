@@ -17,7 +17,7 @@ export function openDownloadFolder(folder: string): DownloadFolder {
   try {
     Deno.mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   } catch (cause) {
-    const reason = isNew ? reasonOf(cause) : "it exists, and is no directory";
+    const reason = isNew ? reasonOf(cause) : "it exists, and is not a directory";
     throw new UsageError(`cannot create the folder ${JSON.stringify(folder)}: ${reason}`, {
       cause,
     });
@@ -56,7 +56,7 @@ function createDirectories(folder: string, names: readonly string[]): void {
     for (const name of names) {
       const before = statusOf(path += `/${name}`);
       if (before === undefined) Deno.mkdirSync(path, { mode: FOLDER_MODE });
-      else if (!before.isDirectory) throw new Error("it is a link, or no directory");
+      else if (!before.isDirectory) throw new Error("it is a link, or is not a directory");
     }
   } catch (cause) {
     throw new HostError(`cannot write ${path}: ${reasonOf(cause)}`, { cause });
@@ -77,7 +77,7 @@ function createDownload(directory: string, name: string, unfinished: Set<Downloa
   const file = attempt(() => {
     if (before === undefined) Deno.mkdirSync(directory, { mode: FOLDER_MODE });
     // A link could lead out of the folder.
-    else if (!before.isDirectory) throw new Error(`${directory} is a link, or no directory`);
+    else if (!before.isDirectory) throw new Error(`${directory} is a link, or is not a directory`);
     return new StagedFile(path, { stagedPath, mayBeLost: true });
   });
   const download: Download = {

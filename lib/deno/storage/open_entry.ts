@@ -70,7 +70,7 @@ const REASONS: Readonly<Record<number, string>> = {
   5: "input/output error",
   13: "permission denied",
   16: "it is a mount point",
-  17: "it has appeared meanwhile",
+  17: "another program has just created it",
   20: "a directory on its path was replaced",
   21: "it is a directory",
   22: "invalid argument",

@@ -31,8 +31,8 @@ const TASK_FIELDS: Readonly<Record<string, string>> = {
   ignore_errors: "write severity: warning",
   install_recommends: "write recommends",
   install_weak_deps: "write recommends",
-  update_cache: "remove it: the repair renews the lists of packages when it needs them",
-  src: "write source, or template for a file that is filled in",
+  update_cache: "remove it: the repair refreshes the package index when necessary",
+  src: "write source, or template for a file that must be rendered",
   dest: "write path",
 };
 
@@ -53,8 +53,8 @@ export function findJinja(
   const found = JINJA_BLOCK.exec(text);
   if (found === null) return undefined;
   const form = GO_FORMS[found[1] ?? "#"] ?? "{{if vars.x}} … {{else}} … {{end}}";
-  const message = `has ${quote(found[0])} of Jinja, which is written as it stands; a template ` +
-    `writes ${form}, and {{"${found[0].slice(0, 2)}"}} for these two characters`;
+  const message = `has ${quote(found[0])} of Jinja, which is copied to the file unchanged; ` +
+    `write ${form} instead, or {{"${found[0].slice(0, 2)}"}} for these two characters`;
   return { offset: found.index, message };
 }
 
@@ -76,12 +76,12 @@ export function adviseOnField(
 ): string | undefined {
   if (field !== "state") return Object.hasOwn(TASK_FIELDS, field) ? TASK_FIELDS[field] : undefined;
   if (value === "restarted" || value === "reloaded") {
-    return "write that command as the action of the check that keeps the configuration";
+    return "write that command as the action of the check that manages the configuration file";
   }
   const [name = "", wanted] = Object.hasOwn(STATES, String(value)) ? STATES[String(value)]! : [];
   const forms = [
     ...Object.hasOwn(fields, name) ? [`${name}: ${wanted}`] : [],
-    ...Object.hasOwn(fields, "repair") ? ["repair: true to make it so"] : [],
+    ...Object.hasOwn(fields, "repair") ? ["repair: true to enforce it"] : [],
   ];
   return forms.length === 0 ? undefined : `in its place write ${forms.join(", and ")}`;
 }

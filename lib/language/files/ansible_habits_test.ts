@@ -38,8 +38,8 @@ Deno.test("the habits of Ansible get the form that they have here", async () => 
 Deno.test("a typo in a section is named, in defaults and in variables", async () => {
   const check = "a: { type: file_exists, path: '/{{vars.port}}' }";
   const slips = {
-    "targt role=web: { port: 2 }": /no section .* write "target role=web"/,
-    "membr web-1: { port: 2 }": /no section .* write "member web-1"/,
+    "targt role=web: { port: 2 }": /not a section .* write "target role=web"/,
+    "membr web-1: { port: 2 }": /not a section .* write "member web-1"/,
     "target role=web: { prot: 2 }": /sets "prot", which no check uses; the nearest is "port"/,
     "target role=web: { port: 2, ports: 3, other: 4 }": /^$/,
   };

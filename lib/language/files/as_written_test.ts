@@ -82,7 +82,7 @@ Deno.test("a number in a field that may be meant as a text gets a warning", asyn
       "v.yaml": "x: 3.10",
     })).warnings;
   const version =
-    'the number 3.10, which equals 3.1; write "3.10" in quotes to compare it as a text';
+    'the number 3.10, which equals 3.1; write "3.10" in quotes to compare it as a string';
   assertEquals(await warnings("{not: 3.10}"), [`has ${version}`]);
   assertEquals(await warnings('"{{vars.x}}"'), [`has {{vars.x}}, ${version}`]);
   assertEquals(await warnings('{and: [{lt: 0.50}, {gt: "{{vars.x}}"}, 1.0, "3.10"]}'), []);
@@ -129,12 +129,12 @@ Deno.test("what YAML would drop is refused or named, with the remedy", async () 
     /^2: the file has a "!" that/,
   );
   assertEquals((await load(file('command: grep " #x" /y'))).warnings, [
-    'ends before "#x\\" /y", which YAML drops as a comment; put the whole text in quotes if it goes on',
+    'ends before "#x\\" /y", which YAML drops as a comment; if that is part of the value, put the whole value in quotes',
   ]);
   assertEquals((await load(file("command: echo 'a' # it's fine"))).warnings, []);
   for (const value of [">10%", ">=1", "*.log", "!debug", "echo a: b", "@reboot"]) {
     const found = await refusal(file(`command: ${value}`));
-    assertEquals(found.split("; ").at(-1), `if "${value}" is a text, put it in quotes`);
+    assertEquals(found.split("; ").at(-1), `if "${value}" is a string, put it in quotes`);
   }
 });
 

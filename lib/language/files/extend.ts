@@ -73,7 +73,9 @@ export async function extendedText(
   const extended = hasOnlyCrlf ? added.replace(/(?<!\r)\n/g, "\r\n") : added;
   const names = await namesIn(extended, format).catch(() => []);
   if (JSON.stringify(names) === JSON.stringify([...before, name])) return extended;
-  throw new UsageError("nothing can be added at its end: write one check under the other");
+  throw new UsageError(
+    "a check cannot be appended to it: rewrite it with each check on lines of its own",
+  );
 }
 
 async function namesIn(text: string, format: Language): Promise<readonly unknown[]> {

@@ -53,7 +53,7 @@ export function findFollowingProblems(
       const hint = nearest
         ? `the nearest is ${quote(nearest)}`
         : "expected the name of another check";
-      return `names ${quote(pattern)}, which no check has; ${hint}`;
+      return `names ${quote(pattern)}, but no check has that name; ${hint}`;
     }
     const matches = checks.some((each) => each.isFollowed && namesCheck(pattern, each.name, names));
     if (matches || unmade.some((other) => canMatch(pattern, other))) return undefined;
@@ -69,7 +69,8 @@ export function findFollowingProblems(
     (["serial", "detach"] as const).filter((field) => byName.get(name)![field]).map((field) => ({
       check: name,
       field,
-      message: "cannot stand in a service's change, which is one action; remove it",
+      message:
+        "is not allowed with reload_after or restart_after, whose repairs run as one action; remove it",
     }))
   );
   return [...unknown, ...apart, ...findCycleProblem(checks) ?? []];
@@ -77,7 +78,9 @@ export function findFollowingProblems(
 
 /** Why a check cannot be followed. */
 function findObstacle(check: Check): string | undefined {
-  if (isFollower(check)) return "follows checks itself; name those";
+  if (isFollower(check)) {
+    return "itself has reload_after or restart_after; name the checks that it lists";
+  }
   if (findType(check)?.reboots?.(check.fields)) return "reboots the host";
   return check.action === undefined ? 'changes nothing; give it "repair: true"' : undefined;
 }
@@ -90,7 +93,8 @@ function findCycleProblem(checks: readonly Check[]): [FollowingProblem] | undefi
   return [{
     check: service.name,
     field: `${VERBS.find((verb) => `${verb}_after` in service.fields)}_after`,
-    message: `names checks that change as one, but ${between} would have to run both before and ` +
+    message:
+      `names checks that are repaired as one change, but ${between} would have to run both before and ` +
       "after that change; name it here too, or remove a dependency",
   }];
 }

@@ -30,13 +30,13 @@ Deno.test("a slip in a service's change is refused with its remedy", () => {
   const slips = [
     [
       { runs: runs({ reload_after: "cnof" }) },
-      /names "cnof", which no check has; the nearest is "conf"/,
+      /names "cnof", but no check has that name; the nearest is "conf"/,
     ],
     [{ runs: runs({ reload_after: "x*" }) }, /matches no check with a repair/],
     [{ runs: runs({ repair: false }) }, /needs "repair: true"/],
     [{ runs: service("shop", { validate: "true" }) }, /needs "reload_after" or "restart_after"/],
     [{ runs: runs(), conf: { type: "file_exists", path: "/a" } }, /changes nothing/],
-    [{ runs: runs({ serial: "x" }) }, /cannot stand in a service's change/],
+    [{ runs: runs({ serial: "x" }) }, /is not allowed with reload_after or restart_after/],
     [{ runs: runs({ after: "nothing" }) }, /field "after": names "nothing"/],
     [{
       runs: runs({ reload_after: ["conf", "last"] }),

@@ -193,7 +193,7 @@ export class IncludeReader {
     if (++this.#count > USES_MAX) {
       this.#options.refuse({ file, message: `files are included over ${USES_MAX} times` });
     } else if (this.bytes > CHECKS_MAX_LENGTH) {
-      const message = `with it the check files are ${this.bytes} bytes long; maximum`;
+      const message = `with this file, the check files are ${this.bytes} bytes long; maximum`;
       this.#options.refuse({ file, message: `${message} ${CHECKS_MAX_LENGTH}` });
     }
     return !this.#isFull;

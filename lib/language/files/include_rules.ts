@@ -65,7 +65,7 @@ interface OwnedClause {
 const ORDER_FIELDS = { dependsOn: "depends_on", after: "after" } as const;
 /** Room for the end of a gate's name. */
 const SUFFIX_BYTES = 24;
-const DIFFERING_CONDITIONS = "is made by several includes whose only_if have different checks; " +
+const DIFFERING_CONDITIONS = "comes from several includes that have different checks in only_if; " +
   "move it to a file of its own, or use targets as conditions";
 
 /** The checks with the rules of their includes, in the same order. `unmade` is as for `expandDependencies`. */
@@ -297,7 +297,10 @@ function joinTargets(
       if (where !== undefined) mustCompile({ where });
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
-      owner.refuse({ field: "only_if", message: `is too long with the others: ${error.message}` });
+      owner.refuse({
+        field: "only_if",
+        message: `is too long when combined with the other conditions: ${error.message}`,
+      });
     }
   }
   return steps;

@@ -153,10 +153,10 @@ Deno.test("errors in the rules of an include have their place", async () => {
       [part("a", "only_if: [x=1, 5]"), /^line 1, .*"only_if": must be a target, a check, true or/],
       [part("a", "only_if: [{ type: port }]"), /"only_if": is not valid: field "port" is missing/],
       [part("a", "name: first"), /check "first": appears twice/],
-      [part("a", "name: one, depends_on: last"), /makes a circle/],
+      [part("a", "name: one, depends_on: last"), /forms a dependency cycle/],
       [
         `${part("a", `only_if: ${exists("c")}`)}, ${part("b", `only_if: ${exists("d")}`)}`,
-        /check "shared": is made by several includes whose only_if have different checks/,
+        /check "shared": comes from several includes that have different checks in only_if/,
       ],
     ]
   ) {

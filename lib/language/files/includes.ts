@@ -63,13 +63,15 @@ export function readInclude(entry: SourceNode): Include {
   const [file, parameters, loop, name] = KEYS.map((key) => propertyNamed(key, entry));
   if (file === undefined) throw new UsageError('has no "file"; expected the path of a check file');
   if (parameters !== undefined && parameters.type !== "object") {
-    throw new UsageError('has a "with" that is no object; expected parameters such as "port: 80"');
+    throw new UsageError(
+      'has a "with" that is not an object; expected parameters such as "port: 80"',
+    );
   }
   if (loop !== undefined && parameters === undefined && !String(file.value).includes("{{")) {
     throw new UsageError('has "for" without "with"; pass the item on, as in name: "{{item}}"');
   }
   if (name !== undefined && name.type !== "string") {
-    throw new UsageError('has a "name" that is no text; expected a name such as "database"');
+    throw new UsageError('has a "name" that is not a string; expected a name such as "database"');
   }
   const rules = entry.children!.filter((_, index) => RULE_KEYS.includes(keys[index]!));
   return { file, parameters, loop, name, rules };

@@ -323,7 +323,9 @@ class Loader {
 function writtenRoleCheck(check: Check): WrittenCheck {
   if (check.ignoresSkips) {
     throw new UsageError(
-      `include ${quote(check.name)} has a name and conditions, which one file cannot hold: ` +
+      `include ${
+        quote(check.name)
+      } has a name and conditions, which a single file cannot express: ` +
         "keep the includes",
     );
   }
@@ -331,8 +333,8 @@ function writtenRoleCheck(check: Check): WrittenCheck {
   throw new UsageError(
     `check ${
       quote(check.name)
-    } has a template with parameters or defaults, which one file cannot ` +
-      "hold: keep the includes",
+    } has a template with parameters or defaults, which a single file cannot ` +
+      "express: keep the includes",
   );
 }
 

@@ -80,7 +80,7 @@ Deno.test("what a parser refuses is named in one line with its place", async () 
     [
       "a.json",
       "{} // x",
-      "line 1, column 4: the file is not JSON: comments are not allowed in JSON; name the file .jsonc to have them",
+      "line 1, column 4: the file is not JSON: comments are not allowed in JSON; name the file .jsonc to allow them",
     ],
     ["a.yaml", "", "line 1, column 1: the file is empty; expected an object keyed by check name"],
     ["a.yaml", "a:\n  - b\n c: d\n", "line 3, column 2: the file is not YAML: "],
@@ -190,7 +190,7 @@ Deno.test("a check depends on those of other files, and an error names its own f
   const [problem] = await problems(disk("date"), { paths: ["a.yaml", "b.yaml"] });
   assertEquals(
     problem?.replace(/column \d+/, "column N"),
-    'a.yaml line 1, column N: check "web", field "depends_on": names "date", which no check has; the nearest is "data"',
+    'a.yaml line 1, column N: check "web", field "depends_on": names "date", but no check has that name; the nearest is "data"',
   );
 });
 

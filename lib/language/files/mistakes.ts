@@ -26,7 +26,7 @@ export function mistakesIn(node: SourceNode, { isPrivate = false } = {}): readon
 function collect(node: SourceNode, found: Mistake[], isPrivate: boolean): void {
   const { offset, value, lost, children = [] } = node;
   if (lost === "!") {
-    const whole = typeof value === "string" && !isPrivate ? quote(`! ${value}`) : "the whole text";
+    const whole = typeof value === "string" && !isPrivate ? quote(`! ${value}`) : "the whole value";
     const message = `has a "!" that YAML drops as a tag; put ${whole} in quotes`;
     found.push({ offset, message });
   } else if (lost === '! "') {
@@ -36,7 +36,7 @@ function collect(node: SourceNode, found: Mistake[], isPrivate: boolean): void {
   } else if (lost !== undefined) {
     const message =
       `ends before ${quote(isPrivate ? "#" : lost)}, which YAML drops as a comment; ` +
-      "put the whole text in quotes if it goes on";
+      "if that is part of the value, put the whole value in quotes";
     found.push({ offset, message, isWarning: true });
   }
   if (node.type === "object") collectRepeatedKeys(children, found);

@@ -106,6 +106,6 @@ Deno.test("variables in the form of another tool get a warning", async () => {
   );
   assertMatch(
     await warningsOf(check, {}, { variables: { disk: '["a","b"]' } }),
-    /is a string, and no list/,
+    /is a string, not a list/,
   );
 });

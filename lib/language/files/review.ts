@@ -109,7 +109,7 @@ function whyNeverWarns(
   const limit = given === undefined ? undefined : read(given);
   if (canWarn(field, warn, limit)) return undefined;
   const cause = limit
-    ? `every value that misses it also misses ${quote(limit.expected)} and fails`
+    ? `every value that violates it also violates ${quote(limit.expected)}, so the check fails`
     : "every value meets it";
   return `is ${
     quote(warn.expected)

@@ -73,7 +73,7 @@ Deno.test("a limit without an operator gets a warning with its likely meaning", 
 Deno.test("a threshold of warn that can never warn is refused", async () => {
   const never = {
     'type: disk, path: /, free: ">20%", warn: {free: ">10%"}':
-      'free is ">10%", which can never warn: every value that misses it also misses ">20%" and ' +
+      'free is ">10%", which can never warn: every value that violates it also violates ">20%", so the check ' +
       "fails; make it stricter, or remove it",
     'type: load, load1: "<4", warn: {load1: "<4"}': "load1 is",
     'type: uptime, time: ">1h,<7d", warn: {time: ">=60m,!=8d"}': "time is",

@@ -46,7 +46,7 @@ export function findRiskyLayouts(checks: readonly Check[]): LayoutWarning[] {
     if (followed !== undefined) {
       const message =
         `makes ${quote(unit)} read this file before "validate" has accepted it, and ` +
-        "its service follows the file anyway: remove this action";
+        "the service already subscribes to the file: remove this action";
       return { check: followed.name, message };
     }
     const dependents = findWaiting(checks, files.map(({ name }) => name), { inGroups: false });
@@ -60,7 +60,7 @@ export function findRiskyLayouts(checks: readonly Check[]): LayoutWarning[] {
       ? `${verb}s ${
         quote(unit)
       }; ${files.length} files do so, each while the others may still be old`
-      : `${verb}s ${quote(unit)}, whose check is skipped while this file differs, also if the ` +
+      : `${verb}s ${quote(unit)}, whose check is skipped while this file differs, even if the ` +
         "service is down";
     const service = skipped ?? services[0];
     const remedy = service

@@ -120,7 +120,10 @@ Deno.test("a mistake in the use of a role has its place", async () => {
     [include("with: { name: a }", "with: { name: a, port: 1 }"), /differs between two includes/],
     [include("vars: { name: a }"), /has "vars"; expected file/],
     [include("for: [a]"), /"for" without "with"/],
-    [include('with: { name: "a{{tags.b}}" }'), /"with": "name" has \{\{tags.b\}\}, which only/],
+    [
+      include('with: { name: "a{{tags.b}}" }'),
+      /"with": "name" has \{\{tags.b\}\}, which is resolved/,
+    ],
     [include('with: { name: "{{vars.a}}{{vars.b}}" }'), /different targets/],
     [include('with: { name: "{{vars.a}}" }'), /in its name, which must be the same/],
     [include('for: "{{vars.a}}", with: {}'), /values by target/],
@@ -212,7 +215,7 @@ lines: { type: file_lines, path: /all, lines: "{{vars.lines}}" }`;
     const [parameters, problem] of [
       ['with: { name: ["a{{secrets.a}}"] }', /a secret only as a whole value/],
       [`with: { name: ['{{secrets.a | default "x"}}'] }`, /has no default/],
-      ['for: "{{secrets.a}}", with: { name: a }', /only each node knows/],
+      ['for: "{{secrets.a}}", with: { name: a }', /is resolved on each member/],
       ["with: { name: { $secret: a, b: c } }", /malformed "\$secret"/],
     ]
   ) assertMatch(await problemsOf({ "c.yaml": include(parameters) }), problem);

@@ -28,12 +28,16 @@ export async function withSources(
     if (kind === undefined || source === undefined) return probed;
     if ("content" in fields) throw new UsageError('cannot be given with "content"; remove one');
     if (check.templates?.includes(`${prefix}source`)) {
-      throw new UsageError("has a name that only each node knows; expected vars or item");
+      throw new UsageError(
+        "has a reference that is resolved on each member; expected vars or item",
+      );
     }
     const late = ["exclude", "file_mode", "directory_mode"]
       .find((field) => check.templates?.includes(prefix + field));
     if (late) {
-      throw new UsageError(`cannot be read with a value of ${late} that only each node knows`);
+      throw new UsageError(
+        `cannot be read with a value of ${late} that is resolved on each member`,
+      );
     }
     const wanted = {
       isFolder: kind === "folder",

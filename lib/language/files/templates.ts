@@ -51,7 +51,9 @@ export async function withTemplates(check: Check, origin: TemplateOrigin): Promi
     const other = ["source", "content"].find((field) => field in fields);
     if (other !== undefined) throw new UsageError(`cannot be given with "${other}"; remove one`);
     if (check.templates?.includes(`${prefix}template`)) {
-      throw new UsageError("has a name that only each node knows; expected vars or item");
+      throw new UsageError(
+        "has a reference that is resolved on each member; expected vars or item",
+      );
     }
     const path = isAbsolute(String(given)) ? String(given) : join(dirname(origin.from), `${given}`);
     const bytes = await origin.read(path === "-" ? "./-" : path).catch((cause) => {
@@ -85,5 +87,5 @@ export function findUnfilledName(content: FieldValue | undefined): string | unde
 
 /** What follows a source with such a name, in a warning. */
 export function unfilledWarning(name: string, remedy: string): string {
-  return `has ${name}, which is written as it stands; to fill it in, use ${remedy}`;
+  return `has ${name}, which is copied to the file unchanged; to substitute it, use ${remedy}`;
 }

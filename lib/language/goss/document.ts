@@ -51,7 +51,7 @@ export function readDocument(
       const expected = nearWord(type, SECTIONS) ?? `one of ${SECTIONS.join(", ")}`;
       const message = `${
         quote(type)
-      } is no section of a Goss file and is ignored; expected ${expected}`;
+      } is not a section of a Goss file and is ignored; expected ${expected}`;
       warnings.push({ offset, message });
       continue;
     }
@@ -94,7 +94,7 @@ function propertiesOf(
   for (const { children: [key, value] = [], offset } of children) {
     const name = String(key?.value);
     if (value === undefined) continue;
-    if (found.has(name)) refuse(offset, `${quote(name)} appears twice; join the two`);
+    if (found.has(name)) refuse(offset, `${quote(name)} appears twice; merge the two`);
     found.set(name, { name, value, offset });
   }
   return [...found.values()];

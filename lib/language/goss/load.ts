@@ -173,7 +173,10 @@ class GossLoader {
       if (meta !== undefined) this.#metas.set(name, meta);
     } catch (error) {
       const problem = problemOf(error, named);
-      this.#warn(file, { ...problem, message: `${problem.message}; results do not have it` });
+      this.#warn(file, {
+        ...problem,
+        message: `${problem.message}; it is left out of the results`,
+      });
     }
     let common: NativeFields = {};
     try {

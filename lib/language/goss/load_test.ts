@@ -225,9 +225,9 @@ Deno.test("title, meta, skip and timeout are those of the check", async () => {
 Deno.test("what Goss refuses is refused with its line", async () => {
   const text = "file:\n  /b: {exists: true, ownr: root}\n  /d:\nport: {}\nport: {}\n";
   assertEquals(await problems({ "goss.yaml": text }), [
-    'line 2, column 28: check "file /b", field "ownr": is no attribute of a file; expected owner',
+    'line 2, column 28: check "file /b", field "ownr": is not an attribute of a file; expected owner',
     'line 3, column 3: the file "/d" has no attributes; expected at least {}',
-    'line 5, column 1: "port" appears twice; join the two',
+    'line 5, column 1: "port" appears twice; merge the two',
   ]);
 });
 
@@ -275,7 +275,7 @@ user: {other: *root}
 `);
   assertEquals(checks.map(({ name }) => name), ["user root", "command a"]);
   assertEquals(warnings, [
-    'line 2, column 1: "filez" is no section of a Goss file and is ignored; expected file',
+    'line 2, column 1: "filez" is not a section of a Goss file and is ignored; expected file',
     'line 7, column 13: check "command a", field "exec": has a "!" that YAML drops as a tag; put ' +
     '"! true" in quotes',
     "line 8, column 1: Goss reads only the first YAML document of a file; the others are ignored",
@@ -285,7 +285,7 @@ user: {other: *root}
   );
   assertEquals([tagged.checks[0]?.fields.content, ...tagged.warnings], [
     [""],
-    'line 5, column 7: YAML drops "!bad" as a tag; if it is a part of a text, put that in quotes',
+    'line 5, column 7: YAML drops "!bad" as a tag; if it is part of a string, put the string in quotes',
   ]);
   assertEquals((await loadWithWarnings("user: {a: {exists: true}}\n---\n# end\n")).warnings, []);
 });

@@ -106,7 +106,7 @@ export class Resource {
     if (typeof found.value !== "object") {
       return { ...found, value: found.written ?? String(found.value) };
     }
-    throw new AttributeError(attribute, `must be a text, not ${describe(found.value)}`);
+    throw new AttributeError(attribute, `must be a string, not ${describe(found.value)}`);
   }
 
   /** A text, or the key of the resource. Raises `AttributeError`. */
@@ -174,7 +174,7 @@ export class Resource {
     const other = this.#attributes.keys().find((name) => !this.#asked.has(name));
     if (other === undefined) return undefined;
     const expected = nearWord(other, known) ?? `one of ${known.join(", ")}`;
-    return new AttributeError(other, `is no attribute of a ${this.type}; expected ${expected}`);
+    return new AttributeError(other, `is not an attribute of a ${this.type}; expected ${expected}`);
   }
 }
 

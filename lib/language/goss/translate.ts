@@ -113,7 +113,7 @@ export function metaOf(resource: Resource): Meta | undefined {
   const meta = resource.value("meta")?.value;
   if (meta === undefined) return undefined;
   if (typeof meta !== "object" || Array.isArray(meta)) {
-    throw new AttributeError("meta", "is no map; expected names with values");
+    throw new AttributeError("meta", "is not a map; expected names with values");
   }
   const bytes = utf8Length(JSON.stringify(meta));
   if (bytes <= GOSS_META_MAX_BYTES) return meta as Meta;

@@ -56,7 +56,7 @@ function unknownTags(text: string): PlacedProblem[] {
     const tag = text.slice(event.tagStart, event.tagEnd);
     const message = `YAML drops ${
       quote(tag)
-    } as a tag; if it is a part of a text, put that in quotes`;
+    } as a tag; if it is part of a string, put the string in quotes`;
     return /^!(!(str|null|bool|int|float|map|seq))?$/.test(tag)
       ? []
       : [{ offset: event.tagStart, message }];

@@ -63,7 +63,7 @@ export function runTrial(
       if (text === undefined) return;
       const name = value instanceof UnknownValue ? ` of ${value.name}` : "";
       const remedy = "write false, or compare it with eq";
-      const message = `takes the text ${quote(text)}${name} as true in a condition; ${remedy}`;
+      const message = `treats the string ${quote(text)}${name} as true in a condition; ${remedy}`;
       warnings.set(at, { offset: at, message, isOfTag: name.startsWith(" of tags.") });
     },
     onOrder(values, at) {

@@ -51,7 +51,9 @@ export class Expansion {
   fillByTarget(node: SourceNode, scope: Scope): Map<string, Written<FieldValue> | undefined> {
     const { forms, isComplete } = fillForms((narrow) => this.#fill(node, scope, narrow));
     if (!isComplete) {
-      throw new UsageError("has variables with values for different targets; pass each by itself");
+      throw new UsageError(
+        "has variables with values for different targets; pass each one separately",
+      );
     }
     const errors = [...forms.values()].filter((form) => form instanceof UsageError);
     if (errors.length === forms.size) throw errors[0];
@@ -88,9 +90,9 @@ export class Expansion {
       if (value !== undefined) return { type: "value", value };
       throw new UsageError(
         meaning.values === undefined
-          ? `has {{${name}}}, which only each node knows`
-          : `has {{${name}}}, which has values by target, but this is the same on all members; ` +
-            "name such a variable in a field of the check",
+          ? `has {{${name}}}, which is resolved on each member`
+          : `has {{${name}}}, which has values by target, but this must be the same on all members; ` +
+            "use such a variable in a field of the check",
       );
     };
     const texts: Names = (name, values) => {
@@ -155,7 +157,7 @@ export class Expansion {
 /** Raises `UsageError` if a value that the client needs is a secret. */
 function refuseReference(value: FieldValue): void {
   const name = readReference(value);
-  if (name !== undefined) throw new UsageError(`has {{${name}}}, which only each node knows`);
+  if (name !== undefined) throw new UsageError(`has {{${name}}}, which is resolved on each member`);
 }
 
 /** The characters of a value as it is written, without a `for`; counts the names in it. */

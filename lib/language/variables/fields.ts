@@ -89,7 +89,7 @@ function fillField(
     const isForClient = CLIENT_FIELDS.includes(field) && definition?.kind !== MATCHER;
     if (!isForNodes || isForClient) {
       throw new UsageError(
-        `has ${filled.later}, which has values by target, but this field is the same on all ` +
+        `has ${filled.later}, which has values by target, but this field must be the same on all ` +
           "members; write a check for each value, with only_if",
       );
     }
@@ -102,8 +102,8 @@ function fillField(
   }
   if (isForNodes) return { value: filled.value, templates: [field], warnings };
   throw new UsageError(
-    `has ${filled.later}, which only each node knows; expected vars or item: what only a node knows ` +
-      "can be in the action and in the fields of the check's type",
+    `has ${filled.later}, which is resolved on each member; expected vars or item: such a reference ` +
+      "is allowed only in the action and in the fields of the check's type",
   );
 }
 

@@ -63,7 +63,7 @@ export async function loadVariables(
   for (const [name, value] of Object.entries(variables)) {
     const message = warnOfNameInValue(String(value)) ??
       (/^\[\s*["'].*,.*\]$/.test(String(value))
-        ? 'is a string, and no list; for the items of "for" write a,b, or use -vars'
+        ? 'is a string, not a list; for the items of "for" write a,b, or use -vars'
         : undefined);
     if (message !== undefined) warn?.({ file: "-var", message: `${name} ${message}` });
   }
@@ -101,7 +101,7 @@ async function parseVariables(
   const root = await parseSource(source, format ?? formatOfText(source.text), { isPrivate: true });
   if (root.type === "null") return NO_VARIABLES;
   if (root.type !== "object") {
-    throw source.refusal(`is no object; expected variables by name, such as "port: 80"`);
+    throw source.refusal(`is not an object; expected variables by name, such as "port: 80"`);
   }
   const names = new Set<unknown>();
   for (const { offset, children: [key] = [] } of root.children ?? []) {

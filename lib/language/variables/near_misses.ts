@@ -40,7 +40,7 @@ function whyUnused(key: string, { type, children = [] }: SourceNode): string | u
   const nested = /^(?:targets?|groups?)$/i.test(key) && type === "object" &&
     children.map(nameOf).find((name) => CONDITION.test(name));
   if (nested) {
-    return `has ${quote(nested)} below ${quote(key)}, which is no section and is not used; ` +
+    return `has ${quote(nested)} below ${quote(key)}, which is not a section and is not used; ` +
       `write ${quote(`target ${nested}`)} at the top`;
   }
   const [, kind, text = ""] = SECTION_KEY.exec(key) ?? [];
@@ -58,7 +58,7 @@ function whyUnused(key: string, { type, children = [] }: SourceNode): string | u
       : member
       ? `member ${rest}`
       : `target TAG=${rest}`;
-    return `has ${quote(key)}, which is no section and is not used; write ${quote(form)}`;
+    return `has ${quote(key)}, which is not a section and is not used; write ${quote(form)}`;
   }
   if (type === "null") return `${section} without values; indent them below it`;
   if (type !== "object") {
@@ -71,7 +71,9 @@ function whyUnused(key: string, { type, children = [] }: SourceNode): string | u
   if (CONDITION.test(text)) return `${section}, which names no member; write "target ${text}"`;
   const names = text.trim().split(/\s*,\s*|\s+/);
   if (!/[^\s,]\s+[^\s,]/.test(text) || /["']/.test(text)) return undefined;
-  return `${section}, which is for one name with a blank; write "member ${names.join(",")}"`;
+  return `${section}, which is read as one name that contains a space; write "member ${
+    names.join(",")
+  }"`;
 }
 
 /** A variable that may be mistyped: a plain one, or one that only sections of its file set. */

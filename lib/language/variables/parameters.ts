@@ -139,7 +139,7 @@ function readSection(
   expansion: Expansion,
 ): ScopeVariables {
   // It would win over the targets of the user.
-  if (key.startsWith("member")) throw new UsageError("belongs into a file of variables; move it");
+  if (key.startsWith("member")) throw new UsageError("belongs in a variable file; move it");
   const { value, written } = expansion.fill(node, scope);
   readSections({ [key]: value });
   return { value: { [key]: value }, written: { [key]: written } };

@@ -167,8 +167,8 @@ Deno.test("what the client knows to be wrong is refused with its field", async (
     ],
     [
       file("title: 'on {{node.name}}'"),
-      'check "a", field "title": has {{node.name}}, which only each node knows; expected vars or ' +
-      "item: what only a node knows can be in the action and in the fields of the check's type",
+      'check "a", field "title": has {{node.name}}, which is resolved on each member; expected vars or ' +
+      "item: such a reference is allowed only in the action and in the fields of the check's type",
     ],
     [
       file("skip: false", "'{{tags.x}}'"),
@@ -197,7 +197,9 @@ Deno.test("a variable that no file uses is refused, and so are bad files of vari
     "no check file uses vars.pth: leave out -var pth, or correct it",
   );
   const others = { "v.yaml": "[1]", "w.yaml": "a: 1\na: 2" };
-  for (const [file, expected] of [["v.yaml", "is no object"], ["w.yaml", "has a twice"]] as const) {
+  for (
+    const [file, expected] of [["v.yaml", "is not an object"], ["w.yaml", "has a twice"]] as const
+  ) {
     const error = await assertRejects(
       () => load(text, { variableFiles: [file], others }),
       CheckFileError,

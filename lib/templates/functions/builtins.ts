@@ -49,7 +49,7 @@ function index(value: Value, keys: readonly Value[]): Value {
 
 function itemOf(value: Value, key: Value): Value {
   if (isMap(value)) {
-    if (typeof key !== "string") throw new UsageError(`index needs a text, not ${typeOf(key)}`);
+    if (typeof key !== "string") throw new UsageError(`index needs a string, not ${typeOf(key)}`);
     return value.get(key) ?? (value instanceof TextMap ? "" : undefined);
   }
   if (!isList(value) && typeof value !== "string") {
@@ -65,7 +65,7 @@ function lengthOf(value: Value): bigint {
   if (typeof value === "string") return BigInt(utf8Length(value));
   if (isList(value)) return BigInt(value.length);
   if (isMap(value)) return BigInt(value.size);
-  throw new UsageError(`len needs a list, a map or a text, not ${typeOf(value)}`);
+  throw new UsageError(`len needs a list, a map or a string, not ${typeOf(value)}`);
 }
 
 /** Joins values as Go's `Sprint`: with a space between two that are no texts. */

@@ -94,7 +94,9 @@ function now(): Time {
 
 function mustBeTime(value: Value): Time {
   if (value instanceof Time) return value;
-  throw new UsageError(`expected a time, such as that of now or toDate, not ${typeOf(value)}`);
+  throw new UsageError(
+    `expected a time, such as the result of now or toDate, not ${typeOf(value)}`,
+  );
 }
 
 /** The nanoseconds of a time or of Unix seconds. Sprig takes anything else for the present. */

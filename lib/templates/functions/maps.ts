@@ -56,7 +56,7 @@ function dig(...values: Value[]): Value {
   let found = values.at(-1);
   for (const key of values.slice(0, -2).map(unspelled)) {
     if (!isMap(found)) throw new UsageError(`dig needs a map, not ${typeOf(found)}`);
-    if (typeof key !== "string") throw new UsageError(`dig needs a text, not ${typeOf(key)}`);
+    if (typeof key !== "string") throw new UsageError(`dig needs a string, not ${typeOf(key)}`);
     if (!found.has(key)) return values.at(-2);
     found = found.get(key);
   }

@@ -57,7 +57,7 @@ function joinUrl(parts: ReadonlyMap<string, Value>): string {
   const part = (name: string, before = "", after = "") => {
     const value = parts.get(name) ?? "";
     if (typeof value === "string") return value && before + value + after;
-    throw new UsageError(`urlJoin needs a text as ${name}, not ${typeOf(value)}`);
+    throw new UsageError(`urlJoin needs a string as ${name}, not ${typeOf(value)}`);
   };
   const authority = part("userinfo", "", "@") + part("host");
   const path = percentEncoded(part("path"), /[^\w.~$&+,/:;=@-]/gu);

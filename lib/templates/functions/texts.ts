@@ -21,7 +21,7 @@ function asBytes(text: string): string {
 }
 
 function repeat(count: number, text: string): string {
-  if (count < 0) throw new UsageError(`cannot repeat a text ${count} times`);
+  if (count < 0) throw new UsageError(`cannot repeat a string ${count} times`);
   checkTextLength(count * text.length);
   return text.repeat(count);
 }

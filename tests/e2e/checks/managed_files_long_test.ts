@@ -60,7 +60,7 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
       );
       assertMatch(result("new a"), /^repaired: new does not exist/);
       assertEquals(Deno.readFileSync(at("new")), Uint8Array.of(0, 255, 10));
-      assertMatch(result("undone"), /^fail: .*the write was undone/);
+      assertMatch(result("undone"), /^fail: .*the write was rolled back/);
       assertEquals(read("undone.conf"), "listen 80;\nold\n");
       assertEquals(Deno.statSync(at("undone.conf")).mode! & 0o777, 0o600);
       assertMatch(result("link"), /^fail: link.conf is a symlink/);
@@ -110,7 +110,7 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
         includes: kept("includes", "x", { validate: 'cat "${GOSSIPCHECK_FILE%/*}/site.conf"' }),
         edited: kept("edited", "x", { validate: 'echo y >> "$GOSSIPCHECK_FILE"' }),
       });
-      assertMatch(more("undone"), /^fail: .*the write was undone/);
+      assertMatch(more("undone"), /^fail: .*the write was rolled back/);
       assertEquals(read("a b.conf"), "good");
       assertMatch(more("includes"), /^repaired/);
       assertMatch(more("edited"), /^fail: edited does not exist; not written: .*changed the file/);
@@ -213,7 +213,7 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
       for (const [check, text] of mistakes) assertStringIncludes(await validate(check), text);
       const twice = cluster.writeChecks("twice.json", { a: equals("x"), b: equals("./x") });
       const { stderr } = await node.gcheck(["validate", "-file", twice]);
-      assertMatch(stderr, /check "b", field "path": warning: .* which check "a" keeps too/);
+      assertMatch(stderr, /check "b", field "path": warning: .* which check "a" also manages/);
     });
 
     await t.step("age, newest, writable and warn", async () => {

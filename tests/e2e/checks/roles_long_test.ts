@@ -27,7 +27,7 @@ Deno.test("members pick their values, and gcheck names what they would leave out
     const { code, stderr } = await gcheck(`${command} -file=@/c.json -vars=@/v.yaml`);
     assertEquals(code, 0, stderr);
     assertMatch(stderr, /check "never" is left out on every member: .*nearest known one is "env"/);
-    assertMatch(stderr, /t: line 1: the template takes the text "off" of tags.tls as true/);
+    assertMatch(stderr, /t: line 1: the template treats the string "off" of tags.tls as true/);
   }
   assertEquals(["a.com", "b.com", "b.test"].map(read), ["a:80 tls", "b:80 tls", "b:81"]);
   assertEquals((await gcheck("schedule export @/exported")).code, 0);

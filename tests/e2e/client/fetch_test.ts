@@ -39,7 +39,7 @@ Deno.test("fetch brings real files, and only those that a node allows", async (t
     const reasons = {
       [at("fifo")]: "is a pipe; expected a regular file",
       [at("linked")]: "is among the daemon's own files",
-      "/proc/self/environ": "or is that of a process",
+      "/proc/self/environ": "or belongs to a process",
       "/dev/zero": "is a character-device",
     };
     for (const [path, reason] of Object.entries(reasons)) {
@@ -55,7 +55,7 @@ Deno.test("fetch brings real files, and only those that a node allows", async (t
     Deno.renameSync(at("out/free"), at("elsewhere"));
     Deno.symlinkSync(at("elsewhere"), at("out/free"));
     const { code, stdout } = await fetch(at("allowed"), "-nodes=free");
-    assertStringIncludes(stdout, "is a link, or no directory");
+    assertStringIncludes(stdout, "is a link, or is not a directory");
     assertEquals([code, names("elsewhere").sort()], [1, ["data", "version"]]);
   });
 });

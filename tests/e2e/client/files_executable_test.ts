@@ -139,7 +139,7 @@ Deno.test("a closed pipe ends both programs quietly, and a full disk is one line
     const full = await bash(`${quoted(line)} > /dev/full`);
     assertMatch(
       full.stderr,
-      /^\w+: cannot write to stdout: No space left on device; the output is cut\n$/,
+      /^\w+: cannot write to stdout: No space left on device; the output is truncated\n$/,
     );
     assertEquals(full.code, 1);
   }

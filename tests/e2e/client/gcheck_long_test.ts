@@ -233,7 +233,12 @@ async function findToken(folder: string): Promise<void> {
     ],
     [["-token-file", tokenFile], "", 2, /^gcheck: flag -token-file: .*token .*mode 0640/],
     [["-token-file", hidden], "", 2, /^gcheck: flag -token-file: .*hidden does not exist\n$/],
-    [[], other, 2, /^gcheck: GOSSIPCHECK_TOKEN: .*other holds no token: expected 64 hex digits\n$/],
+    [
+      [],
+      other,
+      2,
+      /^gcheck: GOSSIPCHECK_TOKEN: .*other contains no token: expected 64 hex digits\n$/,
+    ],
   ];
   for (const [flags, variable, code, message] of refusals) {
     const result = await ask(flags, variable);

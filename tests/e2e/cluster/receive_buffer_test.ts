@@ -26,5 +26,5 @@ Deno.test({
   const { fields } = await node.events.wait(({ event }) => event === "input_dropped_totals", {
     what: "the number of packets that it has read",
   });
-  assertEquals(fields["message"], `dropped ${PACKETS} pieces of input since the start, by reason`);
+  assertEquals(fields["message"], `dropped ${PACKETS} inputs since the start, by reason`);
 });

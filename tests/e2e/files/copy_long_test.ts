@@ -97,9 +97,12 @@ Deno.test("members spread folders and large files", (t) =>
       assertMatch(await copy(), /^0 /);
       putRawName(at("n01/latin/img"), "old\\351");
       assertMatch(await copy(), /^0 /);
-      assertMatch(await copy("-delete"), /^1 [^]*n01\/latin\/img holds a name that is not UTF-8/);
+      assertMatch(
+        await copy("-delete"),
+        /^1 [^]*n01\/latin\/img contains a name that is not UTF-8/,
+      );
       putRawName(at("latin/img"), "caf\\351");
-      assertMatch(await copy(), /^2 .*latin\/img holds a name that is not UTF-8 \("caf/);
+      assertMatch(await copy(), /^2 .*latin\/img contains a name that is not UTF-8 \("caf/);
       const site = { type: "directory_equals", path: at("n01/latin"), source: "latin" };
       const file = cluster.writeChecks("latin.json", { site });
       assertMatch(await gcheck(["check", "-file", file]), /^2 .*not UTF-8/);
@@ -116,7 +119,7 @@ Deno.test("members spread folders and large files", (t) =>
       put(at("tiny/a"), "a");
       const preview = (to: string) => gcheck(["copy", "-dry-run", "-delete", at("tiny"), to]);
       assertMatch(await preview("/etc/"), /^2 .*folder of the system/);
-      assertMatch(await preview(cluster.directory), /^1 [^]*holds files of the daemon/);
+      assertMatch(await preview(cluster.directory), /^1 [^]*contains files of the daemon/);
       assertMatch(
         await gcheck(["copy", "-max-size", "1M", at("site"), each("site")]),
         /^2 .*raise -max-size/,
@@ -143,7 +146,10 @@ Deno.test("members spread folders and large files", (t) =>
       const file = cluster.writeChecks("undone.json", {
         app: { ...app, repair: true, action: "false", recheck: "0" },
       });
-      assertMatch(await gcheck(["-nodes", "n01", "check", "-file", file]), /^1 [^]*was undone/);
+      assertMatch(
+        await gcheck(["-nodes", "n01", "check", "-file", file]),
+        /^1 [^]*was rolled back/,
+      );
       assertEquals(Deno.readTextFileSync(at("undone")), "old");
     });
 

@@ -40,12 +40,12 @@ Deno.test("fetch brings a folder or a pattern, and nothing of the daemon", () =>
     assertEquals(paths("some/n01"), "a a/error.log b b/error.log");
     assertMatch(await fetch("log/*.none", "none"), /^1 missing \(2\).*nothing matches/);
     assertMatch(await fetch("log", "none", "-max-size", "1M"), /^1 .*raise -max-size/);
-    assertMatch(await fetch("log/*", "own", "-exclude", "a"), /^1 .*link is the daemon's own/);
+    assertMatch(await fetch("log/*", "own", "-exclude", "a"), /^1 .*link belongs to the daemon/);
     assertEquals(paths("own/n01"), "b b/error.log b/old.gz empty");
 
     putRawName(at("log/b"), "caf\\351.txt");
     for (const path of ["log/b", "log/*/*.txt"]) {
-      assertMatch(await fetch(path, "latin"), /^1 [^]*log\/b holds a name that is not UTF-8/);
+      assertMatch(await fetch(path, "latin"), /^1 [^]*log\/b contains a name that is not UTF-8/);
     }
     assertEquals(paths("latin/n01/b"), "error.log old.gz");
     assertMatch(await fetch("log/b/*.log", "latin"), /^0 /);
@@ -64,7 +64,7 @@ Deno.test("fetch brings many small files with their times, and none that is the 
     Deno.linkSync(at(`state/${name}/token`), at("etc/1/token"));
     Deno.symlinkSync("etc", at("current"));
     const { code, stdout } = await cluster.origin.gcheck(["fetch", at("current"), at("got")]);
-    assertMatch(`${code} ${stdout}`, /^1 [^]*token is the daemon's own/);
+    assertMatch(`${code} ${stdout}`, /^1 [^]*token belongs to the daemon/);
     assertEquals(describeTree(at(`got/${name}/current/1`)), wanted);
     assertEquals(describeTree(at(`got/${name}/current/2`)), describeTree(at("etc/2")));
     assertEquals(Deno.statSync(at(`got/${name}/current/1/1\n.conf`)).mtime, new Date(1_000_000));

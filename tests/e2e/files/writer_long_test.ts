@@ -251,7 +251,7 @@ Deno.test(
         assertEquals(read("shared").trim().split("\n").sort(), ["# kept", ...names]);
         assertEquals(new Set(Object.values(await send(checks))), new Set(["pass"]));
         const undone = { ...checks.a, lines: { absent: "kept" }, action: "false" };
-        assertMatch((await send({ undone })).undone, /^fail .*was undone/);
+        assertMatch((await send({ undone })).undone, /^fail .*was rolled back/);
         assertMatch(read("shared"), /^# kept\n/);
       });
 

@@ -224,7 +224,7 @@ Deno.test({
     thief.send(batch);
     assertMatch(
       await refusalOf(late, batch),
-      /by this node's clock its signature expired 1h\S* ago: it was signed 2h\S* ago to hold for 1h/,
+      /by this node's clock its signature expired 1h\S* ago: it was signed 2h\S* ago to be valid for 1h/,
     );
     assertEquals(cluster.stamps(), []);
   },

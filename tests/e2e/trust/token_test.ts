@@ -134,12 +134,15 @@ Deno.test("a token file that others can read is refused on both sides, as ssh do
     assertMatch(daemon, /ended with 2/);
   }));
 
-Deno.test("a file that holds no token stops the daemon and is not quoted", () =>
+Deno.test("a file that contains no token stops the daemon and is not quoted", () =>
   withFolder(async (folder) => {
     const file = join(folder, "mine");
     Deno.writeTextFileSync(file, "hunter2\n", { mode: 0o600 });
     const error = await refusal(folder, [`-token-file=${file}`]);
-    assertStringIncludes(error, `flag -token-file: ${file} holds no token: expected 64 hex digits`);
+    assertStringIncludes(
+      error,
+      `flag -token-file: ${file} contains no token: expected 64 hex digits`,
+    );
     assert(!error.includes("hunter2"));
   }));
 
@@ -160,7 +163,7 @@ Deno.test("a daemon that keeps no state has no token, and warns of it", () =>
     assertEquals(warning?.fields["level"], "warn");
     assertStringIncludes(
       String(warning?.fields["message"]),
-      "any local user can command this daemon",
+      "any local user can control this daemon",
     );
     assertEquals((await node.gcheck(["list-members"])).code, 0);
   }));

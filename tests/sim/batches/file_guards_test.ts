@@ -111,7 +111,7 @@ testWithFile("a link is replaced only with replace_link", "old\n", async (member
   // An action with a secret is not detached.
   member.ownSecrets.set("key", "the password");
   const action = "reload {{secrets.key}}";
-  assertMatch((await send(member, { ...replacing, action })).stdout, /was undone/);
+  assertMatch((await send(member, { ...replacing, action })).stdout, /was rolled back/);
   assertEquals(folders.status(path).linkTarget, "conf");
   assertEquals((await send(member, replacing)).status, 0);
   assertEquals(

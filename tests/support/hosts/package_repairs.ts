@@ -119,7 +119,7 @@ export function testPackageRepair(
     for (
       const [source, message] of [["/agent2", 'is the package "agent 2-1"; expected "agent 3"'], [
         "/bin/sh",
-        "no .deb or .rpm",
+        "not a .deb or .rpm",
       ]]
     ) {
       await assertRejects(() => assertRole(host, agent("3", source), "pass"), Error, message);

@@ -154,7 +154,7 @@ export const GOSS_MATCHING: GossType = {
 /** What Goss reads line by line, as a file. */
 function asText(content: Placed): Placed {
   if (typeof content.value !== "object") return { ...content, value: String(content.value) };
-  throw new AttributeError("content", "must be a text for as-reader");
+  throw new AttributeError("content", "must be a string for as-reader");
 }
 
 function linesOf(matches: Placed): Placed {
