@@ -56,8 +56,9 @@ export class FetchedArchive implements Download {
       }
       const download = this.#folder.create(this.#subfolder, record.path);
       this.#open = { download, hash: createHash("sha256"), bytes: 0 };
-    } else if (open === undefined) throw new HostError("the member has sent bytes of no file");
-    else if (record.type === "data") {
+    } else if (open === undefined) {
+      throw new HostError("the member has sent data that belongs to no file");
+    } else if (record.type === "data") {
       if ((this.#arrivedBytes += record.data.length) > this.#maxBytes) {
         throw new HostError(`the member has sent more than -max-size ${bytesText(this.#maxBytes)}`);
       }
@@ -67,7 +68,9 @@ export class FetchedArchive implements Download {
     } else if (record.end.status !== "fetched") this.discard();
     else {
       if (open.hash.digest("hex") !== record.end.sha256) {
-        throw new HostError("the checksum of what has arrived is not the member's: try again");
+        throw new HostError(
+          "the checksum of the received file does not match the member's: try again",
+        );
       }
       open.download.finish(record.end.modifiedMs);
       this.whole.files++;

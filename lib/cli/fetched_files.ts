@@ -89,7 +89,9 @@ export class FetchedFiles {
     if (status !== "fetched") return this.#fail(node, { status, reason });
     this.#step(node, ({ hash, download, bytes }) => {
       if (hash.digest("hex") !== sha256) {
-        throw new HostError("the checksum of what has arrived is not the member's: try again");
+        throw new HostError(
+          "the checksum of the received file does not match the member's: try again",
+        );
       }
       download.finish(modifiedMs);
       this.#arriving.delete(node);

@@ -50,7 +50,7 @@ function readAnyToken(path: string, read: ReadSecretFile): Uint8Array | NamedTok
   if (!line.startsWith("gct_")) return parseToken(text, { source: path });
   const named = parseNamedToken(line);
   if (named !== undefined) return named;
-  throw new UsageError(`${path} holds no whole token: expected gct_NAME_ and 64 hex digits`);
+  throw new UsageError(`${path} contains no complete token: expected gct_NAME_ and 64 hex digits`);
 }
 
 function readText(path: string, read: ReadSecretFile): string {

@@ -116,7 +116,7 @@ export const FAILURE_LIMIT: ValueKind<FailureLimit> = {
     if (!text.endsWith("%")) return FAILURE_COUNT.parse(text, earlier);
     const percent = Number(/^\d+(\.\d+)?(?=%$)/.exec(text)?.[0]);
     if (percent <= 100) return { percent };
-    throw new UsageError(`${JSON.stringify(text)} is no share; expected 0% to 100%`);
+    throw new UsageError(`${JSON.stringify(text)} is not a valid percentage; expected 0% to 100%`);
   },
 };
 

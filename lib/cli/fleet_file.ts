@@ -166,7 +166,7 @@ export async function parseFleetSecrets(
     }
     const place = at(key).of(`secret ${name}`);
     if (value.type !== "object") {
-      throw new LineError(place, `expected keys and never the value, as in ${SECRET_EXAMPLE}`);
+      throw new LineError(place, `expected keys, not the secret itself, as in ${SECRET_EXAMPLE}`);
     }
     const given = settingsIn(value, { path, source, table: SECRET_KEYS, warn, areFlags: true });
     const texts = new Map(given.map(({ name, texts }) => [name, texts]));

@@ -40,8 +40,8 @@ export class GossFiles implements Translator {
     for (const [name, text] of this.#isUsed ? [] : Object.entries(texts)) {
       if (!LOOKS_FALSE.test(String(text))) continue;
       const typed = `{"${name}": ${text === "0" ? 0 : false}}`;
-      const message = `-var ${name}=${text} is a text, which a template takes for true; ` +
-        `unless a text is meant, give -vars-inline '${typed}'`;
+      const message = `-var ${name}=${text} is a string, which counts as true in a template; ` +
+        `for a boolean or a number, give -vars-inline '${typed}'`;
       warn({ message });
     }
     this.#isUsed = true;

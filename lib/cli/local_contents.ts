@@ -23,7 +23,7 @@ export function localContents(
     async readList({ list }) {
       const listing = (await sourceFiles()).find(list);
       if (listing !== undefined) return listing.list;
-      throw new HostError('only a daemon has this content: give "source" in its place');
+      throw new HostError('only a daemon has this artifact: give "source" instead');
     },
   });
 }

@@ -71,7 +71,7 @@ const STATE_STYLES: Readonly<Record<ScheduleRecord["state"], Style>> = {
 const LACKING: Readonly<Record<Exclude<MemberReceipt["state"], "held">, string>> = {
   replaced: "a newer change replaces it",
   refused: "refused",
-  unreached: "unreached; it follows when the member returns",
+  unreached: "unreachable; it gets the change when it returns",
   too_old: `too old for this change; upgrade to ${firstReleaseWith("calls")} or later`,
 };
 
@@ -180,11 +180,13 @@ function authorLine(what: string, author: Author | undefined): string[] {
 function arbiterNotes(schedule: ScheduleInfo): string[] {
   const { arbitersNamed, missingArbiters } = schedule;
   if (lacksMajority(schedule)) return [blockedText(schedule)];
-  const origin = arbitersNamed ? "named, and stay" : "chosen, and are replaced if they stay down";
+  const origin = arbitersNamed
+    ? "named with -arbiters, and are never replaced"
+    : "chosen automatically, and are replaced if they stay down";
   return [
-    ...(arbitersNamed === undefined ? [] : [`the arbiters were ${origin}`]),
+    ...(arbitersNamed === undefined ? [] : [`the voters were ${origin}`]),
     ...(missingArbiters
-      ? [`arbiters that are down or have lost their state: ${missingArbiters.join(", ")}`]
+      ? [`voters that are down or have lost their state: ${missingArbiters.join(", ")}`]
       : []),
   ];
 }

@@ -16,7 +16,8 @@ import { type Inspect, requireDecodableNames } from "../base/undecodable_names.t
 import type { WantedSource } from "../language/files/paths.ts";
 import { CONTENT_DEFAULT_MAX_BYTES, type ContentName } from "../model/content.ts";
 
-const DELETES_ALL = "has no file, so all would be deleted: name the right folder";
+const DELETES_ALL =
+  "has no files, so the whole destination would be emptied: name the right folder";
 
 /** Reads each source once, however many clusters or checks name it. */
 export class SourceFiles {
@@ -76,9 +77,9 @@ export class SourceFiles {
       return undefined;
     }
     if (wanted.isFolder && found?.isFolder === false) {
-      throw new UsageError(`${JSON.stringify(path)} is no folder: use file_equals`);
+      throw new UsageError(`${JSON.stringify(path)} is not a folder: use file_equals`);
     }
-    const remedy = "divide it, or use gcheck copy -max-size";
+    const remedy = "split it, or use gcheck copy -max-size";
     return (await this.read(path, { ...wanted, maxBytes: CONTENT_DEFAULT_MAX_BYTES, remedy })).name;
   }
 

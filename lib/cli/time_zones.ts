@@ -16,7 +16,7 @@ const REMEDY = "write the name of a place, such as Europe/London or America/New_
 /** The value of `-time-zone`. Raises `UsageError` for an abbreviation that would name another place. */
 export function parseTimeZone(text: string): string {
   if (!MISLEADING.test(text)) return text;
-  throw new UsageError(`${text} is an abbreviation, and no zone of the tz database: ${REMEDY}`);
+  throw new UsageError(`${text} is an abbreviation, not a zone of the tz database: ${REMEDY}`);
 }
 
 /** A warning about a zone that may be meant otherwise; `undefined` if it has one meaning. */
@@ -26,5 +26,5 @@ export function timeZoneWarning(zone: string): string | undefined {
   if (!AMBIGUOUS.test(zone)) return undefined;
   const { timeZone } = new Intl.DateTimeFormat("en", { timeZone: zone }).resolvedOptions();
   const meaning = /^[EM]/i.test(zone) ? "a zone without daylight saving time" : timeZone;
-  return `the abbreviation ${zone} is taken for ${meaning}: ${REMEDY}`;
+  return `the abbreviation ${zone} is interpreted as ${meaning}: ${REMEDY}`;
 }

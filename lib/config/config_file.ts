@@ -18,7 +18,7 @@ const SCHEMA_KEY = "$schema";
 /** An error lists the keys of a table up to this size, such as those of a cluster of `gcheck`. */
 const LISTED_KEYS_MAX = 8;
 const LOST = 'loses a value to a repeated key, a "!" or a "#": begin each item with "-", and put ' +
-  "texts in quotes";
+  "strings in quotes";
 
 /**
  * Parses a file. A relative path in it starts at its folder. Rejects with `UsageError` that names
@@ -160,7 +160,7 @@ function isJson(flag: Flag): boolean {
 /** A text, number or boolean as it was written. */
 function scalarText(node: SourceNode, at: FileLine): string {
   if (node.children !== undefined) {
-    throw new LineError(at, "expected a text, not a list or map");
+    throw new LineError(at, "expected a string, not a list or map");
   }
   if (node.lost?.startsWith("!")) {
     throw new LineError(at, 'YAML drops the "!"; quote the value');

@@ -185,7 +185,7 @@ function doubtsOf(settings: DaemonSettings): string[] {
     if (receiver.kind !== "command") continue;
     if (!receiver.command.split("\n").every((line) => /^\s*(#|$)/.test(line))) continue;
     doubts.push(
-      `the command of the receiver ${receiver.name} is blank or only a comment, so nobody is told: ` +
+      `the command of the receiver ${receiver.name} is blank or only a comment, so nobody is notified: ` +
         "write a command, or remove the receiver",
     );
   }

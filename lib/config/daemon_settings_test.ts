@@ -177,7 +177,7 @@ const REFUSED: readonly [string[], string][] = [
   [["-keyring-file", "-"], 'flag -keyring-file: bad path "-": expected a file'],
   [["-encrypt="], "flag -encrypt: the value is empty"],
   [["-checks", ","], "flag -checks: the list is empty"],
-  [["-action-env", "A-B"], 'flag -action-env: "A-B" is no name of a variable'],
+  [["-action-env", "A-B"], 'flag -action-env: "A-B" is not a valid variable name'],
   [["-action-env", "TZ,LD_PRELOAD"], 'flag -action-env: "LD_PRELOAD" cannot be passed on'],
   [["-label", "x".repeat(256)], "flag -label: the label is 256 bytes long; maximum 255"],
   [["-restore-cluster", "staging"], 'flag -restore-cluster: bad id "staging": expected 16'],

@@ -135,7 +135,9 @@ export const VARIABLE_NAMES: ValueKind<readonly string[]> = {
     for (const name of names) {
       const shown = JSON.stringify(name);
       if (!/^[A-Za-z_]\w*$/.test(name)) {
-        throw new UsageError(`${shown} is no name of a variable: expected letters, digits and _`);
+        throw new UsageError(
+          `${shown} is not a valid variable name: expected letters, digits and _`,
+        );
       }
       if (/^(LD|DYLD)_/.test(name)) {
         throw new UsageError(`${shown} cannot be passed on: set it in the commands that need it`);

@@ -66,7 +66,7 @@ file:
       "user root: pass",
     ]);
     assertEquals([code, results[0].meta], [1, { id: [1.1], server: true }]);
-    assertStringIncludes(stderr, "warning: -var text=false is a text");
+    assertStringIncludes(stderr, "warning: -var text=false is a string");
   }));
 
 Deno.test("commands of a check file get HOME and LANG of the caller, and no other", async () => {

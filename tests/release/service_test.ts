@@ -90,13 +90,13 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
         [web, "join", token, 0, "nothing was changed"],
         [db, "join -tags role=db", token, 0, "nothing was changed"],
         [db, "join -node-name db-1", token, 0, "nothing was changed"],
-        [web, "init", "", 2, 'its label is another: to stay in it, give -label "prod"'],
+        [web, "init", "", 2, 'its label is different: to stay in it, give -label "prod"'],
         [web, "init -label prod -cluster-name other", "", 2, "-cluster-name differs"],
         [db, "init -label prod", "", 2, "it has joined one"],
         [db, "join -tags role=web", token, 2, "-tags differs"],
         [db, "join", changed({ id: undefined }), 0, "nothing was changed"],
-        [db, "join", changed({ keys: [new Uint8Array(32)] }), 2, "the token is of another one"],
-        [db, "join", changed({ id: "1".repeat(16) }), 2, "the token is of another one"],
+        [db, "join", changed({ keys: [new Uint8Array(32)] }), 2, "is from another cluster"],
+        [db, "join", changed({ id: "1".repeat(16) }), 2, "is from another cluster"],
       ]
     ) {
       const result = await gcheck(host, line, input);

@@ -57,7 +57,7 @@ export async function withCluster(
   const { where, nodes: named } = settings.target;
   if (hasSeveral && COMMANDS[command]!.defaultsToOwnNode && (where ?? named) === undefined) {
     throw new UsageError(
-      `${command} without -nodes is for the member that gcheck asks, and cluster ` +
+      `${command} without -nodes applies to the daemon that gcheck connects to, but cluster ` +
         `${chosen.cluster} lists several: give -nodes`,
     );
   }

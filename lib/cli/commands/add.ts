@@ -23,7 +23,7 @@ export async function add(context: CommandContext): Promise<number> {
   const { settings, runner, printError } = context;
   const { words: [word = "", ...things] = [], files: [path] = [] } = settings;
   if (things.length === 0) {
-    throw new UsageError(`command add needs what the check is for: gcheck add ${word} NAME…`);
+    throw new UsageError(`command add needs a NAME after the type: gcheck add ${word} NAME…`);
   }
   const { format } = settings;
   if (format === "goss") {
@@ -46,7 +46,7 @@ export async function add(context: CommandContext): Promise<number> {
   }
   for (const { name, absence } of checks) {
     if (absence === undefined) continue;
-    printError(`gcheck: ${printable(name)} expects what is so now: ${printable(absence)}\n`);
+    printError(`gcheck: ${printable(name)} expects the current state: ${printable(absence)}\n`);
   }
   return EXIT_STATUS.ok;
 }

@@ -53,7 +53,7 @@ name = "nobody"
 absent = true
 `,
   );
-  const now = 'user nobody expects what is so now: user "nobody" does not exist';
+  const now = 'user nobody expects the current state: user "nobody" does not exist';
   assertEquals(user.stderr, `gcheck: ${now}\n`);
 });
 

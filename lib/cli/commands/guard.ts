@@ -56,7 +56,9 @@ export function checkScheduleGuard(
   const { name, target, guard } = draft;
   if (guard !== undefined && guard.schedule !== name) {
     if (healthSchedules(guard.schedule).includes(name)) {
-      throw refuse(`schedule ${name} cannot be one of its own several schedules: leave it out`);
+      throw refuse(
+        `schedule ${name} cannot name itself together with other schedules: leave it out`,
+      );
     }
     requireWatched(guard.schedule, target, schedules, members);
   }

@@ -50,7 +50,7 @@ export async function keys(context: CommandContext): Promise<number> {
   }
   const report = await ifInterrupted(
     sendOperation(context, operation),
-    'interrupted: see the keys of each node with "gcheck keys list"',
+    'interrupted: see the keys of each member with "gcheck keys list"',
   );
   if (operation.type !== "list") return show(context, report);
   if (context.settings.output !== "text" || !isForScreen(context)) {

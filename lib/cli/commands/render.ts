@@ -30,7 +30,7 @@ export async function render(context: CommandContext): Promise<number> {
   const { content } = check.fields;
   if (!isPackedTemplate(content)) {
     throw new UsageError(
-      `the check ${quote(check.name)} has no template that you may read; that needs the role admin`,
+      `the check ${quote(check.name)} has no template that you may read; that needs an admin token`,
     );
   }
   if (readTemplateText(content)) {

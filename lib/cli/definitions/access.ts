@@ -68,7 +68,9 @@ export const ACCESS_COMMANDS = {
         throw new UsageError(`token create needs -role: expected ${ROLES.join(", ")}`);
       }
       if (given.has("paths") && settings.role !== "check") {
-        throw new UsageError("flag -paths needs -role check: it confines the checks of that role");
+        throw new UsageError(
+          "flag -paths needs -role check: it limits the files that such a token can check",
+        );
       }
     },
   }),

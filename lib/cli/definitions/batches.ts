@@ -412,7 +412,7 @@ export const BATCH_COMMANDS = {
         throw new UsageError(
           `flag -exclude: ${
             JSON.stringify(bad)
-          } is no pattern: expected the name of a package, with * or ?`,
+          } is not a valid pattern: expected the name of a package, with * or ?`,
         );
       }
       const expression = settings.excluded?.find(suggestWildcards);

@@ -208,5 +208,5 @@ export function requireTextForDiff(
   },
 ): void {
   if (!showsFiles || output === "text") return;
-  throw new UsageError(`flag -diff does not go with -output ${output}: leave one out`);
+  throw new UsageError(`flag -diff cannot be used with -output ${output}: leave one out`);
 }

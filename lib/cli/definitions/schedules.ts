@@ -280,7 +280,9 @@ export function checkScheduleFlags(given: Pick<ReadonlySet<string>, "has">): voi
     throw new UsageError("flag -time-zone needs -cron: an interval has no time zone");
   }
   if (given.has("job") && given.has("alert-after")) {
-    throw new UsageError("flag -alert-after does not go with -job, whose failures alert at once");
+    throw new UsageError(
+      "flag -alert-after cannot be used with -job, whose failures alert at once",
+    );
   }
   const needsDrain = ["healthy", "healthy-timeout"].find((flag) => given.has(flag));
   if (needsDrain !== undefined && !given.has("drain")) {

@@ -234,7 +234,7 @@ Deno.test(`a secret stays on its node (SECRET_SEED=${SEED})`, async (t) => {
     assertStringIncludes(await gcheck("schedule", "show", "db"), "in-field");
     assertStringIncludes(await gcheck(token, ...add, "-dry-run", "-output=json"), '"unchanged"');
     const exported = await gcheck(token, "schedule", "export", cluster.path("export"));
-    assertStringIncludes(exported, "export it with the role admin");
+    assertStringIncludes(exported, "export it with an admin token");
   });
 
   await t.step("no command, route or notification shows a file to another role", async () => {

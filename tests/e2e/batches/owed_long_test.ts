@@ -91,7 +91,10 @@ Deno.test("without the origin, the results of another node are said to be a part
   const batch = String(report.batch);
   const other = cluster.node(1);
   const cancelled = await other.gcheck(["cancel", batch]);
-  assertStringIncludes(cancelled.stdout, `is cancelled, unless it had ended: only ${N0} knows`);
+  assertStringIncludes(
+    cancelled.stdout,
+    `is cancelled if it was still running, which only ${N0} knows`,
+  );
   await cluster.origin.leave();
   await other.waitFor("left", { name: N0 });
   const text = await other.gcheck(["results", batch]);

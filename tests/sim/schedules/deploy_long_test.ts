@@ -136,7 +136,10 @@ Deno.test("a canary that goes down during its change stops the roll-out", async 
   const { files, run, services } = lab;
   for (const each of services) each.onStep = (step) => step === "restart" && each.member.cutPower();
   files["shop.json"] = shopRole({ ...OLD, a: "two" });
-  assertMatch(await run("deploy fleet.json", 1), /failed on n\d: it went down[^]*not back on n\d/);
+  assertMatch(
+    await run("deploy fleet.json", 1),
+    /failed on n\d: it went down[^]*not recovered on n\d/,
+  );
   assertEquals(lab.world.running.length, 2);
 });
 
@@ -151,7 +154,7 @@ Deno.test("an interrupted deployment is repeated, with its watch and the removal
   };
   assertStringIncludes(
     await interrupt(),
-    'repeat the command to go on, or run "gcheck schedule rollback shop"',
+    'repeat the command to continue, or run "gcheck schedule rollback shop"',
   );
   const [canary] = touched(lab);
   world.network.schedule.after(15_000, () => canary.stop());

@@ -29,7 +29,7 @@ for (
     files["shop.json"] = { ...file("a"), runs: service };
     await run("deploy shop.json -nodes n0");
     files["shop.json"] = { ...shopRole({ a: "two" }), ...check("late", { after: "runs" }) };
-    assertNotMatch(await run("deploy shop.json", 1), /not rolled back|not back|removed/);
+    assertNotMatch(await run("deploy shop.json", 1), /not rolled back|not recovered|removed/);
     assertEquals(lab.services[0].starts, ["two one", "one one"]);
   });
 }
@@ -133,7 +133,7 @@ Deno.test("a member whose daemon was stopped is named, with exit status 3", asyn
   assertStringIncludes(await run("list-members"), "1 left");
   files["app.json"] = file("a", "two");
   assertStringIncludes(await run("deploy app.json", 3), "down or silenced: n1;");
-  assertStringIncludes(await run("plan app.json", 3), "not reached: n1");
+  assertStringIncludes(await run("plan app.json", 3), "unreachable: n1");
   await run("forget n1");
   await run("plan app.json -strict");
 });

@@ -32,7 +32,7 @@ Deno.test("a plan shows equal members once, with lines, restarts, drift and what
   assertEquals(services.map(({ files }) => files), ["one one", "one one", "one hotfix"]);
 
   world.daemons[1].kill();
-  assertStringIncludes(await run("plan fleet.json", 3), "not reached: n1");
+  assertStringIncludes(await run("plan fleet.json", 3), "unreachable: n1");
 });
 
 Deno.test("a plan knows what earlier schedules and the secrets of its file would bring", async () => {
@@ -101,7 +101,7 @@ Deno.test("a view token compares the definitions, and a check token sees no line
     return await run("plan fleet.json", 0, { token });
   };
   const viewed = await planAs("view");
-  assertStringIncludes(viewed, "only the definitions were compared: a token of the role view");
+  assertStringIncludes(viewed, "only the definitions were compared: a token with view permissions");
   assertStringIncludes(viewed, "+ path: /srv/shop/a");
   const checked = await planAs("check");
   assertMatch(

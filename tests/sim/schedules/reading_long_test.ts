@@ -188,7 +188,7 @@ Deno.test("a terminal names the brake that -retry leaves, and a maintenance that
   await world.pass(60_000);
   assertMatch(
     await onScreen(n0, "schedule run held -retry"),
-    /-max-repairs has held a repair on n0: "gcheck schedule resume held"/,
+    /-max-repairs has blocked a repair on n0: "gcheck schedule resume held"/,
   );
   await n0.gcheck("maintenance start -nodes n0 -from 22:00");
   assertMatch(await onScreen(n0, "history"), /maintenance planned/);

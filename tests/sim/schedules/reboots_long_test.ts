@@ -43,7 +43,7 @@ Deno.test("reboot waits for a new boot id and the end of the boot; the origin is
   const result = await origin.gcheck("reboot");
   assertEquals([result.status, order[2]], [0, origin], result.stdout + result.stderr);
   assertMatch(result.stdout, /3 nodes answered: 0 passed, 3 repaired/);
-  assertMatch(result.stderr, /n0, which leads this roll-out, is its last member/);
+  assertMatch(result.stderr, /n0, which coordinates this roll-out, is its last member/);
   assertEquals(world.daemons.map((each) => started(each).length), [1, 1, 1]);
 });
 

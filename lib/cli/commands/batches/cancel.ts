@@ -44,7 +44,9 @@ function cancelText({ batchId, ended, origin, seeLater }: Cancellation, noun: st
   const batch = `batch ${printable(batchId)}`;
   if (origin !== undefined) {
     const see = `run "gcheck results ${printable(batchId)}" there`;
-    return `${batch} is cancelled, unless it had ended: only ${printable(origin)} knows: ${see}\n`;
+    return `${batch} is cancelled if it was still running, which only ${
+      printable(origin)
+    } knows: ${see}\n`;
   }
   const see = `see it with "${printable(seeLater)}"`;
   if (ended === undefined) return `${batch} is cancelled: ${see}\n`;

@@ -103,7 +103,7 @@ async function readLargeSource(
       (deletes && "-delete" || exclude !== undefined && "-exclude" || fileMode && "-file-mode" ||
         directoryMode && "-directory-mode");
   if (misplaced) {
-    const [is, needs] = found?.isFolder ? ["a folder", "a file"] : ["no folder", "a folder"];
+    const [is, needs] = found?.isFolder ? ["a folder", "a file"] : ["not a folder", "a folder"];
     const hint = misplaced === "-mode" ? ": give -file-mode and -directory-mode" : "";
     throw new UsageError(
       `flag ${misplaced} is for ${needs}, and ${JSON.stringify(source)} is ${is}${hint}`,

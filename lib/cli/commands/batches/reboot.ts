@@ -103,7 +103,7 @@ function overReboot(context: CommandContext, origin: string): Requester {
       printError(
         `gcheck: ${
           printable(origin)
-        }, which leads this roll-out, is its last member; if that ends ` +
+        }, which coordinates this roll-out, is its last member; if its reboot ends ` +
           `this command, "${seeLater(context, reply.batchId)}" shows the results\n`,
       );
     }

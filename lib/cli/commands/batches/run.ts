@@ -59,7 +59,7 @@ export async function planRun(context: CommandContext): Promise<PlannedChange> {
   if (password !== undefined) {
     warn(
       context,
-      `the ${password.field} has a password, which every member gets and stores; let it read a file in the secrets-dir of the members`,
+      `the ${password.field} has a password, which every member gets and stores; read it from a file in the members' secrets-dir instead`,
     );
   }
   const remedy = "copy it to the members as a file, and let the command read that";

@@ -140,7 +140,7 @@ async function warnOfMissingLines(context: CommandContext, target: Target): Prom
   if (old.length === 0) return;
   const names = foldNames(old.map(({ name }) => name)).join(", ");
   const release = firstReleaseWith("file_differences");
-  warn(context, `-diff needs gossipcheckd ${release} or later, and shows no lines of ${names}`);
+  warn(context, `-diff needs gossipcheckd ${release} or later, so it shows no diffs for ${names}`);
 }
 
 /** Refuses a condition of `-target` that is probably mistyped, or warns of it. */

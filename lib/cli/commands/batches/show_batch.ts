@@ -240,7 +240,7 @@ async function interruptionOf(
 /** The message of a Control-C before the daemon's first reply, when the batch may or may not run. */
 export function interruptedEarly(context: CommandContext): string {
   const see = seeLater(context, undefined);
-  return `interrupted before the daemon accepted the batch: see whether it has it with "${see}"`;
+  return `interrupted before the daemon accepted the batch: to see whether it was sent, run "${see}"`;
 }
 
 /** The lines of a reply, each after the name of its node. */

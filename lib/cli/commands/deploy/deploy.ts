@@ -56,7 +56,7 @@ function requireStages({ plan, draft }: ScheduleEdit): void {
     if (!(cause instanceof UsageError)) throw cause;
     throw new UsageError(
       `schedule ${plan.name} is too large for a canary: its old and new version may have ` +
-        `${SCHEDULE_MAX_BYTES} bytes together; divide its checks among several schedules, or use "gcheck apply"`,
+        `${SCHEDULE_MAX_BYTES} bytes together; split its checks among several schedules, or use "gcheck apply"`,
       { cause },
     );
   }
@@ -134,7 +134,7 @@ class FileDeployment {
         this.#context.printError(`gcheck: ${error.message}\n`);
         return "failed";
       }
-      if (error instanceof UnreachableError) error.message += "; repeat the command to go on";
+      if (error instanceof UnreachableError) error.message += "; repeat the command to continue";
       if (!(error instanceof Interrupted)) throw error;
       const done = this.records.filter(({ result }) => result === "deployed");
       const open = this.#schedules.find(({ hasWritten, record }) =>
@@ -143,7 +143,9 @@ class FileDeployment {
       throw new Interrupted([
         "interrupted",
         ...done.length > 0 ? [`deployed: ${done.map(({ schedule }) => schedule).join(", ")}`] : [],
-        `repeat the command to go on${open ? `, or run "gcheck schedule rollback ${open}"` : ""}`,
+        `repeat the command to continue${
+          open ? `, or run "gcheck schedule rollback ${open}"` : ""
+        }`,
       ].join("; "));
     }
   }

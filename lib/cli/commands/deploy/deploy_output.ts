@@ -18,7 +18,7 @@ export function describeResult(
   if (result === "removed") return `schedule ${schedule} removed`;
   if (result === "skipped") {
     const why = state ? describeState(schedule, state) : "all its members are down or silenced";
-    return `schedule ${schedule} was not sent, since no canary can try it: ${why}; -force stores it untried`;
+    return `schedule ${schedule} was not sent, since no canary can test it: ${why}; -force stores it untested`;
   }
   const members = plural(reached.length, "member");
   if (version === undefined) return `schedule ${schedule} repaired on ${members}`;
@@ -54,11 +54,11 @@ export function endText({ result, plan, schedules }: DeployRecord, options: Text
     const end = plan.schedules[index]!.change === "added"
       ? "removed, since it was new"
       : failures.length > 0
-      ? "is at its old version again, but not all members are back"
+      ? "is at its old version again, but not all members have recovered"
       : lasting.length > 0
       ? "rolled back, except for the changes named above"
       : "rolled back";
-    return failureText("not back", failures, options) +
+    return failureText("not recovered", failures, options) +
       failureText("not rolled back", lasting, options) +
       linesText([`schedule ${schedule} ${end}`], options);
   });
@@ -78,9 +78,7 @@ export function endText({ result, plan, schedules }: DeployRecord, options: Text
     ),
     ...leftOut.length > 0
       ? [
-        `down or silenced: ${
-          listNames(leftOut, options)
-        }; they follow the schedules when they are back`,
+        `down or silenced: ${listNames(leftOut, options)}; they get the changes when they are back`,
       ]
       : [],
     ...result === "deployed" ? [] : list("these schedules stay deployed", select("deployed")),

@@ -100,7 +100,7 @@ export function planText(
       ? [`not in the file, and kept without -prune: ${unlisted.join(", ")}`]
       : [],
     ...isAsked ? [] : [
-      `only the definitions were compared: a token of the role ${compared.caller.role} cannot ask ` +
+      `only the definitions were compared: a token with ${compared.caller.role} permissions cannot ask ` +
       "the members",
     ],
   ];
@@ -120,7 +120,7 @@ function describeSecret(
   const effect = change === "unchanged"
     ? uncompared && "has the same target; its value was not compared"
     : change === "skipped"
-    ? "cannot be sent: no member of its target is up and can take it"
+    ? "cannot be sent: no member of its target is up and able to receive it"
     : `will be ${change === "resent" ? "sent again" : change}${
       targeted.length > 0 ? `, for ${listNames(targeted, options)}` : ""
     }`;
@@ -145,11 +145,11 @@ function scheduleText(
     ...listPurgedByOthers(preview).map(({ subject, check }) =>
       `another schedule will purge ${subject} (check ${check})`
     ),
-    ...unreached.length > 0 ? [`not reached: ${names(unreached)}`] : [],
+    ...unreached.length > 0 ? [`unreachable: ${names(unreached)}`] : [],
     ...silenced.length > 0 ? [`silenced: ${names(silenced)}`] : [],
     ...state ? [describeState(schedule, state)] : [],
     ...change !== "unchanged" && draft && !runsAtOnce(draft)
-      ? ["it is only stored, and runs at its time"]
+      ? ["it is only stored now, and runs at its scheduled time"]
       : [],
   ];
   if (change === "unchanged" && steps.length + notes.length === 0) return "";
@@ -243,7 +243,7 @@ function summarize({ schedules, secrets = [], empty, members_asked: isAsked }: P
     ...some(
       new Set(schedules.flatMap(({ unreached }) => unreached)).size,
       "member",
-      " not reached",
+      " unreachable",
     ),
   ];
   const head = empty || work.length === 0

@@ -53,7 +53,7 @@ export async function leave(context: CommandContext): Promise<number> {
   }
   if (!isStopped && await runsInUnit()) {
     throw new UsageError(
-      "the daemon runs this command, and would end it halfway: run leave on the host, as by ssh",
+      "the daemon runs this command, and would kill it halfway: run leave directly, such as over ssh",
     );
   }
   const name = await configuration().then(configuredNodeName, () => "NAME");
@@ -68,7 +68,7 @@ export async function leave(context: CommandContext): Promise<number> {
     warn(context, `${source} still has a cluster key, peers or a cluster-id: remove them`);
   }
   if (isTold) return EXIT_STATUS.ok;
-  const why = state === "active" ? "no other member has the change" : "the daemon did not run";
+  const why = state === "active" ? "no other member has the change" : "the daemon was not running";
   warn(context, `${why}: run "gcheck forget ${printable(name)}" on another member`);
   return EXIT_STATUS.unanswered;
 }

@@ -82,7 +82,7 @@ export async function init(context: CommandContext): Promise<number> {
     const stay = settings.label
       ? `give -label ${JSON.stringify(settings.label)}`
       : "give no -label";
-    throw configuredAlready(present, "its label is another", stay);
+    throw configuredAlready(present, "its label is different", stay);
   }
   return await keepRunning(context, present, []);
 }
@@ -100,7 +100,7 @@ async function makeClusterId(context: CommandContext): Promise<string | undefine
     context,
     `${
       printable(stateDirectory)
-    } holds earlier state, so no cluster-id is written: the member keeps ` +
+    } contains earlier state, so no cluster-id is written: the member keeps ` +
       'its schedules unless it has left their cluster, and logs its id with "this node knows its cluster"',
   );
   return undefined;
@@ -118,7 +118,7 @@ export async function join(context: CommandContext): Promise<number> {
   const isSame = token.label === label && (token.id === undefined || token.id === clusterId) &&
     present.keys.some((key) => token.keys.some((other) => equals(key, other)));
   if (isSame) return await keepRunning(context, present, token.peers);
-  const difference = "the token is of another one, or older than its key";
+  const difference = "the token is from another cluster, or from before a key change";
   throw configuredAlready(present, difference, "get a new token from a member");
 }
 
@@ -141,7 +141,10 @@ export async function joinToken(context: CommandContext): Promise<number> {
     warn(context, "the members have only loopback addresses, which no other host can reach");
   }
   if (trustedKeysFile !== undefined) {
-    warn(context, "the token does not hold trusted-keys: set that on the new host before it joins");
+    warn(
+      context,
+      "the token does not include trusted-keys: set that on the new host before it joins",
+    );
   }
   const peers = addresses.map(formatAddress);
   // A name from another file is the operator's to distribute: the file of `join` would override it.
@@ -312,7 +315,7 @@ async function setUp(context: CommandContext, cluster: JoinToken): Promise<numbe
         cluster.name ? `the cluster ${printable(cluster.name)}` : "a new cluster"
       }. On each other host, run:\n` +
         `  ssh ${name} sudo gcheck join-token | sudo gcheck join\n` +
-        "Root on any member can command all others, unless they accept only signed work: see -trusted-keys.\n"
+        "Root on any member can run commands on all others. To require signatures, see -trusted-keys.\n"
       : `${name} has joined the cluster: ${members.length} members are alive\n`,
   );
   return EXIT_STATUS.ok;

@@ -160,7 +160,7 @@ export async function planApply(context: CommandContext): Promise<PlannedChange>
   const cluster = await readCluster(context, { names, all: true });
   const { steps, secrets, signer, unlisted } = await compareFleet(context, file, cluster);
   if (showsFiles && steps.some(({ plan }) => plan.next.present && plan.current.hidden)) {
-    throw new UsageError("flag -diff needs a token of the role admin: leave it out");
+    throw new UsageError("flag -diff needs an admin token: leave it out");
   }
   const staged = steps.filter(({ members }) => members.length > 0);
   return {
@@ -250,7 +250,7 @@ async function sendSteps(
       await carryOut(plan, { members, signer }).catch((error) => {
         if (!(error instanceof Interrupted)) throw error;
         const pending = error.message ||
-          `${name} may have been changed; repeat the command to go on`;
+          `${name} may have been changed; repeat the command to continue`;
         throw new Interrupted(`interrupted; ${describeChanged(changes)}; ${pending}`);
       });
     changes.push(change);
@@ -369,7 +369,7 @@ function withinLimit(
         const total = schedules.length + writes.filter(isNew).length;
         throw new UsageError(
           `the cluster would have ${total} schedules; maximum ${SCHEDULES_MAX}: give -prune to ` +
-            "remove those that the file lacks; nothing was sent",
+            "remove the schedules that are not in the file; nothing was sent",
         );
       }
     }

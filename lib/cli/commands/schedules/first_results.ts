@@ -95,7 +95,7 @@ async function awaitResults(
     const info = status.schedules.find((each) => each.name === name);
     if (info?.version.counter !== version || info.paused) {
       const why = info?.paused ? "is paused" : "was changed meanwhile";
-      warn(context, `schedule ${name} ${why}, so its results are not awaited`);
+      warn(context, `schedule ${name} ${why}, so gcheck does not wait for its results`);
       break;
     }
     const { hash } = info.version;

@@ -69,7 +69,7 @@ export async function renewMark(
   const names = foldNames(older).join(", ");
   warn(
     context,
-    `schedule ${name}: send it again after the upgrade of ${names}, or repairs that only the new release wants will wait there`,
+    `schedule ${name}: send it again after the upgrade of ${names}; until then, repairs that only the new release would make do not run there`,
   );
 }
 

@@ -65,15 +65,15 @@ export function arbitersOf(context: CommandContext, facts: ArbiterFacts): FirstA
   const isLost = next.length - down.length < quorumSize(next);
   if (down.length > 0) {
     const remedy = isLost || isNamed
-      ? "only if they are lost for good, and never during a partition, name others with -arbiters"
-      : "they are replaced in time";
+      ? "name others with -arbiters only if they are lost for good, and never during a partition"
+      : "they will be replaced automatically";
     const effect = isLost ? ", so no member repairs" : "";
-    warn(context, `arbiters that are not alive: ${down.join(", ")}${effect}; ${remedy}`);
+    warn(context, `voters that are not alive: ${down.join(", ")}${effect}; ${remedy}`);
   } else if (isNamed && next.length < 3 && alive.length >= 3) {
-    warn(context, "no member repairs while an arbiter is down: name three or five with -arbiters");
+    warn(context, "no member repairs while a voter is down: name three or five with -arbiters");
   }
   if (isBlocked && !isKept) {
-    warn(context, "the new arbiters may not know of running and failed repairs");
+    warn(context, "the new voters may not know of running and failed repairs");
   }
   const since = isKept || before === undefined ? before?.choice?.since ?? 0 : version;
   return { arbiters: isKept ? first : next, choice: { named: isNamed, since } };

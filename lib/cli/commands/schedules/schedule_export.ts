@@ -34,7 +34,7 @@ export async function exportSchedules(context: CommandContext, directory: string
     const { current, versions: { present } } = await readStored(context, name, cluster);
     if (current.hidden) {
       throw new UsageError(
-        `schedule ${name} has values that are hidden from this token: export it with the role admin`,
+        `schedule ${name} has values that are hidden from this token: export it with an admin token`,
       );
     }
     for (const note of stageNotes(info)) warn(context, `${note}; that version is not exported`);

@@ -309,7 +309,7 @@ export async function writePlan(plan: Plan, signer: Signer | undefined): Promise
   const value = next.present && encodeVersions(next);
   const { receipts } = await writer.write(current, { collection: DEFINITIONS, key: name, value });
   if (value && next.previous && !decodeVersions(value).previous) {
-    warn(context, `schedule ${name} is too large to keep the version before for a rollback`);
+    warn(context, `schedule ${name} is too large to keep its previous version for a rollback`);
   }
   return { ...change, receipts };
 }

@@ -50,7 +50,7 @@ export async function runSchedule(
     const names = describeNames([...new Set(limited.map(({ node }) => node))], { terminal: true });
     printLine(
       context,
-      `-max-repairs has held a repair on ${names}: "gcheck schedule resume ${schedule}" allows more`,
+      `-max-repairs has blocked a repair on ${names}: "gcheck schedule resume ${schedule}" allows more`,
     );
   }
   if (!endsBackOff && (states?.some(mayBackOff) ?? true)) {

@@ -75,7 +75,7 @@ export async function judgeStage(
       const member = byName.get(node);
       const found = member && isUp(member)
         ? await judgeMember(context, written, member)
-        : [{ node, reason: member?.why ?? "it is no member any more" }];
+        : [{ node, reason: member?.why ?? "it is no longer a member" }];
       if (found === undefined) continue;
       failures.push(...found);
       open.delete(node);

@@ -243,6 +243,6 @@ function checkTarget(
   }
   warn(
     context,
-    `secret ${name}: ${why}; nobody keeps its value, so apply again when one has joined`,
+    `secret ${name}: ${why}; no member stores its value, so apply again when one has joined`,
   );
 }

@@ -119,7 +119,7 @@ async function planRemove(given: CommandContext, name: string): Promise<SecretPl
   }
   if (users.length > 0) {
     const effect = defaulting.length === 0
-      ? "a check that lacks it gives an error"
+      ? "without it, those checks report an error"
       : `without it, members use the default in ${[...new Set(defaulting)].join(", ")}, and ` +
         "repairs write that default: pause the schedule until the secret is set again";
     warn(context, `secret ${name}: ${describeUsers(users)}; ${effect}`);

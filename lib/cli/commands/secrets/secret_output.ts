@@ -118,7 +118,9 @@ export function secretChangeStatus({ secret: { members }, change, dryRun }: Show
 
 function summarize(shown: ShownChange, options: TextOptions): string {
   const { secret: { members }, version, change, dryRun, uncompared, targeted = [] } = shown;
-  if (change === "skipped") return "was not sent: no member of its target is up and can take it";
+  if (change === "skipped") {
+    return "was not sent: no member of its target is up and able to receive it";
+  }
   if (change === "dropped") return `stays at version ${version}: its new value was dropped`;
   const done = change === "resent" ? "sent again" : change;
   if (dryRun) {

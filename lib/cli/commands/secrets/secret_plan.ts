@@ -107,7 +107,9 @@ export async function planSecret(
   const { members, current, present } = facts;
   if (!context.settings.dryRun && !isPrivate(context)) {
     throw new UsageError(
-      `the connection to ${describeServer(context)} is not encrypted, and so carries no secret: ` +
+      `the connection to ${
+        describeServer(context)
+      } is not encrypted, so no secret is sent over it: ` +
         "use -server tls://HOST, a tunnel to a port on loopback, or gcheck on a member",
     );
   }
