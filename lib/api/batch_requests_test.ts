@@ -274,12 +274,12 @@ const UNREADABLE: readonly { name: string; body: Uint8Array; message: string }[]
   {
     name: "without a check",
     body: encodeBody({ type: "checks", checks: [] }),
-    message: "a batch's body.checks must hold at least one check",
+    message: "a batch's body.checks must contain at least one check",
   },
   {
     name: "with two checks of one name",
     body: encodeBody({ type: "checks", checks: ["a", "b", "a"].map((name) => checkNamed(name)) }),
-    message: 'a batch\'s body.checks holds two checks named "a"',
+    message: 'a batch\'s body.checks contains two checks named "a"',
   },
 ];
 

@@ -170,7 +170,7 @@ export class AntiEntropy {
     if (peer !== undefined && peer.runsGossipcheck) {
       return { name: peer.name, address: peer.address };
     }
-    const detail = "a digest or request came from a node that is no gossipcheck member";
+    const detail = "a digest or request came from a node that does not run gossipcheck";
     dropUnexpected(this.#context, from.name, detail);
     return undefined;
   }

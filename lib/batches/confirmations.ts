@@ -39,7 +39,7 @@ export class Confirmations {
       return dropUnexpected(this.#context, from.name, detail);
     }
     if (results.report(report, () => this.#confirm(message, relayed))) return;
-    dropUnexpected(this.#context, from.name, `a report of "${report.node}", which is no member`);
+    dropUnexpected(this.#context, from.name, `a report of "${report.node}", which is not a member`);
   }
 
   #confirm({ report, from, nonce, datagram }: ReportMessage, relayed?: RelayedMessage): void {

@@ -196,7 +196,7 @@ function mustNameMembers(peers: PeerView, target: Target): void {
       });
     }
     if (!takesBatches(peer)) {
-      throw new UsageError(`member ${shown} runs no gossipcheck: leave it out of the target`);
+      throw new UsageError(`member ${shown} does not run gossipcheck: leave it out of the target`);
     }
   }
 }

@@ -83,7 +83,7 @@ Deno.test("stages are in random order, with suspect and failed members last", ()
 const REFUSED: readonly (readonly [Parameters<typeof submissionOf>[0], string])[] = [
   [{ target: { nodes: ["z"] } }, 'no member is named "z"'],
   [{ target: { nodes: ["a", "z"] } }, 'no member is named "z"'],
-  [{ target: { nodes: ["f"] } }, 'member "f" runs no gossipcheck'],
+  [{ target: { nodes: ["f"] } }, 'member "f" does not run gossipcheck'],
   [{ target: { nodes: ["z*"] } }, "the target names no member; list-members shows them all"],
   [{ target: { nodes: ["d"] }, aliveOnly: true }, "the target names no member that is alive"],
   [{ body: new Uint8Array(BATCH_BODY_MAX_BYTES + 1) }, "2097153 bytes long; maximum 2097152"],

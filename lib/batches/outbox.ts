@@ -290,7 +290,8 @@ export class Outbox {
       type: "dropped",
       reason: "too_many",
       from: origin.name,
-      detail: `the report on batch ${batchId} is given up: too old, or too many newer ones wait`,
+      detail:
+        `dropped the report on batch ${batchId}: it is too old, or too many reports are waiting`,
     });
     effects.persist({ type: "report_settled", batchId });
     effects.emit({ type: "report_abandoned", batchId });

@@ -74,9 +74,9 @@ export function chooseState(
       return setAside(choice, { from, to: fixedClaim(clusterId) }, log);
     case "refuse":
       throw new UsageError(
-        `cluster-id is ${clusterId}, but with this key and label the state of this node is of ` +
+        `cluster-id is ${clusterId}, but with this key and label the state of this node belongs to ` +
           `cluster ${from}: if the new id is right, move the state directory away to start without it; ` +
-          "if it is mistyped, set cluster-id to that of the state",
+          "if it is mistyped, set cluster-id to the id of that cluster",
       );
   }
 }
@@ -88,7 +88,7 @@ function setAside(
 ): ChosenState {
   choice.exchange({ present: from });
   const message = "this node was moved to another cluster, and has set the schedules, tokens, " +
-    "silences, batches, tags and members of the former one aside; if that is wrong, start it " +
+    "silences, batches, tags and members of the former cluster aside; if that is wrong, start it " +
     `once with -restore-cluster ${from}, and without another cluster-id`;
   log.write("warn", "state_set_aside", message, { from, to: to?.id });
   return { claim: to, wasMoved: true };
@@ -108,7 +108,7 @@ function restore(
     );
   }
   choice.exchange(ids);
-  const message = "brought back the state of a cluster, and set the present state aside";
+  const message = "restored the state of a former cluster, and set the current state aside";
   log.write("warn", "state_restored", message, { from: present, to: wanted });
   return wanted === NO_ID ? {} : { claim: fixedClaim(wanted) };
 }

@@ -339,9 +339,8 @@ export class Daemon {
       peers: settings.peers.length === 0 ? "none" : settings.peers.map(formatPeer).join(","),
     });
     if (facts.facts.size === 0 || this.#core.node.peers.self.facts !== undefined) return;
-    const message =
-      "the facts of this host do not fit beside -tags in what it publishes, so that " +
-      "-target cannot select it by them: shorten some tags";
+    const message = "the facts of this host do not fit into its metadata together with -tags, so " +
+      "-target cannot select it by facts: shorten some tags";
     log.write("warn", "facts_not_published", message);
   }
 }

@@ -88,7 +88,7 @@ export function logBatches(events: DaemonEvents, log: Log): void {
     log.write("info", type, `batch ${batchId} waits for earlier batches`);
   });
   events.on("batch_resumed", ({ type, batchId, actions }) => {
-    const message = `batch ${batchId} goes on after a restart`;
+    const message = `batch ${batchId} continues after a restart`;
     log.write("info", type, message, { actions });
   });
 }

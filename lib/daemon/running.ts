@@ -26,7 +26,7 @@ import type { Stores } from "./stores.ts";
 import { type Spreading, startSpreading } from "./spreading.ts";
 
 const UNSIGNED_MEMBERS = "this node has -trusted-keys, and the names and tags of members are not " +
-  "signed; to list them all the same, give it -allow-member-lists";
+  "signed; to list them anyway, start it with -allow-member-lists";
 
 /** The runner that batches and schedules share, and what it needs of this node. */
 export interface Running {

@@ -89,7 +89,7 @@ export class GuardedChange {
     if (failure) log.write("warn", "drain_kept", `this node stays drained: ${failure}`);
     else log.write("info", "drain_ended", "this node is no longer drained", logFields);
     if (storeError !== undefined) {
-      const message = `could not record the end of the drain, and tries again: ${storeError}`;
+      const message = `could not record the end of the drain, and will retry: ${storeError}`;
       log.write("error", "store_failed", message, logFields);
       void this.#storeAgain(failure);
     }

@@ -222,7 +222,7 @@ export class ClusterIdentity {
         return void this.#logged.delete(theirs);
       }
       const message = "a member has the state of another cluster, so this node exchanges nothing " +
-        "with it: on the nodes that were moved here, correct cluster-id if they have one; else " +
+        "with it: on the nodes that were moved here, correct cluster-id if it is set; otherwise " +
         "stop them, and move their state directories away";
       const fields = { member: name, theirs, cluster: this.id };
       this.#options.log.write("error", "cluster_foreign", message, fields);

@@ -223,7 +223,7 @@ export class OwnClaim {
     if (isSure || hasNeverJoined || isUnverified(stored)) return next;
     const message =
       "this node has another key or label than its state: it shares that state only " +
-      "with members that have it too";
+      "with members that have the same state";
     this.#options.log.write("warn", "cluster_in_doubt", message, { cluster: stored.id });
     return { ...next, state: "rekeyed", ...(former && encodeFormer(former)) };
   }

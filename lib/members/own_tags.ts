@@ -65,7 +65,8 @@ export class OwnTags {
     if (ended.length > 0) {
       this.#overrides = kept;
       void this.#store(kept);
-      const message = `the configuration has changed these tags after "gcheck tags", and wins`;
+      const message =
+        `the configuration changed these tags after "gcheck tags" did, so its values apply`;
       this.#log.write("info", "tags_reset", message, { keys: ended.map(({ key }) => key).join() });
     }
     if (kept.length === 0) return;

@@ -19,7 +19,7 @@ export function parseAmount(text: string): Amount {
     return { type: "count", count: value };
   }
   throw new UsageError(
-    `"${text}" is no amount; write a number of members, as 10, or a share, as 10%`,
+    `"${text}" is not an amount; write a number of members, such as 10, or a percentage, such as 10%`,
   );
 }
 

@@ -209,11 +209,13 @@ export function readBody(bytes: Uint8Array): ReadBody {
 
 /** Results are told apart by their check's name, and checks depend on others by name. */
 function withValidNames(checks: readonly Check[], at: string): readonly Check[] {
-  if (checks.length === 0) throw new WireError("malformed", `${at} must hold at least one check`);
+  if (checks.length === 0) {
+    throw new WireError("malformed", `${at} must contain at least one check`);
+  }
   const names = new Set<string>();
   for (const { name } of checks) {
     if (names.has(name)) {
-      throw new WireError("malformed", `${at} holds two checks named ${JSON.stringify(name)}`);
+      throw new WireError("malformed", `${at} contains two checks named ${JSON.stringify(name)}`);
     }
     names.add(name);
   }
@@ -221,7 +223,7 @@ function withValidNames(checks: readonly Check[], at: string): readonly Check[] 
   const { cycle = findGroupCycle(checks) } = dependencyOrder(checks);
   if (unknown === undefined && cycle === undefined) return checks;
   const problem = unknown === undefined
-    ? "depend on each other in a circle"
-    : `depend on ${JSON.stringify(unknown)}, which is none of them`;
-  throw new WireError("malformed", `${at} holds checks that ${problem}`);
+    ? "form a dependency cycle"
+    : `depend on ${JSON.stringify(unknown)}, which is not one of them`;
+  throw new WireError("malformed", `${at} contains checks that ${problem}`);
 }

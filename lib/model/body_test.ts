@@ -90,8 +90,8 @@ Deno.test("what is over a bound is refused", () => {
       `.checks has ${CHECKS_MAX + 1} entries; maximum ${CHECKS_MAX}`,
       "too_many",
     ],
-    [[], ".checks must hold at least one check", "malformed"],
-    [[check(), check({ type: "b" })], `.checks holds two checks named "a"`, "malformed"],
+    [[], ".checks must contain at least one check", "malformed"],
+    [[check(), check({ type: "b" })], `.checks contains two checks named "a"`, "malformed"],
   ];
   for (const [checks, expected, reason] of bad) {
     const bytes = encodeBody({ type: "checks", checks });

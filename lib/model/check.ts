@@ -419,7 +419,7 @@ const FIELD_VALUE: Codec<FieldValue> = {
     if (typeof value === "string" && value.isWellFormed()) return value;
     if (Array.isArray(value)) return list(FIELD_VALUE).decode(value, at);
     if (typeof value === "object") return dictionary(FIELD_VALUE).decode(value, at);
-    throw malformed(at, "text, a number, true, false, null, a list or a map");
+    throw malformed(at, "a string, a number, true, false, null, a list or a map");
   },
 };
 

@@ -125,7 +125,7 @@ Deno.test("a field may hold what JSON could hold, and nothing else", () => {
   for (const value of values) {
     assertEquals(read(CHECK, withField(value)).fields, { k: value } as Check["fields"]);
   }
-  const expected = "it.fields.k must be text, a number, true, false, null, a list or a map";
+  const expected = "it.fields.k must be a string, a number, true, false, null, a list or a map";
   for (const value of [NaN, Infinity]) {
     assertEquals(assertThrows(() => read(CHECK, withField(value)), WireError).message, expected);
   }

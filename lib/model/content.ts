@@ -141,7 +141,7 @@ const LIST_ENTRY = taggedRow<ListEntry, "type">("type", {
     path: ENTRY_PATH,
     target: checked(text({ min: 1, max: PATH_MAX_BYTES }), (target, at) => {
       if (!target.includes("\0")) return target;
-      throw malformed(at, "a text without NUL");
+      throw malformed(at, "a string without NUL");
     }),
   },
 });
@@ -195,7 +195,7 @@ export function encodeRoot(root: ContentRoot): Uint8Array {
 
 /** Decodes a root piece. Raises `WireError`. */
 export function decodeRoot(piece: Uint8Array): ContentRoot {
-  return decodeMessage(piece, { codec: ROOT, what: "the root of a content" });
+  return decodeMessage(piece, { codec: ROOT, what: "the root of an artifact" });
 }
 
 /** Encodes a piece of the index. */
@@ -211,13 +211,13 @@ export function encodeIndex(records: readonly PieceRecord[]): Uint8Array {
 
 /** Decodes a piece of the index. Raises `WireError`. */
 export function decodeIndex(piece: Uint8Array): PieceRecord[] {
-  const what = "the index of a content";
+  const what = "the index of an artifact";
   if (piece.length % INDEX_RECORD_BYTES !== 0) throw malformed(what, "whole records");
   const view = new DataView(piece.buffer, piece.byteOffset, piece.length);
   return Array.from({ length: piece.length / INDEX_RECORD_BYTES }, (_, index) => {
     const at = index * INDEX_RECORD_BYTES;
     const size = view.getUint32(at + DIGEST_BYTES);
-    if (size > PIECE_BYTES) throw malformed(what, `pieces of at most ${PIECE_BYTES} bytes`);
+    if (size > PIECE_BYTES) throw malformed(what, `chunks of at most ${PIECE_BYTES} bytes`);
     return { digest: piece.subarray(at, at + DIGEST_BYTES).toHex(), size };
   });
 }
@@ -258,11 +258,11 @@ function decodeListEntry(bytes: Uint8Array, what: string): ListEntry {
  * link of the list. Raises `WireError`.
  */
 export function* decodeList(encoded: Uint8Array): Generator<ListEntry, void, undefined> {
-  const what = "the list of a content";
+  const what = "the file list of an artifact";
   const view = new DataView(encoded.buffer, encoded.byteOffset, encoded.length);
   /** The folders that are open, from the top down, each with the last name in it. */
   const open: { readonly path: string; last: string }[] = [];
-  if (encoded.length === 0) throw malformed(what, "an entry for its top");
+  if (encoded.length === 0) throw malformed(what, "an entry for its top directory");
   for (let at = 0, number = 0; at < encoded.length; number++) {
     const end = at + 4 > encoded.length ? Infinity : at + 4 + view.getUint32(at);
     if (end > encoded.length || number > FOLDER_ENTRIES_MAX) {
@@ -281,7 +281,7 @@ export function* decodeList(encoded: Uint8Array): Generator<ListEntry, void, und
       entry.digests.length === Math.ceil(entry.size / PIECE_BYTES) &&
         (entry.pack === undefined ||
           entry.size > 0 && entry.pack.offset + entry.size <= PIECE_BYTES);
-    if (!isWhole) throw malformed(what, "a digest for each piece of a file");
+    if (!isWhole) throw malformed(what, "a digest for each chunk of a file");
     yield entry;
   }
 }
@@ -293,7 +293,7 @@ export function pickEntries(encoded: Uint8Array, positions: readonly number[]): 
   return positions.map((position) => {
     for (; reached < position; reached++) at += 4 + view.getUint32(at);
     const bytes = encoded.subarray(at + 4, at + 4 + view.getUint32(at));
-    return decodeListEntry(bytes, "the list of a content");
+    return decodeListEntry(bytes, "the file list of an artifact");
   });
 }
 

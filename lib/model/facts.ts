@@ -14,7 +14,7 @@ export const FACTS = {
   os_version: "Its version, the VERSION_ID of os-release(5); a rolling release has none",
   arch: "Architecture, as uname -m prints it: x86_64, aarch64",
   kernel: "Release of the kernel, as uname -r prints it",
-  cores: "Number of processors that are online",
+  cores: "Number of CPUs that are online",
   memory: "Installed memory, such as 4G",
   virtualization: "As systemd-detect-virt(1) names it: none, kvm, vmware, docker, lxc",
   package_manager: "dpkg, rpm, apk or pacman",

@@ -52,7 +52,9 @@ export function parseNodePatterns(text: string): string[] {
     const names = expandRanges(pattern);
     const long = names.find((name) => utf8Length(name) > NAME_MAX_BYTES);
     if (long !== undefined) {
-      throw new UsageError(`"${long}" is over ${NAME_MAX_BYTES} bytes; no node's name is so long`);
+      throw new UsageError(
+        `"${long}" is over ${NAME_MAX_BYTES} bytes; a node name cannot be that long`,
+      );
     }
     return names;
   });

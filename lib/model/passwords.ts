@@ -62,7 +62,7 @@ const COMMANDS = ["command", "script", "action", "validate", "request_body"];
 const SECRET_FIELDS = ["command", "script", "stdout", "stderr", "content", "values"];
 
 const IN_NAME = "has a password in its name, which is never hidden: every role, notifications " +
-  "and metrics show it; rename the check, and with for name it by a part of the item, as in {{item.name}}";
+  "and metrics show it; rename the check; in a for loop, name it by a part of the item, as in {{item.name}}";
 
 /** The fields of a check that are private as a whole. */
 export type FindPrivateFields = (check: Probed) => readonly string[];

@@ -90,7 +90,10 @@ export const BRAKES: Codec<Brakes> = checked(
     const isValid = new Set(arbiters).size === arbiters.length &&
       needsArbiters(brakes) === arbiters.length > 0;
     if (isValid) return brakes;
-    throw malformed(`${at}.arbiters`, "different names, given if and only if a brake needs them");
+    throw malformed(
+      `${at}.arbiters`,
+      "different names, given if and only if a repair limit needs them",
+    );
   },
 );
 
@@ -111,6 +114,8 @@ export function needsArbiters({ maxRepairing, maxFailures }: Omit<Brakes, "arbit
 /** Why a text cannot be the name of a schedule; `undefined` if it can. */
 export function nameProblem(name: string): string | undefined {
   if (NAME_PATTERN.test(name)) return undefined;
-  return `${JSON.stringify(name)} is no name for a schedule; expected up to 64 letters, digits, ` +
+  return `${
+    JSON.stringify(name)
+  } is not a valid schedule name; expected up to 64 letters, digits, ` +
     '".", "_" and "-", with a letter or digit first';
 }

@@ -155,7 +155,7 @@ class Parser {
     quote.lastIndex = this.#at;
     if (!quote.test(this.#text)) return undefined;
     const end = this.#text.indexOf(this.#text[this.#at]!, this.#at + 1);
-    if (end === -1) throw this.#error("a quote that does not end");
+    if (end === -1) throw this.#error("an unterminated quote");
     const text = this.#text.slice(this.#at + 1, end);
     this.#at = end + 1;
     return text;

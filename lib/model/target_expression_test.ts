@@ -52,7 +52,7 @@ Deno.test("targets: an error says what was expected, and where", () => {
     ["role=web)", 'expected ",", and, or at character 9'],
     ["(role=web", 'expected ")", ",", and, or at the end'],
     ["a='b' c=d", 'expected ",", and, or at character 7'],
-    ["a='b", "a quote that does not end at character 3"],
+    ["a='b", "an unterminated quote at character 3"],
     ["a=(b,c=d", 'a value whose "(" is not closed: put the value in quotes at character 3'],
     ["memory>=much", `${number} at character 9`],
     ["kernel>6.1.0-18", `${number} at character 8`],

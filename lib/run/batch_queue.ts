@@ -262,7 +262,7 @@ export class BatchQueue {
       this.#newest = { id: batch.id, issuedAtMs };
     } else if (!batch.held && ageMs !== Infinity && newest.issuedAtMs > issuedAtMs + LATE_MS) {
       notes.unshift(
-        `ran after batch ${newest.id}, which was sent later by a node that lacked this one`,
+        `ran after batch ${newest.id}, which was sent later by a node that did not have this batch`,
       );
     }
     return notes.slice(0, REPORT_NOTES_MAX);

@@ -145,7 +145,7 @@ async function renewListsFirst(task: Task, probe: Probe): Promise<Outcome | unde
   const refusal = findRefusal(task);
   const reason = refusal === undefined
     ? await turn.wait()
-    : `cannot renew the lists of packages: ${refusal}`;
+    : `cannot refresh the package index: ${refusal}`;
   if (reason === undefined) return await renewSharedLists(task, probe);
   return withShortReason({ status: task.stopping.aborted ? "skipped" : "error", reason });
 }

@@ -139,7 +139,7 @@ export async function unmetCondition(
   return status === "error" ? { status, reason: `cannot decide only_if: ${reason}` } : {
     status: "skipped",
     ...reasonWithCodes(outcome),
-    reason: `only_if does not hold: ${reason}`,
+    reason: `only_if is not met: ${reason}`,
     planned: true,
   };
 }
@@ -154,5 +154,5 @@ function outsideTarget(
     return { status: "error", reason };
   }
   if (matchesTarget(target, self)) return undefined;
-  return { status: "skipped", reason: `only_if does not hold: ${text}`, planned: true };
+  return { status: "skipped", reason: `only_if is not met: ${text}`, planned: true };
 }

@@ -87,9 +87,9 @@ Deno.test("only_if and skip say on which nodes a check runs; what they leave out
   const results = await run(file);
   assertEquals(lines(results), [
     "web pass",
-    "db skipped only_if does not hold: role=db,zone!=b",
+    "db skipped only_if is not met: role=db,zone!=b",
     "nginx pass",
-    "apache skipped only_if does not hold: /etc/apache2 does not exist",
+    "apache skipped only_if is not met: /etc/apache2 does not exist",
     "unknown error cannot decide only_if: /secret cannot be read: permission denied",
     "off skipped the check file says skip",
     'after skipped it depends on "off", which was skipped',

@@ -49,7 +49,7 @@ export class Controls {
       maxKeys: KEYS_MAX,
       refusal: (copy) => {
         const control = fromRankedCopy(copy);
-        if (control === undefined) return "it is no copy of a control";
+        if (control === undefined) return "it is not a copy of a control";
         return this.#written.trusts(control) ? rules.refusal(control) : "its signer is not trusted";
       },
     });

@@ -131,7 +131,7 @@ function parse(
   } catch (error) {
     const why = describeSyntaxError(expression) ?? errorText(error);
     throw new UsageError(
-      `${JSON.stringify(expression)} is no cron expression (${why}); expected ` +
+      `${JSON.stringify(expression)} is not a cron expression (${why}); expected ` +
         'minute, hour, day, month and weekday, as in "30 4 * * 1-5"',
     );
   }
@@ -143,7 +143,7 @@ function describeSyntaxError(expression: string): string | undefined {
   if (fields.length === 0) return "it is empty";
   if (/^\s*@|:|\s#/.test(expression)) return undefined;
   const list = fields.find((field) => /^,|,,|,$/.test(field));
-  if (list) return `the list ${JSON.stringify(list)} lacks an item: write lists without blanks`;
+  if (list) return `the list ${JSON.stringify(list)} has an empty item: write lists without spaces`;
   if (fields.length >= 5 && fields.length <= 7) return undefined;
   return `it has ${fields.length} field${fields.length === 1 ? "" : "s"}`;
 }

@@ -71,7 +71,7 @@ Deno.test("a stored schedule with an abbreviation for its zone still has its tim
 
 Deno.test("the rest of a line of a crontab is no field", () => {
   for (const expression of ["0 4 * * * # nightly", "0 4 * * * root", "0 22-2 * * *", "@reboot"]) {
-    assertThrows(() => cronTimes(expression, "UTC"), UsageError, "is no cron expression");
+    assertThrows(() => cronTimes(expression, "UTC"), UsageError, "is not a cron expression");
   }
 });
 

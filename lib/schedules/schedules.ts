@@ -551,7 +551,7 @@ export class Schedules implements ScheduleView {
     const { clock, holdsRepairs, members, replication, service } = this.#options;
     // A schedule with a guard waits for the lock of the service instead.
     const isDrained = isUnderWay(service.drain) && definition.guard === undefined;
-    if (holdsRepairs(name, check)) return { why: "silence", reason: "a silence holds repairs" };
+    if (holdsRepairs(name, check)) return { why: "silence", reason: "a silence blocks repairs" };
     if (isDrained) {
       const reason = "another change has drained this member";
       return definition.job
@@ -559,13 +559,14 @@ export class Schedules implements ScheduleView {
         : { why: "no_lease", reason, isQueued: true };
     }
     if (members.mayBeMoved() && !this.#fresh.has(entry)) {
-      const reason = "the schedule may be of another cluster: this node has another key or label " +
+      const reason =
+        "the schedule may belong to another cluster: this node has another key or label " +
         "than its state, and has reached none of its peers";
       return { why: "not_synced", reason };
     }
     const isCurrent = replication.synced || this.#fresh.has(entry) || members.isAlone();
     if (isCurrent || clock.nowMs() - this.#startMs >= SYNC_WAIT_MS) return undefined;
-    const reason = "the schedule may be outdated: since its start this node has heard from no " +
+    const reason = "the schedule may be outdated: since it started, this node has not reached a " +
       `member that is up to date, and waits up to ${formatDuration(SYNC_WAIT_MS)}`;
     return { why: "not_synced", reason };
   }

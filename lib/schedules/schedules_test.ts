@@ -221,9 +221,9 @@ Deno.test("a schedule beyond a limit is refused with the limit", async () => {
   const large = [..."abcde"].map((name) => checkNamed(name, { action: "x".repeat(60_000) }));
   assertThrows(() => add({ checks: large }), UsageError, "maximum 262144");
   await refused(add({ timing: { type: "every", everyMs: 999 } }), "at least 1000");
-  await refused(add(cron("61 * * * *")), "is no cron expression");
+  await refused(add(cron("61 * * * *")), "is not a cron expression");
   await refused(add(cron("@daily", "Mars/Olympus")), "unknown time zone");
-  await refused(add({}, "a/b"), "is no name for a schedule");
+  await refused(add({}, "a/b"), "is not a valid schedule name");
   for (let index = 0; index < SCHEDULES_MAX; index++) void add({}, `s${index}`);
   await world.pass(1_000);
   await refused(add({}, "more"), "there are 100 schedules; maximum 100");

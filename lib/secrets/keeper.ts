@@ -210,7 +210,7 @@ export class SecretKeeper {
     // An error, so that a default does not take the place of a secret that is only late.
     const errors = listMissing().map((entry) => {
       const why = this.#refusal(entry) ?? this.#failures.get(entry.key) ??
-        'this member has not got it yet; see "gcheck secret list"';
+        'this member has not received it yet; see "gcheck secret list"';
       return [entry.key, new HostError(why)] as const;
     });
     const values = this.#listUsed(named).map(({ key, value }) => [key, value] as const);
@@ -314,7 +314,7 @@ export class SecretKeeper {
       log.write(
         "warn",
         "secret_mismatch",
-        "dropped a value that is not that of its secret",
+        "dropped a value that does not match the entry of its secret",
         fields,
       );
       return false;

@@ -68,7 +68,7 @@ export function encodeSilence(silence: Silence): Uint8Array {
   const value = encodeMessage(STORED, { ...silence, removed: false });
   if (value.length <= SILENCE_MAX_BYTES) return value;
   throw new UsageError(
-    `the silence is ${value.length} bytes long; maximum ${SILENCE_MAX_BYTES}: name nodes with *`,
+    `the silence is ${value.length} bytes long; maximum ${SILENCE_MAX_BYTES}: use * in the names of nodes`,
   );
 }
 

@@ -69,7 +69,7 @@ for (const [name, { root, setup, hold, install }] of Object.entries(MANAGERS)) {
     assertMatch(await patch("-security", 1), /error +no repository of the distribution says/);
 
     await sh("publish base; advise base db fixed; mv /repos/extra /repos/gone");
-    assertMatch(await patch("-security", 1), /error +cannot renew the lists/);
+    assertMatch(await patch("-security", 1), /error +cannot refresh the package index/);
     const skipped = await patch("-security -skip-unavailable -exclude d?", 1);
     assertMatch(skipped, /warning .*unavailable repository extra/);
     assertMatch(skipped, /fixed 1-1 -> 2-1\n[^]*left out: (FIX-)?db\n/);

@@ -57,7 +57,7 @@ open("/locked", "w"); time.sleep(5)' </dev/null >/dev/null 2>&1 &
   assertMatch(await patch("", 1), /left out, since they would remove fixed\n/);
   await sh("echo 'deb [trusted=yes] http://127.0.0.1:1/ ./' >>/etc/apt/sources.list");
   await sh("echo 'Acquire::Retries 0;' >/etc/apt/apt.conf.d/retries");
-  assertMatch(await patch("", 1), /error +cannot renew the lists of packages: E: Failed to fetch/);
+  assertMatch(await patch("", 1), /error +cannot refresh the package index: E: Failed to fetch/);
 
   await sh(`${USE_PACMAN} mkdir -p /var/lib/pacman/local/some-1-1`);
   assertMatch(await patch("", 1), /error .* expected apt, dnf or zypper, but this host has pacman/);
@@ -109,6 +109,6 @@ for (const [manager, setup] of Object.entries(RPM_MANAGERS)) {
       assertEquals(await container.sh("rpm -q fixed"), "fixed-2-1.noarch");
     }
     await container.sh("mv /repos /moved");
-    assertMatch(await patch("", 1), /error +cannot renew the lists of packages: .*(local|repos)/);
+    assertMatch(await patch("", 1), /error +cannot refresh the package index: .*(local|repos)/);
   });
 }

@@ -64,7 +64,7 @@ containerTest("no token below admin and no log gets what a service quotes", asyn
   assertNotMatch(kept, /correct-horse/);
   const rotate = "rm /broken; systemctl start app; touch /broken; " +
     "echo battery-staple-8 >/etc/gossipcheck/secrets/db";
-  assertMatch(await send("licence-one", { before: rotate }), /so did its undo/);
+  assertMatch(await send("licence-one", { before: rotate }), /so did its rollback/);
   const logs = await container.sh("cat /var/lib/node/*/audit.log; journalctl -o cat -u node");
   assert(logs.includes("action_ended"));
   assertEquals(logs.split("\n").filter((line) => PRIVATE.test(line)), []);

@@ -483,7 +483,7 @@ function findObstacle(task: Task): string | undefined {
 }
 
 function withOther({ check }: Task, what: string): string {
-  return `it changes as one with ${quote(check.name)}, which ${what}`;
+  return `it changes together with ${quote(check.name)}, which ${what}`;
 }
 
 /** A check with the time of the whole change and of its undo, for which a lease must last. */

@@ -38,7 +38,7 @@ export function describeFailure(
   if (state === "edited") return `${subject} stays, since a file was edited meanwhile: ${cause}`;
   const rest = lasting.length === 0 ? "" : `; not undone: ${listSome(lasting)}`;
   if (state === "rolled_back") return `${subject} was undone: ${cause}${rest}`;
-  return `${subject} failed, and so did its undo (${problem}): ${cause}${rest}`;
+  return `${subject} failed, and so did its rollback (${problem}): ${cause}${rest}`;
 }
 
 /** The results of the checks that have differed, or were changed. */

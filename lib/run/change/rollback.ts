@@ -79,7 +79,7 @@ export async function restoreFiles(
     if (!record.isAlone) await parts.owed.oweRestart("unread", subjects, reason);
     return { type: "kept" };
   } else await review.save(edited, restore);
-  if (record.changesUnits) await runProgram(record, parts, RELOAD_UNITS, "the reload of the units");
+  if (record.changesUnits) await runProgram(record, parts, RELOAD_UNITS, "systemctl daemon-reload");
   const states = new Map(
     await Promise.all(
       listUnits(record).map(async (it) => [it, await parts.units.read(it)] as const),

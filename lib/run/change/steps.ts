@@ -395,7 +395,7 @@ export class ChangeSteps {
     return this.#runAudited(
       this.#first,
       call,
-      "the reload of the units",
+      "systemctl daemon-reload",
       "systemctl daemon-reload",
     );
   }

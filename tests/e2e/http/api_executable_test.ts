@@ -219,7 +219,7 @@ Deno.test("the API shows and steers a cluster", (t) =>
         ["POST /silences", { ...silence, for: "721h" }, 400, /at most 30d: shorten "for"/],
         ["POST /silences", { ...silence, kind: "accept" }, 400, /needs "comment"/],
         ["POST /silences", { ...silence, hold: "all" }, 400, /^field hold: /],
-        ["POST /silences", { ...silence, cron: "often" }, 400, /no cron expression/],
+        ["POST /silences", { ...silence, cron: "often" }, 400, /not a cron expression/],
         ["POST /silences", { ...silence, comment: "x".repeat(1_001) }, 400, /^field comment: /],
         ["POST /silences", " ".repeat(33_000), 413, /maximum 32768 bytes/],
       ];

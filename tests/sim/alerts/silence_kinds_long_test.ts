@@ -218,7 +218,7 @@ Deno.test("a silence holds one effect, starts later, recurs, and follows its tar
       ["accept -for 1d -comment x", "check"],
       ["silence add -nodes n0 -for 31d", "at most 30d"],
       ["silence add -nodes n0 -for 1h -hold all", "expected alerts or repairs"],
-      ["silence add -nodes n0 -for 1h -cron often", "no cron expression"],
+      ["silence add -nodes n0 -for 1h -cron often", "not a cron expression"],
       ["silence add -nodes n0 -for 1h -time-zone UTC", "only with -cron"],
       ["silence add -nodes n0 -for 1h -from 2001-01-01", "would have ended"],
       ["maintenance start n1", 'use "-nodes NAME"'],

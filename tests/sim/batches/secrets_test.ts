@@ -188,7 +188,7 @@ Deno.test("a policy can refuse a secret, and a member with one hands none on", a
   n3.files.set("allowed", "gcheck secret set db\n");
   await n3.reload();
   // The default must not take its place.
-  assertStringIncludes(await mismatch(n3, "x"), "this member has not got it yet");
+  assertStringIncludes(await mismatch(n3, "x"), "this member has not received it yet");
   assertEquals(holders(world, FIRST), "n1,n2");
 });
 

@@ -60,7 +60,11 @@ Deno.test("a member that is named and gone is unreached, and runs the batch wher
   const slip = { target: { nodes: ["n1", "n11"] } };
   await assertRejects(() => origin.submit(slip), UsageError, 'no member is named "n11"');
   const foreign = { target: { nodes: ["n1", "n4"] } };
-  await assertRejects(() => origin.submit(foreign), UsageError, 'member "n4" runs no gossipcheck');
+  await assertRejects(
+    () => origin.submit(foreign),
+    UsageError,
+    'member "n4" does not run gossipcheck',
+  );
 });
 
 Deno.test("failed members count by pattern and by tag, last in the stages, and are left out on request", async () => {

@@ -85,7 +85,7 @@ export function conditions(): NodeResults[] {
     durationMs: 0,
   });
   const results = [
-    planned("nginx", "only_if does not hold: role=web"),
+    planned("nginx", "only_if is not met: role=web"),
     planned("ntp", "the check file says skip"),
   ];
   return [
