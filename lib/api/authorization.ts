@@ -99,7 +99,8 @@ function excessOfOrder(batch: Order | BatchContent): string | undefined {
   const effect = effectOf(readBody(batch.body));
   // Its rank would delay the batches that change hosts.
   const isRanked = "precedence" in batch && batch.precedence !== undefined;
-  return effect ?? (isRanked ? "the batch is ordered among those that change hosts" : undefined);
+  return effect ??
+    (isRanked ? "the batch is queued with the batches that change hosts" : undefined);
 }
 
 /** The name of a revoked token can be given again, with a lower role: so the body counts too. */

@@ -126,7 +126,7 @@ Deno.test("role check: what changes something, or might on a later release, is f
       signed({ body: encodeBody({ type: "checks", checks: [{ ...FILE, action: "x" }] }) }),
       "action",
     ],
-    [signed({ precedence: { rank: 9, after: [], endedRank: 0 } }), "ordered among"],
+    [signed({ precedence: { rank: 9, after: [], endedRank: 0 } }), "queued with the batches"],
     [{ ...CHECK, order: { type: "signed", content: ORDER.body, signature: ORDER.body } }, "read"],
   ];
   for (const [request, why] of cases) assertStringIncludes(denialOf(request) ?? "allowed", why);

@@ -90,8 +90,8 @@ export class BatchIssuer {
   close(): void {
     for (const batchId of [...this.#issuing.keys()]) {
       const stops =
-        "the daemon stops before the disk has stored the batch: it may still send it, also " +
-        `when it starts again; "gcheck cancel ${batchId}" then ends it`;
+        "the daemon is stopping before the batch is stored on disk: it may still send the batch, even " +
+        `after a restart; to prevent that, run "gcheck cancel ${batchId}"`;
       this.issued(batchId, stops);
     }
   }
@@ -109,7 +109,9 @@ export class BatchIssuer {
     const sent = decodeBody(body);
     if (changesHost(sent)) {
       if (!this.#options.isQueueFull()) return { precedence: this.#options.precedence() };
-      throw new BusyError("too many batches wait on this node; send this one again in a moment");
+      throw new BusyError(
+        "too many batches are queued on this member; send this one again in a moment",
+      );
     }
     if (sent.type !== "keys") return {};
     const { keys } = this.#options;
@@ -126,7 +128,7 @@ export class BatchIssuer {
     if (sent.operation.type === "list" || latest === undefined) return {};
     if (id === undefined || id > latest) return { after: latest };
     throw new UsageError(
-      "an earlier key operation was signed by a clock that is ahead of yours: set the clocks right, " +
+      "an earlier key operation was signed by a clock that is ahead of yours: synchronize the clocks, " +
         `and sign this one again after ${new Date(issueTimeOf(latest)).toISOString()}`,
     );
   }

@@ -140,7 +140,7 @@ Deno.test("a client whose batch is not recorded when the daemon ends is told wha
   await settle();
   node.handler.stop();
   node.handler.close();
-  await assertRejects(() => ended, StoreError, "stops before the disk has stored the batch");
+  await assertRejects(() => ended, StoreError, "stopping before the batch is stored on disk");
   assertEquals([replies, node.sent, node.events], [[], [], []]);
 });
 

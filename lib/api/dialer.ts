@@ -324,7 +324,7 @@ export class Dialer {
       return this.#unauthorised("its token is not the one that gcheck has");
     }
     const why = code === "starting"
-      ? "yet: it has just started, and first asks another member for revocations; try again"
+      ? "yet: it has just started, and must first ask another member which tokens are revoked; try again"
       : "(expired, revoked, replaced or of another cluster): " +
         '"gcheck token list" shows those that it accepts';
     return new UnreachableError(
@@ -358,7 +358,8 @@ export class Dialer {
 
   #silent(cause: unknown): UnreachableError {
     return new UnreachableError(
-      `what listens at ${this.#where} says nothing: expected a gossipcheckd that is not stopped`,
+      `what listens at ${this.#where} says nothing: ` +
+        "if it is a gossipcheckd, its process may be suspended or its machine overloaded",
       { reason: "not_gossipcheck", cause },
     );
   }

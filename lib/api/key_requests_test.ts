@@ -150,8 +150,8 @@ Deno.test("a key operation is sent as the newest one; one that was signed too ea
       answer?.type === "error" ? answer.message : answer?.type,
       after === undefined
         ? "accepted"
-        : "an earlier key operation was signed by a clock that is ahead of yours: set the clocks " +
-          "right, and sign this one again after 2033-05-18T03:33:20.000Z",
+        : "an earlier key operation was signed by a clock that is ahead of yours: synchronize the " +
+          "clocks, and sign this one again after 2033-05-18T03:33:20.000Z",
     );
   }
 });

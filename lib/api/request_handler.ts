@@ -73,7 +73,7 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
   readonly joinFailure?: () => string | undefined;
   readonly entries: EntryService;
   readonly tokens: Pick<Tokens, "list">;
-  /** Makes a link; undefined if the daemon serves no page. */
+  /** Makes a link; undefined if the daemon serves no web UI. */
   readonly links: (caller: Caller) => LoginLink | undefined;
   /** Records that a token other than the daemon's own asks for a change that is no batch. */
   readonly audit: (change: { token: string; request: string; subject: string }) => void;

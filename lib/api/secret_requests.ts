@@ -27,7 +27,7 @@ export async function putSecret(
   if (!secrets.isEncrypted()) return refused(`${NEEDS_CLUSTER_KEY}; nothing was sent`);
   const definition = entry.collection === SECRETS ? readSecretDefinition(entry) : undefined;
   if (!matchesCommitment(value, definition?.staged ?? definition?.commitment)) {
-    return refused("the entry is not that of a secret with this value");
+    return refused("the value does not match the entry of the secret");
   }
   const put = await putEntry({ type: "put_entry", entry, confirm: false }, entries, signal, caller);
   if (put.type === "error") return put;

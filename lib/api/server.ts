@@ -136,8 +136,8 @@ export class ClientServer {
     this.#options.log.write(
       "warn",
       "client_connections_exhausted",
-      `${connections} connections are open to gcheck's port: for each further one, the oldest that ` +
-        "is not authenticated is closed",
+      `${connections} connections are open to gcheck's port: each new connection closes the oldest ` +
+        "unauthenticated connection",
       { connections },
     );
   }

@@ -212,7 +212,8 @@ export class SilenceChanges {
     const { kind } = silence;
     const reason = !isPlain
       ? "it ignores this silence"
-      : `it holds alerts and repairs, but ${kind === "accept" ? "still fails" : "is not drained"}`;
+      : `it suppresses alerts and blocks repairs, but ` +
+        (kind === "accept" ? "still fails" : "is not drained");
     const receipts = (await writer.addSilence(silence)).receipts.map((receipt) => {
       const { node, state } = receipt;
       const lacksEffect = !isPlain ||

@@ -72,11 +72,12 @@ export class Steering {
     const result = await calls.call(origin, STEER, { ...request, nonce });
     if (result.ok) return replyOf(result.response);
     if (result.failure === "unsupported") {
-      const why = `it was sent to ${origin}, whose version cannot; cancel it instead`;
+      const why = `it was sent to ${origin}, whose version cannot do that; cancel it instead`;
       return replyOf({ refusal: `cannot ${step} batch ${batchId}: ${why}` });
     }
-    const message = `${origin}, which keeps roll-out ${batchId}, does not answer the request to ` +
-      `${step} it: look at its results, and try again; cancel works without ${origin}`;
+    const message =
+      `${origin}, which controls roll-out ${batchId}, does not answer the request to ` +
+      `${step} it: check the results of the roll-out, and try again; cancel works without ${origin}`;
     return { type: "error", code: "busy", message };
   }
 

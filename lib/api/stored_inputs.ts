@@ -76,9 +76,9 @@ export class StoredInputs {
       const result = await this.#calls.call(origin, FETCH_INPUT, id, FETCH_TIMEOUT_MS);
       if (!result.ok) continue;
       if (result.response !== undefined) return result.response;
-      throw new HostError(`not started: ${origin} no longer holds the input; send it again`);
+      throw new HostError(`not started: ${origin} no longer has the input; send it again`);
     }
-    throw new HostError(`not started: ${origin}, which holds the input, did not answer`);
+    throw new HostError(`not started: ${origin}, which has the input, did not answer`);
   }
 }
 

@@ -66,7 +66,7 @@ export class LoginSessions {
     if (caller === undefined) {
       throw new HttpError(
         "unauthorized",
-        'the link was used or has expired: run "gcheck ui" again',
+        'the link was already used or has expired: run "gcheck ui" again',
       );
     }
     this.#sessions.take(getCookie(c, this.#cookie) ?? "");

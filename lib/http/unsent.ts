@@ -16,7 +16,10 @@ export class Unsent {
   stream(bytes: Uint8Array): ReadableStream<Uint8Array> {
     const held = this.#readers.keys().reduce((sum, { length }) => sum + length, 0);
     if (held > UNSENT_MAX_BYTES && !this.#readers.has(bytes)) {
-      throw new HttpError("busy", "too many large answers are not read yet; try again in a minute");
+      throw new HttpError(
+        "busy",
+        "clients are still reading too many large responses; try again in a minute",
+      );
     }
     let offset = 0;
     // It counts from the first read on: the answer to HEAD is neither read nor cancelled.

@@ -14,7 +14,7 @@ Deno.test("readers that stall share one body, and further bodies are refused bey
     assertEquals((await reader.read()).value!.buffer === large.buffer, true);
   }
   for (const reader of readers) {
-    assertThrows(() => unsent.stream(other), HttpError, "too many large answers");
+    assertThrows(() => unsent.stream(other), HttpError, "too many large responses");
     await reader.cancel();
   }
   await unsent.stream(other).cancel();

@@ -117,6 +117,30 @@ export function isHeldReason(reason: string): boolean {
   return reason.startsWith(HELD);
 }
 
+/** A reason of `heldReason` without its prefix; undefined for any other reason. */
+export function readHeldReason(reason: string): string | undefined {
+  return isHeldReason(reason) ? reason.slice(HELD.length) : undefined;
+}
+
+/** A measured number that has crossed a threshold, such as the 3.40 in `load5 is 3.40, expected <2`. */
+const MEASUREMENT = /(?<= is )\d+(?:\.\d+)?(?=%?, expected [<>])/g;
+
+/** A reason without its measured numbers, so that it is equal on members that cross the same threshold. */
+export function withoutMeasurements(reason: string): string {
+  return reason.replace(MEASUREMENT, "");
+}
+
+/** Merges reasons that differ only in measured numbers: `load5 is 2.10 to 3.40, expected <2`. */
+export function mergeMeasurements(reasons: readonly string[]): string | undefined {
+  const measured = reasons.map((reason) => reason.match(MEASUREMENT) ?? []);
+  let index = 0;
+  return reasons[0]?.replace(MEASUREMENT, () => {
+    const values = measured.flatMap((each) => each[index] ?? []).sort((a, b) => +a - +b);
+    index++;
+    return [...new Set([values[0], values.at(-1)])].join(" to ");
+  });
+}
+
 /** What the `copy` of a file has done, by the output that the scripts of all releases write. */
 export function readCopyOutput(output: string): "changed" | "planned" | undefined {
   if (/^would (?:change|create): /.test(output)) return "planned";

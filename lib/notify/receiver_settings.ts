@@ -237,7 +237,9 @@ function parseTarget(text: string): Target {
 }
 
 function parseHeaders(value: unknown): Record<string, string> {
-  if (value?.constructor !== Object) throw new UsageError("expected a map of names and texts");
+  if (value?.constructor !== Object) {
+    throw new UsageError("expected a map of header names to strings");
+  }
   return Object.fromEntries(
     Object.entries(value).map(([name, each]) => {
       if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name) || OWN_HEADERS.test(name)) {
@@ -249,7 +251,7 @@ function parseHeaders(value: unknown): Record<string, string> {
         throw new UsageError(`${name}: expected one line of ASCII characters`);
       }
       if (!/\{\{.*\}\}/.test(text)) return [name.toLowerCase(), text];
-      throw new UsageError(`${name}: expected a plain text: only body is a template`);
+      throw new UsageError(`${name}: expected a plain string: only body is a template`);
     }),
   );
 }
@@ -261,7 +263,9 @@ function parseSplit(value: unknown): boolean {
 
 function parsePerMember({ per_member: value, split }: Item): number {
   if (split === false) {
-    throw new UsageError("per_member sends each alert by itself, and split is false: remove split");
+    throw new UsageError(
+      "per_member sends each alert separately, but split is false: remove split",
+    );
   }
   if (Number.isInteger(value) && Number(value) >= 1 && Number(value) <= PER_MEMBER_MAX) {
     return Number(value);
@@ -272,14 +276,14 @@ function parsePerMember({ per_member: value, split }: Item): number {
 
 function parseTextLimit(value: unknown): number {
   if (Number.isSafeInteger(value) && Number(value) >= TEXT_MIN_BYTES) return Number(value);
-  const expected = `expected a number of bytes from ${TEXT_MIN_BYTES} on`;
+  const expected = `expected a number of bytes, at least ${TEXT_MIN_BYTES}`;
   throw new UsageError(`text_limit: bad value ${JSON.stringify(value)}: ${expected}`);
 }
 
 function field<T>(item: Item, key: string, parse: (text: string) => T): T {
   const value = item[key];
   if (value === undefined) throw new UsageError(`${key} is missing`);
-  if (typeof value !== "string" || value === "") throw new UsageError(`${key}: expected a text`);
+  if (typeof value !== "string" || value === "") throw new UsageError(`${key}: expected a string`);
   return withSource(key, () => parse(value));
 }
 
@@ -308,17 +312,21 @@ function parseTimeout(text: string): number {
 
 function parseMailbox(text: string): string {
   if (MAILBOX.test(text.trim())) return text.trim();
-  throw new UsageError(`bad address ${JSON.stringify(text)}: expected one such as ops@example.com`);
+  throw new UsageError(
+    `bad address ${JSON.stringify(text)}: expected an address such as ops@example.com`,
+  );
 }
 
 function parseHelo(text: string): string {
   if (DOMAIN_NAME.test(text)) return text;
-  throw new UsageError(`bad name ${JSON.stringify(text)}: expected one such as web-1.example.com`);
+  throw new UsageError(
+    `bad name ${JSON.stringify(text)}: expected a name such as web-1.example.com`,
+  );
 }
 
 function parseCaFile(text: string): string {
   if (text.startsWith("/")) return text;
-  throw new UsageError(`bad path ${JSON.stringify(text)}: expected an absolute one`);
+  throw new UsageError(`bad path ${JSON.stringify(text)}: expected an absolute path`);
 }
 
 function parseToken(text: string): string {

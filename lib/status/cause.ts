@@ -73,6 +73,16 @@ export function describeCopy(outcome: Worded, words: string): string | undefined
   return isPlanned ? `would ${head} ${words.slice(steps.length)}` : `${head} ${path}`;
 }
 
+/**
+ * Describes an action whose change was rolled back, given the line that represents its output. The exit
+ * code is left out, because it is not the exit code of a command.
+ */
+export function describeRollback(line: string): string {
+  const [, verb, changes] = /^(changed|created): (.*)/.exec(line) ?? [];
+  if (verb !== undefined) return `${verb} the file (${changes}), and was rolled back`;
+  return line ? `rolled back: ${line}` : "rolled back";
+}
+
 function joinCause({ cause, source }: Cause): string {
   return source === undefined ? cause : `${cause} (${source})`;
 }

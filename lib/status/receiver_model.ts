@@ -61,14 +61,18 @@ export function describeUnmatched(schedule: ScheduleInfo): string[] {
   const some = (names: readonly string[]) =>
     names.slice(0, 5).join(", ") + (names.length > 5 ? ` and ${names.length - 5} more` : "");
   return [
-    ...unmatched ? [`the schedule ${name}, so nobody is told of it`] : [],
+    ...unmatched ? [`the schedule ${name}, so nobody is notified of its failures`] : [],
     ...checks
-      ? [`${some(checks.map((check) => `${name}/${check}`))}, so no failure of that alerts`]
+      ? [
+        `${
+          some(checks.map((check) => `${name}/${check}`))
+        }, so nobody is notified of failures there`,
+      ]
       : [],
     ...nodes
-      ? [`all checks of ${name} on ${some(foldNames(nodes))}, so not every failure alerts`]
+      ? [`all checks of ${name} on ${some(foldNames(nodes))}, so some failures notify nobody`]
       : [],
-  ].map((what) => `no receiver matches ${what}: see match in notify`);
+  ].map((what) => `no receiver matches ${what}: check "match" in the setting notify`);
 }
 
 /** A sentence if there are schedules, and no member has a receiver for their alerts. */

@@ -112,7 +112,7 @@ export function describeSecretMember(
     case "unreached":
     case "left":
       return `${state === "left" ? "stopped" : state}; when it returns, it ` +
-        (secret.target ? "asks the others for it" : "deletes its value");
+        (secret.target ? "gets the value from the other members" : "deletes its value");
     case "too_old":
       return `too old for secrets; upgrade it to ${firstReleaseWith("secrets")} or later`;
   }
@@ -135,7 +135,7 @@ export function describeLoss(secret: SecretInfo): string[] {
   if (lostOrigin === undefined) return [];
   return [
     `secret ${name}: the value that was set through ${lostOrigin} is lost, since another one was ` +
-    `set through ${origin} while they were apart; to choose one, repeat "${
+    `set through ${origin} during a network partition; to choose one, repeat "${
       formatRepeatCommand(secret)
     }"`,
   ];

@@ -90,7 +90,7 @@ export class Api {
     const body = route.method === "POST" ? await readRequestBody(c.req.raw) : {};
     if (route.body === undefined) mustKnow("field", Object.keys(body), []);
     if (this.#answering >= REQUESTS_MAX) {
-      throw new HttpError("busy", `${REQUESTS_MAX} requests are being answered; try again`);
+      throw new HttpError("busy", `${REQUESTS_MAX} requests are already in progress; try again`);
     }
     const key = c.req.param("key") ?? "";
     const compute = async (client: CallerClient) => {

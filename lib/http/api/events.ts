@@ -49,7 +49,7 @@ export class EventStreams {
   open(visitor: Visitor): ReadableStream<Uint8Array> {
     if (this.#isStopped) throw new HttpError("busy", "this daemon is stopping; try another one");
     if (this.#readers.size >= EVENT_STREAMS_MAX) {
-      const remedy = "close a page, or use another node";
+      const remedy = "close a tab of the web UI, or use another member";
       throw new HttpError("busy", `${EVENT_STREAMS_MAX} event streams are open: ${remedy}`);
     }
     const reader: Reader = { visitor, topics: new Set(TOPICS), isHeartbeatDue: true, wake() {} };

@@ -57,7 +57,7 @@ const PARAMETERS: { readonly [K in keyof Query]-?: (text: string, nowMs: number)
   until: (text, nowMs) => sinceTimeMs(parseSince(text), nowMs),
   limit(text) {
     if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
-    throw new UsageError(`bad value ${quote(text)}: expected a whole number from 1 on`);
+    throw new UsageError(`bad value ${quote(text)}: expected a whole number of at least 1`);
   },
   period(text) {
     if (Object.hasOwn(PERIODS, text)) return text as Period;

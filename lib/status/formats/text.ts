@@ -50,14 +50,17 @@ function reportText(given: BatchReport, options: ReportOptions): string {
     rows.length === 0 ? "" : table(columns, { ...options, rows }),
     commandOutputs(nodes, { ...options, isCompared: report.isCompared }),
     validateOutputs(nodes, options.terminal),
-    options.verbose ? descriptions(nodes) : "",
+    options.verbose ? descriptions(nodes, options.columns) : "",
     options.showsFiles
       ? plannedDifferences(nodes, color)
       : options.verbose
-      ? actionOutputs(nodes, options.terminal)
+      ? actionOutputs(nodes, options.terminal, options.columns)
       : "",
     proseText(linesText(noteLines(report, options)), options),
-    `${paint(text, { style, color })}  ${summaryText(report, memberNoun(options))}\n`,
+    proseText(`${text}  ${summaryText(report, memberNoun(options))}\n`, {
+      columns: options.columns,
+    })
+      .replace(text, paint(text, { style, color })),
     laterLine(options),
   ].join("");
 }

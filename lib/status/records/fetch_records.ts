@@ -130,7 +130,9 @@ export function fetchText(fetch: FetchRecord, state: BatchState, options: TextOp
         ([reason, same]) => `${listNames(headOf(status), same)}: ${printable(reason)}`,
       )
     ),
-    ...(stale.length > 0 ? [listNames("the copy of an earlier fetch stays", stale)] : []),
+    ...(stale.length > 0
+      ? [listNames("the file from an earlier fetch is still there", stale)]
+      : []),
     ...leftLines(state),
     ...(state.conflicts ?? []).map((conflict) => printable(conflictText(conflict))),
     ...unjoinedLines(state.unjoinedPeers),

@@ -235,8 +235,8 @@ function stateOf(schedule: ScheduleInfo): ScheduleRecord["state"] {
  * would grant leases beside the old ones.
  */
 export function blockedText({ name, brakes, missingArbiters = [] }: ScheduleInfo): string {
-  return `repairs of ${name} are blocked: no majority of the arbiters, since ` +
-    `${missingArbiters.length} of ${brakes.arbiters.length} are down or have lost their state ` +
+  return `repairs of ${name} are blocked: no quorum, because ` +
+    `${missingArbiters.length} of ${brakes.arbiters.length} voters are down or have lost their state ` +
     `(${missingArbiters.join(", ")}); start them or fix the network; only if they are lost for ` +
     `good, and never during a partition, repeat "gcheck schedule add ${name}" with -arbiters auto`;
 }

@@ -2,12 +2,14 @@
  * Formats the whole output of actions, and the descriptions of checks that need attention, for `-v`.
  * @module
  */
-import { type ActionResult, endText, isSuccess } from "../../model/check.ts";
-import { withoutColors } from "../../model/reason_patterns.ts";
+import { type ActionEnd, type ActionResult, endText, isSuccess } from "../../model/check.ts";
+import { readHeldReason, withoutColors } from "../../model/reason_patterns.ts";
 import { printable } from "../../base/printable.ts";
 import { foldNames } from "../name_list.ts";
 import type { NodeResults } from "../node_results.ts";
 import { wholeOutput } from "../../model/excerpts.ts";
+import { type ProseOptions, proseText, wrapLines } from "./wrap.ts";
+import { displayWidth } from "./display_width.ts";
 
 /** Put before each line of an output, so that no output can pass for a line of `gcheck`. */
 const INDENT = "  | ";
@@ -26,7 +28,11 @@ interface Group {
  * The output of every action under a heading with its check and nodes; empty if no action wrote
  * anything. Nodes with the same output share it.
  */
-export function actionOutputs(nodes: readonly NodeResults[], terminal = false): string {
+export function actionOutputs(
+  nodes: readonly NodeResults[],
+  terminal = false,
+  columns?: number,
+): string {
   const groups = new Map<string, Group>();
   for (const progress of nodes) {
     if (progress.state !== "done") continue;
@@ -41,7 +47,7 @@ export function actionOutputs(nodes: readonly NodeResults[], terminal = false): 
       groups.set(key, group);
     }
   }
-  return [...groups.values()].map((group) => groupText(group, terminal)).join("");
+  return [...groups.values()].map((group) => groupText(group, terminal, columns)).join("");
 }
 
 /** What `validate` has said of each file that it refused, under a heading with its check and nodes. */
@@ -61,7 +67,7 @@ export function validateOutputs(nodes: readonly NodeResults[], terminal = false)
 }
 
 /** The description of each check that did not succeed on some node, once. */
-export function descriptions(nodes: readonly NodeResults[]): string {
+export function descriptions(nodes: readonly NodeResults[], columns = Infinity): string {
   const texts = new Map<string, string>();
   for (const progress of nodes) {
     if (progress.state !== "done") continue;
@@ -69,8 +75,13 @@ export function descriptions(nodes: readonly NodeResults[]): string {
       if (description !== undefined && !isSuccess(outcome)) texts.set(check, description);
     }
   }
-  return Array.from(texts, ([check, text]) => blockOf(`about ${printable(check)}:`, linesOf(text)))
-    .join("");
+  const width = columns - INDENT.length;
+  const wrap = (line: string) =>
+    displayWidth(line) <= width ? line : wrapLines(line, width, { splits: false });
+  return Array.from(
+    texts,
+    ([check, text]) => blockOf(`about ${printable(check)}:`, linesOf(text).flatMap(wrap)),
+  ).join("");
 }
 
 /** The lines of a text, each printable; for a terminal without color codes. */
@@ -80,18 +91,27 @@ export function linesOf(text: string, terminal = false): string[] {
   return shown.replace(/\r?\n$/, "").split(/\r\n|\n|\r/).map(printable);
 }
 
-/** A heading and indented lines under it. */
-export function blockOf(head: string, lines: readonly string[]): string {
-  return [head, ...lines.map((line) => INDENT + line)].map((line) => `${line.trimEnd()}\n`).join(
-    "",
-  );
+/** A heading and indented lines under it. Only the heading is wrapped: the lines are quoted verbatim. */
+export function blockOf(
+  head: string,
+  lines: readonly string[],
+  { columns }: ProseOptions = {},
+): string {
+  return [proseText(head, { columns }), ...lines.map((line) => INDENT + line)]
+    .map((line) => `${line.trimEnd()}\n`).join("");
 }
 
-function groupText({ check, action, nodes }: Group, terminal: boolean): string {
+/** How an action ended. A terminal says `blocked` where a pipe, which scripts read, says `refused: held`. */
+export function describeEnd(end: ActionEnd, terminal = false): string {
+  const why = terminal && end.type === "refused" ? readHeldReason(end.reason) : undefined;
+  return why === undefined ? endText(end) : `blocked: ${why}`;
+}
+
+function groupText({ check, action, nodes }: Group, terminal: boolean, columns?: number): string {
   const { end, droppedBytes } = action;
   const output = wholeOutput(action);
   const head = `action of ${printable(check)} on ${foldNames(nodes).join(", ")}: ` +
-    `${printable(endText(end))}, output:`;
+    `${printable(describeEnd(end, terminal))}, output:`;
   const rest = droppedBytes === 0 ? [] : [`(${droppedBytes} more bytes were not kept)`];
-  return blockOf(head, [...output === "" ? [] : linesOf(output, terminal), ...rest]);
+  return blockOf(head, [...output === "" ? [] : linesOf(output, terminal), ...rest], { columns });
 }

@@ -15,7 +15,7 @@ import type { NodeResults } from "../node_results.ts";
 import type { RolloutStanding, SkipReason } from "../../model/progress.ts";
 import type { Target } from "../../model/target.ts";
 import { foldNames, sortNames } from "../name_list.ts";
-import { plural } from "./counts.ts";
+import { plural, unreachedWord } from "./counts.ts";
 import { ageText, isoSeconds } from "./times.ts";
 
 /** Maximum number of lines with reasons for refusals; one more line counts the rest. */
@@ -37,7 +37,7 @@ const SKIPPED: Readonly<Record<SkipReason, string>> = {
  * The heading over the members without a report in this state; undefined for one with a report, and
  * for one that refuses the batch, which is shown with its reason.
  */
-export function missingHead(progress: NodeResults): string | undefined {
+export function missingHead(progress: NodeResults, noun = "node"): string | undefined {
   switch (progress.state) {
     case "done":
     case "refused":
@@ -48,7 +48,7 @@ export function missingHead(progress: NodeResults): string | undefined {
       if (progress.waitsFor) return `not answered, waiting for ${printable(progress.waitsFor)}`;
       return progress.awayMs ? "not answered, running a detached action" : "not answered, running";
     case "unreached":
-      return `unreached, ${memberStateName(progress.memberState)}`;
+      return `${unreachedWord(noun)}, ${memberStateName(progress.memberState)}`;
     case "skipped":
       return SKIPPED[progress.reason];
     default:
@@ -57,10 +57,10 @@ export function missingHead(progress: NodeResults): string | undefined {
 }
 
 /** The names of the members without a report, a line for each state. */
-export function missingLines(nodes: readonly NodeResults[]): string[] {
+export function missingLines(nodes: readonly NodeResults[], noun = "node"): string[] {
   const byHead = new Map<string, string[]>();
   for (const progress of nodes) {
-    const head = missingHead(progress);
+    const head = missingHead(progress, noun);
     if (head === undefined) continue;
     const names = byHead.get(head) ?? [];
     byHead.set(head, names);
@@ -168,14 +168,14 @@ export function partialLines(
 ): string[] {
   if (partial !== true) return [];
   if (origin === undefined) {
-    return [`a part only: the results of other ${noun}s are not known here any more`];
+    return [`partial results: this daemon no longer has the results of the other ${noun}s`];
   }
   const name = printable(origin);
   if (originUnreached) {
-    return [`a part only: ${name} has the results of all ${noun}s, and does not answer`];
+    return [`partial results: ${name} has the results of all ${noun}s, and does not answer`];
   }
   const command = `gcheck results ${printable(batchId)}`;
-  return [`a part only: only ${name} has the results of all ${noun}s: run "${command}" there`];
+  return [`partial results: only ${name} has the results of all ${noun}s: run "${command}" there`];
 }
 
 /**
@@ -205,7 +205,7 @@ export function stateText(
     if (ended === targeted) {
       if (unreached === 0) return "finished";
       if (isShort) return "incomplete";
-      return `${terminal ? "incomplete" : "finished"}, ${unreached} unreached`;
+      return terminal ? `incomplete, ${unreached} unreachable` : `finished, ${unreached} unreached`;
     }
   }
   if (expired) return "expired";
@@ -265,7 +265,7 @@ export function conflictText({ name, member, other }: NameConflict): string {
   return `name conflict: the nodes at ${formatAddress(member)} and ${
     formatAddress(other)
   } are both ` +
-    `named ${JSON.stringify(name)}, and only one of them has a part in this batch`;
+    `named ${JSON.stringify(name)}, and only one of them takes part in this batch`;
 }
 
 function stageText(
@@ -273,5 +273,6 @@ function stageText(
   noun: string,
 ): string {
   const nodes = plural(failures, noun);
-  return `stage ${stage} of ${stages}: ${nodes} failed or unreached, -max-failures allows ${maxFailures}`;
+  return `stage ${stage} of ${stages}: ${nodes} failed or ${unreachedWord(noun)}, ` +
+    `-max-failures allows ${maxFailures}`;
 }

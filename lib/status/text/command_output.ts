@@ -110,7 +110,7 @@ function differences(
     if (group.output.digest === most.output.digest) return `${like}\n`;
     const where = isPartial
       ? "bytes that are not shown"
-      : "the last line ends, or what is on stderr";
+      : "the final newline, or in what was written to stderr";
     return `${like}, but differs in ${where}\n`;
   }
   if (isPartial) return undefined;

@@ -17,3 +17,8 @@ export function countIfAny(count: number, what: string): string[] {
 export function memberNoun({ terminal }: { readonly terminal?: boolean | undefined }): string {
   return terminal ? "member" : "node";
 }
+
+/** The word for a member that is down, given the `memberNoun`. A pipe says `unreached`, as JSON does. */
+export function unreachedWord(noun: string): string {
+  return noun === "member" ? "unreachable" : "unreached";
+}

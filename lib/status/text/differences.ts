@@ -15,11 +15,16 @@ const SIGN_STYLES: Readonly<Record<string, Style>> = { "+": "green", "-": "red" 
 const TOGETHER_MS = 3_600_000;
 
 /** A heading, and under it the lines of a difference in the colors of their signs. */
-export function differenceBlock(head: string, lines: readonly string[], color = false): string {
+export function differenceBlock(
+  head: string,
+  lines: readonly string[],
+  color = false,
+  columns?: number,
+): string {
   const painted = lines.map((line) =>
     paint(printable(line), { style: SIGN_STYLES[line[0]!] ?? "plain", color })
   );
-  return blockOf(printable(head), painted);
+  return blockOf(printable(head), painted, { columns });
 }
 
 /** What the repairs of a dry run would change. Members with the same difference share it. */
@@ -47,7 +52,11 @@ export function plannedDifferences(nodes: readonly NodeResults[], color = false)
 }
 
 /** The files that members have replaced, the oldest first. */
-export function replacedFilesText(files: readonly ReplacedFile[], color = false): string {
+export function replacedFilesText(
+  files: readonly ReplacedFile[],
+  color = false,
+  columns?: number,
+): string {
   if (files.length === 0) return "no file was replaced\n";
   const groups: { readonly first: ReplacedFile; readonly nodes: Set<string> }[] = [];
   const latest = new Map<string, typeof groups[number]>();
@@ -66,16 +75,18 @@ export function replacedFilesText(files: readonly ReplacedFile[], color = false)
     const { path, atMs, withheld, difference } = first;
     const head = `${timeText(atMs)}  ${path} on ${foldNames([...nodes]).join(", ")}, ${
       describeCause(first)
-    }${first.isUndone ? ", and undone" : ""}:`;
+    }${first.isUndone ? ", then rolled back" : ""}:`;
     const lines = difference === "" ? [] : difference.split("\n");
-    const lacking = lines.length > 0 ? "the new file is not kept" : "not kept";
-    const note = withheld ? ` ${lacking}, since ${WITHHELD_WORDS[withheld]}` : "";
-    return differenceBlock(head + note, lines, color);
+    const lacking = lines.length > 0 ? "the new file is not shown" : "no diff";
+    const note = withheld ? ` ${lacking}, because ${WITHHELD_WORDS[withheld]}` : "";
+    return differenceBlock(head + note, lines, color, columns);
   }).join("");
 }
 
 function describeCause({ cause, schedule, check, withheld }: ReplacedFile): string {
   if (cause === "batch") return `by a batch (${check})`;
   if (cause === "new_version") return `by ${schedule}/${check} for a new version`;
-  return `by ${schedule}/${check} after a drift${withheld === "secret" ? " or a new secret" : ""}`;
+  return `by ${schedule}/${check} to correct drift${
+    withheld === "secret" ? " or for a new secret" : ""
+  }`;
 }

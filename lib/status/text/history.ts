@@ -2,7 +2,7 @@
  * The table of `gcheck history`.
  * @module
  */
-import { type CheckResult, endText, isSuccess } from "../../model/check.ts";
+import { type CheckResult, isSuccess } from "../../model/check.ts";
 import { printable } from "../../base/printable.ts";
 import { reasonText } from "../findings.ts";
 import { authorText, editLabel, findSilenceEdit } from "../author.ts";
@@ -10,7 +10,7 @@ import { listedVerdict } from "../verdict.ts";
 import { batchSubject, describeReach, editText, findInterruption } from "../timeline.ts";
 import type { TimelineEvent } from "../fleet_model.ts";
 import { describeNames, foldNames } from "../name_list.ts";
-import { blockOf, linesOf } from "./action_output.ts";
+import { blockOf, describeEnd, linesOf } from "./action_output.ts";
 import { ID_START_LENGTH } from "./batches.ts";
 import { type BlockRow, isForScreen, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
 import { shownActionLine } from "../../model/action_line.ts";
@@ -48,6 +48,12 @@ export interface HistoryTextOptions extends TextOptions {
   readonly hasNodes?: boolean;
 }
 
+interface CellLayout {
+  /** Whether long cells stay uncut. */
+  readonly whole: boolean;
+  readonly terminal?: boolean | undefined;
+}
+
 interface Row {
   readonly first: TimelineEvent;
   readonly nodes: string[];
@@ -59,7 +65,7 @@ export function historyText(events: readonly TimelineEvent[], options: HistoryTe
   if (events.length === 0) return "no events\n";
   if (isForScreen(options)) return historyOnScreen(events, options);
   const { verbose = false } = options;
-  const rows = rowsOf(events, verbose);
+  const rows = rowsOf(events, { whole: verbose, terminal: options.terminal });
   const cells = rows.map(({ first, nodes, cells }) => [
     { text: timeText(first.atMs) },
     { text: describeNames(nodes, { terminal: options.terminal }) },
@@ -74,7 +80,7 @@ function historyOnScreen(
   options: HistoryTextOptions & ScreenOptions,
 ): string {
   const folded = foldRollouts(events);
-  const rows = rowsOf(folded.events, true, folded.startsMs);
+  const rows = rowsOf(folded.events, { whole: true, terminal: true }, folded.startsMs);
   const keyOf = ({ first, nodes, cells }: Row) =>
     "result" in first && first.type !== "repair" && !options.isNamed &&
     JSON.stringify([timeText(first.atMs), nodes, first.schedule, cells[1]]);
@@ -153,16 +159,16 @@ function blockRow({ first, nodes, cells }: Row, options: HistoryTextOptions, cou
  */
 function rowsOf(
   events: readonly TimelineEvent[],
-  verbose: boolean,
+  layout: CellLayout,
   startsMs?: FoldedRollouts["startsMs"],
 ): Row[] {
   const rows: Row[] = [];
   const latest = new Map<string, number>();
   const lastOfNode = new Map<string, number>();
   for (const event of events) {
-    const cells = cellsOf(event, { whole: verbose });
+    const cells = cellsOf(event, layout);
     const time = startsMs?.get(event) ?? timeText(event.atMs);
-    const key = JSON.stringify([time, cells, verbose && outputOf(event)]);
+    const key = JSON.stringify([time, cells, layout.whole && outputOf(event)]);
     let index = latest.get(key) ?? -1;
     // In a roll-out, the members repair independent checks in any order.
     const lane = startsMs?.has(event) ? `${event.node} ${cells[0]!.text}` : event.node;
@@ -179,7 +185,7 @@ function rowsOf(
   return rows;
 }
 
-function cellsOf(event: TimelineEvent, whole: { readonly whole: boolean }): Cell[] {
+function cellsOf(event: TimelineEvent, { terminal, ...whole }: CellLayout): Cell[] {
   if (event.type === "member") {
     const { change, seenBy, node } = event;
     const seen = seenBy.includes(node) ? "" : `seen by ${foldNames(seenBy).join(", ")}`;
@@ -219,9 +225,9 @@ function cellsOf(event: TimelineEvent, whole: { readonly whole: boolean }): Cell
   const style = type === "flapping" ? "yellow" : isSuccess(result.outcome) ? "green" : "red";
   return [
     { text: printableCell(`${schedule}/${result.check}`, whole) },
-    { text: eventText(type, result), style },
+    { text: eventText(type, result, terminal), style },
     { text: printableCell(reasonText(result), whole) },
-    { text: printableCell(actionText(result), whole) },
+    { text: printableCell(actionText(result, terminal), whole) },
   ];
 }
 
@@ -257,16 +263,21 @@ function byText(who: Parameters<typeof authorText>[0]): string {
   return who.author?.user || who.author?.token ? `by ${authorText(who)}` : authorText(who);
 }
 
-function eventText(type: TimelineEvent["type"], { outcome, action }: CheckResult): string {
+function eventText(
+  type: TimelineEvent["type"],
+  { outcome, action }: CheckResult,
+  terminal = false,
+): string {
   if (type === "flapping") return "flapping";
-  if (type === "held") return "repair held";
+  if (type === "held") return terminal ? "repair blocked" : "repair held";
   if (type !== "repair" || isSuccess(outcome)) return outcome.status;
   return action?.end.type === "exited" && action.end.code === 0 ? "repair ran" : "repair failed";
 }
 
-function actionText({ action }: CheckResult): string {
+function actionText({ action }: CheckResult, terminal = false): string {
   if (action === undefined) return "";
-  return [endText(action.end), shownActionLine(action)].filter((part) => part !== "").join(": ");
+  return [describeEnd(action.end, terminal), shownActionLine(action)].filter((part) => part !== "")
+    .join(": ");
 }
 
 function outputOf(event: TimelineEvent): string {
@@ -274,11 +285,11 @@ function outputOf(event: TimelineEvent): string {
   return wholeOutput(event.result.action ?? { output: "" }) + (event.result.validateOutput ?? "");
 }
 
-function outputBlock({ first, nodes }: Row, { terminal }: TextOptions): string {
+function outputBlock({ first, nodes }: Row, { terminal, columns }: TextOptions): string {
   if (first.type !== "repair" || outputOf(first) === "") return "";
   const { schedule, atMs, result: { check, action } } = first;
   const head = `repair of ${printable(`${schedule}/${check}`)} on ${foldNames(nodes).join(", ")} ` +
     `at ${timeText(atMs)}, output:`;
   const rest = action?.droppedBytes ? [`(${action.droppedBytes} more bytes were not kept)`] : [];
-  return blockOf(head, [...linesOf(outputOf(first), terminal), ...rest]);
+  return blockOf(head, [...linesOf(outputOf(first), terminal), ...rest], { columns });
 }

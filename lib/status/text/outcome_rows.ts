@@ -6,7 +6,6 @@
 import {
   type ActionEnd,
   type CheckResult,
-  endText,
   isAccepted,
   isDue,
   isSuccess,
@@ -15,6 +14,7 @@ import {
 import { printable } from "../../base/printable.ts";
 import { shownActionLine } from "../../model/action_line.ts";
 import { dependencyReason } from "../../model/dependencies.ts";
+import { describeEnd } from "./action_output.ts";
 import { printableCell } from "./cell_text.ts";
 import { describeNames, foldNames } from "../name_list.ts";
 import type { NodeResults } from "../node_results.ts";
@@ -47,6 +47,8 @@ export interface OutcomeGroup {
   readonly result: CheckResult;
   readonly nodes: string[];
   readonly actionLines: Set<string>;
+  /** The distinct reasons, which differ if the caller groups by a shortened reason. */
+  readonly reasons: Set<string>;
   /** The earliest start of their results; `Infinity` if none is known. */
   sinceMs: number;
 }
@@ -112,7 +114,13 @@ export function groupOutcomes(
         result.action?.end,
       ]);
       const group = groups.get(key) ??
-        { result, nodes: [], actionLines: new Set<string>(), sinceMs: Infinity };
+        {
+          result,
+          nodes: [],
+          actionLines: new Set<string>(),
+          reasons: new Set<string>(),
+          sinceMs: Infinity,
+        };
       groups.set(key, group);
       addTo(group, progress.node, result, options.since?.get(result));
     }
@@ -156,8 +164,11 @@ export function withPlannedDependencies(node: NodeResults): NodeResults {
 }
 
 /** How the action of a group ended, with its `shownActionLine`; empty without an action. */
-export function describeAction({ result: { action }, actionLines }: OutcomeGroup): string {
-  return action === undefined ? "" : actionText(action.end, actionLines);
+export function describeAction(
+  { result: { action }, actionLines }: OutcomeGroup,
+  terminal: boolean,
+): string {
+  return action === undefined ? "" : actionText(action.end, actionLines, terminal);
 }
 
 /**
@@ -176,6 +187,7 @@ function addTo(
 ): void {
   group.sinceMs = Math.min(group.sinceMs, sinceMs);
   group.nodes.push(node);
+  if (result.outcome.reason !== undefined) group.reasons.add(result.outcome.reason);
   if (result.action !== undefined) group.actionLines.add(shownActionLine(result.action));
 }
 
@@ -216,14 +228,15 @@ function rowOf(
     { text: printableCell(result.check, whole) },
     outcomeCell(result, terminal),
     { text: printableCell(reasonText(result), whole) },
-    { text: printableCell(describeAction(group), whole) },
+    { text: printableCell(describeAction(group, terminal), whole) },
     ...(since ? [{ text: sinceMs === Infinity ? "" : timeText(sinceMs) }] : []),
   ];
 }
 
-function actionText(end: ActionEnd, actionLines: ReadonlySet<string>): string {
+function actionText(end: ActionEnd, actionLines: ReadonlySet<string>, terminal: boolean): string {
   const [line = ""] = actionLines;
   const what = end.type === "exited" && end.code === 0 ? "last lines" : "outputs";
   const more = actionLines.size > 1 ? ` (${what} differ)` : "";
-  return line === "" && more === "" ? endText(end) : `${endText(end)}: ${line}${more}`;
+  const ended = describeEnd(end, terminal);
+  return line === "" && more === "" ? ended : `${ended}: ${line}${more}`;
 }

@@ -3,10 +3,16 @@
  * @module
  */
 import { printable } from "../../base/printable.ts";
-import { type CheckResult, endText } from "../../model/check.ts";
-import { findCode, isHeldReason, withoutColors } from "../../model/reason_patterns.ts";
-import { describeCopy, shortReason, withPlainShellName } from "../cause.ts";
+import type { CheckResult } from "../../model/check.ts";
+import {
+  findCode,
+  mergeMeasurements,
+  withoutColors,
+  withoutMeasurements,
+} from "../../model/reason_patterns.ts";
+import { describeCopy, describeRollback, shortReason, withPlainShellName } from "../cause.ts";
 import { describeNames } from "../name_list.ts";
+import { describeEnd } from "./action_output.ts";
 import { type BlockRow, labelledText, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
 import { shownActionLine } from "../../model/action_line.ts";
 import { plural } from "./counts.ts";
@@ -65,7 +71,7 @@ export function explainResult(result: CheckResult): [cause: string, source: stri
 
 /** The words of a result's row, by which members share one. */
 export function describeRow(result: CheckResult): unknown {
-  return [explainResult(result), explainCopy(result)];
+  return [explainResult(result).map(withoutMeasurements), explainCopy(result)];
 }
 
 /** What the repair of a folder has done or would do. */
@@ -82,19 +88,11 @@ function explainCopy({ outcome, action }: CheckResult): string | undefined {
 export function explainAction(result: CheckResult): string {
   const { action } = result;
   if (action === undefined) return "";
+  const line = withPlainShellName(withoutColors(shownActionLine(action)));
+  if (result.isUndone && action.end.type === "exited") return printable(describeRollback(line));
   return printable(
-    explainHold(result) ?? explainCopy(result) ??
-      [endText(action.end), withPlainShellName(withoutColors(shownActionLine(action)))].filter(
-        Boolean,
-      )
-        .join(": "),
+    explainCopy(result) ?? [describeEnd(action.end, true), line].filter(Boolean).join(": "),
   );
-}
-
-/** Why a brake or a silence has held the action of a result, if one has. */
-export function explainHold({ action }: CheckResult): string | undefined {
-  const end = action?.end;
-  return end?.type === "refused" && isHeldReason(end.reason) ? end.reason : undefined;
 }
 
 /** The parts of `explainResult` in one cell. */
@@ -103,7 +101,9 @@ function joinExplanation([cause, about]: readonly [string, string]): string {
 }
 
 function rowOf(group: OutcomeGroup, { isLocal, nowMs }: OutcomesOptions): BlockRow {
-  const { result, nodes, sinceMs } = group;
+  const { nodes, sinceMs } = group;
+  const reason = mergeMeasurements([...group.reasons]);
+  const result = { ...group.result, outcome: { ...group.result.outcome, reason } } as CheckResult;
   const members = isLocal ? "" : membersOnScreen(nodes);
   // A title such as "The shop answers" would read as an all-clear in a line of its own.
   const check = printable(result.check + (result.title ? ` "${result.title}"` : ""));
@@ -111,7 +111,7 @@ function rowOf(group: OutcomeGroup, { isLocal, nowMs }: OutcomesOptions): BlockR
   const copy = explainCopy(result);
   const isSentence = copy !== undefined || result.action?.end.type === "would_run";
   const action = group.actionLines.size > 1 && !isSentence
-    ? printable(describeAction(group))
+    ? printable(describeAction(group, true))
     : explainAction(result);
   const age = nowMs === undefined || sinceMs === Infinity ? "" : ageText(nowMs - sinceMs);
   // A status is about the present, and most reasons are in the present tense.

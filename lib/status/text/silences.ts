@@ -64,7 +64,14 @@ function describeEffect(
   }
   const isAll = isShort && schedule === "*" && check === "*";
   const preposition = isAll ? "on" : "of";
-  const verb = `holds ${effectsOf(silence).join(" and ")} ${preposition}`;
+  const effects = effectsOf(silence);
+  // The long form is stored in the history and parsed by `readSilenceEdit`, so its words must stay.
+  const what = isShort
+    ? effects.map((each) => each === "alerts" ? "suppresses alerts" : `blocks ${each}`).join(
+      " and ",
+    )
+    : `holds ${effects.join(" and ")}`;
+  const verb = `${what} ${preposition}`;
   return { verb, object: isAll ? members : scope, preposition };
 }
 

@@ -4,6 +4,7 @@
  */
 import { printable } from "../../base/printable.ts";
 import { type CheckResult, isSuccess } from "../../model/check.ts";
+import { isHeldReason } from "../../model/reason_patterns.ts";
 import type { BatchReport } from "../batch_report.ts";
 import { type FleetStatus, isWatched, type MemberStatus, type Repair } from "../fleet_model.ts";
 import { type MemberStatusRecord, memberStatusRecord } from "../records/fleet_records.ts";
@@ -18,7 +19,6 @@ import {
   describeRow,
   downLine,
   explainAction,
-  explainHold,
   membersOnScreen,
   outcomesOnScreen,
 } from "./screen_rows.ts";
@@ -151,11 +151,11 @@ function withFailedRepairs(member: MemberStatus): MemberStatus {
 }
 
 function withFailedRepair(result: CheckResult, repairs: readonly Repair[]): CheckResult {
-  const hold = explainHold(result);
-  if (hold === undefined) return result;
+  const end = result.action?.end;
+  if (end?.type !== "refused" || !isHeldReason(end.reason)) return result;
   const last = repairs.findLast((repair) => repair.result.check === result.check)?.result;
   if (last?.action === undefined || isSuccess(last.outcome)) return result;
-  const reason = `${hold}; last repair: ${explainAction(last)}`;
+  const reason = `${end.reason}; last repair: ${explainAction(last)}`;
   return { ...result, action: { ...result.action!, end: { type: "refused", reason } } };
 }
 

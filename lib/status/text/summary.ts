@@ -18,7 +18,7 @@ import {
   refusalLines,
   standingLines,
 } from "./batch_status.ts";
-import { countIfAny, memberNoun, plural } from "./counts.ts";
+import { countIfAny, memberNoun, plural, unreachedWord } from "./counts.ts";
 import { describePhase, phaseLines } from "./phases.ts";
 import type { Cell, Style, TextOptions } from "./table.ts";
 import {
@@ -157,6 +157,7 @@ export function noteLines(
     ...phaseLines(phased),
     ...missingLines(
       nodes.filter((each) => !hasPhase.has(each.node) && !(options.omitsDown && isDown(each))),
+      noun,
     ),
     ...leftLines(state),
     ...provisionalLines(nodes, noun),
@@ -204,7 +205,7 @@ export function summaryText(
     answered,
     ...changes && counts.answered < counts.nodes ? [describeChanges(changes)] : [],
     // The notes of a status say of each such member whether it has failed, has left or is overdue.
-    ...fleet && noun === "member" ? [] : countIfAny(counts.unreached, "unreached"),
+    ...fleet && noun === "member" ? [] : countIfAny(counts.unreached, unreachedWord(noun)),
     ...countIfAny(counts.refused, "refused"),
     ...countIfAny(counts.unanswered, "not answered"),
     ...countIfAny(skippedCount(counts), "skipped"),

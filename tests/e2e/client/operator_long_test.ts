@@ -235,7 +235,7 @@ Deno.test("slips, and what happened", async (t) => {
     assertEquals(code, 3);
     assertStringIncludes(
       stdout,
-      "a part only: web-1 has the results of all nodes, and does not answer",
+      "partial results: web-1 has the results of all nodes, and does not answer",
     );
   });
 });

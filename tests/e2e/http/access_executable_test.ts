@@ -185,7 +185,7 @@ Deno.test("links, sessions and other sites", async (t) => {
     await assertRejects(() => cluster.add("b", { flags: [`-http=${host}`] }), Error, line);
     const { code, stdout, stderr } = await (await cluster.add("b")).gcheck(["ui"]);
     assertEquals([code, stdout], [2, ""]);
-    assertMatch(stderr, /^gcheck: the daemon serves no page: .* -http .*\n$/);
+    assertMatch(stderr, /^gcheck: the daemon serves no web UI: .* -http .*\n$/);
   });
 });
 

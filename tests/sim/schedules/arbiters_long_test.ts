@@ -163,7 +163,7 @@ Deno.test("a lost majority is shown before a repair is needed, and -arbiters end
     for (const daemon of lost) daemon[loss]();
     if (loss === "wipe") { for (const daemon of lost) await daemon.start(); }
     await world.pass(MINUTE);
-    const note = "repairs of base are blocked: no majority of the arbiters, since 2 of 3";
+    const note = "repairs of base are blocked: no quorum, because 2 of 3 voters";
     for (const command of ["status", "schedule list", "schedule show base"]) {
       assertStringIncludes((await left.gcheck(command)).stdout, note);
     }

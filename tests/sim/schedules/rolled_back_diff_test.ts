@@ -15,8 +15,8 @@ Deno.test("history -diff has the lines of a service's change that was rolled bac
   }
   assertEquals(service.files, "one one");
   const { stdout } = await member.gcheck("history -diff");
-  assertMatch(stdout, /\/srv\/shop\/a on .*, and undone:\n[^/]*-one\n[^/]*\+two\n/);
-  assertMatch(stdout, /\/srv\/shop\/b on .*, and undone:\n[^/]*-one\n[^/]*\+refused\n/);
+  assertMatch(stdout, /\/srv\/shop\/a on .*, then rolled back:\n[^/]*-one\n[^/]*\+two\n/);
+  assertMatch(stdout, /\/srv\/shop\/b on .*, then rolled back:\n[^/]*-one\n[^/]*\+refused\n/);
 });
 
 Deno.test("a secret file that was rolled back is listed without its lines", async () => {
@@ -30,6 +30,6 @@ Deno.test("a secret file that was rolled back is listed without its lines", asyn
     await world.pass(120_000);
   }
   const { stdout } = await member.gcheck("history -diff");
-  assertMatch(stdout, /\/srv\/shop\/a on .*, and undone: not kept, since it is secret/);
+  assertMatch(stdout, /\/srv\/shop\/a on .*, then rolled back: no diff, because it is secret/);
   assertNotMatch(stdout, /hunter2/);
 });

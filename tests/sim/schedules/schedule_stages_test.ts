@@ -104,6 +104,6 @@ Deno.test("-max-repairs counts for one content of a check, and a stage names the
   await node.start();
   const [count, stdout] = await repairsAfter(`${add} -batch-size 1`, { ...first, ...check("ok") });
   assertEquals(count, 3);
-  assertMatch(stdout, /check m: .*; no repair: held: its repair ran once in 1h \(-max-repairs\)/);
+  assertMatch(stdout, /check m: .*; repair blocked: its repair ran once in 1h \(-max-repairs\)/);
   assertMatch(stdout, /"gcheck schedule resume base" allows more/);
 });

@@ -327,7 +327,7 @@ Deno.test("history -diff says of a change that a crash has cut short that it was
   const { stdout } = await member.gcheck("history -diff");
   assertEquals(service.files, "two one");
   assertEquals(stdout.match(/(?<=\/srv\/shop\/a on .*file a ).*/g), [
-    "for a new version, and undone:",
+    "for a new version, then rolled back:",
     "for a new version:",
   ]);
 });

@@ -84,7 +84,7 @@ Deno.test("history -diff tells a drift from a new version, and outlasts a restar
   await world.pass(10_000);
   const block = (head, from, to) =>
     `/srv/conf on ${head}:\n  | @@ -1,1 +1,1 @@\n  | -workers ${from}\n  | +workers ${to}\n`;
-  const drift = block("n1, by app/conf after a drift", 32, 8);
+  const drift = block("n1, by app/conf to correct drift", 32, 8);
   assertEquals(await replaced(n0), drift + block("n0, n1, by app/conf for a new version", 8, 9));
   assertEquals(await replaced(n0, "app/new"), "no file was replaced\n");
   assertEquals(await replaced(n1, "-nodes n0"), block("n0, by app/conf for a new version", 8, 9));
@@ -104,8 +104,8 @@ Deno.test("a member keeps no secret or large file, and at most 256 for 30 days",
     assertEquals((await node.gcheck(`${ADD} -wait`, { file })).status, 0);
   }
   const shown = await replaced(node);
-  assertMatch(shown, /large for a new version: not kept, since it is larger than 64 KiB\n/);
-  assertEquals(shown.match(/conf for a new version: not kept, since it is secret\n/g).length, 2);
+  assertMatch(shown, /large for a new version: no diff, because it is larger than 64 KiB\n/);
+  assertEquals(shown.match(/conf for a new version: no diff, because it is secret\n/g).length, 2);
   assertNotMatch(shown, /first|second/);
 
   const names = Array.from({ length: 270 }, (_, index) => `f${index}`);

@@ -23,6 +23,7 @@ import { printableCell } from "../../../status/text/cell_text.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { wholeOutput } from "../../../model/excerpts.ts";
+import { readHeldReason } from "../../../model/reason_patterns.ts";
 
 const POLL_MS = 250;
 /** For each member of the cluster: a poll reads all of them. */
@@ -189,7 +190,10 @@ function failureText(
   if (validateOutput) return `${reason}: ${printableCell(validateOutput)}`;
   // A change that was rolled back is blocked afterwards, which adds nothing to its cause.
   if (action === undefined || isUndone && action.end.type === "refused") return reason;
-  if (action.end.type === "refused") return `${reason}; no repair: ${action.end.reason}`;
+  if (action.end.type === "refused") {
+    const why = readHeldReason(action.end.reason);
+    return `${reason}; ${why ? `repair blocked: ${why}` : `no repair: ${action.end.reason}`}`;
+  }
   const lines = wholeOutput(action).split(/[\r\n]+/).map((line) => line.trim())
     .filter((line) => line !== "" && !reason.includes(line)).slice(-ACTION_LINES);
   const words = lines.length === 0

@@ -19,7 +19,8 @@ export async function readReplacedFiles(context: CommandContext): Promise<() => 
     .filter((reply) => reply.type === "replaced_files");
   const { unanswered, tooOld, more } = pages[0]!;
   return () => {
-    context.print(`\n${replacedFilesText(pages.flatMap(({ files }) => files), context.color)}`);
+    const files = pages.flatMap(({ files }) => files);
+    context.print(`\n${replacedFilesText(files, context.color, context.columns)}`);
     const names = (members: readonly string[]) => foldNames(members).join(", ");
     if (more) {
       warn(context, "only the newest files are shown: -until, -nodes or a check can select others");

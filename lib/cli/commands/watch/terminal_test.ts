@@ -81,7 +81,7 @@ Deno.test("a held repair shows how the last one failed, unless that has helped",
   };
   assertStringIncludes(
     await shown(FAILED),
-    "held: backing off; last repair: exit 1: cp: error writing x: No space left on device",
+    "blocked: backing off; last repair: exit 1: cp: error writing x: No space left on device",
   );
   assertNotMatch(
     await shown(FAILED, { ...FAILED, outcome: { status: "repaired" } }),
@@ -207,4 +207,23 @@ Deno.test("a terminal does not show how the shell of an action was started", asy
   const status = member([failure({ type: "exited", code: 127 }, output)]);
   assertStringIncludes((await gcheck("status", status, TERMINAL)).stdout, ": sh: mend: not found");
   assertStringIncludes((await gcheck("status", status)).stdout, output);
+});
+
+Deno.test("a terminal says that a repair is blocked, and a pipe and JSON keep held", async () => {
+  for (const line of ["status", "status -v"]) {
+    const { stdout } = await gcheck(line, member([HELD]), TERMINAL);
+    assertStringIncludes(stdout, "blocked: backing off");
+    assertNotMatch(stdout, /held/);
+  }
+  for (const line of ["status", "status -output json"]) {
+    assertStringIncludes((await gcheck(line, member([HELD]))).stdout, "held: backing off");
+  }
+});
+
+Deno.test("a terminal describes a rolled-back change without an exit code", async () => {
+  const undone = { ...failure({ type: "exited", code: 1 }, "changed: content\n"), isUndone: true };
+  assertStringIncludes(
+    (await gcheck("status", member([undone]), TERMINAL)).stdout,
+    "action: changed the file (content), and was rolled back\n",
+  );
 });

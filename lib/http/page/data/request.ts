@@ -42,7 +42,7 @@ export async function request<T>(path: string, write?: Write): Promise<T> {
     if (ok) return status === 204 ? undefined as T : await response.json();
     // The error page of a proxy is not JSON.
     const answer = await response.json().catch(() => undefined);
-    throw new ApiError(status, answer?.error ?? `the answer has the HTTP status ${status}`);
+    throw new ApiError(status, answer?.error ?? `the response has the HTTP status ${status}`);
   } catch (error) {
     throw error instanceof ApiError ? error : new ApiError(0, "the daemon does not answer");
   }

@@ -571,7 +571,10 @@ Deno.test("an undone change is one event of that name, without an exit status", 
     dropped_bytes: 0,
     duration_ms: 1,
   };
-  assertEquals(describeWork(record, action), "action rolled back: changed: content");
+  assertEquals(
+    describeWork(record, action),
+    "action: changed the file (content), and was rolled back",
+  );
 });
 
 Deno.test("a repair is described by what it has done, and a failed one by its fault", () => {

@@ -2,6 +2,7 @@
  * What is wrong in the fleet: failing checks by cause, and members without current results.
  * @module
  */
+import { withoutMeasurements } from "../../../model/reason_patterns.ts";
 import { isWatched } from "../../../status/fleet_model.ts";
 import type {
   CheckStateRecord,
@@ -76,7 +77,7 @@ export function failingChecks(
         newest: open.flatMap(({ result }) => result.since ?? []).sort().at(-1) ?? "",
         isKnown: open.length === 0,
         failures,
-        causes: groupsOf(failures, ({ result }) => [result.reason]),
+        causes: groupsOf(failures, ({ result }) => [withoutMeasurements(result.reason ?? "")]),
       };
     }).sort(compareUrgency);
 }

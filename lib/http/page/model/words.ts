@@ -3,11 +3,12 @@
  * @module
  */
 import { failureLine, lastLine } from "../../../model/action_line.ts";
-import { heldReason, isHeldReason, readFileRepair } from "../../../model/reason_patterns.ts";
+import { readFileRepair, readHeldReason } from "../../../model/reason_patterns.ts";
 import { formatDuration } from "../../../base/duration.ts";
 import { printable } from "../../../base/printable.ts";
 import {
   describeCopy,
+  describeRollback,
   shortReasonText,
   withPlainShellName,
   type Worded,
@@ -125,9 +126,8 @@ export function describeActionEnd(
 ): string {
   if (end === "exited") return `exit ${code}`;
   if (end === "signaled") return `signal ${signal}`;
-  if (reason !== undefined && isHeldReason(reason)) {
-    return `blocked: ${reason.slice(heldReason("").length)}`;
-  }
+  const whyBlocked = readHeldReason(reason ?? "");
+  if (whyBlocked !== undefined) return `blocked: ${whyBlocked}`;
   const detail = reason ?? command ?? (survivors && `still running: ${survivors}`);
   return end.replace("_", " ") + (detail ? `: ${detail}` : "");
 }
@@ -138,10 +138,9 @@ export function describeAction(action: ActionRecord): string {
   return describeActionEnd(action) + (line && `: ${withPlainShellName(line)}`);
 }
 
-/** `rolled back: changed: content`. The exit code of such an action is not that of a command. */
+/** Describes an action whose change was rolled back; see `describeRollback`. */
 export function describeUndone({ output }: ActionRecord): string {
-  const line = withPlainShellName(failureLine(output ?? ""));
-  return line ? `rolled back: ${line}` : "rolled back";
+  return describeRollback(withPlainShellName(failureLine(output ?? "")));
 }
 
 /** What the action of an outcome has done or would do: `would install nginx`, or else how it has ended. */
@@ -149,7 +148,7 @@ export function describeWork(
   outcome: Worded & { readonly undone?: boolean },
   action: ActionRecord,
 ): string {
-  if (outcome.undone && action.end === "exited") return `action ${describeUndone(action)}`;
+  if (outcome.undone && action.end === "exited") return `action: ${describeUndone(action)}`;
   const { words, code, output } = action;
   if (outcome.status === "repaired" && code === 0) return describeDone(outcome, output);
   const done = code === 0 ? lastLine(output) : "";

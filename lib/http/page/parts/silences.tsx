@@ -77,7 +77,8 @@ function Row({ silence }: { silence: SilenceRecord }): VNode {
           {!active
             ? "planned"
             : kind === "silence"
-            ? `${effects.join(" and ")} suppressed`
+            ? effects.map((each) => `${each} ${each === "repairs" ? "blocked" : "suppressed"}`)
+              .join(" and ")
             : kind === "maintenance"
             ? "started"
             : state} by {author}

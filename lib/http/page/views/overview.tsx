@@ -2,6 +2,7 @@
  * The overview: is anything wrong; what, where and since when; what was done about it.
  * @module
  */
+import { mergeMeasurements } from "../../../model/reason_patterns.ts";
 import type { AvailabilityRecord } from "../../../status/availability.ts";
 import type { MemberStatusRecord, StatusRecord } from "../../../status/records/fleet_records.ts";
 import type { BatchesRecord } from "../../../status/records/json_types.ts";
@@ -261,7 +262,12 @@ function Check({ failing }: { failing: FailingCheck }): VNode {
           {(cause) => (
             <div class={`cause ${tone}`} key={cause[0]!.result.reason}>
               <div class="inline">
-                <Reason of={cause[0]!.result} />
+                <Reason
+                  of={{
+                    ...cause[0]!.result,
+                    reason: mergeMeasurements(cause.flatMap(({ result }) => result.reason ?? [])),
+                  }}
+                />
                 <Members names={cause.map(({ node }) => node)} />
               </div>
               <Remedies failures={cause} />
