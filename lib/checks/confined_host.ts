@@ -203,7 +203,7 @@ export class Confinement {
     // What the daemon cannot read, such as the credentials of other units, no check can read.
     const unlessDenied = (error: unknown) => {
       if (error instanceof DeniedError) return;
-      throw new HostError("this node cannot tell which files are the daemon's own", {
+      throw new HostError("cannot determine which files belong to the daemon", {
         cause: error,
       });
     };

@@ -75,5 +75,7 @@ export function requireContents(
   { contents }: { readonly contents?: ContentAccess | undefined },
 ): ContentAccess {
   if (contents !== undefined) return contents;
-  throw new HostError("a large file or a folder needs a state directory, which this node lacks");
+  throw new HostError(
+    "a large file or a directory needs a state directory, which this member lacks",
+  );
 }

@@ -15,7 +15,7 @@ export const LISTED_TYPES: typeof CHECK_TYPES = CHECK_TYPES.filter(({ name }) =>
 export const TYPE_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   '"file_equals" to manage the content of a file, or "file_exists" for its existence and permissions':
     ["file", "files"],
-  '"file_exists" with filetype: directory, or "directory_equals" to copy the files of a folder': [
+  '"file_exists" with filetype: directory, or "directory_equals" to copy a directory tree': [
     "directory",
     "dir",
     "folder",
@@ -23,7 +23,7 @@ export const TYPE_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   '"file_exists" with linked_to': ["link", "symlink"],
   '"file_exists"': ["stat"],
   '"file_equals" with template': ["template"],
-  '"file_equals" with source, or "directory_equals" for a folder': ["copy"],
+  '"file_equals" with source, or "directory_equals" for a directory': ["copy"],
   '"file_equals" with a URL as its source': ["get_url", "download", "remote_file"],
   '"directory_equals"': ["synchronize", "sync", "rsync", "unarchive", "archive"],
   '"file_lines"': ["lineinfile", "blockinfile", "ini_file", "file_line", "line", "replace"],

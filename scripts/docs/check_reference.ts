@@ -74,10 +74,12 @@ function describeFields({ name, fields, atLeastOneOf, addition, needsProcesses }
   const notes = [
     atLeastOneOf && `At least one of \`${atLeastOneOf.join("`, `")}\` is required.`,
     "The check also takes the [fields of every check](../check-types.md#fields-of-every-check).",
+    "[Field types](../check-types.md#field-types) explains the types in parentheses.",
     Object.values(fields).some(({ kind }) => kind.name.includes("matcher")) &&
-    "A [matcher](../check-types.md#matchers) is a plain value, or an object that describes one.",
+    "A [matcher](../check-types.md#matchers) is either the expected value itself, or a " +
+      "condition such as `{ not: 0 }`.",
     needsProcesses &&
-    "The check runs [programs of the host](../check-types.md#programs-of-the-host).",
+    "The check needs [programs that are installed on the host](../check-types.md#programs-of-the-host).",
     addition &&
     `[\`gcheck add ${addition.word ?? name} …\`](../commands/add.md) writes such a check from ` +
       "the current state of the host.",

@@ -42,7 +42,7 @@ for (const [name, root] of Object.entries(ROOTS)) {
     assertNotMatch(await patch("-skip-unavailable -exclude db-s*", 1), /changed/);
     assertEquals(await versions("db-server db-tool"), "db-server=1 db-tool=1");
     await assertRows(container, [
-      [{ type: "updates", pending: "<9" }, /^error: apt has no list of the repository http/],
+      [{ type: "updates", pending: "<9" }, /^error: apt has no index of the repository http/],
       [{ type: "updates", pending: "<9", skip_unavailable: true }, /^warning: .*vendor/],
     ]);
 

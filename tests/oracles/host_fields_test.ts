@@ -241,10 +241,10 @@ containerTest(
       alias: mount("/alias/taken", { absent: true }),
       wrong: mount("/srv/wrong", { ...memory, options: ["no-such-option"] }),
     }, {
-      state: /^refused: .* holds files of the daemon/,
+      state: /^refused: .* contains files of the daemon/,
       cache: /^refused: a tmpfs takes mode=0700 only when it is mounted/,
       odd: /^fail: .*1 more have kept their owner/,
-      system: /^refused: \/usr is a folder of the system/,
+      system: /^refused: \/usr is a system directory/,
       full: /^refused: .* which the mount would hide/,
       taken: /^refused: .* which a repair does not replace/,
       alias: "refused: /alias/taken leads to the mount /srv/taken; name that path",

@@ -103,7 +103,7 @@ containerTest(
     ${SERVE}`);
     await assertRows(container, [[
       updates({ pending: 0 }),
-      /^error: apt has no lists of packages/,
+      /^error: apt has no package index/,
     ]]);
 
     await container.sh("apt-get update && apt-mark hold held");
@@ -128,14 +128,14 @@ containerTest(
 
     await container.sh("echo 'deb http://127.0.0.1/ other main' >>/etc/apt/sources.list");
     await assertRows(container, [
-      [updates({ pending: 4 }), /^error: apt has no list of the repository http:\S+ other;/],
+      [updates({ pending: 4 }), /^error: apt has no index of the repository http:\S+ other;/],
       [updates({ pending: 0 }), "fail"],
       [updates({ security: 4 }), "pass"],
     ]);
     await container.sh("rm /var/lib/apt/lists/*one-security*Packages*");
     await assertRows(container, [[
       updates({ security: 0 }),
-      /^error: .* no list .* one-security;/,
+      /^error: .* no index .* one-security;/,
     ]]);
     await container.sh("sed -i /security/d /etc/apt/sources.list");
     await assertRows(container, [[
@@ -206,7 +206,7 @@ containerTest("updates agrees with dnf", async (container) => {
   await assertRows(container, [[updates({ security: 0 }), /^error: dnf cannot list .*: Error/]]);
   await container.sh("rm -r /var/cache/dnf/fixes*");
   await assertRows(container, [
-    [updates({ security: 0 }), /^error: dnf has no list of the repository fixes;/],
+    [updates({ security: 0 }), /^error: dnf has no index of the repository fixes;/],
     [updates({ pending: 0 }), "fail"],
   ]);
 });
@@ -236,7 +236,7 @@ containerTest("updates agrees with zypper", async (container) => {
 
   await container.sh("mv /repos/moved /repos/fixes; rm -r /var/cache/zypp/*/fixes");
   await assertRows(container, [
-    [updates({ security: 0 }), /^error: zypper has no list of the repository fixes;/],
+    [updates({ security: 0 }), /^error: zypper has no index of the repository fixes;/],
     [updates({ pending: 0 }), "fail"],
   ]);
   assertEquals(

@@ -82,14 +82,15 @@ export const COMMON_FIELDS = {
     default: formatDuration(ACTION_TIMEOUT_DEFAULT_MS),
   }),
   recheck: withDefault(duration({ leastMs: 0 }), {
-    summary: "How long the check is retried after an action has exited with 0, until it passes; " +
-      "at most 24h. 0 disables the recheck.",
+    summary: "After an action has exited with code 0, the check is retried until it passes or " +
+      "this time is over. At most 24h. 0 disables the recheck.",
     default: formatDuration(RECHECK_DEFAULT_MS),
   }),
   serial: optional(
     NAME,
-    "Actions with the same value run one at a time on a member, in the order in which it " +
-      "received them, even if they belong to different batches.",
+    "A name for a queue. On each member, actions with the same `serial` run one at a " +
+      "time, in the order in which the member received them. This also applies across " +
+      "batches.",
   ),
   detach: withDefault(BOOLEAN, {
     summary: "If true, the action keeps running when the daemon stops. Use it for an action that " +
@@ -107,20 +108,22 @@ export const COMMON_FIELDS = {
       "check fails, and its action runs, only if no attempt passes.",
   ),
   severity: withDefault(choice("critical", "warning"), {
-    summary: "With warning, a failure is reported as a warning. Its action still runs, but it " +
-      "does not stop a roll-out.",
+    summary: "critical or warning. With `warning`, a failure is reported as a warning. The " +
+      "action still runs, but the failure does not stop a roll-out.",
     default: "critical",
   }),
   only_if: optional(
     CONDITION,
-    "A target such as role=web, a check with its type and fields, true or false, or a " +
-      "list of these. The check runs only if all are met. Otherwise it is skipped, which " +
-      "counts as a success.",
+    "A condition, or a list of conditions that must all be met. A condition is a target " +
+      "such as role=web, another check written inline with its type and fields, or true " +
+      "or false. If a condition is not met, the check is skipped, which counts as a " +
+      "success.",
   ),
   depends_on: optional(
     listOf(NAME),
-    "Checks that must pass or be repaired before this one runs; otherwise it is skipped. " +
-      "If no check has the exact name, * and ? are wildcards.",
+    "Names of checks that must pass or be repaired before this check runs. If one of " +
+      "them does not, this check is skipped. A name may contain the wildcards * and ?, " +
+      "which apply if no check has exactly that name.",
   ),
   after: optional(
     listOf(NAME),
@@ -128,9 +131,9 @@ export const COMMON_FIELDS = {
   ),
   for: optional(
     ITEMS,
-    "Repeats the check for each item of a list, which its name and fields refer to as " +
-      "{{item}}. A string is split at commas. For an object, use {{item.key}} and " +
-      "{{item.value}}.",
+    "Repeats the check for each item of a list. Use {{item}} in the check's name and " +
+      "fields to refer to the item. If you give a string, it is split at commas. If you " +
+      "give an object, use {{item.key}} and {{item.value}}.",
   ),
   skip: withDefault(BOOLEAN, {
     summary: "If true, the check is skipped, which counts as a success.",

@@ -112,7 +112,7 @@ function unless(problem: (text: string) => string | undefined): (text: string) =
 
 /** A text to search for or to compare with. */
 export const TEXT: Kind<string> = {
-  ...textual("text", { read: (text) => text }),
+  ...textual("string", { read: (text) => text }),
   isSearched: true,
 };
 
@@ -159,17 +159,17 @@ export const PATH_PATTERN: Kind<{ readonly path: string; readonly isPattern: boo
 
 /** A part of a path, with the same backslashes. */
 export const PATH_PART: Kind<string> = {
-  ...textual("path_part", { read: (text) => literalPath(unless(pathPartProblem)(text)) }),
+  ...textual("path fragment", { read: (text) => literalPath(unless(pathPartProblem)(text)) }),
   syntax: "path",
 };
 
 /** One line of at most `TITLE_MAX_BYTES`, for people. */
-export const TITLE: Kind<string> = textual("text", {
+export const TITLE: Kind<string> = textual("string", {
   read: unless((text) => shortProblem(text, TITLE_MAX_BYTES) ?? controlProblem(text, "one line")),
 });
 
 /** A text of at most `DESCRIPTION_MAX_BYTES`, for people. */
-export const DESCRIPTION_TEXT: Kind<string> = textual("text", {
+export const DESCRIPTION_TEXT: Kind<string> = textual("string", {
   read: unless((text) => shortProblem(text, DESCRIPTION_MAX_BYTES)),
 });
 

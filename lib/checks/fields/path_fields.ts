@@ -21,7 +21,9 @@ export function pathProblem(value: string): string | undefined {
 /** Why a text is not such a path with wildcards in its names; `undefined` if it is. */
 export function pathPatternProblem(value: string): string | undefined {
   const plain = value.replace(/\\.|[*?[]/gs, (token) => token.length === 1 ? "_" : token);
-  if (value.includes("**")) return "contains **, which is not supported; write a * for each folder";
+  if (value.includes("**")) {
+    return "contains **, which is not supported; write a * for each directory";
+  }
   return pathProblem(plain);
 }
 

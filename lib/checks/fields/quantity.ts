@@ -116,7 +116,7 @@ export function quantityWarning(
 ): string | undefined {
   const comparisons = comparisonsOf(text, units);
   if (!units.every((unit) => canHold(comparisons.filter((each) => each.unit === unit), field))) {
-    return `is ${quote(text)}, which no value meets: all comparisons between commas must hold`;
+    return `is ${quote(text)}, which no value meets: all comparisons between commas must be true`;
   }
   const [{ operator, amount, unit, bound }, second] = comparisons as [Comparison, Comparison?];
   if (operator !== "" || second !== undefined) return undefined;
@@ -138,7 +138,9 @@ export function warnOfDirection(
   const wrong = /free$|^available$|^days_left$/.test(field) ? "<" : /used$/.test(field) && ">";
   const [only, second] = comparisons;
   if (!only || second || only.bound === 0 || only.operator[0] !== wrong) return undefined;
-  return `is ${quote(expected)}, which is what passes, not what alerts; write ` +
+  return `is ${
+    quote(expected)
+  }, but a comparison says when the check passes, not when it alerts; write ` +
     `"${wrong === "<" ? ">=" : "<="}${only.amount}", or give both bounds if that is meant`;
 }
 

@@ -30,9 +30,9 @@ const SAME: Kind<boolean> = {
 export function sameField(what: string): FieldDefinition<boolean> & { required: false } {
   return optional(
     SAME,
-    `In a schedule, the check fails on the members whose ${what} differs from that of the ` +
-      "majority. If you give a tag name, such as zone, each member is compared only with those " +
-      "that have the same value for that tag.",
+    `If true, a schedule compares the ${what} across its members, and the check fails on ` +
+      "the members that differ from the majority. To compare within groups, give the name of a " +
+      "tag instead: `same: zone` compares each member only with the members in the same zone.",
   );
 }
 

@@ -21,9 +21,8 @@ export function withWarnField<F extends Fields>(fields: F): F {
   const expected = `expected ${names.join(", ")}`;
   const warn = {
     required: false,
-    summary:
-      `Warning thresholds for ${names.join(", ")}. If only these are violated, the outcome ` +
-      "is warning.",
+    summary: `Warning thresholds for ${names.join(", ")}. The outcome is warning if a value ` +
+      "misses its threshold here, but the check would otherwise pass.",
     kind: {
       name: "object of comparison",
       isNumeric: true,

@@ -47,7 +47,7 @@ export function kindOf(value: FieldValue): string {
   if (Array.isArray(value)) return "a list";
   switch (typeof value) {
     case "string":
-      return "a text";
+      return "a string";
     case "object":
       return "an object";
     default:

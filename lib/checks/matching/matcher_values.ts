@@ -11,7 +11,7 @@ export { expressionOf } from "../../base/regular_expression.ts";
 /** The text that a matcher needs. Raises `UsageError`. */
 export function textOf(value: FieldValue, what: string): string {
   if (typeof value === "string") return value;
-  throw new UsageError(`${what} needs a text, not ${kindOf(value)}`);
+  throw new UsageError(`${what} needs a string, not ${kindOf(value)}`);
 }
 
 /** The number that a matcher needs. Raises `UsageError`. */

@@ -23,7 +23,7 @@ export async function findUpdates(context: ProbeContext): Promise<KnownUpdates> 
   const all = await manager.repositories(context);
   const repositories = all.filter(({ ageMs }) => ageMs !== undefined);
   if (repositories.length === 0) {
-    throw new HostError(`${manager.name} has no lists of packages; refresh them`);
+    throw new HostError(`${manager.name} has no package index; refresh it`);
   }
   const scope = { repositories, unavailable: [], exclude: [] };
   const versions = await manager.versions?.(scope, context) ??
@@ -34,7 +34,7 @@ export async function findUpdates(context: ProbeContext): Promise<KnownUpdates> 
       (versions.get(`${name}:${architecture}`) ?? versions.get(name))?.replace(/.*-> /, ""),
     doubt: stale &&
       (stale.ageMs === undefined
-        ? `${manager.name} has no list of the repository ${stale.name}; refresh it or remove it`
+        ? `${manager.name} has no index of the repository ${stale.name}; refresh it or remove it`
         : `${manager.name} last refreshed the repository ${stale.name} ${
           formatTimeSpan(stale.ageMs)
         } ago; refresh it`),

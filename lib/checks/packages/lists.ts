@@ -40,7 +40,7 @@ export async function listFiles(
   context: ProbeContext,
 ): Promise<ListFile[]> {
   const output = await runScript(FILES_SCRIPT, directories, context);
-  if (output.code !== 0) throw programError("the lists of packages cannot be read", output);
+  if (output.code !== 0) throw programError("the package index cannot be read", output);
   const [now, ...lines] = nonBlankLines(output.stdout);
   const withSecurity = new Set(lines.filter((line) => line.startsWith("/")));
   return lines.flatMap((line) => {

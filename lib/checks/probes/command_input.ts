@@ -18,7 +18,7 @@ const SHA_256 = /^[0-9a-f]{64}$/;
 
 /** A text, `{"base64": …}`, or the object with a digest and a size that `gcheck` writes for large input. */
 export const INPUT: Kind<Input> = {
-  name: "text, or an object with base64",
+  name: "string, or an object with base64",
   schema: {
     anyOf: [{ type: "string" }, {
       type: "object",
@@ -89,9 +89,13 @@ export async function readInputBytes(
   input: Input,
   { origin, signal }: ProbeContext,
 ): Promise<Uint8Array> {
-  if ("list" in input) throw new HostError("only a copy takes an input of over 4 MiB");
+  if ("list" in input) {
+    throw new HostError("an input of over 4 MiB is supported only by gcheck copy");
+  }
   if (!("sha256" in input)) return input;
-  if (origin?.fetchInput === undefined) throw new HostError("no node holds the command's input");
+  if (origin?.fetchInput === undefined) {
+    throw new HostError("the member that sent the batch no longer has the command's input");
+  }
   const bytes = await origin.fetchInput(input, signal);
   // A signature covers the digest only.
   if (sha256Of(bytes) === input.sha256) return bytes;

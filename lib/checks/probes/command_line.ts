@@ -25,10 +25,12 @@ export const COMMAND_LINE: Kind<string> = {
 
 /** A text that may be empty. */
 const WORD: Kind<string> = {
-  name: "text",
+  name: "string",
   schema: { type: "string" },
   read(value) {
-    if (typeof value !== "string") throw new UsageError(`must hold texts, not ${describe(value)}`);
+    if (typeof value !== "string") {
+      throw new UsageError(`must contain strings, not ${describe(value)}`);
+    }
     if (!value.includes("\0") && value.isWellFormed()) return value;
     throw new UsageError("contains a NUL character or half a surrogate pair");
   },
@@ -38,7 +40,7 @@ const VARIABLE_NAME = /^[A-Za-z_][A-Za-z0-9_]*$/;
 
 /** Environment variables by name. */
 export const VARIABLES: Kind<Readonly<Record<string, string>>> = {
-  name: "object of text",
+  name: "object of string",
   schema: {
     type: "object",
     propertyNames: { pattern: VARIABLE_NAME.source },

@@ -86,7 +86,7 @@ async function ask(question: DnsQuestion, lookup: Lookup, edns: boolean): Promis
   if (!isTruncated(datagram)) return decodeAnswer(datagram, question);
   const whole = await askByTcp(request, lookup);
   if (isAnswerTo(id, whole) && !isTruncated(whole)) return decodeAnswer(whole, question);
-  throw new WireError("truncated", "a part of an answer, also by TCP");
+  throw new WireError("truncated", "a truncated answer, even over TCP");
 }
 
 /** Over TCP each message follows its length (RFC 1035, section 4.2.2). */

@@ -42,7 +42,7 @@ function semanticVersion(version: FieldValue): string {
   const [, major, minor = 0, patch = 0, stage, number] = UPSTREAM.exec(upstream) ?? [];
   if (major === undefined) {
     throw new HostError(
-      `the version ${quote(String(version))} holds no semantic version such as 1.2.3; let the ` +
+      `the version ${quote(String(version))} contains no semantic version such as 1.2.3; let the ` +
         'package manager compare it: "version": ">=1.2,<2"',
     );
   }

@@ -56,7 +56,7 @@ export async function runScript(
 export function programError(what: string, { code, stderr }: ProgramOutput): HostError {
   const lines = nonBlankLines(stderr);
   const cause = lines.find((line) => /^(?:E:|error)/i.test(line)) ?? lines.at(-1);
-  return new HostError(`${what}: ${cause?.trim() ?? `exit status ${code}`}`);
+  return new HostError(`${what}: ${cause?.trim() ?? `exit code ${code}`}`);
 }
 
 /** The lines of a text that are not blank. */

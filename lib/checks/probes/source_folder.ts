@@ -81,10 +81,10 @@ export async function lookAtFolder(
   const slash = path.lastIndexOf("/");
   const real = await host.realPath(status ? path : path.slice(0, slash) || "/", context);
   if (real === "/" && status) {
-    throw new HostError(`${fields.path} is the root directory: name a folder in it`);
+    throw new HostError(`${fields.path} is the root directory: name a directory in it`);
   }
   const realPath = status ? real! : real ? real.replace(/^\/$/, "") + path.slice(slash) : path;
-  let lack = real ? undefined : `the directory that holds ${fields.path} does not exist`;
+  let lack = real ? undefined : `the parent directory of ${fields.path} does not exist`;
   const findId = async (kind: "user" | "group", name: string | undefined) => {
     if (name === undefined || /^\d+$/.test(name)) return name === undefined ? name : Number(name);
     const id = (await host.accounts[kind](name, context))?.id;

@@ -109,7 +109,9 @@ export async function describeTriggers(
         : isUp(each) && !each.Id?.endsWith(".timer")
     );
   if (triggers.length === 0) return undefined;
-  return `${triggers.map(({ Id }) => Id).join(" and ")} can start it again; switch that off by a ` +
+  return `${
+    triggers.map(({ Id }) => Id).join(" and ")
+  } can start it again; turn that unit off with a ` +
     'check of its own, or add "masked: true"';
 }
 

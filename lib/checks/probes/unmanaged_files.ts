@@ -157,7 +157,9 @@ async function listRemovable(
   const folders = [...new Set([...places, real.replace(/^\/usr(?=\/(?:lib|s?bin))/, "")])];
   const spell = ({ name }: UnmanagedFile) => folders.map((folder) => `${folder}/${name}`);
   const answer = await runScript(PACKAGE_FILES, files.flatMap(spell), context);
-  if (answer.code !== 0) throw programError("cannot tell which files belong to packages", answer);
+  if (answer.code !== 0) {
+    throw programError("cannot determine which files belong to packages", answer);
+  }
   const packaged = new Set(nonBlankLines(answer.stdout));
   return files.filter((file) => !spell(file).some((path) => packaged.has(path)));
 }

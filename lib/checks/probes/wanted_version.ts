@@ -41,7 +41,7 @@ export const VERSION: Kind<WantedVersion> = {
       return { expected: versionMatcher(value).expected, notation: value };
     }
     if (typeof value !== "string") {
-      throw new UsageError(`must be a text such as ">=1.2", not ${JSON.stringify(value)}`);
+      throw new UsageError(`must be a string such as ">=1.2", not ${JSON.stringify(value)}`);
     }
     const comparisons = value.split(",").map((part) => {
       const [, operator = "=", version] =

@@ -48,14 +48,14 @@ table("file_exists", { path: "/a" }, { path: "/a", owner: "root" }, [
   [
     { owner: "app", recursive: true },
     { ...both(DIRECTORY), mixedFolder: "/usr" },
-    /folder of the system/,
+    /system directory/,
   ],
   [
     { owner: "app", recursive: true },
     { ...both(DIRECTORY), mixedFolder: "/a", hasOwnFiles: true },
-    /holds files of the daemon/,
+    /contains files of the daemon/,
   ],
-  [{ mode: "0600" }, { own: LINK }, /leads nowhere/],
+  [{ mode: "0600" }, { own: LINK }, /dangling symbolic link/],
   [{ owner: "app" }, both(status("file", 0o4755)), /would clear its set-ID bits/],
   [{ absent: true }, both(FILE), ["remove /a"]],
   [{ absent: true }, { ...both(DIRECTORY), names: ["x"] }, ["remove /a after removal /a/x"]],

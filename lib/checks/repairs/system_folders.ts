@@ -22,5 +22,5 @@ export function isSystemFolder(path: string): boolean {
 /** Why nothing may be deleted in a folder; undefined if it may. */
 export function refuseDeletion(path: string): string | undefined {
   if (!isSystemFolder(path)) return undefined;
-  return `${path} is a folder of the system, in which nothing is deleted: name a folder in it`;
+  return `${path} is a system directory, in which nothing is deleted: name a directory in it`;
 }

@@ -82,7 +82,7 @@ Deno.test("the hash of a password comes from a secret, and no message shows it",
   parse(user("*"));
   parse(user("{{secrets.hash}}"));
   assertMatch(problem(user(`$6$${"hunter2".repeat(9)}`)), /^(?!.*hunter2).*write \{\{secrets/);
-  assertMatch(problem(user("hunter2")), /^(?!.*hunter2).*is no hash/);
+  assertMatch(problem(user("hunter2")), /^(?!.*hunter2).*is not a password hash/);
 });
 
 Deno.test("action_user needs an action, and is a part of its text", () => {

@@ -181,7 +181,7 @@ Deno.test("a secret is one whole text at every place of an expression", async ()
   for (const regex of [`[${S}]`, `[^]a-${S}]+`, `\\${S}`, `\\p${S}`]) {
     const { status, reason } = await outcomeWith("Ldwx", "d", "file_contains", { regex });
     assertEquals(status, "error", regex);
-    assertStringIncludes(reason, `has ${S} in a class of characters or in an escape`);
+    assertStringIncludes(reason, `has ${S} in a character class or an escape`);
   }
 });
 

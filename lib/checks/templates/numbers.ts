@@ -38,7 +38,7 @@ function findNumber(value: Value): bigint | number | undefined {
 
 function refuseOperand(name: string, value: Value, expected = "a number"): never {
   const text = unspelled(value);
-  const found = typeof text === "string" ? `the text ${quote(text)}` : typeOf(value);
+  const found = typeof text === "string" ? `the string ${quote(text)}` : typeOf(value);
   throw new UsageError(`${name} needs ${expected}, not ${found}`);
 }
 

@@ -39,32 +39,40 @@ import { findErrorLine } from "../../base/error_line.ts";
 export const COMMAND_TYPE: CheckType = defineCheckType({
   name: "command",
   since: "0.1.0",
-  summary: "Passes if a command exits with code 0, or with the expected code and output. With " +
-    "`plugin`, the exit code is read as that of a Nagios plugin: 0 passes, 1 is a " +
-    "warning, 2 fails, and any other is an error. The command may run several times, " +
-    "also in a dry run, so it should change nothing. It ends when its shell exits, and " +
-    "any background processes keep running.",
+  summary: "Passes if a command exits with code 0, or with the expected code and output. The " +
+    "command may run several times, even in a dry run, so it should not change " +
+    "anything. The check ends when the command's shell exits; any background processes " +
+    "keep running.",
   comparedWith: { tools: ["dash 0.5.12"], notTried: ["bash or BusyBox as /bin/sh"] },
   fields: {
     command: required(
       COMMAND_LINE,
-      "A shell command, or a list: a program and its arguments, in which nothing is expanded.",
+      "A shell command, or a list of a program and its arguments. Nothing in a list is " +
+        "expanded by a shell.",
     ),
     plugin: withDefault(BOOLEAN, {
       default: false,
-      summary: "Whether it is a plugin of Nagios, Icinga or Sensu.",
+      summary: "If true, the command is treated as a Nagios, Icinga or Sensu plugin: exit code 0 " +
+        "passes, 1 is a warning, 2 fails, and any other code is an error.",
     }),
-    status: optional(MATCHER, "Expected exit code. Default: 0, unless `plugin` is set."),
+    status: optional(
+      MATCHER,
+      "Expected exit code. Default: 0. With `plugin`, the plugin's exit codes apply " +
+        "instead.",
+    ),
     stdout: optional(
       LINES_MATCHER,
-      "Expected standard output. More than 1 MiB cannot be compared.",
+      "Expected standard output. The outcome is error if the output is larger than 1 MiB.",
     ),
-    stderr: optional(LINES_MATCHER, "Expected standard error. More than 1 MiB cannot be compared."),
+    stderr: optional(
+      LINES_MATCHER,
+      "Expected standard error. The outcome is error if it is larger than 1 MiB.",
+    ),
     same: sameField("stdout"),
     value: optional(
       quantity("number"),
-      'Threshold for the number that the command prints, such as "<60". Any other output ' +
-        "is an error.",
+      'Threshold for the number that the command prints, such as "<60". The outcome is ' +
+        "error if the command prints anything other than one number.",
     ),
     trim: withDefault(BOOLEAN, {
       default: true,
@@ -73,8 +81,9 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
     }),
     environment: optional(
       VARIABLES,
-      "Environment variables for the command, in addition to GOSSIPCHECK_NODE and the " +
-        "other standard ones. Values are not expanded. The `action` does not get them.",
+      "Environment variables for the command, in addition to the standard ones such as " +
+        "GOSSIPCHECK_NODE. The shell does not expand their values. The `action` does not " +
+        "get these variables.",
     ),
     output: withDefault(BOOLEAN, {
       default: false,
@@ -92,16 +101,21 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
     }),
     script: optional(
       SCRIPT,
-      "The text of a script to run. The program in `command` is then not run, and serves only as " +
-        "the script's name. The script runs with the interpreter of its #! line, or else with " +
-        "/bin/sh. The values of variables are inserted into it without shell quoting.",
+      "The text of a script to run. It runs with the interpreter in its #! line, or with " +
+        "/bin/sh if it has no such line. The first word of `command` is then only a label " +
+        "for the script, and the other words are the script's arguments. If the script " +
+        "contains variables such as {{vars.x}}, their values are inserted without shell " +
+        "quoting.",
     ),
-    stdin: optional(INPUT, "Its standard input. Default: none."),
+    stdin: optional(INPUT, "Standard input of the command. Default: none."),
     directory: optional(
       PATH,
       "Working directory of the command. It does not apply to the `action`.",
     ),
-    user: optional(NAME, "Name of the user that it runs as; the daemon must run as root."),
+    user: optional(
+      NAME,
+      "Name of the user that the command runs as. The daemon must run as root for this.",
+    ),
   },
   addedFields: {
     "0.2.0": ["follow", "script", "stdin"],

@@ -9,7 +9,7 @@ Deno.test("command refuses bad values", () => {
     [{}, "command is missing; command requires it"],
     [{ command: "" }, "command must not be empty"],
     [{ command: [] }, "command must not be an empty list"],
-    [{ command: ["a", 1] }, "command must hold texts, not a number"],
+    [{ command: ["a", 1] }, "command must contain strings, not a number"],
     [{ command: ["a\0b"] }, "command contains a NUL character or half a surrogate pair"],
     [{ command, environment: "A=1" }, "environment must be an object, not a string"],
     [

@@ -92,15 +92,18 @@ export const DATA_FILES: readonly CheckType[] = FORMATS.map((format) =>
       path: required(PATH, "Absolute path of the file."),
       values: optional(
         VALUES,
-        "Expected values, keyed by their paths in gjson syntax: server.port, users.0.name, " +
-          'users.# (the length of a list), users.#(name=="eve").id. Write a backslash before a ' +
-          "dot that is part of a name.",
+        "Expected values. Each key is a path in gjson syntax, such as server.port, " +
+          'users.0.name, users.# (the length of a list) or users.#(name=="eve").id. If a name ' +
+          "contains a dot, write a backslash before that dot.",
       ),
       secret: withDefault(BOOLEAN, {
         default: false,
         summary: "If true, results show neither the values nor any other part of the file.",
       }),
-      absent: optional(listOf(LOCATION), "Paths at which the file must have no value."),
+      absent: optional(
+        listOf(LOCATION),
+        "Paths, in the same syntax, that must not exist in the file.",
+      ),
     },
     readsFiles: () => false,
     atLeastOneOf: ["values", "absent"],

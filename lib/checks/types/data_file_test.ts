@@ -33,7 +33,7 @@ Deno.test("bad values of their fields are refused", () => {
       "matching",
       "content",
       null,
-      "must be a text, a number, true, false, a list or an object, not null",
+      "must be a string, a number, true, false, a list or an object, not null",
     ],
     ["matching", "matches", {}, noMatcher],
   ]);
@@ -133,7 +133,7 @@ Deno.test("a file that cannot be read as its format is an error, with the place"
       [{ path: "/large", absent }, "error: /large is larger than 262144 bytes"],
       [
         { path: "/passwd", absent },
-        "error: /passwd is one text; expected names with values, or a list",
+        "error: /passwd contains only one string; expected names with values, or a list",
       ],
       [
         { path: "/bomb", absent },

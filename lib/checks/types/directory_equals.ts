@@ -37,10 +37,15 @@ const FIELDS = {
   path: required(PATH, "Absolute path on the host. The check fails if it is a symbolic link."),
   source: optional(
     SOURCE,
-    "A local directory of up to 1 GiB, relative to the check file, or a " +
-      "[download](downloads.md) of an archive with `url`, `sha256` and optionally " + "`extract`.",
+    "The desired content: either a local directory of up to 1 GiB, relative to the " +
+      "check file, or a [download](downloads.md) of an archive, given by `url`, `sha256` " +
+      "and optionally `extract`.",
   ),
-  content: optional(CONTENT, "The checksum and the size that `gcheck` sends in place of `source`."),
+  content: optional(
+    CONTENT,
+    "You do not write this field. `gcheck` sets it to the checksum and the size of the " +
+      "`source`.",
+  ),
   exclude: optional(
     listOf(TEXT),
     "Patterns for paths inside the directory that are not sent, compared or removed, " +
@@ -48,28 +53,31 @@ const FIELDS = {
   ),
   delete: withDefault(BOOLEAN, {
     default: false,
-    summary: "If true, extra files on the host fail the check, and the repair removes them. It " +
-      "keeps mount points, and paths that other checks in the same file manage.",
+    summary: "If true, extra files on the host make the check fail, and the repair removes them. " +
+      "The repair keeps mount points, and paths that other checks in the same check file " +
+      "manage.",
   }),
   file_mode: optional(
     SOURCE_FILE_MODE,
-    'With `source`: the permissions of all files, such as "0644". With "0644X", files ' +
-      "that are executable in the source become executable for everyone who may read them. " +
-      "Default: as in the source.",
+    'Permissions of all files, such as "0644". With "0644X", files that are executable ' +
+      "in the source become executable for everyone who may read them. Default: as in the " +
+      "source. Requires `source`.",
   ),
   directory_mode: optional(
     DIRECTORY_MODE,
-    'With `source`: the mode of all directories, such as "0755". Default: as in the source.',
+    'Permissions of all directories, such as "0755". Default: as in the source. ' +
+      "Requires `source`.",
   ),
   owner: optional(
     ACCOUNT,
     "Name or id of the user that owns the directory and the files that are copied into " + "it.",
   ),
-  group: optional(ACCOUNT, "Name or id of the group that owns them."),
+  group: optional(ACCOUNT, "Name or id of the group that owns the directory and the copied files."),
   repair: withDefault(BOOLEAN, {
     default: false,
-    summary: "If true, the directory is updated as by `gcheck copy` when the check fails. The " +
-      "`action`, if any, then runs once, and the check keeps failing until it has " + "succeeded.",
+    summary: "If true, the repair updates the directory in the same way as `gcheck copy`. The " +
+      "`action`, if any, then runs once. The check keeps failing until that action has " +
+      "succeeded.",
   }),
 };
 

@@ -40,13 +40,15 @@ const FIELDS = {
   ),
   all: withDefault(BOOLEAN, {
     default: false,
-    summary: "Instead of `path`: check all local disks. This excludes in-memory and network file " +
-      "systems, overlays, images such as snaps, and read-only mounts unless `writable` is " +
-      "given.",
+    summary: "If true, all local disks are checked instead of one `path`. In-memory and network " +
+      "file systems, overlays, and images such as snaps are left out. Read-only mounts " +
+      "are checked only if you also set `writable`.",
   }),
   except: optional(
     listOf(PATH),
-    "With `all`: mount points to leave out, with those below them; `/` is only the root. A file system is left out only if all its mounts are.",
+    "With `all`: mount points to leave out. Mounts below them are left out too, except " +
+      "that `/` means only the root file system. A file system that is mounted in several " +
+      "places is still checked until you list all of them.",
   ),
   free: optional(quantity("percent", "bytes"), 'Free space: ">10%" or ">=5G".'),
   used: optional(quantity("percent", "bytes"), 'Space in use: "<90%".'),
@@ -58,14 +60,15 @@ const FIELDS = {
   inodes_used: optional(quantity("percent", "number"), 'Inodes in use: "<90%".'),
   mount: optional(
     MATCHER,
-    "Expected mount point of the file system. Set it to the same value as `path` to fail " +
-      "if nothing is mounted there.",
+    "Expected mount point of the file system. To make the check fail if nothing is " +
+      "mounted at `path`, set `mount` to the same value as `path`.",
   ),
   writable: optional(
     BOOLEAN_MATCHER,
-    "Whether the file system is mounted read-write, as the daemon sees it. It is false " +
-      "if the kernel has made it read-only after an error. With `all`, one writable mount " +
-      "of a file system is enough. The check writes nothing.",
+    "Whether the file system must be mounted read-write, as the daemon sees it. This " +
+      "detects a file system that the kernel has made read-only after an error. With " +
+      "`all`, a file system counts as writable if any of its mounts is. The check does " +
+      "not write to the disk.",
   ),
 };
 
@@ -75,9 +78,9 @@ type DiskFields = ReadFields<typeof FIELDS>;
 export const DISK: CheckType = defineCheckType({
   name: "disk",
   since: "0.1.0",
-  summary: "Passes if a file system has enough free disk space and inodes. Percentages are " +
-    "calculated as by `df`, but not rounded up, so space that is reserved for root " +
-    "counts as neither free nor used. The outcome is error if the file system does not " +
+  summary: "Passes if a file system has enough free disk space and inodes. As in `df`, space " +
+    "that is reserved for root counts as neither free nor used. Unlike in `df`, " +
+    "percentages are not rounded up. The outcome is error if the file system does not " +
     "respond within 10 s, or reports no size.",
   fields: FIELDS,
   addedFields: { "0.3.0": ["writable", "warn"], "0.5.0": ["all", "except"] },

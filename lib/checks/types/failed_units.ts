@@ -10,9 +10,10 @@ import { failedUnits, SERVICE_NAME } from "../probes/service_managers.ts";
 export const FAILED_UNITS: CheckType = defineCheckType({
   name: "failed_units",
   since: "0.1.0",
-  summary: "Passes if `systemctl --failed` lists no unit or, with OpenRC, if no service has " +
-    "crashed. OpenRC does not record a failed start. The outcome is error if the service " +
-    "manager is not running.",
+  summary: "Passes if no service has failed. With systemd, this means that `systemctl " +
+    "--failed` lists no unit. With OpenRC, it means that no service has crashed; OpenRC " +
+    "does not record a failed start. The outcome is error if the service manager is not " +
+    "running.",
   fields: {
     except: optional(listOf(SERVICE_NAME), "Units to ignore, such as fwupd or logrotate.timer."),
   },

@@ -12,11 +12,12 @@ export const FILE_CONTAINS: CheckType = defineCheckType({
   name: "file_contains",
   since: "0.1.0",
   summary: "Passes if a file contains the given strings and matches the given regular " +
-    "expressions. Strings are searched for anywhere in the file, and regular expressions " +
-    "in each line. The file may be binary, or text in UTF-8, UTF-16 or Latin-1, with LF " +
-    "or CRLF. A file of any size is read in constant memory. It must be a regular file; " +
-    "memory and endless streams under /proc and /sys are refused. The outcome is error " +
-    "if its file system does not respond within 10 s.",
+    "expressions. A string may be anywhere in the file, while a regular expression must " +
+    "match within one line. The file may be binary, or text in UTF-8, UTF-16 or " +
+    "Latin-1, with LF or CRLF line endings. It must be a regular file, and may be of " +
+    "any size, because it is read in constant memory. Special files under /proc and " +
+    "/sys that expose memory or never end are refused. The outcome is error if the file " +
+    "system does not respond within 10 s.",
   fields: {
     path: required(PATH, "Absolute path of the file; symbolic links are followed."),
     check: optional(PART, "The string to search for."),
@@ -27,7 +28,8 @@ export const FILE_CONTAINS: CheckType = defineCheckType({
     all: optional(listOf(PART), "Strings that must all be in the file."),
     any: optional(listOf(PART), "Strings of which at least one must be in the file."),
     absent: withDefault(BOOLEAN, {
-      summary: "If true, the check passes if the file exists and contains none of them.",
+      summary: "If true, the check passes if the file exists, contains none of the strings, and " +
+        "matches none of the regular expressions.",
       default: false,
     }),
   },

@@ -31,15 +31,17 @@ const PACKED = /\.(?:t?gz|t?xz|t?zst|t?bz2|zip|tar|[jw]ar)$/i;
 export const FILE_EQUALS: CheckType = defineRepairedType({
   name: "file_equals",
   since: "0.3.0",
-  summary: "Passes if the path is a regular file with exactly the given content, mode and owner. " +
-    "Results name the first line that differs, and show no content.",
+  summary: "Passes if the path is a regular file with exactly the given content, mode and " +
+    "owner. Results give the number of the first line that differs, but do not show any " +
+    "content.",
   fields: {
     path: required(PATH, "Absolute path on the host. The check fails if it is a symbolic link."),
     source: optional(
       SOURCE,
-      "A local file, relative to the check file, or a [download](downloads.md) with `url`, " +
-        "`sha256` and optionally `extract`. `gcheck` sends it unchanged. It may be up to 1 " +
-        "GiB in size; the members pass a large file on to each other.",
+      "The desired content: either a local file, relative to the check file, or a " +
+        "[download](downloads.md), given by `url`, `sha256` and optionally `extract`. " +
+        "`gcheck` sends the file unchanged. It may be up to 1 GiB in size; the members pass " +
+        "a large file on to each other.",
     ),
     template: optional(
       LOCAL_PATH,
@@ -54,23 +56,25 @@ export const FILE_EQUALS: CheckType = defineRepairedType({
       FILE_MODE,
       'Permissions in octal, such as "0644". Required with `repair`.',
     ),
-    owner: optional(ACCOUNT, "Name or id of the user that owns it."),
-    group: optional(ACCOUNT, "Name or id of the group that owns it."),
+    owner: optional(ACCOUNT, "Name or id of the user that owns the file."),
+    group: optional(ACCOUNT, "Name or id of the group that owns the file."),
     repair: withDefault(BOOLEAN, {
       default: false,
-      summary: "If true, the file is written as by `gcheck copy` when the check fails. The " +
-        "`action`, if any, then runs. If it exits with a non-zero code, the previous file is " +
-        "restored. The check keeps failing until the action has succeeded.",
+      summary: "If true, the repair writes the file in the same way as `gcheck copy`, and then " +
+        "runs the `action`, if any. If the action exits with a non-zero code, the previous " +
+        "file is restored. The check keeps failing until the action has succeeded.",
     }),
     validate: optional(
       VALIDATE_COMMAND,
-      "With `repair`: a shell command that tests the new file, whose path is in " +
-        "$GOSSIPCHECK_FILE, before it is installed. If it fails, nothing is changed.",
+      "With `repair`: a shell command that tests the new file before it is installed. The " +
+        "path of the new file is in $GOSSIPCHECK_FILE. If the command fails, nothing is " +
+        "changed.",
     ),
     replace_link: withDefault(BOOLEAN, {
       default: false,
-      summary: "With `repair`: whether the file replaces a symbolic link at the path, such as " +
-        "/etc/resolv.conf. The target of the link stays as it is.",
+      summary:
+        "With `repair`: if true and the path is a symbolic link, as /etc/resolv.conf often " +
+        "is, the link is replaced with the file. The link's target is not changed.",
     }),
     secret: withDefault(BOOLEAN, {
       default: false,
@@ -94,7 +98,7 @@ export const FILE_EQUALS: CheckType = defineRepairedType({
   findWarnings({ path, source = null }) {
     const url = isObject(source) && !("extract" in source) ? URL.parse(`${source.url}`) : null;
     const isPacked = url && PACKED.test(url.pathname) && !PACKED.test(`${path}`);
-    const message = 'has no "extract", so the file gets the packed bytes; add one, such as "*"';
+    const message = 'has no "extract", so the file gets the whole archive; add one, such as "*"';
     return isPacked ? [{ field: "source", message }] : [];
   },
   privateFields: () => ["content"],

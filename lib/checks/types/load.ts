@@ -12,9 +12,10 @@ import { judge, measured } from "../matching/observed.ts";
 export const LOAD: CheckType = defineCheckType({
   name: "load",
   since: "0.1.0",
-  summary: "Passes if the CPU load is within the given limits. The load average is the number " +
-    "of processes that were running, or waiting for a CPU or a disk, divided by the " +
-    "number of CPU cores. A load of 1 means that all cores are busy.",
+  summary: "Passes if the CPU load is within the given limits. The load average counts the " +
+    "processes that are running, or waiting for a CPU or a disk. By default, the check " +
+    "divides it by the number of CPU cores, so a load of 1 means that all cores are " +
+    "busy.",
   fields: {
     load1: optional(quantity("number"), 'Average of the last minute: "<4".'),
     load5: optional(quantity("number"), 'Average of the last 5 minutes: "<2".'),
@@ -51,5 +52,5 @@ export const LOAD: CheckType = defineCheckType({
 function coresIn(stat: string): number {
   const cores = stat.match(/^cpu\d+ /gm)?.length;
   if (cores !== undefined) return cores;
-  throw new HostError("/proc/stat lists no processor core");
+  throw new HostError("/proc/stat lists no CPU core");
 }

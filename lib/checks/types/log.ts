@@ -54,21 +54,25 @@ const FIELDS = {
   ),
   unit: optional(
     NAME,
-    "Instead of `path`: a systemd unit whose journal is read. For a unit without a " +
-      "process, the journals of the units that it groups or starts are read.",
+    "Instead of `path`: a systemd unit whose journal is read. If the unit has no " +
+      "process of its own, as with a timer, the check also reads the journal of the units " +
+      "that it starts or groups.",
   ),
   regex: optional(
     listOf(LINE_EXPRESSION),
     "A line counts if one of these regular expressions (RE2) matches it. Default: every line.",
   ),
-  except: optional(listOf(LINE_EXPRESSION), "A line that one of these matches does not count."),
+  except: optional(
+    listOf(LINE_EXPRESSION),
+    "Regular expressions for lines to ignore, even if they match `regex`.",
+  ),
   priority: optional(
     choice("emerg", "alert", "crit", "err", "warning", "notice", "info", "debug"),
     "With `unit`: only messages of this priority or a more important one count.",
   ),
   within: withDefault(duration({ leastMs: 1_000 }), {
     default: "15m",
-    summary: "How long a line counts after it was read; at most 24h.",
+    summary: "The time window: how long a line counts after the check has read it. At most 24h.",
   }),
   count: withDefault(integer({ least: 0, most: 1_000_000_000 }), {
     default: 0,
@@ -76,12 +80,13 @@ const FIELDS = {
   }),
   olddir: optional(
     PATH,
-    "With `path`: the directory of the rotated files, if it is not that of the log.",
+    "With `path`: the directory that contains the rotated files, if they are not next " +
+      "to the log.",
   ),
   rewritten: withDefault(BOOLEAN, {
     default: false,
-    summary: "With `path`: set it if a job overwrites the file in each run, as with `>`. All its " +
-      "lines are then counted after each change.",
+    summary: "With `path`: set this to true if a job overwrites the file each time it runs, as " +
+      "with `>`. All lines in the file are then counted again after each change.",
   }),
   secret: withDefault(BOOLEAN, {
     default: false,
@@ -106,11 +111,12 @@ interface LogState {
 export const LOG: CheckType = defineCheckType({
   name: "log",
   since: "0.5.0",
-  summary: "Fails while more than `count` matching lines have been logged within a time window. " +
-    "In a schedule, it starts at the end of the log, and remembers its position across " +
-    "restarts and log rotations. If it falls behind or loses its position, the outcome " +
-    "is error. Outside a schedule, it searches the last 10 MiB of each file regardless " +
-    "of their age, or the journal entries of the time window.",
+  summary: "Fails while more than `count` matching lines have been logged within a time " +
+    "window. In a schedule, the check starts at the end of the log, and remembers its " +
+    "position across restarts and log rotations. The outcome is error if the check " +
+    "falls behind or loses its position. Outside a schedule, the check searches the " +
+    "last 10 MiB of each file, however old those lines are. For a unit, it searches the " +
+    "journal entries within the time window.",
   fields: FIELDS,
   addedFields: { "0.6.0": ["rewritten"] },
   atLeastOneOf: ["path", "unit"],

@@ -60,7 +60,7 @@ const BAD_VALUES: readonly BadValue[] = [
   ["group", "absent", "no", "must be true or false, not a string"],
   ["package", "name", "", "must not be empty"],
   ["package", "name", "php[8", 'is "php[8"; expected a set such as [0-9] after "["'],
-  ["package", "version", 1.2, 'must be a text such as ">=1.2", not 1.2'],
+  ["package", "version", 1.2, 'must be a string such as ">=1.2", not 1.2'],
   ["package", "version", ">=1 2", 'is ">=1 2"; expected a version such as "1.2-3" or ">=1.2,<2"'],
   ["package", "version", "$(id)", 'is "$(id)"; expected a version such as "1.2-3" or ">=1.2,<2"'],
   ["package", "absent", "no", "must be true or false, not a string"],
@@ -209,7 +209,7 @@ Deno.test("kernel_param reads what sysctl shows", async () => {
       [{ name: "net.ipv4.conf.eth0/1.forwarding", value: 1 }, "pass"],
       [
         { name: "net.ipv4.tcp_rmem", value: { "have-prefix": "8" } },
-        'kernel parameter net.ipv4.tcp_rmem: value is "4096 131072 6291456", expected a text that begins with "8"',
+        'kernel parameter net.ipv4.tcp_rmem: value is "4096 131072 6291456", expected a string that begins with "8"',
       ],
       [{ name: "net.none", value: 1 }, "kernel parameter net.none does not exist"],
       [
@@ -311,7 +311,7 @@ Deno.test("package asks the package manager which version is the newer one", asy
     ],
     [
       { name: "linux", version: { "match-regexp": "^7" } },
-      'package "linux": version is 6.1-1 and 6.12-1, expected a text that matches /^7/',
+      'package "linux": version is 6.1-1 and 6.12-1, expected a string that matches /^7/',
     ],
     [{ name: "apache", version: { "semver-constraint": "2.4.x" } }, "pass"],
     [{ name: "apache", version: { "semver-constraint": ">=2.4.57 <2.4.58" } }, "pass"],
@@ -327,7 +327,7 @@ Deno.test("package asks the package manager which version is the newer one", asy
     [{ name: "next", version: { "semver-constraint": ">3.0.0-rc.1 <3.0.0" } }, "pass"],
     [
       { name: "ssh", version: { "semver-constraint": ">=9.0.0" } },
-      'error: the version "1:9.2p1-2" holds no semantic version such as 1.2.3; let the package ' +
+      'error: the version "1:9.2p1-2" contains no semantic version such as 1.2.3; let the package ' +
       'manager compare it: "version": ">=1.2,<2"',
     ],
     [{ name: "linux", versions: { "consist-of": ["6.12-1", "6.1-1"] } }, "pass"],
@@ -344,7 +344,7 @@ Deno.test("package asks the package manager which version is the newer one", asy
     [{ name: "v[!i]m" }, 'package "v[!i]m" does not exist'],
     [
       { name: "vim", version: "11" },
-      "error: dpkg cannot compare the versions 9.0-1 and 11: exit status 2",
+      "error: dpkg cannot compare the versions 9.0-1 and 11: exit code 2",
     ],
   ];
   await assertOutcomes("package", { host, cases });
@@ -393,7 +393,7 @@ Deno.test("service: running unless only enabled is asked for", async () => {
       [{ name: "nfs", runlevels: "3" }, 'service nfs: runlevels is [], expected a list with "3"'],
       [{ name: "none", absent: true }, "pass"],
       [{ name: "sshd", absent: true }, "service sshd exists"],
-      [{ name: "odd" }, "error: the state of odd is not known: exit status 1"],
+      [{ name: "odd" }, "error: the state of odd is not known: exit code 1"],
     ],
   });
 });

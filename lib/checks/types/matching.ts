@@ -13,7 +13,7 @@ const VALUE: Kind<FieldValue> = {
   schema: { not: { type: "null" } },
   read(value) {
     if (value !== null) return value;
-    throw new UsageError("must be a text, a number, true, false, a list or an object, not null");
+    throw new UsageError("must be a string, a number, true, false, a list or an object, not null");
   },
 };
 
@@ -23,7 +23,7 @@ export const MATCHING: CheckType = defineCheckType({
   since: "0.1.0",
   summary: "Passes if a value, such as that of a variable, satisfies a matcher.",
   fields: {
-    content: required(VALUE, "The value."),
+    content: required(VALUE, "The value to test, usually a variable or a fact."),
     matches: required(MATCHER, "The matcher that the value must satisfy."),
   },
   readsFiles: () => false,

@@ -12,14 +12,14 @@ export const MEMORY: CheckType = defineCheckType({
   name: "memory",
   since: "0.1.0",
   summary: "Passes if the memory of the host is within the given limits. Caches that can be " +
-    "reclaimed count as available, as in `free`. In a container, the memory of its host " +
-    "is measured.",
+    "reclaimed count as available, as in `free`. Inside a container, the check measures " +
+    "the memory of the machine, not the container's limit.",
   fields: {
     available: optional(
       quantity("percent", "bytes"),
       'Memory that programs can get without swapping: ">10%" or ">=2G".',
     ),
-    used: optional(quantity("percent", "bytes"), 'All other memory: "<90%".'),
+    used: optional(quantity("percent", "bytes"), 'Memory that is not available: "<90%".'),
     size: optional(
       quantity("bytes"),
       'Total memory: ">=4G". It is less than the installed memory, because the kernel ' +

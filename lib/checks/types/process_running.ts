@@ -29,28 +29,30 @@ export const PROCESS_RUNNING: CheckType = defineCheckType({
   name: "process_running",
   since: "0.1.0",
   summary: "Passes if at least one process, or the given number of processes, matches all the " +
-    "given fields. To avoid false matches, the check ignores the arguments, but not the " +
-    "executables, of gossipcheck's own processes, of running actions, and of the " +
-    "commands that started gcheck or gossipcheckd, such as sudo, ssh or a shell.",
+    "given fields. To avoid false matches, the check ignores the command-line arguments " +
+    "of gossipcheck's own processes and of running actions. It also ignores the " +
+    "arguments of the commands that started gcheck or gossipcheckd, such as sudo, ssh " +
+    "or a shell. These processes can still match by their executable.",
   fields: {
     path: optional(
       PATH_PART,
-      "Part of the path of the executable, or of the script that an interpreter runs. The " +
-        "symbolic links of an absolute path are resolved. Only root can read the executable for " +
-        "processes of other users: if the command line of such a process names it, the outcome is " +
-        "error. A kernel thread has no executable: its name counts.",
+      "Part of the path of the executable, or of the script that an interpreter runs. If " +
+        "you give an absolute path, its symbolic links are resolved. For a kernel thread, " +
+        "the thread's name is compared instead. Only root can read the executable of " +
+        "another user's process. Without root, the outcome is therefore error if such a " +
+        "process has the program's name in its command line.",
     ),
     check: optional(
       PART,
-      "Part of the command line, its arguments joined by single spaces; a kernel thread has its " +
-        "name in brackets, as in [kthreadd].",
+      "Part of the command line, in which the arguments are separated by single spaces. " +
+        "The command line of a kernel thread is its name in brackets, as in [kthreadd].",
     ),
     comm: optional(
       TEXT,
-      "Name of the program or thread, as `ps -o comm` shows it. Linux keeps 15 bytes: more are not " +
-        "compared.",
+      "Name of the program or thread, as `ps -o comm` shows it. Only the first 15 bytes " +
+        "are compared, because Linux stores only that many.",
     ),
-    user: optional(NAME, "Name or id of the user that the process acts as."),
+    user: optional(NAME, "Name or id of the effective user of the process."),
     count: optional(
       quantity("number"),
       'How many processes match: 3, ">=2" or ">=2,<=8". Default: at least one.',
@@ -60,9 +62,8 @@ export const PROCESS_RUNNING: CheckType = defineCheckType({
       default: false,
     }),
     scope: withDefault(choice("all", "host"), {
-      summary:
-        "With all, processes in containers count too. With host, processes in a separate PID " +
-        "namespace, such as those in containers, are ignored.",
+      summary: "`all` includes the processes in containers. `host` ignores every process in a " +
+        "separate PID namespace, which excludes containers.",
       default: "all",
     }),
   },

@@ -18,7 +18,7 @@ export const REBOOT: CheckType = {
   probe: (_fields, { hasRebooted }) =>
     Promise.resolve(
       hasRebooted === undefined
-        ? { status: "error", reason: "not rebooted: this node cannot read its boot id" }
+        ? { status: "error", reason: "not rebooted: this member cannot read its boot id" }
         : hasRebooted
         ? { status: "pass" }
         : { status: "fail", reason: "a reboot is due" },

@@ -64,12 +64,17 @@ export const REBOOT_REQUIRED: CheckType = defineCheckType({
     "with the kernels of the same flavour in /boot.",
   fields: {
     required: withDefault(BOOLEAN, {
-      summary: "If true, the check passes if a reboot is required. This is meant for only_if.",
+      summary:
+        "If true, the check is inverted: it passes if a reboot is required. Use this in an " +
+        "`only_if` condition.",
       default: false,
     }),
     services: withDefault(BOOLEAN, {
-      summary: "If true, a reboot is also required if old code runs in a service that " +
-        "`restart_required` never restarts, such as dbus or a container runtime.",
+      summary:
+        "If true, the check also looks for services that still run old code after an update " +
+        "and cannot be restarted safely, such as dbus or a container runtime. Such a " +
+        "service then requires a reboot. These are the services that `restart_required` " +
+        "never restarts.",
       default: false,
     }),
   },

@@ -16,7 +16,7 @@ export const SWAP: CheckType = defineCheckType({
   fields: {
     used: optional(quantity("percent", "bytes"), 'Swap space in use: "<50%" or "<1G".'),
     free: optional(quantity("bytes"), 'Swap space that is left: ">=1G".'),
-    size: optional(quantity("bytes"), 'All swap space: ">0", or 0 if there must be none.'),
+    size: optional(quantity("bytes"), 'Total swap space: ">0", or 0 if the host must have none.'),
   },
   addedFields: { "0.3.0": ["warn"] },
   readsFiles: () => false,

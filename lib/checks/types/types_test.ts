@@ -52,7 +52,7 @@ const FILES: readonly (readonly [FieldValues, string])[] = [
   [
     { path: "/file", sha256: { "have-prefix": "00" } },
     '/file: sha256 is "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad", ' +
-    'expected a text that begins with "00"',
+    'expected a string that begins with "00"',
   ],
   [{ path: "/file", sha512: { "have-prefix": "ddaf35a193617aba" } }, "pass"],
   [{ path: "/link", filetype: "symlink", linked_to: "/file", mode: "0640" }, "pass"],
@@ -71,7 +71,7 @@ const FILES: readonly (readonly [FieldValues, string])[] = [
   [{ path: "/lines", content: "server\n  listen 80" }, "pass"],
   [
     { path: "/lines", content: { "have-suffix": "81" } },
-    '/lines: content is "server\\n  listen 80", expected a text that ends with "81"',
+    '/lines: content is "server\\n  listen 80", expected a string that ends with "81"',
   ],
   [{ path: "/lines", content: "x", secret: true }, "/lines: content is not as expected"],
   [{ path: "/nope", content: ["x"] }, "/nope does not exist"],
@@ -99,10 +99,10 @@ Deno.test("file_exists refuses a mode that no file has", () => {
     fieldProblems(type, { path: "/x", mode }).map(({ message }) => message).join()
   );
   assertEquals(messages, [
-    'must be a text of octal digits such as "0644", not the number 420',
+    'must be a string of octal digits such as "0644", not the number 420',
     'is "rw-r--r--"; expected octal digits such as "0644"',
     'is "0888"; expected octal digits such as "0644"',
-    'must be a text of octal digits such as "0644", not the number 644',
+    'must be a string of octal digits such as "0644", not the number 644',
   ]);
 });
 

@@ -12,10 +12,10 @@ import { formatTimeSpan } from "../fields/quantity.ts";
 export const UPTIME: CheckType = defineCheckType({
   name: "uptime",
   since: "0.1.0",
-  summary: "Passes if the time since the last boot is within the given limits. In a container, " +
-    "the uptime of its host is measured.",
+  summary: "Passes if the time since the last boot is within the given limits. Inside a " +
+    "container, the check measures the uptime of the machine, not of the container.",
   fields: {
-    time: required(quantity("ms"), 'How long it has run: "<90d" or ">10m".'),
+    time: required(quantity("ms"), 'Time since the last boot: "<90d" or ">10m".'),
   },
   addedFields: { "0.3.0": ["warn"] },
   readsFiles: () => false,

@@ -198,7 +198,7 @@ class Filler {
       throw new UsageError(
         `has ${
           shown(omitting)
-        } in a longer text, but omit leaves out a whole value; write default ""`,
+        } in a longer string, but omit leaves out a whole value; write default ""`,
       );
     }
     if (omitting && this.#reduce(omitting) === undefined) return undefined;
@@ -368,6 +368,6 @@ function scalar(expression: Expression, value: FieldValue): string | number | bo
     );
   }
   throw new UsageError(
-    `has ${shown(expression)}, which is ${describe(value)}; expected a text, number or boolean`,
+    `has ${shown(expression)}, which is ${describe(value)}; expected a string, number or boolean`,
   );
 }

@@ -34,7 +34,7 @@ export function asMember({ node, tags = new Map(), facts }: NodeValues): Targete
 /** Why a name has no value here, and what to do. */
 const MISSING: { readonly [S in NodeSource]: (name: string, secretsDirectory?: string) => string } =
   {
-    node: () => "which this node does not know",
+    node: () => "which this member does not know",
     tags: (name) => `but this node has no tag ${name}; give it one with -tags of its daemon`,
     facts: (name) => `but this node could not find out its ${name}`,
     env: (name) => `but its daemon has no variable ${name}, or -check-env does not name it`,
@@ -195,7 +195,10 @@ class NodeNames {
     if (values !== undefined) {
       const value = pickValue(values, asMember(this.#values));
       if (value !== null) return { type: "value", value };
-      return { type: "none", reason: "which has no value for this member; give it one for all" };
+      return {
+        type: "none",
+        reason: "which has no value for this member; give it a default for all members",
+      };
     }
     if (source === "vars" || source === "item") {
       return { type: "none", reason: "which the client should have filled in" };

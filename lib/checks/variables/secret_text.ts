@@ -41,11 +41,11 @@ export function withSecretsAsText(pieces: readonly Piece[], syntax: Syntax | und
     if (marked.trimEnd().endsWith(MARK)) refuse(/[ \t]$/, why);
     return joined(String);
   }
-  refuse(/^$/, "whose file is empty; expected a text to look for");
+  refuse(/^$/, "whose file is empty; expected a string to search for");
   if (syntax === "line expression" || syntax === "line patterns") {
     refuse(
       /\n/,
-      "which has several lines, and so is on no line; use the matcher contain-substring",
+      "which has several lines, so no single line can match it; use the matcher contain-substring",
     );
   }
   switch (syntax) {
@@ -96,7 +96,7 @@ function expressionWith(form: string, secrets: readonly Secret[]): string {
     if (secret === undefined) return token;
     if (token === MARK) return grouped(literalExpression(secret.text));
     throw new UnfitValue(
-      `has ${secret.label} in a class of characters or in an escape, where it is no text; ` +
+      `has ${secret.label} in a character class or an escape sequence, where it would not be literal; ` +
         "write it outside of them",
     );
   }).join("");

@@ -27,7 +27,7 @@ export function quoteForShell(pieces: readonly Piece[]): string[] {
     else {
       if (reader.special !== undefined) {
         throw new UsageError(
-          `has ${piece.label} after ${reader.special}, which changes its meaning; write a word before`,
+          `has ${piece.label} after ${reader.special}, which changes its meaning; put a word between them`,
         );
       }
       if (piece.type === "value") {

@@ -46,7 +46,7 @@ Deno.test("a field with another meaning elsewhere gets a warning", async () => {
     [{ type: "file_contains", path: "/a", regex: "a\\|b", absent: true }, /unlike in sed/],
     [command({ environment: { PATH: "/opt/bin:$PATH" } }), /nothing is expanded/],
     [command({ environment: { HOME: "/srv" }, user: "app" }), /which "user" replaces/],
-    [{ type: "disk", path: "/", free: "<10%" }, /not what alerts; write ">=10%"/],
+    [{ type: "disk", path: "/", free: "<10%" }, /not when it alerts; write ">=10%"/],
     [{ type: "disk", path: "/", used: "<99%", warn: { used: ">80%" } }, /write "<=80%"/],
     [lines({ line: "a", before: "BOF" }), /is a regular expression/],
     [lines("}", "a", "}"), /item 1 again in item 3.*"block"/],
@@ -57,7 +57,7 @@ Deno.test("a field with another meaning elsewhere gets a warning", async () => {
     [{ type: "mount", path: "/dev/sdb1", absent: true }, /write the mount point/],
     [{ type: "mount", path: "/swap", filesystem: "swap" }, /write none/],
     [absent("telnet,ftp"), /as a list/],
-    [absent(["a", "nginx=1.2"]), /as version/],
+    [absent(["a", "nginx=1.2"]), /in the field version/],
     [absent("/tmp/a.deb"), /as source/],
     [download("/usr/bin/tool"), /has no "extract"/],
   ];

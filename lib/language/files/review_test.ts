@@ -46,7 +46,7 @@ Deno.test("a limit without an operator gets a warning with its likely meaning", 
     "type: load, load5: 4":
       'is 4, which means exactly 4; write "<=4" for at most, or "=4" if that is meant',
     'type: disk, path: /, used: ">90%,<10%"':
-      'is ">90%,<10%", which no value meets: all comparisons between commas must hold',
+      'is ">90%,<10%", which no value meets: all comparisons between commas must be true',
     "type: user, name: u, absent: true, uid: 5": 'has no effect with "absent"; remove it',
     'type: port, port: 22, open: false, latency: "<1s"':
       'has no effect with "open: false"; remove it',
@@ -145,7 +145,7 @@ Deno.test("a pattern with a backspace, and an exception for every line, get a wa
   const warningsOf = async (fields) => (await load(`type: log, path: /a, ${fields}`)).warnings;
   assertEquals(await warningsOf(String.raw`regex: "\bERROR\b"`), [
     String
-      .raw`has a backspace; for the border of a word, write \b in single quotes, or \\b in double ones`,
+      .raw`has a backspace; for a word boundary, write \b in single quotes, or \\b in double ones`,
   ]);
   assertEquals(await warningsOf("except: [a, 'b|']"), [
     'has "b|", which matches every line; make it narrower',

@@ -118,7 +118,7 @@ Deno.test("members spread folders and large files", (t) =>
       );
       put(at("tiny/a"), "a");
       const preview = (to: string) => gcheck(["copy", "-dry-run", "-delete", at("tiny"), to]);
-      assertMatch(await preview("/etc/"), /^2 .*folder of the system/);
+      assertMatch(await preview("/etc/"), /^2 .*system directory/);
       assertMatch(await preview(cluster.directory), /^1 [^]*contains files of the daemon/);
       assertMatch(
         await gcheck(["copy", "-max-size", "1M", at("site"), each("site")]),

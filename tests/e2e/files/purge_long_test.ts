@@ -76,9 +76,9 @@ Deno.test("purge removes only what nothing manages", async (test) => {
     assertEquals(await sh(`find ${archive} -name '*.conf' -printf '%f\\n'`), "new.conf");
   });
 
-  await test.step("a folder of the system and a wrong pattern are refused", async () => {
+  await test.step("a system directory and a wrong pattern are refused", async () => {
     const etc = await gcheck("check -dry-run", { purge: { ...purge, path: "/etc" } });
-    assertMatch(etc.stdout, /error .*\/etc is a folder of the system/);
+    assertMatch(etc.stdout, /error .*\/etc is a system directory/);
     const { code, stderr } = await gcheck("check", { purge: { ...purge, purge: "../*" } });
     assertEquals(code, 2);
     assertMatch(stderr, /"purge": is "..\/\*"; expected names with the wildcards/);

@@ -44,7 +44,8 @@ const HAVE_KEY: MatcherType = {
 
 const CONTAIN_ELEMENT: MatcherType = {
   name: "contain-element",
-  summary: "a list, or the lines of a string, with an element that matches",
+  summary: "a list with at least one matching element. A string is treated as a list of its " +
+    "lines",
   example: { "have-prefix": "eth" },
   compile(value, compile) {
     const element = compile(value);
@@ -58,7 +59,8 @@ const CONTAIN_ELEMENT: MatcherType = {
 /** Also the matcher of a plain list. */
 export const CONTAIN_ELEMENTS: MatcherType = {
   name: "contain-elements",
-  summary: "a list, or the lines of a string, with a separate matching element for each of these",
+  summary: "a list that contains all of these elements, each matched by a different element. A " +
+    "string is treated as a list of its lines",
   example: ["adm", "docker"],
   compile(value, compile) {
     const elements = requireList(value, this.name).map(compile);
@@ -71,7 +73,7 @@ export const CONTAIN_ELEMENTS: MatcherType = {
 
 const CONSIST_OF: MatcherType = {
   name: "consist-of",
-  summary: "a list with an element for each of these and no others, in any order",
+  summary: "a list with exactly these elements, in any order",
   example: ["10.0.0.2", { "have-prefix": "fe80:" }],
   compile(value, compile) {
     const elements = requireList(value, this.name).map(compile);

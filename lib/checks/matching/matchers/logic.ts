@@ -65,7 +65,7 @@ export const COMPARISONS: readonly MatcherType[] = [
 
 const NOT: MatcherType = {
   name: "not",
-  summary: "anything that this does not match",
+  summary: "any value that the inner matcher does not match",
   example: { "contain-substring": "error" },
   compile(value, compile) {
     const inner = compile(value);

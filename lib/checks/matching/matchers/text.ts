@@ -18,7 +18,7 @@ const HAVE_PREFIX: MatcherType = {
   compile(value) {
     const prefix = textOf(value, this.name);
     return {
-      expected: `a text that begins with ${shown(prefix)}`,
+      expected: `a string that begins with ${shown(prefix)}`,
       matches: (actual) => toText(actual).startsWith(prefix),
     };
   },
@@ -31,7 +31,7 @@ const HAVE_SUFFIX: MatcherType = {
   compile(value) {
     const suffix = textOf(value, this.name);
     return {
-      expected: `a text that ends with ${shown(suffix)}`,
+      expected: `a string that ends with ${shown(suffix)}`,
       matches: (actual) => toText(actual).endsWith(suffix),
     };
   },
@@ -44,7 +44,7 @@ const CONTAIN_SUBSTRING: MatcherType = {
   compile(value) {
     const part = textOf(value, this.name);
     return {
-      expected: `a text that contains ${shown(part)}`,
+      expected: `a string that contains ${shown(part)}`,
       matches: (actual) => toText(actual).includes(part),
     };
   },
@@ -52,13 +52,14 @@ const CONTAIN_SUBSTRING: MatcherType = {
 
 const MATCH_REGEXP: MatcherType = {
   name: "match-regexp",
-  summary: "a string in which this regular expression finds something, in the syntax of Go (RE2)",
+  summary: "a string that contains a match for this regular expression, in the syntax of Go " +
+    "(RE2)",
   example: "^v[0-9]+",
   compile(value) {
     const pattern = textOf(value, this.name);
     const expression = expressionOf(pattern);
     return {
-      expected: `a text that matches /${pattern}/`,
+      expected: `a string that matches /${pattern}/`,
       matches: (actual) => expression(toText(actual)),
     };
   },
@@ -109,8 +110,9 @@ const COMPARATOR = /^(>=|<=|!=|==|[<>=!])?(\d+)\.(\d+|x)(?:\.(\d+|x)(-[\w.-]+)?(
 /** Matches versions within a range. */
 export const SEMVER_CONSTRAINT: MatcherType = {
   name: "semver-constraint",
-  summary: "a semantic version, or a list of them, in this range: comparisons and 1.2.x, all of " +
-    "which must be true, with || between alternatives",
+  summary: "a semantic version, or a list of versions, within this range. A range consists of " +
+    "comparisons, or wildcards such as 1.2.x, which must all be true. Separate " +
+    "alternative ranges with ||",
   example: ">=1.2.0 <2.0.0",
   compile(value) {
     const text = textOf(value, this.name);
@@ -173,8 +175,9 @@ function comparatorOf(part: string, range: string): Range {
 /** Matches values in a JSON text. */
 export const GJSON: MatcherType = {
   name: "gjson",
-  summary: "a JSON string in which the value at each path matches, with paths as in gjson: " +
-    'status, items.0.name, items.#, items.#(name=="x").id, @this',
+  summary: "a JSON string in which the value at each path satisfies its matcher. Paths have " +
+    'gjson syntax, such as status, items.0.name, items.#, items.#(name=="x").id or ' +
+    "@this",
   example: { "status": "ok", "replicas": { ge: 3 } },
   compile(value, compile) {
     if (value === null || typeof value !== "object" || Array.isArray(value)) {
@@ -200,7 +203,7 @@ export const GJSON: MatcherType = {
 };
 
 function parseJson(actual: FieldValue): FieldValue {
-  if (typeof actual !== "string") throw new HostError(`${shown(actual)} is not a JSON text`);
+  if (typeof actual !== "string") throw new HostError(`${shown(actual)} is not a JSON string`);
   try {
     return parseExactJson(actual);
   } catch {

@@ -14,8 +14,8 @@ const JOINED_MAX_LENGTH = 1024 * 1024;
 /** Matches the value of an XPath expression in an XML text. */
 export const XML: MatcherType = {
   name: "xml",
-  summary: "an XML string in which an expression of XPath 1.0 gives the result; nodes are " +
-    'compared as their XML, and the result "" asks for at least one node',
+  summary: "an XML string for which the XPath 1.0 expression gives this result. Selected nodes " +
+    'are compared as XML text. The result "" matches if at least one node is selected',
   example: { xpath: "count(//server[@enabled='true'])", result: "2" },
   compile(value) {
     const { xpath, result } = settingsOf(value);
@@ -23,7 +23,9 @@ export const XML: MatcherType = {
     return {
       expected: `XML in which ${xpath} gives ${result.trim() === "" ? "a node" : shown(result)}`,
       matches(actual) {
-        if (typeof actual !== "string") throw new HostError(`${shown(actual)} is not an XML text`);
+        if (typeof actual !== "string") {
+          throw new HostError(`${shown(actual)} is not an XML string`);
+        }
         const found = expression(actual);
         if (typeof found === "string") return found === result;
         if (result.trim() === "") return found.length > 0;
@@ -45,7 +47,7 @@ function settingsOf(value: FieldValue): { readonly xpath: string; readonly resul
   const isValid = typeof xpath === "string" && result !== undefined && typeof result !== "object";
   if (isValid && Object.keys(others).length === 0) return { xpath, result: String(result) };
   const found = isObject(value) ? shown(value) : kindOf(value);
-  throw new UsageError(`xml needs an object with the texts xpath and result, not ${found}`);
+  throw new UsageError(`xml needs an object with the strings xpath and result, not ${found}`);
 }
 
 /**

@@ -40,7 +40,7 @@ export async function bodyText(
       body &&= await decompress(body, coding);
     } catch {
       throw undecided(
-        `is damaged or compressed otherwise than with gzip, deflate or br (${coding})`,
+        `is damaged, or not compressed with gzip, deflate or br (${coding})`,
       );
     }
   }

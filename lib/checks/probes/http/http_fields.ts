@@ -40,7 +40,7 @@ export const PROXY_URL: Kind<URL> = {
 
 /** A text that fits in a header. */
 const HEADER_VALUE: Kind<string> = {
-  name: "text",
+  name: "string",
   schema: TEXT.schema,
   read(value) {
     const text = TEXT.read(value);

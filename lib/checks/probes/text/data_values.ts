@@ -75,5 +75,5 @@ async function parse(
     const place = line === undefined ? path : `${path}:${line}:${column}`;
     throw new HostError(`${place}: ${secret ? unquoted : message}`);
   }
-  throw new HostError(`${path} is one text; expected names with values, or a list`);
+  throw new HostError(`${path} contains only one string; expected names with values, or a list`);
 }

@@ -49,8 +49,8 @@ export function patternWarning(text: string): string | undefined {
   const [, not, expression = "", flags = ""] = WITH_LETTERS.exec(text) ?? [];
   const isLikeExpression = /^[gimsuxIU]+$/.test(flags) && /[\^$*+|([\\ ]/.test(expression);
   if (withInlineFlags(text) !== text || !(isLikeExpression || FLAGS.test(flags))) return undefined;
-  return `has ${quote(text)}, which is searched for as a text; write "${not}/(?i)…/" for an ` +
-    `expression with a flag, or "${not}\\/…" for a text`;
+  return `has ${quote(text)}, which is searched for literally; write "${not}/(?i)…/" for an ` +
+    `expression with a flag, or "${not}\\/…" for a literal string`;
 }
 
 /** Why no line can ever be found; it follows the name of a field. `undefined` if one can. */
@@ -65,7 +65,7 @@ export function lineWarning(sought: SoughtLine): string | undefined {
   if ("part" in sought) return undefined;
   const { expression } = sought;
   if (expression.includes("\b")) {
-    return "has a backspace; for the border of a word, write \\b in single quotes, or \\\\b in double ones";
+    return "has a backspace; for a word boundary, write \\b in single quotes, or \\\\b in double ones";
   }
   const basic = warnOfBasicSyntax(expression);
   if (basic !== undefined) return basic;

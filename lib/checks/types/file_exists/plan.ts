@@ -121,15 +121,17 @@ export const FILE_EXISTS_REPAIR: RepairType<SeenPath> = {
     if (fields.absent === true) return { operations: own ? [removal(seen, own)] : [] };
     const made = creation(path, fields, own);
     if (own !== undefined && file === undefined && made === undefined) {
-      throw new RepairRefusal(`${path} is a link that leads nowhere`);
+      throw new RepairRefusal(`${path} is a dangling symbolic link`);
     }
     if (mixedFolder !== undefined && isSystemFolder(mixedFolder)) {
       throw new RepairRefusal(
-        `${mixedFolder} is a folder of the system, whose files keep their owners`,
+        `${mixedFolder} is a system directory, whose owners a repair does not change`,
       );
     }
     if (seen.hasOwnFiles) {
-      throw new RepairRefusal(`${mixedFolder} holds files of the daemon, which keep their owners`);
+      throw new RepairRefusal(
+        `${mixedFolder} contains files of the daemon, whose owners a repair does not change`,
+      );
     }
     const changes = attributeChanges(fields, made ? { ...seen, file: undefined } : seen);
     const refusal =
@@ -209,7 +211,10 @@ function contradictions(fields: FieldValues, given: ReadonlySet<string>): FieldP
   refuse("mode", "cannot be set for a link; give its target a check of its own");
   if (fields.follow ?? !given.has("follow")) {
     for (const field of ["owner", "group", "uid", "gid"]) {
-      refuse(field, 'is that of the link\'s target; add "follow: false" to set that of the link');
+      refuse(
+        field,
+        'applies to the link\'s target; add "follow: false" to set it on the link itself',
+      );
     }
   }
   return problems;
@@ -277,7 +282,7 @@ function attributeChanges(
 
 function removal({ path, names = [], isOwnProgram }: SeenPath, { type }: FileStatus): Operation {
   if (isOwnProgram) throw new RepairRefusal("a repair never removes gossipcheck");
-  const refusal = `${path} is not empty, and a repair removes no folder with files`;
+  const refusal = `${path} is not empty, and a repair removes only empty directories`;
   const lacks = names.map((name): Prerequisite => ({
     kind: "removal",
     name: `${path}/${name}`,

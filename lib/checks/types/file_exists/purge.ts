@@ -29,7 +29,9 @@ export function planPurge(
 ): Operation[] {
   if (files.length === 0) return [];
   if (archive === undefined) {
-    throw new RepairRefusal("purge keeps what it removes, and this daemon has no state directory");
+    throw new RepairRefusal(
+      "purge backs up the files that it removes, but this daemon has no state directory",
+    );
   }
   const removals = files.map(({ name, type }) => {
     const path = `${directory}/${name}`;

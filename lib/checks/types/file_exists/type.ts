@@ -43,7 +43,7 @@ const MODE: Kind<Matcher> = {
 
 /** A home directory, read as the name of its user; empty for the user of the daemon. */
 const HOME: Kind<string> = {
-  name: "text",
+  name: "string",
   schema: { type: "string", pattern: "^~" },
   read(value) {
     if (typeof value === "string" && /^~[^/\0]*$/.test(value)) return value.slice(1);
@@ -84,9 +84,9 @@ const AHEAD_MAX_MS = 300_000;
 export const FILE_EXISTS: CheckType = defineCheckType({
   name: "file_exists",
   since: "0.1.0",
-  summary: "Passes if the path exists and has all the given attributes. It may be a file, a " +
-    "directory or anything else, and symbolic links are followed. The outcome is error " +
-    "if its file system does not respond within 10 s.",
+  summary: "Passes if the path exists and has all the given attributes. The path may be a " +
+    "file, a directory or anything else. Symbolic links are followed. The outcome is " +
+    "error if the file system does not respond within 10 s.",
   fields: {
     path: required(PATH, "Absolute path to test."),
     home: optional(
@@ -95,14 +95,15 @@ export const FILE_EXISTS: CheckType = defineCheckType({
     ),
     newest: optional(
       NAMES,
-      "Checks the newest file in the directory `path` that matches this pattern, such as " +
-        '"*" or "db-*.gz"; "*/" selects the newest subdirectory. Symbolic links are ignored, ' +
-        "and so are hidden files unless the pattern begins with a dot.",
+      'A pattern such as "*" or "db-*.gz". The check then applies to the newest matching ' +
+        'file in the directory `path`. The pattern "*/" selects the newest subdirectory. ' +
+        "Symbolic links are ignored. Hidden files match only a pattern that begins with a " +
+        "dot.",
     ),
     age: optional(
       quantity("ms"),
-      'Time since the content was modified: "<26h". A time more than 5 minutes in the ' +
-        "future is an error.",
+      'Time since the content was last modified, such as "<26h". The outcome is error if ' +
+        "the modification time is more than 5 minutes in the future.",
     ),
     filetype: optional(
       MATCHER,
@@ -110,10 +111,18 @@ export const FILE_EXISTS: CheckType = defineCheckType({
         "or block-device.",
     ),
     mode: optional(MODE, 'Permissions in octal digits, such as "0644".'),
-    owner: optional(MATCHER, "Name of the user that owns it; its id if it has no name."),
-    group: optional(MATCHER, "Name of the group that owns it; its id if it has no name."),
-    uid: optional(MATCHER, "Id of the user that owns it."),
-    gid: optional(MATCHER, "Id of the group that owns it."),
+    owner: optional(
+      MATCHER,
+      "Name of the user that owns the file. If that user has no name, the numeric id is " +
+        "compared instead.",
+    ),
+    group: optional(
+      MATCHER,
+      "Name of the group that owns the file. If that group has no name, the numeric id is " +
+        "compared instead.",
+    ),
+    uid: optional(MATCHER, "Id of the user that owns the file."),
+    gid: optional(MATCHER, "Id of the group that owns the file."),
     size: optional(quantity("bytes"), 'Size: 1024, ">0" or ">=1M,<2G".'),
     linked_to: optional(
       MATCHER,
@@ -121,9 +130,9 @@ export const FILE_EXISTS: CheckType = defineCheckType({
     ),
     content: optional(
       WANTED_TEXT,
-      "Expected content: a list of patterns that are matched against its lines, such as " +
-        '["listen 80", "/^user .*;/", "!debug"], or a matcher for the whole content, of at ' +
-        "most 1 MiB.",
+      "Expected content. Give either a list of patterns that are matched against the " +
+        'lines of the file, such as ["listen 80", "/^user .*;/", "!debug"], or a matcher ' +
+        "for the whole content. With a matcher, the file may be up to 1 MiB in size.",
     ),
     secret: withDefault(BOOLEAN, {
       default: false,
@@ -158,10 +167,9 @@ export const FILE_EXISTS: CheckType = defineCheckType({
     }),
     repair: withDefault(BOOLEAN, {
       default: false,
-      summary:
-        "If true, the repair creates the directory or the link, and sets the mode, owner and " +
-        "group. With `absent`, it removes a file, a link or an empty directory. Then the " +
-        "`action` runs.",
+      summary: "If true, the repair creates the directory or the link, and sets the mode, owner " +
+        "and group. With `absent`, it removes a file, a link or an empty directory. The " +
+        "`action`, if any, runs afterwards.",
     }),
   },
   addedFields: {
@@ -338,7 +346,9 @@ function octal(mode: number): string {
 /** Raises `UsageError` for a number, which YAML reads as octal and JSON does not. */
 function withLeadingZero(value: FieldValue): FieldValue {
   if (typeof value === "number") {
-    throw new UsageError(`must be a text of octal digits such as "0644", not the number ${value}`);
+    throw new UsageError(
+      `must be a string of octal digits such as "0644", not the number ${value}`,
+    );
   }
   if (typeof value === "string") {
     if (/^[0-7]{3,4}$/.test(value)) return value.padStart(4, "0");

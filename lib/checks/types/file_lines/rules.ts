@@ -21,7 +21,7 @@ const EXPRESSIONS = ["replaces", "before", "absent"] as const;
 const MAY_BE_EMPTY = ["section", "block"];
 const SETTING = /^\s*([\w.-]+(?: [\w.-]+)*)\s*=/;
 const MARK = "{mark}";
-const EXPECTED = 'expected a text, or an object with "line", "absent" or "block"';
+const EXPECTED = 'expected a string, or an object with "line", "absent" or "block"';
 
 /** One item of `lines`. */
 export type LineRule = { readonly [key in typeof KEYS[number]]?: string };
@@ -101,7 +101,7 @@ export function warnOfRules(value: FieldValue): string[] {
     const first = items.findIndex((each) => each.line === line && each.section === section);
     return [
       reference &&
-      `has ${reference} in item ${at + 1}, which is written as it stands, and not as a group of ` +
+      `has ${reference} in item ${at + 1}, which is written literally, and not as a group of ` +
         '"replaces"; write the whole line',
       ...EXPRESSIONS.map((field) => {
         const expression = item[field];
@@ -152,7 +152,7 @@ function readRule(value: FieldValue): LineRule {
     }
     if (typeof text !== "string" || text === "" && !MAY_BE_EMPTY.includes(key)) {
       throw new UsageError(
-        `has ${text === "" ? "an empty text" : describe(text)} as "${key}"; expected a text`,
+        `has ${text === "" ? "an empty string" : describe(text)} as "${key}"; expected a string`,
       );
     }
     const problem = findProblem(key, text);

@@ -45,15 +45,16 @@ export const FILE_LINES: CheckType = defineRepairedType({
   name: "file_lines",
   since: "0.6.0",
   summary: `Passes if a text file of up to ${FILE_MAX_MIB} MiB contains the required lines and ` +
-    "none of the forbidden ones. Results identify an existing line by its number, and a " +
-    "missing line by its first word. Only a dry run with admin permissions shows whole " + "lines.",
+    "none of the forbidden ones. Results do not show whole lines: they give the number of " +
+    "a wrong line, and the first word of a missing line. To see whole lines, do a dry run " +
+    "with admin permissions.",
   fields: {
     path: required(PATH, "Absolute path on the host. The check fails if it is a symbolic link."),
     lines: required(
       RULES,
-      "Each item is a line of plain text, or an object with `line`, `absent` or `block`. " +
-        "[Lines in a file](types/file_lines.md#lines-in-a-file) describes these, and `replaces`, `before`, " +
-        "`section` and `marker`.",
+      "The lines to manage. Each item is a line of plain text, or an object with `line`, " +
+        "`absent` or `block`. An object may also have `replaces`, `before`, `section` and " +
+        "`marker`; see [Lines in a file](types/file_lines.md#lines-in-a-file).",
     ),
     create: withDefault(BOOLEAN, {
       default: false,
@@ -64,15 +65,20 @@ export const FILE_LINES: CheckType = defineRepairedType({
       "Permissions in octal. Default: the file keeps its permissions, and a new file gets " +
         '"0644".',
     ),
-    owner: optional(ACCOUNT, "Name or id of the user that owns it."),
-    group: optional(ACCOUNT, "Name or id of the group that owns it."),
+    owner: optional(ACCOUNT, "Name or id of the user that owns the file."),
+    group: optional(ACCOUNT, "Name or id of the group that owns the file."),
     repair: withDefault(BOOLEAN, {
       default: false,
       summary:
         "If true, the repair changes the lines in one write, and then runs the `action`, as " +
         "for `file_equals`. The rest of the file is not changed.",
     }),
-    validate: optional(VALIDATE_COMMAND, "With `repair`: as for `file_equals`."),
+    validate: optional(
+      VALIDATE_COMMAND,
+      "With `repair`: a shell command that tests the edited file before it is installed. " +
+        "The path of the edited file is in $GOSSIPCHECK_FILE. If the command fails, nothing " +
+        "is changed.",
+    ),
     secret: withDefault(BOOLEAN, {
       default: false,
       summary: "If true, the lines are hidden in results, in dry runs and in the output of " +
@@ -96,7 +102,7 @@ export const FILE_LINES: CheckType = defineRepairedType({
       ? [{
         field: "path",
         message:
-          "is /etc/fstab, where a wrong line stops the boot; use the type mount, which tests it",
+          "is /etc/fstab, where a wrong line stops the boot; use the type mount, which tests the entry",
       }]
       : [],
   ],
@@ -111,7 +117,7 @@ export const FILE_LINES: CheckType = defineRepairedType({
     const isFile = file?.type === "file";
     const content = isFile ? await smallFile(path, context, FILE_MAX_MIB) : new Uint8Array();
     if (content.includes(0)) {
-      throw new HostError(`${path} has NUL bytes, as binary data or UTF-16; expected a text`);
+      throw new HostError(`${path} has NUL bytes, as binary data or UTF-16; expected a text file`);
     }
     const bytes = Buffer.from(content).toString("latin1");
     const texts = [

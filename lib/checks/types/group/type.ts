@@ -18,15 +18,16 @@ import { GROUP_REPAIR } from "./plan.ts";
 export const GROUP: CheckType = defineCheckType({
   name: "group",
   since: "0.1.0",
-  summary: "Passes if the group exists and has all the given attributes. It may come from " +
-    "/etc/group or from a directory service.",
+  summary: "Passes if the group exists and has all the given attributes. The group may come " +
+    "from /etc/group or from a directory service.",
   fields: {
     name: required(NAME, "Name of the group."),
-    gid: optional(MATCHER, "Its id."),
+    gid: optional(MATCHER, "Numeric id of the group."),
     members: optional(
       LIST_MATCHER,
-      'Users that must be members: ["anna"] allows other members too. Users whose primary ' +
-        "group it is are not listed as members; check them with the type `user`.",
+      'Users that must be in the group. A plain list, such as ["anna"], allows other ' +
+        "users too. A user is not listed as a member of their own primary group, so check a " +
+        "primary group with the type `user`.",
     ),
     system: withDefault(BOOLEAN, {
       summary: "If true, `repair` creates the group as a system group.",
@@ -39,9 +40,9 @@ export const GROUP: CheckType = defineCheckType({
     repair: withDefault(BOOLEAN, {
       default: false,
       summary:
-        "If true, the repair creates, changes or removes the group. It only adds the users " +
-        "in a list of `members`; with `consist-of` it also removes the others. Then the " +
-        "`action` runs.",
+        "If true, the repair creates, changes or removes the group. If `members` is a plain " +
+        "list, the repair only adds users. If `members` uses `consist-of`, it also removes " +
+        "all other users. The `action`, if any, runs afterwards.",
     }),
   },
   addedFields: { "0.5.0": ["repair"], "0.6.0": ["system"] },

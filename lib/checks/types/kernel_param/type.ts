@@ -49,7 +49,8 @@ const VALUE: Kind<Matcher> = {
 export const KERNEL_PARAM: CheckType = defineCheckType({
   name: "kernel_param",
   since: "0.1.0",
-  summary: "Passes if a kernel parameter has the given value now, as `sysctl NAME` shows it.",
+  summary: "Passes if the current value of a kernel parameter, as `sysctl NAME` shows it, is " +
+    "the expected one.",
   fields: {
     name: required(
       PARAMETER,
@@ -60,9 +61,9 @@ export const KERNEL_PARAM: CheckType = defineCheckType({
     same: sameField("value"),
     repair: withDefault(BOOLEAN, {
       default: false,
-      summary:
-        "If true, the value must also be set for the next boot. The repair sets it now, and " +
-        "writes a file for it to /etc/sysctl.d. Then the `action` runs.",
+      summary: "If true, the check also requires that the value is configured for the next boot. " +
+        "The repair sets the value in the running kernel, and writes it to a file in " +
+        "/etc/sysctl.d. The `action`, if any, runs afterwards.",
     }),
   },
   addedFields: { "0.5.0": ["same", "repair"] },

@@ -65,7 +65,7 @@ table("mount", { path: "/a/" }, { fstab: "" }, [
   [{ options: "read-only" }, { fstab: "/b /a none bind" }, /no option "read-only"/],
   [{ source: "/dev/c" }, { mount: MOUNTED, isOther: true }, /does not replace/],
   [{ absent: true }, { fstab: ENTRY, mount: MOUNTED }, ["umount -- /a", ...FSTAB]],
-  [{ absent: true, path: "/var" }, { mount: MOUNTED }, /folder of the system/],
+  [{ absent: true, path: "/var" }, { mount: MOUNTED }, /system directory/],
 ]);
 
 Deno.test("the repair of mount changes one entry of fstab, and keeps the rest", () => {

@@ -108,7 +108,7 @@ export const MOUNT_REPAIR: RepairType<MountPlace | SeenSwap> = {
       return {
         ...seen,
         obstacle:
-          "the daemon has mounts of its own, as with PrivateTmp=, so no other process would see the change",
+          "the daemon has its own mount namespace, as with PrivateTmp=, so no other process would see the change",
       };
     }
     if (seen.mount !== undefined || wanted.absent) return seen;
@@ -157,7 +157,7 @@ function planMount(wanted: WantedMount, seen: MountPlace): Operation[] {
   const late = listMissingAtTop(wanted.options, seen);
   if (late.length > 0) {
     throw new RepairRefusal(
-      `a tmpfs takes ${late.join()} only when it is mounted; set that of ${path} with ` +
+      `a tmpfs takes ${late.join()} only when it is mounted; set it on ${path} with ` +
         "file_exists first, or unmount it",
     );
   }
@@ -226,7 +226,7 @@ function planRemount(
 
 function planUnmount({ path }: WantedMount, seen: SeenMount): Operation[] {
   if (isSystemFolder(path) && !["/media", "/mnt", "/srv", "/opt"].includes(path)) {
-    throw new RepairRefusal(`${path} is a folder of the system, which a repair does not unmount`);
+    throw new RepairRefusal(`${path} is a system directory, which a repair does not unmount`);
   }
   if (seen.linked) throw new RepairRefusal(`${path} ${seen.linked}; name that path`);
   const unmount: Operation = {

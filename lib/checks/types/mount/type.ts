@@ -39,8 +39,8 @@ export const MOUNT: CheckType = defineCheckType({
   name: "mount",
   since: "0.1.0",
   summary: "Passes if a file system is mounted at the path and has all the given attributes. " +
-    "The check reads the mount table, so it also finds a file system that hangs. A mount " +
-    "that is hidden by a later one does not count.",
+    "The check reads the mount table, so it works even if the file system hangs. A " +
+    "mount that is hidden by a later mount does not count.",
   fields: {
     path: required(
       MOUNT_POINT,
@@ -53,12 +53,19 @@ export const MOUNT: CheckType = defineCheckType({
       'Mount options that must be active, such as ["noexec", "nosuid"]. Other options are ' +
         "allowed.",
     ),
-    vfs_options: optional(LIST_MATCHER, "Options of this mount alone: nosuid, noexec, relatime."),
-    fs_options: optional(LIST_MATCHER, "Options of the file system: errors=remount-ro, size=1g."),
+    vfs_options: optional(
+      LIST_MATCHER,
+      "Per-mount options that must be active, such as nosuid, noexec or relatime.",
+    ),
+    fs_options: optional(
+      LIST_MATCHER,
+      "Options of the file system itself that must be active, such as errors=remount-ro " +
+        "or size=1g.",
+    ),
     usage: optional(
       MATCHER,
-      "Space in use, as a whole percentage; space that is reserved for root counts as " +
-        "free. The type disk has more thresholds.",
+      "Space in use, as a percentage rounded to an integer. Space that is reserved for " +
+        "root counts as free. The type `disk` has more thresholds.",
     ),
     absent: withDefault(BOOLEAN, {
       summary: "If true, the check passes if nothing is mounted there.",
@@ -66,10 +73,11 @@ export const MOUNT: CheckType = defineCheckType({
     }),
     repair: withDefault(BOOLEAN, {
       default: false,
-      summary: "If true, write `source`, `filesystem` and `options` as in /etc/fstab, which must " +
-        "also contain them. The repair mounts or remounts the file system and writes its " +
-        "entry; with `absent` it unmounts it and removes the entry. It never formats a " +
-        "device. Then the `action` runs.",
+      summary: "If true, the check also requires a matching entry in /etc/fstab, so write " +
+        "`source`, `filesystem` and `options` as you would in that file. The repair mounts " +
+        "or remounts the file system, and writes the entry. With `absent`, it unmounts the " +
+        "file system and removes the entry. It never formats a device. The `action`, if " +
+        "any, runs afterwards.",
     }),
   },
   addedFields: { "0.6.0": ["repair"] },

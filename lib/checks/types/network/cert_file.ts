@@ -18,22 +18,24 @@ import { daysLeft, names, readCertificates } from "../../probes/tls/pem_files.ts
 export const CERT_FILE: CheckType = defineCheckType({
   name: "cert_file",
   since: "0.1.0",
-  summary: "Passes if the certificates in a file are valid now, and do not expire too soon. It " +
-    "does not verify their issuer; the type tls does. The outcome is error if the file " +
-    "contains no certificate.",
+  summary: "Passes if the certificates in a file are valid now, and do not expire too soon. " +
+    "The check does not verify who issued them; use the type `tls` for that. The " +
+    "outcome is error if the file contains no certificate.",
   fields: {
     path: required(
       PATH,
-      "Absolute path of a file with one or more certificates in PEM, or with one in DER.",
+      "Absolute path of the file. It may contain one or more certificates in PEM format, " +
+        "or one certificate in DER format.",
     ),
     days_left: withDefault(quantity("number"), {
       default: ">=0",
-      summary: "Whole days until the first of them expires: >=14.",
+      summary: "Whole days until the earliest expiry of any certificate in the file, such as " +
+        '">=14".',
     }),
     names: optional(
       NAMES_MATCHER,
-      "DNS names and IP addresses that the first certificate must have. A list allows " +
-        "others too.",
+      "DNS names and IP addresses that the first certificate in the file must contain. If " +
+        "you give a list, the certificate may contain other names too.",
     ),
   },
   addedFields: { "0.3.0": ["warn"] },

@@ -43,19 +43,20 @@ const ERA_MS = 2 ** 32 * 1_000;
 export const CLOCK: CheckType = defineCheckType({
   name: "clock",
   since: "0.1.0",
-  summary: "Passes if the clock of the host is close enough to that of an NTP server, or of the " +
-    "member that sent the batch. The outcome is error if that server or member does not " +
-    "respond in time, is not synchronized, or responds so slowly that the offset is " +
-    "uncertain.",
+  summary: "Passes if the clock of the host is close enough to a reference clock. The " +
+    "reference is the NTP server in `server`. Without `server`, it is the member that " +
+    "`gcheck` is connected to. The outcome is error if the reference does not respond " +
+    "in time, is not synchronized, or responds so slowly that the offset is uncertain.",
   fields: {
     server: optional(
       HOST,
-      "Name or IP address of the time server. Default: the origin of the batch.",
+      "Name or IP address of the NTP server. Required in a schedule. Default: the member " +
+        "that `gcheck` is connected to.",
     ),
     port: withDefault(PORT_NUMBER, { default: NTP_PORT, summary: "UDP port of the time server." }),
     offset: withDefault(quantity("ms"), {
       default: "<1s",
-      summary: "The difference, whichever clock is ahead.",
+      summary: "Allowed difference between the two clocks, in either direction.",
     }),
     within: { ...WITHIN, summary: "How long the time server has to answer." },
   },
@@ -76,7 +77,9 @@ export const CLOCK: CheckType = defineCheckType({
     }
     const other = server ?? origin?.name;
     if (other === undefined) {
-      throw new HostError("no other node has sent this check; name a time server to compare with");
+      throw new HostError(
+        "no other member has sent this check; name a time server to compare with",
+      );
     }
     const { offsetMs, marginMs } = server === undefined && origin !== undefined
       ? await origin.clockOffset()

@@ -65,29 +65,31 @@ export const DNS: CheckType = defineCheckType({
   name: "dns",
   since: "0.1.0",
   summary: "Passes if a DNS record exists and has the expected values. If you give `server`, " +
-    "the check fails if that server does not respond in time. Otherwise it asks the " +
-    "servers in /etc/resolv.conf, and the outcome is error if none of them responds. The " +
-    "outcome is also error if a server only refers to another one.",
+    "the check asks that server, and fails if it does not respond in time. Without " +
+    "`server`, the check asks the servers in /etc/resolv.conf, and the outcome is error " +
+    "if none of them responds. The outcome is also error if the answer is only a " +
+    "referral to another server.",
   fields: {
     name: required(DNS_NAME, "The fully qualified name; no search domain is added."),
     record: withDefault(choice(...RECORDS, "address"), {
       default: "A",
-      summary: "Record type. With PTR, `name` can be an IP address. `address` means A and AAAA; " +
-        "without `server` and `port`, it uses the host's resolver, including /etc/hosts.",
+      summary: "Record type. With PTR, `name` can be an IP address. The special type `address` " +
+        "looks up both A and AAAA records. If you set neither `server` nor `port`, " +
+        "`address` uses the host's resolver, which also reads /etc/hosts.",
     }),
     answers: optional(
       ANSWERS,
-      "Expected records, as dig +short shows them; a TXT record is one string without " +
-        "quotes. A list allows other records too. Letter case, a trailing dot and the " +
-        "notation of an address are ignored.",
+      "Expected records, as `dig +short` shows them. Write a TXT record as one string " +
+        "without quotes. If you give a list, the answer may contain other records too. " +
+        "Letter case, a trailing dot and the notation of an address are ignored.",
     ),
     absent: withDefault(BOOLEAN, {
       default: false,
       summary: "If true, the check passes if the server says that there is no such record. The " +
-        "outcome is error if it does not answer or reports an error.",
+        "outcome is error if the server does not answer, or reports an error.",
     }),
     server: optional(HOST, "Name server to ask."),
-    port: withDefault(PORT_NUMBER, { default: DNS_PORT, summary: "Its port." }),
+    port: withDefault(PORT_NUMBER, { default: DNS_PORT, summary: "Port of the name server." }),
     latency: optional(LATENCY, "How long the answer takes."),
     within: WITHIN,
   },

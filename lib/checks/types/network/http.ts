@@ -39,18 +39,23 @@ export const HTTP: CheckType = defineCheckType({
     "name server responds, or if the server supports no cipher suite that combines ECDHE " +
     "with GCM or ChaCha20.",
   fields: {
-    url: required(HTTP_URL, "http://… or https://…, perhaps with user:password@ before the host."),
+    url: required(
+      HTTP_URL,
+      "The URL to request, with http:// or https://. It may contain user:password@ before " +
+        "the host.",
+    ),
     status: withDefault(MATCHER, { default: 200, summary: "Expected status code." }),
     body: optional(
       LINES_MATCHER,
-      "Expected response body, of at most 1 MiB after decompression (gzip, deflate or br). " +
-        "If neither body nor latency is given, the body is not read, so it may be an endless " +
-        "stream.",
+      "Expected response body. The body may be up to 1 MiB in size after decompression " +
+        "(gzip, deflate or br). It is read only if you set `body` or `latency`, so without " +
+        "these fields you can check an endless stream.",
     ),
     headers: optional(mapOf(MATCHER), "Expected response headers, by name."),
     header_lines: optional(
       LINES_MATCHER,
-      "Matches all response headers as sorted lines, such as Content-Type: text/html.",
+      "Like `body`, but matched against all response headers, written as sorted lines " +
+        'such as "Content-Type: text/html".',
     ),
     latency: optional(LATENCY, "Response time, from the DNS lookup to the last byte."),
     within: WITHIN,
@@ -66,18 +71,20 @@ export const HTTP: CheckType = defineCheckType({
     }),
     request_headers: optional(
       HEADERS,
-      "Headers of the request, by name; not sent to other hosts that a redirect leads to.",
+      "Request headers, by name. They are not sent on after a redirect to another host.",
     ),
     request_body: optional({ ...TEXT, isBody: true }, "Body of the request."),
     username: optional(
       TEXT,
-      "User for basic authentication; not sent to other hosts and ports that a redirect leads to.",
+      "User name for basic authentication. It is not sent on after a redirect to another " +
+        "host or port.",
     ),
-    password: optional(TEXT, "Password for it."),
+    password: optional(TEXT, "Password for basic authentication."),
     address: optional(
       HOST,
-      "Name or IP address to connect to instead of the host in the URL, to test one of " +
-        "several servers. With `proxy`, the check requests a tunnel to it.",
+      "Name or IP address to connect to instead of the host in the URL, for example to " +
+        "test one server behind a load balancer. With `proxy`, the check asks the proxy for " +
+        "a tunnel to this address.",
     ),
     proxy: optional(
       PROXY_URL,
@@ -85,15 +92,19 @@ export const HTTP: CheckType = defineCheckType({
     ),
     verify: withDefault(BOOLEAN, {
       default: true,
-      summary: "If false, every certificate of the server is accepted.",
+      summary: "If false, the server's certificate is not verified.",
     }),
     ca_file: optional(
       PATH,
-      "PEM file with certificates to trust in addition to the host's CAs. They may be CA " +
-        "certificates or the server's own.",
+      "PEM file with certificates to trust in addition to the host's CAs. It may contain " +
+        "CA certificates, or the server's own certificate.",
     ),
-    cert_file: optional(PATH, "Certificate of the client in PEM."),
-    key_file: optional(PATH, "Its private key; default: the one in cert_file."),
+    cert_file: optional(PATH, "PEM file with a client certificate."),
+    key_file: optional(
+      PATH,
+      "PEM file with the private key of the client certificate. Default: the key is read " +
+        "from `cert_file`.",
+    ),
   },
   addedFields: { "0.3.0": ["warn"] },
   readsFiles: () => false,

@@ -61,7 +61,7 @@ Deno.test("http compares status, headers, body and latency", async () => {
   assertEquals(
     await reason(answer, { header_lines: { "have-prefix": "Set" } }),
     'fail: URL: header_lines is "Content-Type: text/html\\nSet-Cookie: a=1\\nSet-Cookie: b=2", ' +
-      'expected a text that begins with "Set"',
+      'expected a string that begins with "Set"',
   );
   assertEquals(
     await reason(answer, { status: 301, headers: { "x-new": "1" }, body: ["bye"] }),

@@ -50,15 +50,15 @@ const INTERFACE_NAME: Kind<string> = {
 export const INTERFACE: CheckType = defineCheckType({
   name: "interface",
   since: "0.1.0",
-  summary: "Passes if the machine has the network interface, with all given attributes.",
+  summary: "Passes if the network interface exists and has all the given attributes.",
   fields: {
     name: required(INTERFACE_NAME, "Name of the interface."),
     up: optional(BOOLEAN_MATCHER, "Whether the interface is up and has a link."),
-    mtu: optional(MATCHER, 'Largest packet in bytes: 1500, or {"ge": 9000}.'),
+    mtu: optional(MATCHER, 'The MTU in bytes, such as 1500 or {"ge": 9000}.'),
     addresses: optional(
       ofNames(LIST_MATCHER),
-      "Addresses that it must have, with their prefix length, such as 10.0.0.5/24. Other " +
-        "addresses are allowed. The host needs `ip` from iproute2 or BusyBox.",
+      "Addresses that the interface must have, with their prefix length, such as " +
+        "10.0.0.5/24. Other addresses are allowed. Requires `ip` from iproute2 or BusyBox.",
     ),
     absent: withDefault(BOOLEAN, {
       summary: "If true, the check passes if there is no such interface.",
@@ -108,7 +108,7 @@ async function addressesOf(name: string, context: ProbeContext): Promise<string[
   const { host } = context;
   const { code, output } = await host.inspect(ADDRESSES_SCRIPT, { ...context, args: [name] });
   if (code !== 0) {
-    throw new HostError(`the addresses of ${name} are not known; the node needs ip of iproute2`);
+    throw new HostError(`the addresses of ${name} are not known; install ip from iproute2`);
   }
   const found = output.matchAll(/ inet6? ([0-9a-f.:]+)(?: peer [0-9a-f.:]+)?(\/\d+)?/g);
   return Array.from(found, ([, address, prefix = ""]) => `${address}${prefix}`);

@@ -50,25 +50,25 @@ interface Socket {
 export const LISTENING: CheckType = defineCheckType({
   name: "listening",
   since: "0.1.0",
-  summary: "Passes if a program on this host listens on the port. The check opens no " +
-    "connection, so a firewall has no effect on it, and it leaves no trace in logs. To " +
-    "connect to a port, use the type port.",
+  summary: "Passes if a program on this host listens on the port. The check does not open a " +
+    "connection, so it is not affected by a firewall and leaves no trace in logs. To " +
+    "test a connection, use the type `port`.",
   fields: {
     port: required(PORT_NUMBER, "Number of the port."),
     protocol: withDefault(choice("tcp", "udp", "tcp4", "tcp6", "udp4", "udp6"), {
-      summary: "tcp or udp; with a 4 or 6, only sockets of this version of IP.",
+      summary: "tcp or udp. To check only IPv4 or only IPv6 sockets, use tcp4, tcp6, udp4 or udp6.",
       default: "tcp",
     }),
     address: optional(
       ofNames(LIST_MATCHER),
-      "Local addresses on which it must listen; others are allowed too. 0.0.0.0 means all " +
-        "IPv4 addresses, and :: means all IPv6 addresses and, for most programs, all IPv4 " +
-        "addresses too.",
+      "Local addresses on which the port must be open. Other addresses are allowed. " +
+        "0.0.0.0 means all IPv4 addresses. The address :: means all IPv6 addresses and, for " +
+        "most programs, all IPv4 addresses too.",
     ),
     process: optional(
       LIST_MATCHER,
-      "Names of the programs that listen, as `ps -o comm` shows them. Only root can see those of " +
-        "other users.",
+      "Names of the programs that must listen on the port, as `ps -o comm` shows them. " +
+        "The check must run as root to see the programs of other users.",
     ),
     absent: withDefault(BOOLEAN, {
       summary: "If true, the check passes if nothing listens on the port.",
@@ -135,5 +135,5 @@ async function programsOf(sockets: readonly Socket[], context: ProbeContext): Pr
   const { processes } = await context.host.processes(context);
   const names = processes.filter(({ pid }) => pids.includes(pid)).map(({ name }) => name);
   if (names.length > 0) return [...new Set(names)];
-  throw new HostError("the process that listens is not visible; only root sees those of others");
+  throw new HostError("the process that listens is not visible; that needs root for other users");
 }

@@ -38,8 +38,8 @@ const SENT = /packets transmitted/;
 export const PING: CheckType = defineCheckType({
   name: "ping",
   since: "0.1.0",
-  summary: "Passes if a host answers an ICMP echo request in time. The outcome is error if " +
-    "the host has no ping program or may not use it.",
+  summary: "Passes if a host answers an ICMP echo request in time. The outcome is error if the " +
+    "member that runs the check has no `ping` program, or is not permitted to use it.",
   fields: {
     host: required(HOST, "Name or IP address of the host."),
     reachable: withDefault(BOOLEAN, {
@@ -47,7 +47,11 @@ export const PING: CheckType = defineCheckType({
       summary: "If false, the check passes only if the host does not answer.",
     }),
     latency: optional(LATENCY, "How long the answer takes: <50ms."),
-    within: { ...WITHIN, summary: "How long requests are sent, one a second, in whole seconds." },
+    within: {
+      ...WITHIN,
+      summary: "How long to wait for an answer, rounded up to whole seconds. One request is sent " +
+        "each second.",
+    },
   },
   addedFields: { "0.2.0": ["within"], "0.3.0": ["warn"] },
   readsFiles: () => false,

@@ -32,21 +32,24 @@ const BANNER_MAX_BYTES = 1_024;
 export const PORT: CheckType = defineCheckType({
   name: "port",
   since: "0.1.0",
-  summary:
-    "Passes if the host can open a TCP connection to the port. It fails if the connection is " +
-    "refused, if nothing answers in time, and if the name does not exist; the outcome is error " +
-    "if no name server answers.",
+  summary: "Passes if the member can open a TCP connection to the port. The check fails if the " +
+    "connection is refused, nothing answers in time, or the host name does not exist. " +
+    "The outcome is error if no name server answers.",
   fields: {
     host: withDefault(HOST, {
       default: "localhost",
       summary: "Name or IP address of the service.",
     }),
-    port: required(PORT_NUMBER, "Its TCP port."),
+    port: required(PORT_NUMBER, "TCP port of the service."),
     open: withDefault(BOOLEAN, {
       default: true,
       summary: "If false, the check passes only if no connection can be opened.",
     }),
-    banner: optional(MATCHER, "The first line that the service sends, as SSH, SMTP and FTP do."),
+    banner: optional(
+      MATCHER,
+      "Expected first line from the service, for protocols that begin with a greeting, " +
+        "such as SSH, SMTP and FTP.",
+    ),
     latency: optional(LATENCY, "How long it takes to look up the name and to connect: <50ms."),
     within: WITHIN,
   },

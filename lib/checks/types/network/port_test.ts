@@ -42,7 +42,7 @@ Deno.test("port compares the first line that the service sends, in whatever piec
   assertEquals(await probeHere({ ...check, banner: { "have-prefix": "220 " } }), {
     status: "fail",
     reason: `127.0.0.1:${server.port}: banner is "SSH-2.0-OpenSSH_9.2", ` +
-      'expected a text that begins with "220 "',
+      'expected a string that begins with "220 "',
   });
 });
 

@@ -39,34 +39,44 @@ export const TLS: CheckType = defineCheckType({
     host: required(HOST, "Name or IP address of the service."),
     port: optional(
       PORT_NUMBER,
-      "Its TCP port; default: 443, and with starttls 25, 143, 389 or 5432.",
+      "TCP port of the service. Default: 443. With `starttls`, the default is the " +
+        "protocol's usual port: 25 (smtp), 143 (imap), 389 (ldap) or 5432 (postgres).",
     ),
     starttls: optional(
       choice(...Object.keys(STARTTLS_PORTS) as StarttlsProtocol[]),
-      "The protocol of a service that begins in plain text and starts TLS on request.",
+      "For a service that begins in plain text and then upgrades to TLS: smtp, imap, ldap " +
+        "or postgres.",
     ),
     days_left: optional(
       quantity("number"),
-      "Whole days until its certificate or that of one of its CAs expires: >=14.",
+      "Whole days until the earliest expiry of any certificate in the chain, such as " +
+        '">=14".',
     ),
     names: optional(
       NAMES_MATCHER,
-      "DNS names and IP addresses that its certificate must have. A list allows others too.",
+      "DNS names and IP addresses that the server's certificate must contain. If you give " +
+        "a list, the certificate may contain other names too.",
     ),
     protocol: optional(
       MATCHER,
-      "Expected protocol version: TLSv1.3, TLSv1.2, TLSv1.1 or TLSv1. Without this field, " +
-        "the last two fail the check.",
+      "Expected protocol version: TLSv1.3, TLSv1.2, TLSv1.1 or TLSv1. If you do not set " +
+        "this field, TLSv1.1 and TLSv1 make the check fail.",
     ),
-    server_name: optional(HOST, "Name that its certificate must have; default: host."),
+    server_name: optional(
+      HOST,
+      "Name to request from the server (SNI), and to verify the certificate against. " +
+        "Default: the value of `host`.",
+    ),
     verify: withDefault(BOOLEAN, {
       default: true,
-      summary: "If false, a certificate of any CA, for any name and time, is accepted.",
+      summary:
+        "If false, the issuer, the name and the validity period of the certificate are not " +
+        "verified.",
     }),
     ca_file: optional(
       PATH,
-      "PEM file with certificates to trust in addition to the host's CAs. They may be CA " +
-        "certificates or the server's own.",
+      "PEM file with certificates to trust in addition to the host's CAs. It may contain " +
+        "CA certificates, or the server's own certificate.",
     ),
     within: WITHIN,
   },

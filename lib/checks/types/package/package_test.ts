@@ -28,7 +28,7 @@ table("package", {}, { tool: "apt", hasNewLists: true }, [
   }, ["write /a.deb mode=644", "packages install --file=/a.deb a=2"]],
   [{}, seen(installed(offer("1"))), []],
   [{ manual: true }, seen(one({ automatic: [offer("1")] })), ["packages install --manual=a"]],
-  [{}, seen(choice({ providers: ["c", "b"] })), /a is no package, but a name provided by b, c;/],
+  [{}, seen(choice({ providers: ["c", "b"] })), /a is a virtual package, provided by b, c;/],
   [ABSENT, seen(installed(offer("1"))), ["packages remove a"]],
   [ABSENT, seen(one({ installed: [offer("1"), I386], right: [offer("1"), I386] })), [
     "packages remove a:all a:i386",

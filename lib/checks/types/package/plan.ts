@@ -231,12 +231,14 @@ function planRemoval(
   const other = all.find((each) => name.startsWith(`${each.name}-`));
   if (other !== undefined) {
     throw new RepairRefusal(
-      `${name} is no installed package, but a version of ${other.name}; to remove that, write ` +
+      `${name} is not an installed package, but a version of ${other.name}; to remove that, write ` +
         `name: ${other.name} and version: "${other.version}"`,
     );
   }
   if (right.length < installed.length) {
-    throw new RepairRefusal(`other versions of ${name} are installed too, which would go with it`);
+    throw new RepairRefusal(
+      `other versions of ${name} are installed too, and would be removed with it`,
+    );
   }
   const hasSeveral = new Set(all.map(({ architecture }) => architecture)).size > 1;
   const operands = all.map(({ name: own, architecture }) =>
@@ -267,7 +269,7 @@ function planInstallation(
   }
   const { chosen, present, isDowngrade } = choice;
   if (chosen === undefined) {
-    const object = `${describeWanted(name, fields)} (not in the present lists of packages)`;
+    const object = `${describeWanted(name, fields)} (not in the current package index)`;
     return [{ verb: "install", object, operands: [name] }];
   }
   if (isDowngrade) {
@@ -307,7 +309,7 @@ function explainUnknown({ name, choice }: SeenPackage, fields: FieldValues): str
   if (providers.length > 0) {
     const named = providers.slice(0, NAMED_MAX).join(", ") +
       (providers.length > NAMED_MAX ? ", …" : "");
-    return `${name} is no package, but a name provided by ${named}; write the name of the package`;
+    return `${name} is a virtual package, provided by ${named}; write the name of the package`;
   }
   const others = [...new Set(choice!.offers.map(({ version }) => version))].slice(0, NAMED_MAX)
     .join(", ");

@@ -36,28 +36,31 @@ import { PACKAGE_REPAIR } from "./plan.ts";
 export const PACKAGE: CheckType = defineCheckType({
   name: "package",
   since: "0.1.0",
-  summary: "Passes if the package is installed, in the given version if there is one. The check " +
-    "asks the host's package manager: dpkg, rpm, apk or pacman. A package that dpkg has " +
-    "not finished installing or removing fails the check, even with `absent`.",
+  summary: "Passes if the package is installed, and has the expected version if you give one. " +
+    "The check asks the host's package manager: dpkg, rpm, apk or pacman. If dpkg was " +
+    "interrupted while it installed or removed the package, the check fails, even with " +
+    "`absent`.",
   fields: {
     name: required(
       PACKAGE_NAMES,
-      "Name of the package, or a list of names that must all pass. Virtual packages do not " +
-        "count. A name may have an architecture (`libc6:i386`; with rpm also `glibc.i686`) " +
-        "and wildcards (`php8.*`). Each matching package must have the version.",
+      "Name of the package, or a list of names that must all pass. Virtual packages do " +
+        "not count. A name may include an architecture, as in `libc6:i386` or, with rpm, " +
+        "`glibc.i686`. It may also contain wildcards, as in `php8.*`; every matching " +
+        "package must then have the expected `version`.",
     ),
     version: optional(
       VERSION,
-      'An exact version, or a range such as ">=1.2" or ">=1.2,<2", compared by the rules ' +
-        "of the package manager. The epoch and the revision count only if you give them: " +
-        "1:9.2-3 equals 9.2. You can also give a matcher; `semver-constraint` compares only " +
-        "the upstream version, which is 2.4.57 in 1:2.4.57+dfsg-2.",
+      'An exact version, or a range such as ">=1.2" or ">=1.2,<2". Versions are compared ' +
+        "by the rules of the package manager. The epoch and the revision are compared only " +
+        'if you give them, so "9.2" matches the installed version 1:9.2-3. You can also ' +
+        "give a matcher. The matcher `semver-constraint` compares only the upstream " +
+        "version, such as 2.4.57 in 1:2.4.57+dfsg-2.",
     ),
-    versions: optional(MATCHER, "All its installed versions, as a list."),
+    versions: optional(MATCHER, "A matcher for the list of all installed versions of the package."),
     latest: withDefault(BOOLEAN, {
-      summary: "If true, the host's package index must have no newer version. With `repair`, the " +
-        "index is refreshed first; a schedule does that once an hour. A package that is on " +
-        "hold passes.",
+      summary: "If true, the check fails if the host's package index has a newer version. With " +
+        "`repair`, the index is refreshed before the check runs; in a schedule, it is " +
+        "refreshed once an hour. A package that is on hold passes.",
       default: false,
     }),
     manual: withDefault(BOOLEAN, {
@@ -67,8 +70,8 @@ export const PACKAGE: CheckType = defineCheckType({
     }),
     same: sameField("installed version"),
     absent: withDefault(BOOLEAN, {
-      summary: "If true, the check passes if the package is not installed; with `version` or " +
-        "`versions`, if it is not installed in such a version.",
+      summary: "If true, the check passes if the package is not installed. If you also give " +
+        "`version` or `versions`, only a matching version must be absent.",
       default: false,
     }),
     purge: withDefault(BOOLEAN, {
@@ -84,16 +87,21 @@ export const PACKAGE: CheckType = defineCheckType({
     ),
     source: optional(
       SOURCE,
-      "With `repair` and an exact `version`: a .deb or .rpm file to install, by its path from the " +
-        "check file or as a [download](downloads.md). It must have that name and version, and its revision counts too.",
+      "A .deb or .rpm file to install: either a local path, relative to the check file, " +
+        "or a [download](downloads.md). Requires `repair` and an exact `version`. The file " +
+        "must contain the package and the version that the check names. The installed " +
+        "package must also have the file's revision.",
     ),
-    content: optional(INPUT, "The bytes of that file, as `gcheck` sends them."),
+    content: optional(
+      INPUT,
+      "You do not write this field. `gcheck` sets it to the content of the `source`.",
+    ),
     repair: withDefault(BOOLEAN, {
       default: false,
       summary:
         "If true, the repair installs the package, upgrades it to `version` or `latest`, or " +
-        "removes it, with apt, dnf or zypper. Then the `action` runs. `action_timeout` is 1h " +
-        "by default.",
+        "removes it. Requires apt, dnf or zypper. The `action`, if any, runs afterwards. " +
+        "The default `action_timeout` is 1h.",
     }),
   },
   addedFields: {
@@ -125,7 +133,7 @@ export const PACKAGE: CheckType = defineCheckType({
     [name].flat().map(String).flatMap((each) => {
       const remedy = each.includes("{{") ? undefined : adviseOnName(each);
       return remedy
-        ? { field: "name", message: `is ${quote(each)}, which no package is called; ${remedy}` }
+        ? { field: "name", message: `is ${quote(each)}, which is not a package name; ${remedy}` }
         : [];
     }),
   conflictIn(fields) {
@@ -189,7 +197,7 @@ export const PACKAGE: CheckType = defineCheckType({
 /** The right form for a name as Ansible, apt or dnf take it. With `absent`, it would always pass. */
 function adviseOnName(name: string): string | undefined {
   if (/\/|\.(?:deb|rpm)$/.test(name)) return "write the name of the package, and a file as source";
-  if (/[<>=]/.test(name)) return "write the version as version";
+  if (/[<>=]/.test(name)) return "put the version in the field version";
   if (/[,\s]/.test(name)) return "write several names as a list";
   return name.startsWith("@") ? "list the packages of that group" : undefined;
 }

@@ -13,15 +13,16 @@ export const RESTART_REQUIRED: CheckType = defineCheckType({
   name: "restart_required",
   since: "0.5.0",
   summary: "Passes if no systemd service is still running a program or library that has been " +
-    "replaced or removed. If the only such services are ones that are never restarted, " +
-    "such as dbus, logind, sessions and container runtimes, the outcome is warning, and " +
-    "no action runs. Requires root.",
+    "replaced or removed. Some services are never restarted, such as dbus, logind, user " +
+    "sessions and container runtimes. If only such services run old code, the outcome " +
+    "is warning, and no action runs. Requires root.",
   fields: {
     except: optional(listOf(SERVICE_NAME), "Services to ignore, such as postgresql."),
     repair: withDefault(BOOLEAN, {
       default: false,
-      summary: "If true, the repair restarts the services, and the daemon itself last. Then the " +
-        "`action`, if any, runs. By default, `detach` is true and `action_timeout` is 15m.",
+      summary: "If true, the repair restarts the affected services. If the gossipcheck daemon is " +
+        "one of them, it is restarted last. The `action`, if any, runs afterwards. By " +
+        "default, `detach` is true and `action_timeout` is 15m.",
     }),
   },
   readsFiles: () => false,

@@ -51,39 +51,39 @@ const RUNNING = BOOLEAN_MATCHER.read(true);
 export const SERVICE: CheckType = defineCheckType({
   name: "service",
   since: "0.1.0",
-  summary: "Passes if the service exists, and is running or enabled as specified. It works with " +
-    "systemd, OpenRC and init scripts. If the service manager is installed but not " +
-    "running, as during an image build, `enabled` is read from its files, and a service " +
-    "counts as stopped unless its init script says otherwise. While the service is " +
-    "starting, the action waits for up to the check's `timeout`, and is then refused.",
+  summary: "Passes if the service exists, and is running or enabled as specified. The check " +
+    "works with systemd, OpenRC and init scripts.",
   fields: {
-    name: required(SERVICE_NAME, "Name of the service; with systemd, any unit: fstrim.timer."),
+    name: required(
+      SERVICE_NAME,
+      "Name of the service. With systemd, it may be any unit, such as fstrim.timer.",
+    ),
     running: optional(
       BOOLEAN_MATCHER,
-      "Whether the service is active. Default: true, unless failed, enabled, masked, " +
-        "runlevels or succeeded is given. `true` fails during a crash loop, which means that " +
-        "systemd has restarted the service twice within a minute, and it has not yet stayed " +
-        "up for 10 s and for twice the time between the restarts. For a unit that only " +
-        "groups instances, such as postgresql on Debian, `true` also fails if an instance " +
-        "has failed or if none is running. It also fails for a repeating timer that has no " +
-        "next run.",
+      "Whether the service must be running. If you set none of `running`, `enabled`, " +
+        "`masked`, `failed`, `runlevels` and `succeeded`, the check assumes `running: " +
+        "true`. A service in a crash loop does not count as running; see [What counts as " +
+        "running](types/service.md#what-counts-as-running).",
     ),
     allow_restarts: withDefault(BOOLEAN, {
       summary:
-        "For a worker that exits by design: restarts are not treated as a crash loop, and it " +
-        "counts as running between a clean exit and its restart.",
+        "Set this to true for a worker that exits and is restarted by design. Its restarts " +
+        "are then not treated as a crash loop, and it counts as running between a clean " +
+        "exit and the next start.",
       default: false,
     }),
     uptime: optional(
       quantity("ms"),
-      'How long it has run since its last start or restart: ">1m". Needs systemd.',
+      'Time since the service was last started or restarted, such as ">1m". Requires ' +
+        "systemd.",
     ),
     succeeded: optional(
       quantity("ms"),
-      "For a job or its timer: the time since its last run, which must have finished " +
-        'successfully, such as "<26h". The check fails if the job has never run, or was ' +
-        "ended by a stop, a signal or a reboot. After a reboot, the last run is taken from " +
-        "the journal or from the daemon's own records. Requires systemd.",
+      "For a service that runs a job, or for its timer: the time since the job's last " +
+        'run, such as "<26h". That run must have succeeded. The check also fails if the job ' +
+        "has never run, or if its last run was ended by a stop, a signal or a reboot. After " +
+        "a reboot, the last run is looked up in the journal and in the daemon's own " +
+        "records. Requires systemd.",
     ),
     failed: optional(
       BOOLEAN_MATCHER,
@@ -92,25 +92,25 @@ export const SERVICE: CheckType = defineCheckType({
     ),
     enabled: optional(
       BOOLEAN_MATCHER,
-      "Whether the service starts at boot, which means that `systemctl is-enabled` prints " +
-        "enabled for it or for the unit of which it is an alias. A static, generated or " +
-        "indirect unit counts only if a boot target wants it directly, and enabled-runtime " +
-        "does not count.",
+      "Whether the service must start at boot; see [What counts as " +
+        "enabled](types/service.md#what-counts-as-enabled).",
     ),
     enabled_as: withDefault(choice("boot", "systemctl"), {
-      summary:
-        "With systemctl, `enabled` is whether `systemctl is-enabled` succeeds, as in Goss: " +
-        "also for any alias and any static, generated, indirect or enabled-runtime unit.",
+      summary: "How `enabled` is decided with systemd. `boot` tests whether a boot really starts " +
+        "the unit. `systemctl` only tests whether `systemctl is-enabled` succeeds, as Goss " +
+        "does. That command also succeeds for aliases, and for static, generated, indirect " +
+        "and enabled-runtime units.",
       default: "boot",
     }),
     masked: optional(
       BOOLEAN,
-      "Whether the service is masked, so that nothing can start it. true requires a mask " +
-        "that persists across reboots. Requires systemd.",
+      "Whether the service must be masked, so that nothing can start it. A temporary " +
+        "mask, which ends at the next reboot, does not count as masked. Requires systemd.",
     ),
     runlevels: optional(
       LIST_MATCHER,
-      "Runlevels in which it starts: names with OpenRC, digits with init scripts. systemd has none.",
+      "Runlevels in which the service must start: names with OpenRC, or digits with init " +
+        "scripts. systemd has no runlevels.",
     ),
     optional: withDefault(BOOLEAN, {
       summary: "If true, a service that does not exist counts as stopped and not enabled.",
@@ -122,27 +122,29 @@ export const SERVICE: CheckType = defineCheckType({
     }),
     repair: withDefault(BOOLEAN, {
       default: false,
-      summary:
-        "If true, the repair starts, stops, enables, disables, masks or unmasks the service. " +
-        "It first reloads systemd's units if they have changed. Then the `action` runs. " +
-        "Requires systemd.",
+      summary: "If true, the repair starts, stops, enables, disables, masks or unmasks the " +
+        "service. If unit files have changed, it first runs `systemctl daemon-reload`. The " +
+        "`action`, if any, runs afterwards. Requires systemd.",
     }),
     reload_after: optional(
       listOf(NAME),
-      "Names or patterns of the checks whose changes reload this service. Their repairs " +
-        "run first, then `validate`, and then one reload. All files are rolled back if a " +
-        "step fails, or if a check that depends on the service passed before and does not " +
-        "pass within `recheck`. Requires `repair`.",
+      "Names of other checks, which may contain wildcards. When those checks change " +
+        "something, this service is reloaded. Their repairs run first, then `validate` " +
+        "runs, and then the service is reloaded once. If one of these steps fails, all the " +
+        "files are rolled back. They are also rolled back if the reload breaks a check that " +
+        "depends on the service, and that check does not recover within `recheck`. Requires " +
+        "`repair`.",
     ),
     restart_after: optional(
       listOf(NAME),
-      "As reload_after, with a restart. A oneshot service runs once after each change, and counts " +
-        "as running unless it has failed.",
+      "Like `reload_after`, but the service is restarted. A oneshot service runs once " +
+        "after each change, and counts as running as long as it has not failed.",
     ),
     validate: optional(
       COMMAND,
-      "Shell command, such as nginx -t, that tests the files of reload_after and " +
-        "restart_after after all are written, and before the service reads them.",
+      "Shell command that tests the service's configuration, such as `nginx -t`. It runs " +
+        "after all files in `reload_after` and `restart_after` have been written, and " +
+        "before the service is reloaded or restarted.",
     ),
   },
   addedFields: {

@@ -37,28 +37,34 @@ export const UPDATES: CheckType = defineCheckType({
   name: "updates",
   since: "0.1.0",
   summary: "Passes if the number of pending package updates is within the given limits. The " +
-    "check uses the host's existing package index, without network access, and works " +
-    "with apt, dnf, yum, zypper, apk and pacman. If the index of a repository is " +
-    "missing, the outcome is error instead of pass. Without `pending`, only security " +
-    "repositories count. The check fails while an installation by apt or dnf is " + "interrupted.",
+    "check works with apt, dnf, yum, zypper, apk and pacman. It uses the host's " +
+    "existing package index, without network access. If a repository's index is " +
+    "missing, a check that would otherwise pass has the outcome error. If you do not " +
+    "set `pending`, only the indexes of security repositories are needed. The check " +
+    "fails if an installation by apt or dnf was interrupted and has not been completed.",
   fields: {
     pending: optional(
       quantity("number"),
-      "How many packages an upgrade would replace: 0 or <=20. Held packages do not count.",
+      'Number of packages that an upgrade would replace, such as 0 or "<=20". Packages ' +
+        "that are on hold do not count.",
     ),
     security: optional(
       quantity("number"),
-      "How many packages lack a security fix, even if they are held or a later update has " +
-        "superseded the fix; with zypper, how many security patches are missing. The outcome is " +
-        "error if no repository marks security updates, as with apk and pacman, or if the " +
-        "distribution's own repositories have updates and mark none, as on CentOS Stream.",
+      "Number of packages that lack a security fix. A package counts even if it is on " +
+        "hold, or if a later update has superseded the fix. With zypper, this is the number " +
+        "of missing security patches. The outcome is error if no repository marks its " +
+        "security updates, as with apk and pacman. It is also error if the distribution's " +
+        "own repositories have updates but do not mark security updates, as on CentOS " +
+        "Stream.",
     ),
     list_age: optional(
       quantity("ms"),
-      "Age of the oldest package index (with apk and pacman, the newest), such as <1d. " +
-        "Without this field, the outcome is error instead of pass if an index is more than 7 " +
-        "days old. An unsigned apt repository counts as refreshed with the others, unless it " +
-        "is a security repository.",
+      'Time since the package index was refreshed, such as "<1d". The repository with the ' +
+        "oldest index counts; with apk and pacman, the newest index counts. If you do not " +
+        "set this field and an index is more than 7 days old, a check that would otherwise " +
+        "pass has the outcome error. apt does not record the refresh of an unsigned " +
+        "repository, so the check assumes that it was refreshed with the others. It does " +
+        "not assume that for a security repository.",
     ),
     exclude: optional(
       listOf(PACKAGE_PATTERN),
@@ -67,9 +73,9 @@ export const UPDATES: CheckType = defineCheckType({
     ),
     skip_unavailable: withDefault(BOOLEAN, {
       default: false,
-      summary: "If true, a repository that is unavailable, or whose index is missing or too old, " +
-        "causes only a warning that names it. No action runs for that warning, and dependent " +
-        "checks still run.",
+      summary: "If true, the check only warns about a repository that is unavailable, or whose " +
+        "index is missing or too old. No action runs for that warning, and dependent checks " +
+        "still run.",
     }),
     autoremove: withDefault(BOOLEAN, {
       default: false,
@@ -85,9 +91,9 @@ export const UPDATES: CheckType = defineCheckType({
     repair: withDefault(BOOLEAN, {
       default: false,
       summary: "If true, each run refreshes the package index first, and the repair installs the " +
-        "updates as `gcheck patch` does. Without `pending`, it installs only security " +
-        "updates. Then the `action`, if any, runs. By default, `detach` is true and " +
-        "`action_timeout` is 24h.",
+        "updates as `gcheck patch` does. If you do not set `pending`, the repair installs " +
+        "only security updates. The `action`, if any, runs afterwards. By default, `detach` " +
+        "is true and `action_timeout` is 24h.",
     }),
   },
   addedFields: {
@@ -124,14 +130,14 @@ export const UPDATES: CheckType = defineCheckType({
       throw new HostError(
         unavailable.length > 0
           ? `no repository answers: ${firstOf(unavailable)}`
-          : `${name} has no lists of packages; refresh them`,
+          : `${name} has no package index; refresh it`,
       );
     }
 
     const needed = answering.filter(({ hasSecurity }) => hasSecurity || pending !== undefined);
     const missing = needed.filter(({ ageMs }) => ageMs === undefined).map((each) => each.name);
     const noList = missing.length === 0 ? undefined : new HostError(
-      `${name} has no list of the repository ${missing[0]}; refresh it or remove it`,
+      `${name} has no index of the repository ${missing[0]}; refresh it or remove it`,
     );
     const [oldest, ...newer] = listed.filter((each) => needed.includes(each))
       .sort((a, b) => b.ageMs! - a.ageMs!);

@@ -81,10 +81,12 @@ export const SSH_KEYS: Kind<readonly AuthorizedKey[]> = {
   },
   read(value) {
     const lines = [value].flat().flatMap((text) => {
-      if (typeof text !== "string") throw new UsageError(`must have texts, not ${describe(text)}`);
+      if (typeof text !== "string") {
+        throw new UsageError(`must contain strings, not ${describe(text)}`);
+      }
       const found = text.split(/\r?\n/).filter(isEntry);
       if (found.length > 0) return found;
-      throw new UsageError("has a text without a key");
+      throw new UsageError("has a string without a key");
     });
     if (lines.length === 0) throw new UsageError("must not be an empty list");
     return lines.map((line, index) => {

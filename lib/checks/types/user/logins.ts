@@ -23,12 +23,12 @@ const WITHOUT_PAM = `${TOOL_ENVIRONMENT}
 
 /** A hash as crypt(5) writes it. No message shows the value, which may be a password. */
 export const PASSWORD_HASH: Kind<string> = {
-  name: "text",
+  name: "string",
   schema: { type: "string" },
   read(value) {
     if (typeof value === "string" && HASH.test(value)) return value;
     throw new UsageError(
-      'is no hash of a password; expected one as `openssl passwd -6` prints, or "*"',
+      'is not a password hash; expected one as `openssl passwd -6` prints, or "*"',
     );
   },
   refusal: (value) =>

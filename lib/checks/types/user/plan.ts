@@ -346,7 +346,7 @@ function planRevoking(fields: FieldValues, user: User, seen: SeenUser): Operatio
 function planRest(fields: FieldValues, seen: SeenUser): Operation[] {
   const [wanted, { user, home, keys, login, obstacle }] = [readLogin(fields), seen];
   if (obstacle !== undefined) throw new RepairRefusal(obstacle);
-  if (keys && home === NO_HOME) throw new RepairRefusal(`the home ${home} cannot hold keys`);
+  if (keys && home === NO_HOME) throw new RepairRefusal(`the home ${home} cannot contain keys`);
   if (keys?.badHome) throw new RepairRefusal(`${keys.badHome}; a repair does not change that`);
   const lock = login && findLockInTheWay(wanted, login);
   if (lock) throw new RepairRefusal(lock);

@@ -56,9 +56,7 @@ export function planRemoval(user: User, seen: SeenRemoval, endsProcesses: boolea
   const more = processes.length > NAMED_MAX ? ` and ${processes.length - NAMED_MAX} more` : "";
   const named = processes.slice(0, NAMED_MAX).join(", ") + more;
   if (!endsProcesses || namesake !== undefined) {
-    const hint = endsProcesses
-      ? `they may be those of ${namesake}`
-      : "end_processes would end them";
+    const hint = endsProcesses ? `they may belong to ${namesake}` : "end_processes would end them";
     const words = `${remove.words} (which fails while these run: ${named}; ${hint})`;
     return [{ ...first, ...shut }, { ...remove, words }];
   }
@@ -72,7 +70,7 @@ export function planLock({ name, id }: User, login: Login, seen: OwnIds): Operat
   if (login.hasExpired && login.isPasswordLocked) return [];
   if (id === 0) {
     throw new RepairRefusal(
-      'a repair never locks root; password_hash: "*" takes only its password',
+      'a repair never locks root; password_hash: "*" disables only its password',
     );
   }
   requireOther("user", { id, verb: "locks" }, seen);

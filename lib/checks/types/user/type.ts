@@ -28,8 +28,8 @@ export const USER: CheckType = defineCheckType({
     "users appear not to exist, as they do to `getent`.",
   fields: {
     name: required(NAME, "Login name."),
-    uid: optional(MATCHER, "Its id."),
-    gid: optional(MATCHER, "Id of its primary group."),
+    uid: optional(MATCHER, "Numeric user id."),
+    gid: optional(MATCHER, "Numeric id of the user's primary group."),
     groups: optional(
       LIST_MATCHER,
       'Groups that the user must be in, such as ["adm", "docker"]. Other groups are ' +
@@ -40,8 +40,8 @@ export const USER: CheckType = defineCheckType({
     ssh_keys: optional(
       SSH_KEYS,
       "Public keys that must be in ~/.ssh/authorized_keys, each written as a line of that " +
-        "file. Their options must match, but their comments need not. The outcome is error " +
-        "if the directory or the file is a link.",
+        "file. The options of a key must match, but its comment is ignored. The outcome is " +
+        "error if ~/.ssh or the file is a symbolic link.",
     ),
     only_these_keys: withDefault(BOOLEAN, {
       summary:
@@ -49,21 +49,23 @@ export const USER: CheckType = defineCheckType({
         "`ssh_keys`.",
       default: false,
     }),
-    group: optional(MATCHER, "Name of its primary group."),
+    group: optional(MATCHER, "Name of the user's primary group."),
     only_these_groups: withDefault(BOOLEAN, {
-      summary: "If true, the user must be in no groups other than the primary one and those in " +
+      summary: "If true, the user may be only in the primary group and in the groups listed in " +
         "`groups`.",
       default: false,
     }),
     locked: optional(
       BOOLEAN,
-      "If true, the account must be expired and its password locked, which also disables " +
-        "logins with a key. If false, it must be neither, and must not be disabled because " +
-        "its password is too old.",
+      "If true, the account must be expired and its password must be locked, which also " +
+        "disables logins with an SSH key. If false, the account must be usable: it is not " +
+        "expired, its password is not locked, and it has not been disabled because of an " +
+        "old password.",
     ),
     password_hash: optional(
       PASSWORD_HASH,
-      'The hash of its password in /etc/shadow, as "{{secrets.NAME}}"; "*" for no password.',
+      'The user\'s password hash in /etc/shadow. Give it as a secret, "{{secrets.NAME}}", ' +
+        'or write "*" for no password.',
     ),
     system: withDefault(BOOLEAN, {
       summary: "If true, `repair` creates the user as a system account.",
@@ -71,14 +73,15 @@ export const USER: CheckType = defineCheckType({
     }),
     create_home: withDefault(BOOLEAN, {
       summary:
-        "Whether `repair` creates the home directory of a new user. If you set this field or " +
-        "`home`, it also creates a missing home directory for an existing user.",
+        "Whether the repair creates the home directory of a new user. For an existing user, " +
+        "the repair creates a missing home directory only if you set `home` or set this " +
+        "field to true explicitly.",
       default: true,
     }),
     end_processes: withDefault(BOOLEAN, {
       summary:
-        "If true, `repair` with `absent` kills the user's processes, which would otherwise " +
-        "prevent the removal.",
+        "With `absent` and `repair`: if true, the repair kills the user's processes, which " +
+        "would otherwise prevent the removal.",
       default: false,
     }),
     absent: withDefault(BOOLEAN, {
@@ -87,10 +90,9 @@ export const USER: CheckType = defineCheckType({
     }),
     repair: withDefault(BOOLEAN, {
       default: false,
-      summary:
-        "If true, the repair creates, changes or removes the user. With `groups` alone, it " +
-        "only adds groups. It never moves or removes a home directory. Then the `action` " +
-        "runs.",
+      summary: "If true, the repair creates, changes or removes the user. It adds the user to " +
+        "`groups`, and removes the user from other groups only with `only_these_groups`. It " +
+        "never moves or removes a home directory. The `action`, if any, runs afterwards.",
     }),
   },
   addedFields: {
@@ -168,7 +170,7 @@ export const USER: CheckType = defineCheckType({
       home === undefined && noHome,
       found?.isOnlyStrayCharacter && describeKeys(found),
       login?.blockedOnDay !== undefined &&
-      "it has no password, but that has expired, so its keys do not work",
+      "it has no password, but PAM demands a password change, so its keys do not work",
     ].filter(Boolean);
     const all = [...differences, ...corrections];
     if (all.length === 0 && outcome.status === "pass" && login?.mustRenew) {

@@ -87,7 +87,7 @@ table("user", { name: "app" }, {
     "usermod -e 1 -- app",
     "userdel -- app",
   ]],
-  [{}, { keys: NO_KEYS, home: "/nonexistent" }, /cannot hold keys/],
+  [{}, { keys: NO_KEYS, home: "/nonexistent" }, /cannot contain keys/],
   [{}, { keys: { ...NO_KEYS, badHome: "it is bert's" } }, /it is bert's; a repair does not change/],
   [{ absent: true }, { user: { ...APP, id: 0 } }, /never removes a user with the id of root/],
   [{}, { keys: NO_KEYS }, []],
