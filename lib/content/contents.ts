@@ -1,12 +1,18 @@
 /**
- * The contents of one node: which it keeps, how it gets their pieces, and to whom it gives them.
+ * Stores, pulls and serves the contents of one node. A _content_ is what the manual calls an artifact: a
+ * large file or a folder. It is split into _pieces_ (chunks), which are named by their digests. The _store_
+ * is the node's cache of pieces.
  *
- * A node stores and serves only the pieces of contents that an accepted batch or schedule names, and for
- * a while those that its own client has sent. Three members hold all of a schedule's contents. For the
- * others the store is a cache: if it is full, the content that was not used for longest goes.
+ * The batch of a roll-out lasts for weeks, so its pieces are dropped earlier, when the roll-out ends. The
+ * node still knows the content, and pulls and relays it again if the roll-out is resumed.
  *
- * The batch of a roll-out lasts for weeks, so its pieces go earlier: when it has ended. The content stays
- * known, and the node pulls and relays it again if the roll-out is resumed.
+ * Invariants:
+ * - A node stores and serves only pieces of contents that an accepted batch or schedule refers to. It also
+ *   stores, for a limited time, the pieces that its own client has uploaded.
+ * - A piece is verified against its digest before it is stored.
+ * - Three members, the _holders_, each store a complete replica of a schedule's content.
+ * - On other members, a full store evicts the least recently used content.
+ * - The store stays within its size limit, and leaves a reserve of its file system free.
  * @module
  */
 import { BoundedMap } from "../base/bounded_map.ts";
@@ -34,22 +40,22 @@ import { servePieces } from "./piece_server.ts";
 import { PieceStore, type PieceStoreOptions } from "./piece_store.ts";
 import { listSources } from "./source_choice.ts";
 
-/** Members that hold all of a schedule's content. */
+/** Number of members that store a complete replica of a schedule's content. */
 const HOLDERS = 3;
-/** A content stays for this time after its last use, whatever names it. */
+/** A content is kept for this time after its last use, even if nothing refers to it. */
 const IN_USE_MS = 10 * 60_000;
-/** The client has this time from its last piece to its batch or schedule. */
+/** After uploading its last piece, the client has this time to send the batch or schedule. */
 const UPLOAD_MS = 15 * 60_000;
-/** The interval at which a node with contents drops pieces, and gets those that it is to hold. */
+/** How often a node drops unneeded pieces, and pulls the contents for which it is a holder. */
 const TIDY_MS = 60_000;
-/** A member may ask for a content a moment before its batch arrives here. */
+/** How long a request for an unknown content waits. A member may ask just before the batch arrives here. */
 const NAMING_MS = 2_000;
 /** Parts of a list that are read at once. */
 const PARALLEL_READS = 8;
-/** The origin gets at most about this many messages of progress a second. */
+/** Approximate maximum number of progress messages that the origin receives each second. */
 const PROGRESS_RATE = 50;
 
-/** A batch or a schedule that names a content. */
+/** A batch or a schedule that refers to a content. */
 export interface ContentNaming {
   readonly content: ContentName;
   /** The node to which the client has sent the content. */
@@ -58,7 +64,7 @@ export interface ContentNaming {
   readonly targets: (member: string) => boolean;
   /** Whether it is a schedule. */
   readonly isLasting: boolean;
-  /** Of a roll-out: whether it has ended, so that this node need not keep the pieces. Never rejects. */
+  /** For a roll-out: whether it has ended, so that this node can drop the pieces. Never rejects. */
   readonly hasEnded?: (() => Promise<boolean>) | undefined;
 }
 
@@ -67,38 +73,40 @@ export interface ContentIndex {
   readonly type: ContentRoot["type"];
   /** The parts of the list, in order. */
   readonly parts: readonly PieceRecord[];
-  /** The size of each piece, those of the root and the index included. */
+  /** The size of each piece, including the pieces of the root and the index. */
   readonly sizes: ReadonlyMap<string, number>;
 }
 
-/** Options of `Contents`. */
 export interface ContentsOptions extends Runtime, Omit<PieceStoreOptions, "evict"> {
   readonly self: string;
   readonly calls: PeerCalls;
   readonly bulk: BulkService;
-  /** The other members that are up and spread contents. */
+  /** The other members that are up and support the distribution of contents. */
   readonly others: () => readonly string[];
   /** False after a start, while `others` may lack members that are up. */
   readonly knowsMembers: () => boolean;
-  /** All that names a content now. */
+  /** All batches and schedules that currently refer to a content. */
   readonly namings: () => readonly ContentNaming[];
 }
 
-/** A content that is named, or was used lately. */
+/** A content that a batch or schedule refers to, or that was used recently. */
 interface KnownContent {
   readonly list: string;
-  /** The last ones, if nothing names it any more. */
+  /** The batches and schedules that refer to it. If there are none any more, the last ones that did. */
   namings: readonly ContentNaming[];
   isNamed: boolean;
   usedMs: number;
   /** When its roll-outs were last asked whether they have ended. */
   askedMs?: number;
   readonly puller: PiecePuller;
-  /** Kept while it is named: a stored root or index may be dropped with another content. */
+  /**
+   * Cached while the content is referred to, since evicting another content may drop a shared root or index
+   * piece.
+   */
   index?: ContentIndex | undefined;
   loading?: Promise<ContentIndex> | undefined;
-  isBeingHeld?: boolean;
-  /** Why this node could not hold it, as it was last logged. */
+  isReplicating?: boolean;
+  /** The last logged reason why this node could not store its replica. */
   failure?: string | undefined;
 }
 
@@ -106,7 +114,7 @@ interface KnownContent {
 export class Contents {
   readonly #options: ContentsOptions;
   readonly #known = new Map<string, KnownContent>();
-  /** The pieces that clients have sent or asked about, each with the time of that. */
+  /** The pieces that clients have uploaded or offered, each with the time when they did. */
   readonly #uploaded = new Map<string, number>();
   #uploadMs = -Infinity;
   readonly #pulls = new BoundedMap<string, Map<string, MemberPull>>({ max: 16 });
@@ -135,7 +143,7 @@ export class Contents {
     calls.serve(HOLDS_ALL, (list) => {
       const known = this.#known.get(list);
       if (known?.index?.sizes.keys().every((digest) => store.has(digest))) return true;
-      if (known && this.#isHolder(known)) void this.#hold(known);
+      if (known && this.#isHolder(known)) void this.#replicate(known);
       return false;
     });
     calls.serve(TELL_PROGRESS, ({ list, ...progress }, node) => {
@@ -147,7 +155,7 @@ export class Contents {
     void store.opened.then(() => store.bytes > 0 && this.#planTidy());
   }
 
-  /** Reads anew what names contents. To be called after each new batch or schedule that names one. */
+  /** Rereads which contents are referred to. Call it after each new batch or schedule that has a content. */
   refresh(): void {
     const { namings, clock, knowsMembers } = this.#options;
     const named = Map.groupBy(namings(), ({ content }) => content.list);
@@ -157,8 +165,8 @@ export class Contents {
     }
     for (const [list, known] of this.#known) {
       known.isNamed = named.has(list);
-      // A node that knows few members would take itself for a holder of everything.
-      if (knowsMembers() && this.#isHolder(known)) void this.#hold(known);
+      // A node that knows only a few members would consider itself a holder of every content.
+      if (knowsMembers() && this.#isHolder(known)) void this.#replicate(known);
       if (known.isNamed || clock.nowMs() - known.usedMs < IN_USE_MS) continue;
       this.#known.delete(list);
       this.#pulls.delete(list);
@@ -168,7 +176,10 @@ export class Contents {
     if (this.#known.size > 0) this.#planTidy();
   }
 
-  /** For a client: the places of the pieces that this node lacks. It keeps the others, and makes room. */
+  /**
+   * Handles a client's offer. Returns the indexes of the pieces that this node lacks, and makes room for
+   * them. The offered pieces that it already has are protected from being dropped.
+   */
   async offer(pieces: readonly PieceRecord[]): Promise<number[]> {
     await this.store.opened;
     this.#keepUploaded(pieces.map(({ digest }) => digest));
@@ -186,12 +197,14 @@ export class Contents {
     await this.store.put(digest, piece);
   }
 
-  /** For a client: what members have told this node of their pulls. */
+  /** For a client: the progress that members have reported for their pulls. */
   listPulls(list: string): MemberPull[] {
     return [...this.#pulls.get(list)?.values() ?? []];
   }
 
-  /** For a client: the other members that are to hold a schedule's content, and those that have all of it. */
+  /**
+   * For a client: lists the other holders of a schedule's content, and which of them have a complete replica.
+   */
   async findCopies(
     list: string,
     signal: AbortSignal,
@@ -201,7 +214,7 @@ export class Contents {
     const answers = await Promise.all(holders.map(async (name) => {
       const answer = await calls.call(name, HOLDS_ALL, list);
       if (answer.ok || answer.failure !== "unsupported") return answer;
-      // A holder pulls the pieces in their order.
+      // A holder pulls the pieces in order, so it is complete if it has the last piece.
       const piece = [...(await this.index({ list }, signal)).sizes.keys()].at(-1)!;
       return await calls.call(name, HOLDS_PIECE, { list, piece });
     }));
@@ -232,7 +245,7 @@ export class Contents {
     return list;
   }
 
-  /** Brings pieces of a content into the store. With `tells`, the origin learns the progress. */
+  /** Pulls pieces of a content into the store. With `tells`, the progress is reported to the origin. */
   async pull(
     content: Pick<ContentName, "list">,
     digests: readonly string[],
@@ -296,7 +309,7 @@ export class Contents {
     return known;
   }
 
-  /** Resolves after the next `refresh`, unless the content is known. */
+  /** Resolves at once if the content is known, and otherwise after the next `refresh`. */
   async #untilKnown(list: string): Promise<void> {
     await this.store.opened;
     if (!this.#known.has(list)) this.refresh();
@@ -329,10 +342,10 @@ export class Contents {
     return this.#listHolders(known).includes(this.#options.self);
   }
 
-  /** Gets all pieces of a content. Never rejects. */
-  async #hold(known: KnownContent): Promise<void> {
-    if (known.isBeingHeld) return;
-    known.isBeingHeld = true;
+  /** Pulls a complete replica of a content. Never rejects. */
+  async #replicate(known: KnownContent): Promise<void> {
+    if (known.isReplicating) return;
+    known.isReplicating = true;
     const [{ content }, { signal }] = [known.namings[0]!, this.#closing];
     try {
       const { sizes } = await this.#loadIndex(known);
@@ -346,11 +359,11 @@ export class Contents {
       const message = "this node cannot store its replica of a schedule's artifact";
       this.#options.log.write("warn", "content_not_held", message, { reason });
     } finally {
-      known.isBeingHeld = false;
+      known.isReplicating = false;
     }
   }
 
-  /** Whether a piece of a content is stored; with `relays`, after it was pulled. */
+  /** Returns whether a piece of a content is in the store. With `relays`, a missing piece is pulled first. */
   async #obtain(known: KnownContent, digest: string, relays: boolean): Promise<boolean> {
     await this.store.opened;
     known.usedMs = this.#options.clock.nowMs();
@@ -371,7 +384,7 @@ export class Contents {
       .finally(() => known.loading = undefined);
   }
 
-  /** The pieces of a content as far as they can be known without another member. */
+  /** Lists the pieces of a content, as far as that is possible without asking another member. */
   async #listStored(known: KnownContent): Promise<Pick<ReadonlySet<string>, "has" | "keys">> {
     const seen = new Set<string>();
     const read = async (digest: string) => {
@@ -439,13 +452,13 @@ export class Contents {
     });
   }
 
-  /** The contents that are not in use, and that only roll-outs name which have ended. */
+  /** Finds the contents that are not in use, and that are referred to only by roll-outs that have ended. */
   async #findEnded(): Promise<Set<KnownContent>> {
     const nowMs = this.#options.clock.nowMs();
     const hasEnded = async (known: KnownContent) => {
       const { namings, usedMs, askedMs = -Infinity } = known;
       if (nowMs - usedMs < IN_USE_MS || !namings.every((each) => each.hasEnded)) return false;
-      // Without its root, the pieces have gone already.
+      // If the root is gone, the other pieces have been dropped too.
       if (!this.store.has(known.list)) return true;
       if (nowMs - askedMs < IN_USE_MS) return false;
       known.askedMs = nowMs;
@@ -468,14 +481,15 @@ export class Contents {
     }
   }
 
-  /** Drops the pieces that belong to none of these contents, and to no upload. Never rejects. */
+  /** Drops every piece that belongs neither to one of these contents nor to an upload. Never rejects. */
   async #dropAllBut(kept: readonly KnownContent[]): Promise<void> {
     const { clock } = this.#options;
     const [startMs, unneeded] = [clock.nowMs(), new Set(this.store.digests())];
     const keep = async (known: KnownContent) => {
       for (const digest of (await this.#listStored(known)).keys()) {
         unneeded.delete(digest);
-        // An upload that is newer than the use may be that of another content with the same piece.
+        // An upload after the last use may be for another content that shares the piece, so it stays
+        // protected.
         const isTaken = known.index !== undefined && this.#uploaded.get(digest)! <= known.usedMs;
         if (isTaken) this.#uploaded.delete(digest);
       }

@@ -10,7 +10,7 @@ import { PIECE_DIGEST } from "../model/content.ts";
 /** Opens a stream for the pieces of one content. */
 export interface PieceStreamRequest {
   readonly list: string;
-  /** Whether the member is to get the pieces that it lacks, and pass them on. */
+  /** Whether the member should act as a relay: pull the pieces that it lacks, and pass them on. */
   readonly relays: boolean;
 }
 
@@ -24,7 +24,7 @@ export const PULL_PIECES: BulkMethod<PieceStreamRequest> = defineBulkMethod(
 export const PIECE_FRAME = {
   /** A digest, or the piece that it names. */
   piece: 1,
-  /** No answer: the relay is still waiting for the piece. */
+  /** A keep-alive, not an answer: the relay is still waiting for the piece. */
   waiting: 2,
   /** The member lacks the piece. */
   lacking: 3,
@@ -34,7 +34,7 @@ export const PIECE_FRAME = {
   unable: 5,
 } as const;
 
-/** Pieces that a stream may have asked for at once. */
+/** Maximum number of outstanding requests on one stream. */
 export const ASKED_MAX = 32;
 
 /** A piece of a content. */
@@ -50,21 +50,24 @@ export const HOLDS_PIECE: Method<PieceOfContent, boolean> = {
   response: boolean,
 };
 
-/** Asks a holder whether it has all of a content, by its list. One that has not begins to pull it. */
+/**
+ * Asks a holder whether it has a complete replica. The request is the digest of the content's list. A holder
+ * without a complete replica starts to pull it.
+ */
 export const HOLDS_ALL: Method<string, boolean> = {
   name: "content.holds_all",
   request: PIECE_DIGEST,
   response: boolean,
 };
 
-/** How far the calling member is with the pieces that it needs. */
+/** The progress of the calling member's pull. */
 export interface PullProgress {
   readonly list: string;
   readonly bytes: number;
   readonly neededBytes: number;
 }
 
-/** Tells the origin of a content the progress, which it only shows. */
+/** Reports progress to the origin of a content, which uses it only for display. */
 export const TELL_PROGRESS: Method<PullProgress, boolean> = {
   name: "content.progress",
   request: row<PullProgress>({ list: PIECE_DIGEST, bytes: count(), neededBytes: count() }),

@@ -26,20 +26,19 @@ import type { Contents } from "./contents.ts";
 import { admitDestination, type DestinationHost } from "./folders/destination.ts";
 import type { FolderJob, FolderJobResult } from "./folders/jobs.ts";
 
-/** Options of `NodeContents`. */
 export interface NodeContentsOptions extends DestinationHost {
   readonly host: Host;
   readonly clock: Clock;
   readonly thread: FolderThread;
   /** The encoded entries of a content. Rejects with `HostError`. */
   readonly readList: (content: ContentName, signal: AbortSignal) => Promise<Uint8Array>;
-  /** Absent if checks only look. */
+  /** Absent if checks only compare, and never repair. */
   readonly contents?: Contents;
   /** The directory of the fingerprints; absent if none are kept. */
   readonly fingerprints?: string | undefined;
 }
 
-/** Compares files and folders with contents, and brings their pieces. */
+/** Compares files and folders with contents, and pulls the pieces that a repair needs. */
 export class NodeContents implements ContentAccess {
   readonly #options: NodeContentsOptions;
 
@@ -111,7 +110,7 @@ export class NodeContents implements ContentAccess {
     return result;
   }
 
-  /** Stores the wanted pieces that a local file has, so that they need not travel. */
+  /** Copies wanted pieces from a local file into the store, so that they need not be transferred. */
   async #reuse(path: string, digests: readonly string[], signal: AbortSignal): Promise<void> {
     const { host, contents } = this.#options;
     const { store } = contents!;
@@ -124,7 +123,7 @@ export class NodeContents implements ContentAccess {
         if (wanted.size === 0) return;
       }
     } catch (error) {
-      // The pieces travel instead.
+      // Ignore the error: the pieces are pulled from other members instead.
       if (!(error instanceof HostError)) throw error;
     }
   }

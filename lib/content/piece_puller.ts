@@ -1,8 +1,9 @@
 /**
- * Gets the pieces of one content from other members, for this node and for those that it relays to.
+ * Pulls the pieces of one content from other members, both for this node and for the members that it relays
+ * to.
  *
- * It uses one stream at a time, and asks for as many pieces at once as arrive in half a second. So on a
- * slow link, little waits in front of the other messages between the nodes.
+ * It uses one stream at a time. The window of outstanding requests is the number of pieces that arrive in
+ * half a second. On a slow link, other messages between the nodes are therefore not queued behind much data.
  * @module
  */
 import { HostError, StreamError } from "../base/errors.ts";
@@ -16,15 +17,15 @@ import { type PieceSource, SourceChoice } from "./source_choice.ts";
 
 const ASKED_MIN = 2;
 const WINDOW_MS = 500;
-/** Further pieces are asked for when only this share of the window is still to come. */
+/** More pieces are requested when the outstanding requests have fallen to this share of the window. */
 const REFILL_SHARE = 0.75;
-/** A stream that nothing is wanted of stays open for this time. */
+/** An idle stream stays open for this time. */
 const LINGER_MS = 2_000;
 /** The rate of a source is measured over this time. */
 const REVIEW_MS = 3_000;
-/** A source is slow if the pieces that are wanted now would take longer. */
+/** A source counts as slow if the currently wanted pieces would take longer than this. */
 const SLOW_MS = 4_000;
-/** A relay that sends no piece for this time is left. */
+/** The puller gives up on a relay that sends no piece for this time. */
 const STALL_MS = 30_000;
 /** Sources that fail are tried again for this time. */
 const PATIENCE_MS = 60_000;
@@ -32,21 +33,20 @@ const RETRY_MS = 1_000;
 /** Members that a search asks at once. */
 const SEARCHED_AT_ONCE = 16;
 
-/** No member that is up has a piece. */
+/** Raised if none of the members that are up has a wanted piece. */
 export class ContentLost extends HostError {
   constructor() {
     super("no member that is up has the artifact: apply the file again, or repeat the copy");
   }
 }
 
-/** Options of a `PiecePuller`. */
 export interface PiecePullerOptions {
   readonly list: string;
   readonly calls: Pick<PeerCalls, "call">;
   readonly bulk: Pick<BulkService, "open">;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** As `listSources` returns them now. */
+  /** Returns the current result of `listSources`. */
   readonly sources: () => readonly PieceSource[];
   /** All other members that are up and may hold pieces. */
   readonly others: () => readonly string[];
@@ -58,7 +58,7 @@ export interface PiecePullerOptions {
 }
 
 interface WantedPiece extends PromiseWithResolvers<void> {
-  /** The members that have said that they lack it. */
+  /** The members that have answered that they lack the piece. */
   readonly lacking: Set<string>;
   /** Whether a relay has searched all members for it. */
   isSearched: boolean;
@@ -107,7 +107,7 @@ export class PiecePuller {
     this.#isRunning = false;
   }
 
-  /** Takes one step for the piece that has been wanted longest. Rejects if there is none. */
+  /** Makes one attempt to get the piece that has been waiting longest. Rejects if no attempt is left. */
   async #advance(): Promise<void> {
     const { clock, timers, closing, sources, others, knowsMembers } = this.#options;
     const [digest, wanted] = this.#wanted.entries().next().value!;
@@ -131,7 +131,7 @@ export class PiecePuller {
     throw new ContentLost();
   }
 
-  /** Asks all members for a piece. Resolves with whether a further one holds it. */
+  /** Asks all members for a piece. Resolves with whether a new source was found. */
   async #search(digest: string, { lacking }: WantedPiece): Promise<boolean> {
     const asked = this.#options.others().filter((name) =>
       !lacking.has(name) && !this.#found.has(name)
@@ -165,14 +165,14 @@ export class PiecePuller {
   async #exchange(channel: BulkChannel, source: PieceSource, next?: PieceSource): Promise<boolean> {
     const { clock, timers, store } = this.#options;
     const asked = new Set<string>();
-    /** When the pieces of the last `WINDOW_MS` have come. */
+    /** The arrival times of the pieces of the last `WINDOW_MS`. */
     const arrivals: number[] = [];
     let period = { sinceMs: clock.nowMs(), pieces: 0 };
     let pieceMs = clock.nowMs();
     for (;;) {
       while (arrivals[0]! < clock.nowMs() - WINDOW_MS) arrivals.shift();
       const window = Math.min(ASKED_MAX, ASKED_MIN + arrivals.length);
-      // In bursts, since each write wakes the source.
+      // Send requests in bursts, since each write wakes the source.
       if (asked.size <= REFILL_SHARE * window) {
         await this.#askUpTo(window, { channel, source, asked });
       }
@@ -226,7 +226,8 @@ export class PiecePuller {
     if (!choice.measured(rate)) return true;
     const last = [...this.#wanted.keys()].at(-1);
     if (!next || !last || !choice.mayLeave || this.#wanted.size < rate * SLOW_MS) return false;
-    // If no relay is far ahead, the slow link is further up. The origin is always ahead.
+    // Switch only if a relay already has the last wanted piece. Otherwise the slow link is further up the
+    // tree. The origin has every piece, so it is not asked.
     const isAhead = await this.#holds(source.name, last) ||
       next.relays && await this.#holds(next.name, last);
     if (isAhead) choice.leave(source.name, rate);

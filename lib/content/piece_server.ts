@@ -1,5 +1,5 @@
 /**
- * Answers one stream of another member with pieces.
+ * Serves pieces to another member over one stream.
  * @module
  */
 import { StreamError } from "../base/errors.ts";
@@ -10,7 +10,7 @@ import type { Timers } from "../runtime/runtime.ts";
 import { ASKED_MAX, PIECE_FRAME } from "./methods.ts";
 import { ContentLost } from "./piece_puller.ts";
 
-/** A relay that waits for a piece says so at this interval. */
+/** A relay that is waiting for a piece sends a keep-alive at this interval. */
 const WAITING_MS = 1_000;
 
 /** The pieces that a stream may get. */
@@ -38,12 +38,12 @@ export async function servePieces(
   let [answered, open] = [Promise.resolve(), 0];
   for (;;) {
     const { data } = await channel.receive();
-    // An answer may have arrived before its `send` has resolved.
+    // Allow twice the maximum: the caller may receive an answer, and ask again, before `send` resolves here.
     if (data.length !== DIGEST_BYTES || ++open > 2 * ASKED_MAX) {
       throw new StreamError("a member sent an invalid request for chunks");
     }
     const digest = data.toHex();
-    // All that is asked for is pulled at once, so that a chain of relays stays busy.
+    // Start pulling each requested piece immediately, so that a chain of relays stays busy.
     const obtained = pieces.obtain(digest).then(
       (isHeld) => isHeld ? PIECE_FRAME.piece : PIECE_FRAME.lacking,
       (error) => error instanceof ContentLost ? PIECE_FRAME.lost : PIECE_FRAME.unable,

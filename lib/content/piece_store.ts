@@ -1,5 +1,5 @@
 /**
- * The pieces on the disk of one node, within a bound.
+ * The size-limited cache of pieces on the disk of one node.
  * @module
  */
 import { bytesText } from "../base/byte_size.ts";
@@ -11,27 +11,26 @@ import type { Clock } from "../runtime/runtime.ts";
 
 /** A piece is compared with its digest again if it is used after this time. */
 const VERIFIED_MS = 10 * 60_000;
-/** The store leaves free a twentieth of its file system, or this if it is less. */
+/** The store leaves 5% of its file system free, or this many bytes if that is less. */
 const RESERVE_MAX_BYTES = 2 ** 30;
 /** The free space is looked up again after this many bytes, or this time. */
 const [SPACE_STEP_BYTES, SPACE_STEP_MS] = [64 * 2 ** 20, 10_000];
 
-/** Options of a `PieceStore`. */
 export interface PieceStoreOptions {
   readonly files: PieceFiles;
   readonly clock: Clock;
   readonly maxBytes: number;
   /** The file system of the store; undefined if it is not known. */
   readonly fileSystem: () => Promise<Pick<FileSystem, "totalBytes" | "availableBytes"> | undefined>;
-  /** Drops pieces that are not needed now, if it can at least this many bytes. */
+  /** Evicts pieces that are not currently needed. If possible, it frees at least this many bytes. */
   readonly evict: (bytes: number) => Promise<void>;
 }
 
-/** Holds pieces by their digests. The methods reject with `HostError`. */
+/** Stores pieces by their digests. The methods reject with `HostError`. */
 export class PieceStore {
   readonly #options: PieceStoreOptions;
   readonly #held = new Map<string, { readonly size: number; verifiedMs: number }>();
-  /** The last write or removal of each piece, while it lasts. */
+  /** The write or removal that is in progress for each piece. */
   readonly #changing = new Map<string, Promise<void>>();
   #bytes = 0;
   #space = { bytes: 0, untilMs: 0 };
@@ -65,7 +64,10 @@ export class PieceStore {
     return this.#held.has(digest);
   }
 
-  /** Whether a piece is held and was verified lately. A damaged one is dropped. */
+  /**
+   * Whether a piece is stored and intact. It is read again unless it was verified recently. A damaged piece
+   * is dropped.
+   */
   async verify(digest: string, buffer: () => Uint8Array): Promise<boolean> {
     const held = this.#held.get(digest);
     return held !== undefined && (this.#isFresh(held) || !!await this.read(digest, buffer()));
@@ -117,20 +119,20 @@ export class PieceStore {
     return this.#change(digest, () => this.#options.files.remove(digest)).catch(() => {});
   }
 
-  /** Rejects unless this many further bytes fit, if need be after an eviction. */
+  /** Makes room for this many more bytes, by eviction if necessary. Rejects if they do not fit. */
   makeRoom(bytes: number): Promise<void> {
     const made = this.#makingRoom.then(async () => {
-      const lack = await this.#findLack(bytes);
-      if (lack === undefined) return;
-      await this.#options.evict(lack.bytes);
-      const { why } = await this.#findLack(bytes) ?? {};
+      const shortage = await this.#findShortage(bytes);
+      if (shortage === undefined) return;
+      await this.#options.evict(shortage.bytes);
+      const { why } = await this.#findShortage(bytes) ?? {};
       if (why) throw new HostError(`no room for ${bytesText(bytes)} of the artifact: ${why}`);
     });
     this.#makingRoom = made.catch(() => {});
     return made;
   }
 
-  async #findLack(bytes: number): Promise<{ bytes: number; why: string } | undefined> {
+  async #findShortage(bytes: number): Promise<{ bytes: number; why: string } | undefined> {
     const { maxBytes, fileSystem, clock, files } = this.#options;
     const excess = this.#bytes + bytes - maxBytes;
     if (excess > 0) {

@@ -1,20 +1,22 @@
 /**
- * Decides from whom a member pulls a content. It needs no tracker, and does no I/O.
+ * Chooses the members from which a member pulls a content. It needs no tracker, and does no I/O.
  *
- * The members that need a content form a tree, in the order of rendezvous hashing. A member asks its
- * parent, which gets what it lacks from its own parent, and passes each piece on at once. Only the top asks
- * the origin. If a parent fails or is slow, the member asks the next one above. A member is asked to relay
- * only by those after it in the order, so no request goes round, however the views of members differ.
+ * The members that need a content form a tree, ordered by rendezvous hashing. A member asks its parent. The
+ * parent pulls missing pieces from its own parent, and forwards each piece immediately. Only the root of the
+ * tree asks the origin. If a parent fails or is slow, the member asks the next ancestor.
+ *
+ * A member asks only members that come earlier in the order to relay. Requests therefore cannot form a cycle,
+ * even if members have different views of the cluster.
  * @module
  */
 import { rendezvous } from "../base/rendezvous.ts";
 import { PIECE_BYTES } from "../model/content.ts";
 
-/** A longer chain would have too many members that hold up all others. */
+/** Maximum length of a chain. In a longer one, too many members could each delay all the others. */
 const CHAIN_MAX = 32;
-/** A source that has failed is left alone for this time. */
+/** A source that has failed is not asked again for this time. */
 const FAILED_MS = 5_000;
-/** A change to a source further up must be this much faster, or it is undone. */
+/** After a switch, the new source must be faster by this factor, or the member switches back. */
 const GAIN = 1.5;
 
 /** The members that take part in the spreading of a content. */
@@ -30,13 +32,14 @@ export interface Spread {
 /** A member to ask. */
 export interface PieceSource {
   readonly name: string;
-  /** Whether it is asked to get what it lacks. */
+  /** Whether it is asked to pull the pieces that it lacks. */
   readonly relays: boolean;
 }
 
 /**
- * The members that `self` asks, in order. A chain takes the time of one copy and of a piece for each
- * member, and a tree with two children that of two copies; the faster one is chosen.
+ * Lists the members that `self` asks, in order. It chooses the faster of two shapes:
+ * - A chain takes the time of one copy, plus the time of one piece for each member.
+ * - A binary tree takes the time of two copies.
  */
 export function listSources(
   self: string,
@@ -58,11 +61,11 @@ export function listSources(
 
 /** What a member has learned about its sources while it pulls one content. */
 export class SourceChoice {
-  /** Until when each source is left alone. */
+  /** The time until which each failed source is not asked. */
   readonly #failed = new Map<string, number>();
-  /** The sources that were left because they were slow. They are asked last. */
+  /** The sources that were abandoned because they were slow. They are asked last. */
   readonly #slow = new Set<string>();
-  /** The source that was left last, while the next one is on trial. */
+  /** The previous source and its rate, while the new source is on trial. */
   #trial: { readonly left: string; readonly rate: number } | undefined;
   #isSettled = false;
 
@@ -72,7 +75,7 @@ export class SourceChoice {
       .sort((a, b) => Number(this.#slow.has(a.name)) - Number(this.#slow.has(b.name)));
   }
 
-  /** Whether a source is left alone now. */
+  /** Whether a source has failed recently, and must not be asked now. */
   hasFailed(name: string, nowMs: number): boolean {
     return nowMs < (this.#failed.get(name) ?? 0);
   }
@@ -89,18 +92,21 @@ export class SourceChoice {
     return !this.#isSettled;
   }
 
-  /** Leaves a slow source for the next one, on trial. `rate` is in any unit. */
+  /** Abandons a slow source, and puts the next one on trial. `rate` may be in any unit. */
   leave(name: string, rate: number): void {
     this.#slow.add(name);
     this.#trial = { left: name, rate };
   }
 
-  /** Notes the rate of the present source. Returns false if the member is to go back to the one before. */
+  /**
+   * Records the rate of the current source. Returns false if the member should switch back to the previous
+   * source.
+   */
   measured(rate: number): boolean {
     const trial = this.#trial;
     this.#trial = undefined;
     if (trial === undefined || rate > GAIN * trial.rate) return true;
-    // This member's own link is the slow one.
+    // The new source is not faster, so this member's own link is the bottleneck.
     this.#slow.delete(trial.left);
     this.#isSettled = true;
     return false;

@@ -1,8 +1,9 @@
 /**
- * Reads a local file or folder as a content: `gcheck` does that before it sends a check.
+ * Reads a local file or folder as a content. `gcheck` does that before it sends a check.
  *
- * Packs, parts of the list and pieces of the index end where a hash says so, and not after a count. So
- * a changed, new or removed file changes only the few pieces around it.
+ * Packs of small files, parts of the list and pieces of the index are split at boundaries that a hash
+ * determines, not after a fixed count. A changed, new or removed file therefore changes only the few pieces
+ * around it.
  * @module
  */
 import { concat } from "@std/bytes";
@@ -36,10 +37,14 @@ import { hasPrivateKey } from "../model/private_keys.ts";
 
 /** The mean number of files in a pack, and of entries in a part of the list. */
 const [PACK_FILES, PART_ENTRIES] = [16, 128];
-/** New packs stay in memory up to this size, since to open their files again takes longer than to send them. */
+/**
+ * New packs stay in memory up to this total size, since reopening their files takes longer than sending them.
+ */
 const KEPT_PACKS_BYTES = 32 * 2 ** 20;
 
-/** The names under which private keys are usually kept. Other files are not searched, since most are never read. */
+/**
+ * Typical file names of private keys. Other files are not searched for keys, since most files are never read.
+ */
 const KEY_NAME = /(?:\.(?:key|pem|ppk|asc)|[_.-]key|(?:^|\/)id_\w+)$/i;
 const KEY_MAX_BYTES = 64 * 1024;
 
@@ -51,7 +56,10 @@ export interface SourceOptions {
   readonly label?: string;
   /** What to do about a larger source, such as `raise -max-size`. */
   readonly remedy: string;
-  /** For a folder: the mode of all files in octal digits. After an `X`, executable files stay so. */
+  /**
+   * For a folder: the mode of all files, in octal digits. With a trailing `X`, executable files stay
+   * executable.
+   */
   readonly fileMode?: string | undefined;
   readonly directoryMode?: string | undefined;
 }
@@ -92,9 +100,9 @@ export class SourceListing {
   readonly list: Uint8Array;
   /** What was listed. Names that are not UTF-8 are missing from the content. */
   readonly tree: ListedTree;
-  /** The paths of the files in a folder that can be seen to be private keys. */
+  /** The paths of the files in a folder that were recognized as private keys. */
   readonly privateKeys: readonly string[];
-  /** Names the first path that a pattern may have excluded by mistake. */
+  /** A warning about the first path that a pattern may have excluded by mistake. */
   exclusionWarning: string | undefined;
 
   /** Reads all files whose digests it does not know. Raises `UsageError`. */
@@ -210,7 +218,7 @@ export class SourceListing {
         return { type, path, mode: chooseMode(status, options.directoryMode) };
       }
       if (type === "symlink") return { type, path, target: linkTarget! };
-      // A set-user-ID file would get the rights of the daemon's user.
+      // Drop the set-ID bits: a set-user-ID file would run with the privileges of the daemon's user.
       const mode = chooseMode(status, options.fileMode) & 0o777;
       if (size === 0) return { type: "file", path, mode, size, digests: [] };
       const isPacked = size <= PACKED_MAX_BYTES && path !== "";
@@ -240,7 +248,10 @@ export class SourceListing {
     return entries;
   }
 
-  /** Names a pack, whose `bytes` lack the files that were not read. Its files decide its digest. */
+  /**
+   * Finishes a pack and determines its digest, which follows from the digests of its files. `bytes` lacks the
+   * files that were not read.
+   */
   #endPack(packed: readonly PackedFile[], bytes: Uint8Array, known: Fingerprints): void {
     const key = digestOfPiece(encodeUtf8(packed.map(({ digest }) => digest).join("")));
     let digest = known.find(key);
@@ -283,7 +294,10 @@ export class SourceListing {
   }
 }
 
-/** With `X`, a file that its owner may execute is executable for all who may read it. */
+/**
+ * Returns the mode of an entry. With `X`, a file that its owner may execute becomes executable for everyone
+ * who may read it.
+ */
 function chooseMode({ mode }: EntryStatus, chosen: string | undefined): number {
   if (chosen === undefined) return mode;
   const bits = parseInt(chosen, 8);

@@ -6,9 +6,8 @@ import type { Language } from "../model/format_names.ts";
 import { parseJson, parseJsonc } from "./json.ts";
 import type { SourceNode, SourceText } from "./source.ts";
 
-/** How a file is parsed. */
 export interface ParseOptions {
-  /** Whether its values may be passwords, which no message may quote. */
+  /** Whether the values may be passwords. If so, error messages must not quote them. */
   readonly isPrivate?: boolean;
 }
 
@@ -45,7 +44,10 @@ export function formatOfPath(path: string): Language | undefined {
   return Object.hasOwn(EXTENSIONS, extension) ? EXTENSIONS[extension] : undefined;
 }
 
-/** The format of a text without an extension, as of stdin: by its first line with content. */
+/**
+ * Detects the format of a file without an extension, such as stdin, from its first line that is neither blank
+ * nor a comment.
+ */
 export function formatOfText(text: string): Language {
   const lines = text.split("\n").map((line) => line.trim());
   const first = lines.find((line) => line !== "" && !line.startsWith("#"));

@@ -59,7 +59,7 @@ function parse(source: SourceText, { comments }: { readonly comments: boolean })
     keepNumberTexts(root, text);
     return root;
   }
-  // Most later errors follow from the first.
+  // Only the first error is reported, since most later errors are caused by it.
   if (text.trim() === "") {
     throw source.refusal("is empty; expected JSON");
   }

@@ -1,15 +1,15 @@
 /**
- * Tells the kinds of the values of a check file apart.
+ * Type tests for the values of a check file.
  * @module
  */
 import type { FieldValue } from "../model/check.ts";
 
-/** Whether a value is an object, which neither null nor a list is. */
+/** Whether a value is an object. Null and lists do not count as objects. */
 export function isObject(value: FieldValue): value is Readonly<Record<string, FieldValue>> {
   return value !== null && typeof value === "object" && !Array.isArray(value);
 }
 
-/** What kind of JSON value it is: `a number`, `an array`. */
+/** Names the JSON type of a value for a message: `a number`, `an array`. */
 export function describe(value: FieldValue): string {
   if (value === null) return "null";
   if (Array.isArray(value)) return "an array";

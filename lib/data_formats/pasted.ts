@@ -1,11 +1,12 @@
 /**
- * Names what comes into a file when it is pasted from a web page or a chat, and is hard to see there.
+ * Detects characters that are hard to see, and that get into a file when it is pasted from a web page or a
+ * chat.
  * @module
  */
 
 const INVISIBLE = /[\u00a0\u202f\u200b\u2060\ufeff]/;
 
-/** The first character of a text that looks like a space or like nothing, in words. */
+/** Describes the first no-break or zero-width space in a string. Returns `undefined` if there is none. */
 export function invisibleIn(text: string): string | undefined {
   const [found] = INVISIBLE.exec(text) ?? [];
   if (found === undefined) return undefined;
@@ -13,7 +14,7 @@ export function invisibleIn(text: string): string | undefined {
   return `a ${/[\u00a0\u202f]/.test(found) ? "no-break" : "zero-width"} space (U+${code})`;
 }
 
-/** The likely cause of a syntax error at an offset, to follow the words "it has". */
+/** Returns the likely cause of a syntax error at an offset. The caller puts "it has" before it. */
 export function pastedCause(text: string, offset: number): string | undefined {
   if (/^\s*```/.test(text)) return "the ``` of Markdown around it";
   // A parser may notice the error one line later.

@@ -1,6 +1,12 @@
 /**
- * The text of a check file and what its parsers make of it: values that know their place in the file,
- * so that an error has its line and column in every format.
+ * The text of a check file, and the syntax tree that the parsers of JSON, YAML and TOML produce from it.
+ *
+ * Invariants:
+ * - All formats produce the same `SourceNode` tree, so later code does not depend on the format.
+ * - Every node has its offset, so an error can give a line and a column in every format.
+ * - A number retains its spelling (`written`) if printing its value would give a different string.
+ * - Size and nesting depth are limited. A file over a limit raises `CheckFileError`, never a stack overflow.
+ * - The encoding is never guessed: a file that is not UTF-8, UTF-16 or UTF-32 is refused.
  * @module
  */
 import type { FieldValue } from "../model/check.ts";
@@ -10,7 +16,7 @@ import { decodeText, firstLineNotUtf8 } from "../base/text_encoding.ts";
 import { isLongInteger } from "./numbers.ts";
 import { pastedCause } from "./pasted.ts";
 
-/** Characters of the message of a parser, which may quote a part of the file of any length. */
+/** Maximum length of a parser's message, which may quote an arbitrarily long part of the file. */
 const MESSAGE_MAX_LENGTH = 200;
 
 /** A value in a file, or a property of an object. */
@@ -20,7 +26,10 @@ export interface SourceNode {
   readonly value?: unknown;
   /** The text of a number, if `String(value)` differs from it: `3.10`, `0x1f`. */
   readonly written?: string;
-  /** What YAML drops although it may be a part of the value: `!`, `! "` before quotes, or a comment. */
+  /**
+   * Text that YAML drops although the author may have meant it as part of the value: a leading `!`, a `!`
+   * before quotes (stored as `! "`), or a comment.
+   */
   readonly lost?: string;
   /** Index of its first UTF-16 unit. */
   readonly offset: number;
@@ -35,15 +44,15 @@ export function propertyNamed(name: string, object: SourceNode): SourceNode | un
   return object.children?.find(({ children: [key] = [] }) => key?.value === name)?.children?.[1];
 }
 
-/** A value, and the same with the text of each number whose value would print otherwise. */
+/** A value in two forms. In `written`, a number such as `3.10` is replaced by its original spelling. */
 export interface Written<T> {
   readonly value: T;
   readonly written: T;
 }
 
 /**
- * The value that a node stands for, without its place; of two properties of one name the last. An
- * integer beyond 2^53 is a text.
+ * Converts a node to a plain value. If a property name is repeated, the last value wins. An integer beyond
+ * 2^53 becomes a string.
  */
 export function valueOf(node: SourceNode): FieldValue {
   return mapNode(
@@ -52,13 +61,15 @@ export function valueOf(node: SourceNode): FieldValue {
   );
 }
 
-/** The value of a node, in both forms. */
+/** Converts a node to both forms of `Written`. */
 export function asWritten(node: SourceNode): Written<FieldValue> {
   const written = mapNode(node, (leaf) => leaf.written ?? leaf.value as FieldValue);
   return { value: valueOf(node), written };
 }
 
-/** The value of a node; `leaf` gives that of each text, number and boolean, and gets its key. */
+/**
+ * Converts a node to a plain value. `leaf` converts each string, number and boolean, and receives its key.
+ */
 export function mapNode(
   node: SourceNode,
   leaf: (node: SourceNode, key: string | undefined) => FieldValue,
@@ -74,7 +85,10 @@ export function mapNode(
   return Object.fromEntries(entries);
 }
 
-/** The node of a number that was written as `text`; one that JSON lacks, such as `inf`, is a text. */
+/**
+ * Creates the node of a number that was written as `text`. A number that JSON cannot express, such as `inf`,
+ * becomes a string.
+ */
 export function numberNode(value: number, text: string): Omit<SourceNode, "offset"> {
   if (!Number.isFinite(value)) return { type: "string", value: text };
   const isPlain = String(value) === text && !isLongInteger(text);
@@ -89,7 +103,7 @@ export interface Position {
   readonly column: number;
 }
 
-/** Finds the position of an offset. */
+/** Converts offsets to lines and columns. */
 export interface Positions {
   /** The line of the UTF-16 unit at `offset`, from 1. */
   line(offset: number): number;
@@ -97,14 +111,17 @@ export interface Positions {
   position(offset: number): Position;
 }
 
-/** A text with its lines. */
+/** The text of a file, with an index of its lines. */
 export class SourceText implements Positions {
   /** The whole text, as the parser reads it. */
   readonly text: string;
   readonly #lineStarts: readonly number[];
   readonly #written: Positions | undefined;
 
-  /** `written` finds the positions if the text was made from another one, which the user wrote. */
+  /**
+   * If the text was generated, for example by a template, `written` maps its offsets to the user's original
+   * file.
+   */
   constructor(text: string, { written }: { readonly written?: Positions } = {}) {
     this.text = text;
     this.#written = written;
@@ -150,7 +167,7 @@ export class SourceText implements Positions {
     return { line, column };
   }
 
-  /** The error for a file that no parser can read; `message` follows the words "the file". */
+  /** Creates the error for a file that cannot be parsed. `message` continues the words "the file". */
   refusal(message: string, offset?: number): CheckFileError {
     const short = message.length > MESSAGE_MAX_LENGTH
       ? `${message.slice(0, MESSAGE_MAX_LENGTH)}…`
@@ -158,7 +175,10 @@ export class SourceText implements Positions {
     return unreadable(short, offset === undefined ? {} : this.position(offset));
   }
 
-  /** Like `refusal`, for an error of syntax; names its cause if that is hard to see. */
+  /**
+   * Like `refusal`, for a syntax error. Also names a likely cause that is hard to see, such as a no-break
+   * space.
+   */
   syntaxError(message: string, offset: number): CheckFileError {
     const cause = pastedCause(this.text, offset);
     return this.refusal(cause === undefined ? message : `${message}; it has ${cause}`, offset);

@@ -15,7 +15,7 @@ export function parseToml(source: SourceText): SourceNode {
       const what = error.message.charAt(0).toLowerCase() + error.message.slice(1);
       throw source.syntaxError(`is not TOML: ${what}`, error.index);
     }
-    // The parser recurses.
+    // The parser is recursive, so very deep nesting overflows the stack.
     if (error instanceof RangeError) throw source.tooDeep(0);
     throw error;
   }
@@ -42,7 +42,7 @@ function rootOf({ body: [top] }: AST.TOMLProgram, source: SourceText): SourceNod
   return root;
 }
 
-/** Tables, dotted keys and brackets each add levels. */
+/** Finds the first node beyond the maximum depth. Tables, dotted keys and brackets each add levels. */
 function firstTooDeep(node: SourceNode, depth: number): SourceNode | undefined {
   if (depth > CHECK_FILE_MAX_DEPTH) return node;
   for (const child of node.children ?? []) {
@@ -64,7 +64,7 @@ class Container implements SourceNode {
     this.offset = offset;
   }
 
-  /** The container of a name or index, which is made if it is not there. */
+  /** Returns the container with this name or index, and creates it if necessary. */
   at(name: string | number, { type, offset }: Pick<Container, "type" | "offset">): Container {
     const known = this.#inner.get(name);
     if (known !== undefined) return known;

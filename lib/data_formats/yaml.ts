@@ -28,8 +28,8 @@ import {
 import { numberNode, type SourceNode, type SourceText, valueOf } from "./source.ts";
 
 /**
- * Parses one document; empty ones beside it are ignored. Raises `CheckFileError` with the position of
- * the first error. With `isPrivate`, that quotes no value.
+ * Parses a file with one document. Additional empty documents are ignored. Raises `CheckFileError` with the
+ * position of the first error. With `isPrivate`, the error does not quote any value.
  */
 export function parseYaml(source: SourceText, { isPrivate = false } = {}): SourceNode {
   const [first, second] = new Reader(source, { isData: false, isPrivate }).documents();
@@ -38,8 +38,8 @@ export function parseYaml(source: SourceText, { isPrivate = false } = {}): Sourc
 }
 
 /**
- * Parses the documents of another program's file that are not empty, with any tags and keys. Raises
- * `CheckFileError`.
+ * Parses a data file of another program, and returns its non-empty documents. Any tags and keys are accepted.
+ * Raises `CheckFileError`.
  */
 export function parseYamlData(source: SourceText): readonly SourceNode[] {
   return new Reader(source, { isData: true, isPrivate: false }).documents();
@@ -47,10 +47,10 @@ export function parseYamlData(source: SourceText): readonly SourceNode[] {
 
 const NOT_INDENTED =
   "is not YAML: a bracket or quote is still open at this line; close it before, or indent the line further than its key";
-/** A line whose value YAML reads as something else than a text: `free: >10%`, `command: echo a: b`. */
+/** Matches a line whose value needs quotes to be read as a string: `free: >10%`, `command: echo a: b`. */
 const NEEDS_QUOTES = /^\s*(?:-|[\w -]+:)\s+([>|]\S*[^\s+-]|[@%`*!].*|\w.*:\s.*)/;
 
-/** What a text without quotes and without a tag may be, in this order. */
+/** The types that are tried, in this order, for a scalar without quotes and without a tag. */
 const PLAIN = [nullCoreTag, boolCoreTag, intCoreTag, floatCoreTag, strTag];
 const SCALAR_TAGS: ReadonlyMap<string, readonly ScalarTagDefinition[]> = new Map([
   ["!", [strTag]],
@@ -65,7 +65,7 @@ const SCALAR_TAGS: ReadonlyMap<string, readonly ScalarTagDefinition[]> = new Map
 class Reader {
   readonly #source: SourceText;
   readonly #events: readonly Event[];
-  /** The index of what each alias stands for, by the index of the alias. */
+  /** Maps the event index of each alias to the event index of its anchored value. */
   readonly #anchored = new Map<number, number>();
   /** The values that have an anchor, by their index. */
   readonly #values = new Map<number, SourceNode>();
@@ -115,7 +115,9 @@ class Reader {
     }
   }
 
-  /** The error for a place that may only lack quotes. A message about data quotes nothing of it. */
+  /**
+   * Creates a syntax error, with a hint if the line may only lack quotes. Errors in data files quote nothing.
+   */
   #refusal(message: string, offset = 0): Error {
     const { text } = this.#source;
     const [line = ""] = text.slice(text.lastIndexOf("\n", offset - 1) + 1).split("\n", 1);
@@ -130,14 +132,14 @@ class Reader {
 
   #parse(): readonly Event[] {
     try {
-      // The parser counts the document as a level, and refuses what is as deep as the maximum.
+      // Add 2: the parser counts the document as a level, and refuses a depth that equals the maximum.
       return parseEvents(this.#source.text, { maxDepth: CHECK_FILE_MAX_DEPTH + 2 });
     } catch (error) {
       if (!(error instanceof YAMLException)) throw error;
       const offset = error.mark?.position ?? 0;
       if (error.reason.includes("maxDepth")) throw this.#source.tooDeep(offset);
       if (error.reason === "deficient indentation") throw this.#refusal(NOT_INDENTED, offset);
-      // The parser quotes a tag or a name in quotes, or after a colon.
+      // Remove the tag or name that the parser quotes. It comes in quotes or after a colon.
       const reason = this.#isPrivate ? error.reason.replace(/(?: "|: )[^]*/, "") : error.reason;
       throw this.#refusal(`is not YAML: ${reason}`, offset);
     }
@@ -161,7 +163,7 @@ class Reader {
     }
   }
 
-  /** `outer` is the offset of what holds the value: an empty value has none of its own. */
+  /** Reads the next value. An empty value has no offset, so it gets `outer`, the offset of its container. */
   #value(outer: number): SourceNode {
     const index = this.#next++;
     const event = this.#events[index]!;
@@ -225,7 +227,10 @@ class Reader {
     return typeof key === "string" ? key : JSON.stringify(key);
   }
 
-  /** The properties of merged maps that neither the map itself nor an earlier one has. */
+  /**
+   * The properties that a map inherits by `<<`. Its own properties win, and then those of earlier merged
+   * maps.
+   */
   #inherited(merged: readonly SourceNode[], own: readonly SourceNode[]): SourceNode[] {
     const known = new Set(own.map(nameOf));
     return merged.flatMap((map) => {
@@ -258,7 +263,9 @@ class Reader {
     throw this.#wrongTag(event);
   }
 
-  /** The comment after a text, if it begins within quotes of that text: `grep " #x" file`. */
+  /**
+   * Returns the comment after a plain scalar if the comment begins inside quotes, as in `grep " #x" file`.
+   */
   #cutComment({ valueStart, valueEnd }: ScalarEvent): string | undefined {
     const { text } = this.#source;
     if (!text.startsWith(" #", valueEnd)) return undefined;
@@ -274,7 +281,7 @@ class Reader {
 
   #expectTag(event: MappingEvent | SequenceEvent, expected: string): Pick<SourceNode, "lost"> {
     const tag = this.#tagOf(event);
-    // The test of a shell, `! [ -e /x ]`, reads as a list.
+    // YAML reads the shell test `! [ -e /x ]` as a list with the tag `!`.
     if (tag === "!") return event.type === EVENT_ID.SEQUENCE ? { lost: tag } : {};
     if (tag === undefined || tag === expected || this.#isData) return {};
     throw this.#wrongTag(event);
@@ -287,11 +294,11 @@ class Reader {
   }
 }
 
-/** The size of a value with all that it holds. */
+/** The size of a value, including everything nested in it. */
 interface Size {
-  /** Without keys. */
+  /** Number of values. Keys are not counted. */
   values: number;
-  /** Characters of all texts, keys included. */
+  /** Number of characters in all strings, including keys. */
   length: number;
   /** Levels of collections. */
   depth: number;
@@ -305,8 +312,8 @@ interface Open {
 }
 
 /**
- * The size of all documents with their aliases expanded, without expanding them: a small file can
- * describe billions of values. `anchored` has the index of each alias's value, by its own index.
+ * Computes the size that all documents would have with their aliases expanded. It does not expand them, since
+ * a small file can describe billions of values. `anchored` maps the index of each alias to that of its value.
  */
 function expandedSize(
   events: readonly Event[],
@@ -328,7 +335,7 @@ function expandedSize(
     if (event.type === EVENT_ID.SCALAR) {
       add(index, { values: 1, length: event.valueEnd - event.valueStart, depth: 0 });
     } else if (event.type === EVENT_ID.ALIAS) {
-      // A value without a size is still open: it holds its own alias.
+      // If the anchored value has no size yet, it is still open, so it contains its own alias.
       add(index, sizes.get(anchored.get(index)!) ?? { values: 1, length: 0, depth: Infinity });
     } else if (event.type === EVENT_ID.POP) {
       const { index: start, size } = open.pop()!;
@@ -341,7 +348,7 @@ function expandedSize(
   return total.size;
 }
 
-/** A number with a leading zero, such as a file's mode, stays a text. */
+/** Creates the node of a scalar. A number with a leading zero, such as a file mode, stays a string. */
 function typed(value: unknown, text: string): Omit<SourceNode, "offset"> {
   if (value === null) return { type: "null" };
   if (typeof value === "boolean") return { type: "boolean", value };
@@ -349,7 +356,10 @@ function typed(value: unknown, text: string): Omit<SourceNode, "offset"> {
   return isNumber ? numberNode(value, text) : { type: "string", value: text };
 }
 
-/** Before a number, the tag `!` makes it a text; before anything else it looks like a negation. */
+/**
+ * Returns `SourceNode.lost` for the tag `!`. Before a number, the tag is the usual way to force a string.
+ * Before anything else, the author probably meant a negation.
+ */
 function negation(text: string, isPlain: boolean): string | undefined {
   if (/^[\d.]+$/.test(text)) return undefined;
   return isPlain ? "!" : '! "';
@@ -377,7 +387,7 @@ function offsetOf(event: Event): number | undefined {
   }
 }
 
-/** A value as YAML, without folded lines; the entries of a `Map` keep their order. */
+/** Serializes a value as YAML, without folding lines. The entries of a `Map` keep their order. */
 export function writeYaml(value: unknown): string {
   const schema = DUMP_SCHEMA.withTags(realMapTag);
   return dump(value, { schema, lineWidth: -1, quoteStyle: "double" });

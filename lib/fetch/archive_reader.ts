@@ -1,7 +1,8 @@
 /**
- * Reads a folder, or what matches a pattern, as one sequence of bytes (`lib/model/fetch_archive.ts`). Small
- * files are read many at once. Any other file, and one that has changed since the listing, is read as a
- * single one is. A file that cannot be read fails the fetch, but not the other files.
+ * Reads a folder, or the files that match a pattern, as one sequence of bytes (`lib/model/fetch_archive.ts`).
+ *
+ * Small files are read in groups. A large file, or a file that has changed since the listing, is read by a
+ * `FileReader`. If a file cannot be read, the fetch fails, but the other files are still sent.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -20,19 +21,21 @@ import type { ReadSmallFiles, SmallFile } from "../runtime/folders.ts";
 import type { FileStatus, FileStatusCall, HostCall } from "../runtime/host.ts";
 import { FileReader, GENERATED, type ReadableHost, REPLACED_MEANWHILE } from "./file_reader.ts";
 
-/** A reason names this many files. */
+/** Maximum number of files that a reason lists. */
 const NAMED_MAX = 3;
 /** Files up to this size are small. */
 const SMALL_MAX_BYTES = 256 * 1024;
-/** The small files that are read at once end with this number, or this size. */
+/** Maximum number and total size of the small files in one group. */
 const [GROUP_FILES, GROUP_BYTES] = [2_000, 4 * 1024 * 1024];
-/** Fewer files cost less one by one than the start of their reader. */
+/** With fewer files, reading them one by one is faster than starting the helper that reads a group. */
 const GROUP_MIN_FILES = 8;
 
 /** The files of a member as one transfer may read them. The calls reject with `OwnFileError` for a file of the daemon. */
 export interface ReadableFiles {
   hostFor(path: string): ReadableHost;
-  /** As `Host.fileStatus`, and the path without links if `readSmallFiles` may read it. */
+  /**
+   * Like `Host.fileStatus`. Also returns the resolved path (`real`) if `readSmallFiles` may read the file.
+   */
   locate(
     path: string,
     call: FileStatusCall,
@@ -59,7 +62,7 @@ export class ArchiveReader {
   readonly #isExcluded: (path: string) => boolean;
   readonly #hash = createHash("sha256");
   readonly #listed: ListedEntry[] = [];
-  /** The folders whose names were read, each with the test for the wanted ones. */
+  /** The folders that were listed, each with a predicate that selects the wanted names. */
   readonly #folders = new Map<string, (name: string) => boolean>();
   readonly #failures: string[] = [];
   readonly #notes: string[] = [];
@@ -143,7 +146,10 @@ export class ArchiveReader {
     for (const each of found) await this.#visit(each, each.path, true);
   }
 
-  /** `inner` is the path that exclusions see. Only a link that was named or matched is followed. */
+  /**
+   * Lists a path recursively. Exclusions are matched against `inner`. A link is followed only if the user
+   * named it or the pattern matched it.
+   */
   async #visit({ from, path }: Listed, inner: string, follow = inner === ""): Promise<void> {
     const { status, real } = await this.#locate(from, follow) ?? {};
     if (status === undefined) return;
@@ -185,7 +191,7 @@ export class ArchiveReader {
     return names?.filter(isWanted).sort() ?? [];
   }
 
-  /** A wanted name that is not UTF-8 is a file that cannot be read. */
+  /** Reports each wanted name that is not UTF-8 as a file that cannot be read. */
   async #noteUndecodable(): Promise<void> {
     const { path: whole } = this.#wanted;
     const finding = findUndecodablePaths(
@@ -244,7 +250,7 @@ export class ArchiveReader {
     }
   }
 
-  /** Reads the next small files, from this place of the listing on. */
+  /** Reads the next group of small files, starting at this index of the listing. */
   async #readSmallFiles(start: number): Promise<Map<SmallFile, Uint8Array | undefined>> {
     const group: SmallFile[] = [];
     let bytes = 0;
@@ -267,7 +273,10 @@ export class ArchiveReader {
     );
   }
 
-  /** Notes why a path cannot be read. Rejects if the transfer has ended. */
+  /**
+   * Awaits `work`, and records a failure for the path if it rejects. Rejects itself only if the transfer has
+   * ended or the error is unexpected.
+   */
   async #attempt<T>(path: string, work: Promise<T>): Promise<T | undefined> {
     try {
       return await work;

@@ -1,7 +1,7 @@
 /**
- * Whether a node gives out a file. A fetch needs all that `gcheck run cat` needs: a valid signature,
- * a cluster key, the policy for commands, and a line in the audit log. Since nothing can be redacted
- * in a file that must arrive whole, the daemon's own files are refused, except for its logs.
+ * Decides whether a node serves a file. A fetch has the same requirements as `gcheck run cat`: a valid
+ * signature, a cluster key, permission by the policy for commands, and an entry in the audit log. A fetched
+ * file cannot be redacted, so the daemon's own files are refused, except for its logs.
  * @module
  */
 import { quoteWord } from "../base/quote.ts";
@@ -15,13 +15,12 @@ import type { Clock } from "../runtime/runtime.ts";
 import type { Trust } from "../trust/trust.ts";
 import type { ReadableFiles } from "./archive_reader.ts";
 
-/** Options of `FetchAccess`. */
 export interface FetchAccessOptions {
   readonly trust: Pick<Trust, "admit" | "signerOf" | "fetchRefusal">;
   readonly host: Host;
   /** The absolute paths of the daemon's keys, tokens, configuration, secrets and state. */
   readonly ownPaths: () => readonly string[];
-  /** The files among these that it gives out, with their rotated copies. */
+  /** The daemon's logs. They and their rotated copies may be fetched, although they are among `ownPaths`. */
   readonly logs: readonly (string | undefined)[];
   /** This node. */
   readonly self: () => TargetedMember;
@@ -42,8 +41,8 @@ export class FetchAccess {
   }
 
   /**
-   * Why an order is refused; undefined if its file may be read, which holds once for a signed order.
-   * `caller` is undefined for this node's own client. Rejects with `StoreError`.
+   * Returns why an order is refused, or undefined if its file may be read. A signed order is accepted only
+   * once. `caller` is undefined for this node's own client. Rejects with `StoreError`.
    */
   async refusal(order: Batch, path: string, caller?: string): Promise<string | undefined> {
     const { trust, self } = this.#options;
@@ -74,7 +73,7 @@ export class FetchAccess {
     };
   }
 
-  /** Remembers an order, also over a restart. False if it was known. */
+  /** Records an order durably, to prevent a replay. Returns false if it was already recorded. */
   async #useOnce({ id, expiresAtMs }: Batch): Promise<boolean> {
     const { served, clock } = this.#options;
     const key = `${sortable(expiresAtMs || Number.MAX_SAFE_INTEGER)} ${id}`;

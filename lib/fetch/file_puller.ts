@@ -1,10 +1,15 @@
 /**
- * The origin's end of `gcheck fetch`: pulls the files of the members, and passes them on to the
- * client without storing them.
+ * The origin's end of `gcheck fetch`. It pulls files from the members, and passes them on to the client.
  *
- * A file comes in rounds of one window each. The next round starts when the client has taken the last
- * one, so a slow client slows the members down. The window doubles after a quick round and halves
- * after a slow one: on a slow link, the other messages between the nodes never wait for long.
+ * A file is pulled in rounds of one window each. The window doubles after a quick round and halves after a
+ * slow round, so that other messages between the nodes never wait long on a slow link.
+ *
+ * Invariants:
+ * - The origin never stores a file. The next round starts only when the client has consumed the previous one,
+ *   so a slow client slows the members down.
+ * - A call may be lost or repeated without harm: a member buffers what the origin has not acknowledged.
+ * - The member decides whether it serves a file (`fetch_access.ts`).
+ * - A file that is rewritten while it is read fails, instead of arriving as a mix of two versions.
  * @module
  */
 import { formatDuration } from "../base/duration.ts";
@@ -37,20 +42,27 @@ import { PartStream, STREAM_PARTS } from "./part_stream.ts";
 const MEMBERS_MAX = 32;
 const FIRST_WINDOW_BYTES = 32 * 1024;
 const LEAST_WINDOW_BYTES = 8 * 1024;
-/** From this window on, parts come on a stream. One that has failed is opened again after that time. */
+/**
+ * From this window size on, parts are sent over a stream. A failed stream is reopened after the retry time.
+ */
 const [STREAMED_WINDOW_BYTES, STREAM_RETRY_MS] = [128 * 1024, 20_000];
-/** All windows of one origin together, unless each is the least. */
+/**
+ * Maximum total of all windows of one origin. It can be exceeded if every window is already at its minimum.
+ */
 const ALL_WINDOWS_BYTES = 2 * FETCH_WINDOW_BYTES;
 const QUICK_ROUND_MS = 1_000;
 const SLOW_ROUND_MS = 2_500;
-/** Longer than a stream may take. */
+/** Longer than the deadline of a stream between nodes. */
 const CALL_TIMEOUT_MS = 12_000;
 /** Pause after a round that has brought nothing. */
 const RETRY_MS = 250;
-/** A member that answers only `wait` for this long is given up. */
+/** The origin gives up on a member that answers only `wait` for this long. */
 const WAIT_MAX_MS = 15 * 60_000;
 
-/** The next bytes of a member's file, or its end. A part without bytes shows that the member works. */
+/**
+ * The next bytes of a member's file, or the end of the file. A part without bytes shows that the member is
+ * still working.
+ */
 export type FileEvent =
   | {
     readonly type: "file_part";
@@ -65,19 +77,18 @@ export type FileEvent =
 /** One fetch. */
 export interface Pull {
   readonly order: Batch;
-  /** A member that does not answer for this long is unreached. */
+  /** A member that does not answer for this long is reported as unreachable. */
   readonly patienceMs: number;
   /** Whether the client can read an archive. */
   readonly takesArchive?: boolean | undefined;
   readonly signal: AbortSignal;
 }
 
-/** Options of a `FilePuller`. */
 export interface FilePullerOptions {
   readonly calls: Pick<PeerCalls, "call">;
   readonly bulk: Pick<BulkService, "open">;
   readonly peers: PeerView;
-  /** Has the files of this node. */
+  /** Serves the files of this node itself. */
   readonly server: Pick<FileServer, "read" | "end">;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -102,7 +113,10 @@ export class FilePuller {
     this.#options = options;
   }
 
-  /** The events of all these members; those of each one are in order. Ends when the signal aborts. */
+  /**
+   * Yields the events of all these members. The events of each member are in order. Ends when the signal
+   * aborts.
+   */
   async *pull(nodes: readonly string[], pull: Pull): AsyncGenerator<FileEvent, void, undefined> {
     const stop = new AbortController();
     const abort = () => stop.abort();
@@ -211,7 +225,7 @@ export class FilePuller {
         if (answer.type === "part") sizeBytes = answer.sizeBytes;
         received += data.length;
         await emit({ type: "file_part", node, sizeBytes, data, isArchive });
-        // The data of a call is a part of its message.
+        // Free the data only if it has its own buffer. The data of a call shares the buffer of its message.
         if (data.length === data.buffer.byteLength) freeBytes(data);
         if (end !== undefined) return end;
         heardMs = clock.nowMs();

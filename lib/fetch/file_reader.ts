@@ -1,9 +1,9 @@
 /**
- * Reads a file that may change meanwhile, and says whether the bytes are one state of it.
+ * Reads a file that may change during the read, and verifies that the bytes are one consistent version.
  *
- * A file is read up to the size that it had when it was opened, so a log that grows has an end. If
- * its size or time has changed by then, these bytes are read a second time and compared: only a file
- * that was appended to passes. A file that was replaced passes too, since the open one stays whole.
+ * A file is read up to the size that it had when it was opened, so that reading a growing log ends. If its
+ * size or modification time has changed by then, the same range is read again and compared. A file that was
+ * only appended to passes. A file that was replaced passes too, since the open file is unaffected.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -12,14 +12,14 @@ import { HostError } from "../base/errors.ts";
 import type { FetchEnd, WantedFile } from "../model/fetch.ts";
 import type { FileStatus, Host, HostCall, OpenFile } from "../runtime/host.ts";
 
-/** The reason of a file that was read whole, and whose path has another file by then. */
+/** The note for a file that was read completely, but whose path was replaced or removed during the read. */
 export const REPLACED_MEANWHILE = "replaced or removed meanwhile; this is the earlier version";
 
 /** The part of a host that a fetch reads. */
 export type ReadableHost = Pick<Host, "fileStatus" | "openFile" | "realPath" | "list" | "inspect">;
 
 const BLOCK_BYTES = 256 * 1024;
-/** How often a file is opened if it is replaced at that moment. */
+/** How many times opening is attempted if the file is replaced at that very moment. */
 const OPEN_ATTEMPTS = 3;
 /** The sizes of these files say nothing about their content. */
 export const GENERATED: RegExp = /^\/(proc|sys)\//;
@@ -115,7 +115,10 @@ export class FileReader {
     this.#file.close();
   }
 
-  /** What has happened to the file without harm to the copy; undefined if nothing has. */
+  /**
+   * Verifies the copy. Returns a note if the file has changed in a harmless way, and undefined if it has not
+   * changed.
+   */
   async #verify(sha256: string): Promise<string | undefined> {
     const [before, { path }] = [this.#status, this.#wanted];
     const after = await this.#host.fileStatus(path, this.#call);

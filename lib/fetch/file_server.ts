@@ -1,6 +1,6 @@
 /**
- * A member's end of `gcheck fetch`. It reads only as far as the origin has asked, and keeps only what
- * the origin has not confirmed, so a call may be lost or come twice.
+ * A member's end of `gcheck fetch`. It reads only as far as the origin has asked, and buffers what the origin
+ * has not acknowledged. A call may therefore be lost or repeated.
  * @module
  */
 import { BoundedMap } from "../base/bounded_map.ts";
@@ -42,7 +42,6 @@ const UNKNOWN = failed(
   "the transfer was cut off, perhaps by a restart of the member: try again",
 );
 
-/** Options of a `FileServer`. */
 export interface FileServerOptions {
   readonly calls: Pick<PeerCalls, "serve">;
   readonly bulk: Pick<BulkService, "serve">;
@@ -85,7 +84,7 @@ export class FileServer {
     this.#transfers.set(key, { transfer, cancelIdle: timers.after(IDLE_MS, () => this.#end(key)) });
     const reading = transfer.read(request);
     const answer = await within(reading, ANSWER_WITHIN_MS, timers) ? await reading : WAIT;
-    // A stranger whose orders are refused must not hold the places of other transfers.
+    // End a failed transfer at once, so that refused orders cannot use up the slots of other transfers.
     if (answer.type === "failed") this.#end(key, answer);
     return answer;
   }
@@ -121,9 +120,9 @@ class Transfer {
   #received = 0;
   #reader: FileReader | ArchiveReader | undefined;
   #failure: PartAnswer | undefined;
-  /** Whether the audit log has the start of this transfer, and not its end. */
+  /** Whether the start of this transfer is in the audit log, and its end still has to be recorded. */
   #owesRecord = false;
-  /** The last step; the steps run one after the other. */
+  /** The most recent step. Steps run one at a time. */
   #turn: Promise<unknown>;
 
   /** Raises `WireError`. */
@@ -178,7 +177,7 @@ class Transfer {
 
   async #read({ received, offset, length }: PartRequest): Promise<PartAnswer> {
     const [reader, blocks] = [this.#reader!, this.#blocks];
-    // A late copy of an earlier call.
+    // This is a late duplicate of an earlier call.
     if (offset < this.#received) return WAIT;
     if (received > reader.position || offset + length - received > FETCH_WINDOW_BYTES) {
       throw new HostError("the origin has asked for a range outside its window");

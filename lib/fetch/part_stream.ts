@@ -1,6 +1,7 @@
 /**
- * Carries the calls `file.read` of a large transfer on one stream, which needs no fresh buffers and no
- * connection for each part. Without a stream, as to an older member, they remain calls.
+ * Carries the `file.read` calls of a large transfer on one stream, which avoids a new buffer and a new
+ * connection for each part. If no stream is available, for example with an older member, ordinary calls are
+ * used.
  * @module
  */
 import { StreamError, WireError } from "../base/errors.ts";
@@ -15,7 +16,7 @@ import { within } from "../runtime/on_abort.ts";
 import type { Timers } from "../runtime/runtime.ts";
 import { type PartAnswer, type PartRequest, READ_PART } from "./methods.ts";
 
-/** The caller sends requests, each in a frame. An answer is one frame without its data, and one with it. */
+/** The caller sends each request in one frame. An answer has two frames: its header, and then its data. */
 export const STREAM_PARTS: BulkMethod<boolean> = defineBulkMethod("file.stream", boolean);
 
 const NO_DATA = new Uint8Array();
@@ -55,7 +56,7 @@ export class PartStream {
     this.#timers = timers;
   }
 
-  /** Undefined if the stream has failed, or is too slow; it is closed then. */
+  /** Requests a part. If the stream fails or is too slow, closes it and resolves with undefined. */
   async ask(request: PartRequest, timeoutMs: number): Promise<PartAnswer | undefined> {
     const sent = this.#sent = this.#sent
       .then(() => this.#channel.send(0, encodeMessage(READ_PART.request, request)));

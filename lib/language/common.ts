@@ -1,5 +1,5 @@
 /**
- * Reads the fields that every check may have, and what checks of one file depend on.
+ * Reads the fields that all check types have in common, and validates the dependencies between checks.
  * @module
  */
 import { quote } from "../base/quote.ts";
@@ -11,7 +11,7 @@ import { nearWord } from "../base/near_word.ts";
 import { type FieldValues, readFields } from "../checks/check_type.ts";
 import { COMMON_FIELDS, valueProblem } from "../checks/fields/fields.ts";
 
-/** The properties of a check from its fields; those of `COMMON_FIELDS` must be valid. */
+/** Converts the common fields to the properties of a `Check`. The fields must already be validated. */
 export function commonOf(fields: FieldValues): Omit<Check, "name" | "type" | "fields"> {
   const read = readFields(COMMON_FIELDS, fields);
   const { action, serial, detach, retry, severity, skip, title, description } = read;
@@ -34,18 +34,18 @@ export function commonOf(fields: FieldValues): Omit<Check, "name" | "type" | "fi
   };
 }
 
-/** The fields that name the checks which run before one. */
+/** The fields that list the checks which must run first. */
 const ORDER_FIELDS = ["depends_on", "after"] as const;
 
-/** An error in the `depends_on` or `after` of the check with this number. */
+/** An error in the `depends_on` or `after` of the check at `index`. */
 export interface DependencyProblem {
   readonly index: number;
   readonly field: typeof ORDER_FIELDS[number];
-  /** To follow the name of the field. */
+  /** The caller puts the name of the field before it. */
   readonly message: string;
 }
 
-/** The errors of all checks of a file that wait for no check, or for each other in a circle. */
+/** Finds dependencies on checks that do not exist, and dependency cycles. */
 export function dependencyProblems<T extends { readonly name: string }>(
   checks: readonly T[],
   valueOf: (check: T, field: string) => FieldValue | undefined,
@@ -71,7 +71,7 @@ export function dependencyProblems<T extends { readonly name: string }>(
           .map((name) => ({ index, field, name }))
       )
     )
-    // The search for a similar name is slow, and no more problems are listed.
+    // Limit the list first: searching for a similar name is slow, and further problems are not shown anyway.
     .slice(0, CHECK_PROBLEMS_MAX + 1)
     .map(({ index, field, name }) => ({ index, field, message: explainUnknown(name, names) }));
   const { cycle } = dependencyOrder(dependents);
@@ -81,7 +81,7 @@ export function dependencyProblems<T extends { readonly name: string }>(
   return [...unknown, { index, field, message: describeCycle(cycle) }];
 }
 
-/** The message about a name or a pattern in `depends_on` or `after` that stands for no check. */
+/** The message for a name or pattern in `depends_on` or `after` that matches no check. */
 export function explainUnknown(name: string, names: readonly string[]): string {
   if (isPattern(name)) return `has the pattern ${quote(name)}, which matches no other check`;
   const nearest = nearWord(name, names);
@@ -91,15 +91,17 @@ export function explainUnknown(name: string, names: readonly string[]): string {
   return `names ${quote(name)}, but no check has that name; ${hint}`;
 }
 
-/** The message about checks that wait for each other. */
+/** The message for a dependency cycle. */
 export function describeCycle(cycle: readonly string[]): string {
   return `forms a dependency cycle: ${cycle.map(quote).join(" depends on ")}; remove one of them`;
 }
 
 /**
- * The dependencies of a check, with the other checks that match in place of each pattern. One that is the
- * name of a check, or that matches nothing, stays. `unmade` has the names of the checks whose `for` has no
- * item, as written: a pattern that could match one of them stands for no check.
+ * Expands each pattern in the dependencies of a check to the names of the other checks that it matches. An
+ * entry is left unchanged if it is the exact name of a check, or if it matches nothing.
+ *
+ * `unmade` lists the names, as written, of checks whose `for` is empty. A pattern that could match such a
+ * name may expand to nothing.
  */
 export function expandDependencies(
   { name, dependsOn = [] }: Dependent,
@@ -115,10 +117,11 @@ export function expandDependencies(
   return [...new Set(expanded)];
 }
 
-/** Whether a pattern matches a name for some values of the expressions in that name. */
+/** Whether a pattern could match a name that still contains `{{…}}` expressions, for any of their values. */
 export function canMatch(pattern: string, name: string): boolean {
   const other = name.replace(/\{\{[^{}]*\}\}/g, "*").slice(0, CHECK_NAME_MAX_BYTES);
-  // Whether the beginning of the pattern so far and each beginning of the other have a name in common.
+  // `row[to]` says whether some string matches both the first `at` characters of `pattern` and the first `to`
+  // characters of `other`.
   let row: boolean[] = [];
   for (let at = 0; at <= pattern.length; at++) {
     const next: boolean[] = [];

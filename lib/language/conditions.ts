@@ -4,7 +4,9 @@
  */
 import type { Condition, FieldValue } from "../model/check.ts";
 
-/** A condition with the fields of its check that each member fills in, as `only_if.path`. */
+/**
+ * A condition. `templates` lists the fields of its check that each member substitutes, as in `only_if.path`.
+ */
 export interface FilledCondition {
   readonly onlyIf: Condition;
   readonly templates: readonly string[];
@@ -14,8 +16,8 @@ export interface FilledCondition {
 export type Clause = boolean | FilledCondition;
 
 /**
- * The boolean that a value of `only_if` stands for; undefined for a target, a check or a list. `-var` gives
- * texts, so `"false"` counts too, and so does `"not false"`.
+ * Reads a value of `only_if` as a boolean. Returns undefined for a target, a check or a list. The strings
+ * `"false"` and `"not false"` count as booleans too, because `-var` only produces strings.
  */
 export function readBoolean(value: FieldValue): boolean | undefined {
   if (typeof value === "boolean") return value;
@@ -23,7 +25,10 @@ export function readBoolean(value: FieldValue): boolean | undefined {
   return word === undefined ? undefined : (word === "true") === (not === undefined);
 }
 
-/** Whether a value of `only_if` is more than the one target or check that a member can evaluate. */
+/**
+ * Whether `only_if` is a list or a boolean. Members can evaluate only a single target or check, so the client
+ * must reduce such a value first.
+ */
 export function isCompound(value: FieldValue | undefined): boolean {
   return value !== undefined && (Array.isArray(value) || readBoolean(value) !== undefined);
 }

@@ -65,27 +65,30 @@ export interface CheckSource {
   readonly positions: Positions;
   /** Its name in problems, if there are several files. */
   readonly file?: string;
-  /** What `{{vars.x}}` stands for; absent if double braces have no meaning in the file. */
+  /** The values for `{{vars.x}}`; absent if double braces have no meaning in the file. */
   readonly variables?: ScopeVariables;
-  /** The include that has given it parameters, for messages: `web.yaml, line 3`. */
+  /** The include that passed parameters to this file, for messages: `web.yaml, line 3`. */
   readonly includedAt?: string | undefined;
-  /** Set if it is included for each item of an empty list: it has no checks, and patterns may name them. */
+  /**
+   * Set if the file is included by an empty `for`. It then produces no checks, but patterns may refer to
+   * their names.
+   */
   readonly isUnused?: boolean | undefined;
-  /** The includes around it that have a name, conditions or an order, the outermost first. */
+  /** The enclosing includes that have a name, conditions or dependencies, the outermost first. */
   readonly within?: readonly IncludeEntry[] | undefined;
-  /** Set if it is no file, but the last of those includes, written as a check. */
+  /** Set if this source is not a file, but the last include of `within`, represented as a check. */
   readonly entry?: IncludeEntry;
   /** Called with the fields of each check whose `for` has no item. */
   readonly onEmptyLoop?: (fields: Node) => void;
-  /** Adds to a check of a translated file what check files have no field for. */
+  /** For a translated file: adds the properties that check files have no field for. */
   readonly amend?: (check: Check) => Check;
   /** Gets each valid check of this file, with the item of its `for`. */
   readonly onCheck?: (check: Check, item: Scope["item"]) => void;
 }
 
-/** One use of an include that has a name, conditions or an order. */
+/** One use of an include that has a name, conditions or dependencies. */
 export interface IncludeEntry {
-  /** If so, it is also a check, which depends on all checks of the include. */
+  /** A named include also becomes a check, which depends on all the included checks. */
   readonly isNamed: boolean;
   /** The item of its `for`. */
   readonly item?: Scope["item"];
@@ -108,7 +111,7 @@ type Origin = Pick<CheckSource, "positions" | "file" | "includedAt">;
 /** A field in the file. */
 interface FoundField {
   readonly value: FieldValue;
-  /** Whether its value is not to be validated: nodes fill it in, or it has an error already. */
+  /** Whether validation skips the value, because members substitute it or because it already has an error. */
   readonly isOpen?: boolean;
   readonly keyOffset: number;
   readonly valueOffset: number;
@@ -119,19 +122,19 @@ interface FoundCheck {
   readonly name: string;
   readonly keyOffset: number;
   readonly fields: ReadonlyMap<string, FoundField>;
-  /** The fields that its nodes fill in; those of the check of `only_if` as `only_if.path`. */
+  /** The fields that members substitute. A field of the check in `only_if` is listed as in `only_if.path`. */
   readonly templates: readonly string[];
   readonly source: Origin;
 }
 
-/** A check as the file has it, with the items of its `for`. */
+/** A check as it is written in the file, with the items of its `for`. */
 interface Definition {
   readonly source: CheckSource;
   readonly property: Node;
   readonly items?: Items;
 }
 
-/** A check in the file, or one of those that its `for` makes. */
+/** A single check: either a definition without `for`, or one item of a definition with `for`. */
 interface Instance {
   readonly source: CheckSource;
   readonly property: Node;
@@ -141,7 +144,7 @@ interface Instance {
 }
 
 const EXPECTED_TYPE = 'expected a type such as "command"; "gcheck help types" lists all';
-/** The message about a check that two includes of its file make differently. */
+/** The message for a check that has the same name, but different fields, in two includes of its file. */
 export const DIFFERS_BY_INCLUDE: string = "differs between two includes of its file; put a " +
   "parameter such as {{vars.name}} into its name";
 const ACTION_AS_ROOT = 'runs as root, since "user" applies only to the command; add action_user';
@@ -175,11 +178,11 @@ class CheckFileReader {
   #source: Origin & Pick<CheckSource, "amend"> = { positions: new SourceText("") };
   readonly #problems: Problem[] = [];
   readonly #found: FoundCheck[] = [];
-  /** The names of the checks that a `for` without items has not made, as written. */
+  /** The names, as written, of the checks whose `for` is empty. */
   readonly #unmade = new Set<string>();
   readonly #expansion = new Expansion();
   readonly #warn: Warn | undefined;
-  /** The values that have a warning: one is enough for all checks of a `for`. */
+  /** The values that already have a warning, so that a `for` does not repeat it for each item. */
   readonly #warned = new Set<string>();
 
   constructor(warn: Warn | undefined) {
@@ -261,7 +264,7 @@ class CheckFileReader {
     };
   }
 
-  /** The checks of a file, before they are read. */
+  /** Returns the properties of a file that define checks. */
   #properties(source: CheckSource): readonly Node[] {
     const { root } = source;
     this.#source = source;
@@ -273,7 +276,7 @@ class CheckFileReader {
     return [];
   }
 
-  /** The check of a property with the items of its `for`; none if these have an error. */
+  /** Reads the items of a check's `for`. Returns no definition if the `for` has an error. */
   #definition(property: Node, source: CheckSource): readonly Definition[] {
     const [key, body] = property.children ?? [];
     const { variables } = source;
@@ -318,7 +321,8 @@ class CheckFileReader {
   }
 
   #warnOfSharedPaths(checks: readonly RuledCheck[]): void {
-    // As with different `only_if`, checks behind different gates are taken to be alternatives.
+    // Checks behind different gates are assumed to run on different members, like checks with different
+    // `only_if`.
     const shareMembers = (one: RuledCheck, other: RuledCheck) =>
       one.gate === other.gate || [one, other].some(({ check, gate }) => !gate && !check.onlyIf);
     for (const { path, first, second } of keptTwice(checks, shareMembers)) {
@@ -355,7 +359,9 @@ class CheckFileReader {
     return new CheckFileError(`the check file has ${problems}`, { problems: this.#problems });
   }
 
-  /** Raises `CheckFileError` if the checks would be too many or too long, before any is made. */
+  /**
+   * Raises `CheckFileError` if the checks would be too many or too long. It runs before any check is created.
+   */
   #checkSize(definitions: readonly Definition[], first: CheckSource): void {
     const refuse = (message: string) => {
       this.#source = first;
@@ -378,7 +384,7 @@ class CheckFileReader {
     );
   }
 
-  /** Reports what the format of the file has read otherwise than it was written. */
+  /** Reports the places that the parser has read differently from what the author probably meant. */
   #checkWriting({ source, property: { children: [key, body] = [] } }: Definition): void {
     if (body?.type !== "object") return;
     this.#source = source;
@@ -456,7 +462,9 @@ class CheckFileReader {
     return { check, clauses, found };
   }
 
-  /** Fills in a check. An `only_if` that is a list or a boolean becomes its clauses. */
+  /**
+   * Substitutes the references in a check. An `only_if` that is a list or a boolean is converted to clauses.
+   */
   #fillWithClauses(
     found: FoundCheck,
     names: Names | undefined,
@@ -476,7 +484,9 @@ class CheckFileReader {
     return { ...without(filled), clauses: this.#readClauses(found, value!, undefined) };
   }
 
-  /** Reads each condition as if it were the only one. Without `names`, it is filled in already. */
+  /**
+   * Reads each condition as if it were the only one. If `names` is absent, the value is already substituted.
+   */
   #readClauses(found: FoundCheck, value: FieldValue, names: Names | undefined): Clause[] {
     if (Array.isArray(value)) return value.flatMap((each) => this.#readClauses(found, each, names));
     const fields = new Map([["only_if", { ...found.fields.get("only_if")!, value }]]);
@@ -493,7 +503,7 @@ class CheckFileReader {
     return [{ onlyIf, templates: one.templates }];
   }
 
-  /** A check with `repair: true` has an action, also if no command follows. */
+  /** Gives a check with `repair: true` an action, even if no command follows the repair. */
   #withRepair(found: FoundCheck): FoundCheck {
     const { fields } = found;
     const [type, repair] = [fields.get("type")?.value, fields.get("repair")];
@@ -544,13 +554,16 @@ class CheckFileReader {
     return { type: "check", check: { type, fields } };
   }
 
-  /** A translated file, which is the one with `amend`, keeps the verdicts of its own program. */
+  /**
+   * Reports a problem that the review has found. For a translated file (which has `amend`) it is only a
+   * warning, so that the outcomes stay the same as in the original program.
+   */
   #refuseReviewed(found: FoundCheck, problem: FieldProblem): void {
     if (this.#source.amend === undefined) this.#addField(found, problem);
     else this.#warnOfField(found, problem);
   }
 
-  /** Fills in the fields of a check with what is known here. */
+  /** Substitutes the references whose values the client knows. */
   #fill(found: FoundCheck, names: Names | undefined): FoundCheck {
     const content = found.fields.get("content")?.value;
     const jinja = names && typeof content === "string" ? findJinja(content) : undefined;
@@ -585,7 +598,7 @@ class CheckFileReader {
   }
 
   #checkCommonFields(found: FoundCheck): void {
-    // Most checks have none.
+    // Fast path: most checks have no common field other than `type`.
     if (!found.fields.keys().some((field) => field !== "type" && isCommon(field))) return;
     for (const [field, { kind }] of Object.entries(COMMON_FIELDS)) {
       const { value, isOpen = false } = found.fields.get(field) ?? {};
@@ -621,7 +634,7 @@ class CheckFileReader {
     }
   }
 
-  /** Returns whether another include of the same file has made this check already. */
+  /** Validates a name. Returns whether another include of the same file has already produced this check. */
   #checkName(
     name: string,
     { key, places }: { readonly key: Node; readonly places: Map<string, Place> },
@@ -699,8 +712,8 @@ class CheckFileReader {
   }
 
   /**
-   * Stops at a maximum: in a file of one long line, finding the column of each problem is
-   * expensive.
+   * Records a problem. Stops at a maximum, because finding each column is expensive in a file with one long
+   * line.
    */
   #add(offset: number, problem: Problem): void {
     if (this.#problems.length === CHECK_PROBLEMS_MAX) {
@@ -715,7 +728,7 @@ class CheckFileReader {
   }
 }
 
-/** The check with the names that its patterns in `depends_on` and `after` stand for. */
+/** Expands the patterns in `depends_on` and `after` to the names of checks. */
 function withDependencies(
   check: Check,
   names: readonly string[],
@@ -729,7 +742,10 @@ function withDependencies(
   }, check);
 }
 
-/** The check that stands for an include. It gets the rules as the checks of that include do. */
+/**
+ * Returns the check that represents a named include. Its rules are removed here, and are later applied to it
+ * in the same way as to the included checks.
+ */
 function withoutRules(
   { check: { name, type, fields, actionTimeoutMs }, found }: ReadCheck,
 ): ReadCheck {
@@ -751,7 +767,10 @@ function unknownType(name: string): string {
   return `is unknown: ${quote(name)}; ${suggestType(name) ?? EXPECTED_TYPE}`;
 }
 
-/** Adds the right form of a known mistake to a message, or else the nearest field to an unknown one. */
+/**
+ * Adds advice to a message: the correct form of a known mistake, or else the field that is most similar to an
+ * unknown field.
+ */
 function withRemedy(problem: FieldProblem, type: CheckType, value?: FieldValue): FieldProblem {
   const { field } = problem;
   const known = [...Object.keys(type.fields), ...Object.keys(COMMON_FIELDS)];

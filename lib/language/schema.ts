@@ -1,6 +1,6 @@
 /**
- * The JSON Schema of check files, from the definitions of check types and matchers: editors complete
- * and validate with it.
+ * Generates the JSON Schema of check files from the definitions of check types and matchers. Editors use it
+ * for completion and validation.
  * @module
  */
 import type { CheckType } from "../checks/check_type.ts";
@@ -105,7 +105,7 @@ function typeSchema({ summary, fields, atLeastOneOf }: CheckType): JsonSchema {
   };
 }
 
-/** Values of a schema, or texts with names in double braces that stand for them. */
+/** Extends a schema so that it also accepts a string with references in double braces. */
 function orTemplate(schema: JsonSchema): JsonSchema {
   const own = withInnerTemplates(schema);
   if (takesAnyText(schema)) return own;
@@ -141,7 +141,7 @@ function isSchema(value: unknown): value is JsonSchema {
   return typeof value === "object" && value !== null;
 }
 
-/** A value that is equal, a list, or an object with the name of one matcher. */
+/** The schema of a matcher: a plain value, a list, or an object whose key is the name of a matcher. */
 function matcherSchema(): JsonSchema {
   const named = MATCHERS.map(({ name, summary }) => [name, { description: summary }]);
   return {

@@ -3,7 +3,7 @@ import { UsageError } from "../base/errors.ts";
 import { checkListLength, checkTextLength } from "./limits.ts";
 import { isList, isMap, typeOf, unspelled, type Value } from "./values.ts";
 
-/** The types that a function can ask for. */
+/** The parameter types that a function can declare. */
 export interface Kinds {
   readonly any: Value;
   readonly text: string;
@@ -30,7 +30,10 @@ export type Arguments<Fixed extends readonly ParameterKind[], Rest extends Param
   ...Kinds[Rest][],
 ];
 
-/** A function, called with its name. Raises `UsageError` for arguments that it does not take. */
+/**
+ * A template function. It receives its own name for error messages. Raises `UsageError` for invalid
+ * arguments.
+ */
 export type TemplateFunction = (name: string, values: readonly Value[]) => Value;
 
 /** Functions by name. */
@@ -48,7 +51,7 @@ const CHECKS: { readonly [K in ParameterKind]: readonly [string, (value: Value) 
   map: ["a map", isMap],
 };
 
-/** Makes a function that takes arguments of these types alone. */
+/** Defines a function, with a check of the number and the types of its arguments. */
 export function define<
   const Fixed extends readonly ParameterKind[],
   Rest extends ParameterKind = never,
@@ -81,14 +84,16 @@ export function define<
   };
 }
 
-/** Calls the method of a table that has this name. Raises `UsageError`. */
+/** Calls a method by its name. Raises `UsageError`. */
 export function callMethod(methods: FunctionTable, name: string, values: readonly Value[]): Value {
   if (Object.hasOwn(methods, name)) return methods[name]!(name, values);
   const names = Object.keys(methods).join(", ");
   throw new UsageError(`there is no method ${name}; expected one of ${names}`);
 }
 
-/** The functions, each also under Sprig's name for the variant that reports errors: `mustFirst`. */
+/**
+ * Also registers each function under the name of Sprig's variant that reports errors, such as `mustFirst`.
+ */
 export function withMust(functions: FunctionTable): FunctionTable {
   return Object.fromEntries(
     Object.entries(functions).flatMap(([name, run]) => [

@@ -1,5 +1,5 @@
 /**
- * Formats values as Go's `Sprintf`, which writes its errors into the text: `%!d(string=a)`.
+ * Formats values like Go's `Sprintf`. As in Go, errors are written into the result: `%!d(string=a)`.
  * @module
  */
 import { UsageError } from "../base/errors.ts";
@@ -14,9 +14,9 @@ interface Verb {
   readonly precision: number | undefined;
 }
 
-/** Flags, width, precision, the number of the value, and the letter. */
+/** Matches a verb. The groups are its flags, width, precision, argument index and letter. */
 const VERB = /%([-+# 0]*)(\d+|\*)?(?:\.(\d*|\*)(?=.))?(?:\[(\d+)\])?(.?)/gsu;
-/** The decimals that JavaScript formats exactly. */
+/** The maximum number of decimals that JavaScript formats exactly. */
 const FLOAT_MAX_PRECISION = 50;
 /** The radix of each verb of integers, and the prefix that the flag `#` adds. */
 const RADIXES: Readonly<Record<string, readonly [number, string]>> = {
@@ -28,7 +28,7 @@ const RADIXES: Readonly<Record<string, readonly [number, string]>> = {
   X: [16, "0x"],
 };
 
-/** Fills values in. Raises `UsageError` if the text is too long. */
+/** Implements `printf`. Raises `UsageError` if the result is too long. */
 export function formatText(pattern: string, values: readonly Value[]): string {
   let next = 0;
   let isReordered = false;
@@ -166,7 +166,7 @@ function signed(text: string, flags: string): string {
   return (flags.includes("+") ? "+" : flags.includes(" ") ? " " : "") + text;
 }
 
-/** A float with this number of decimals. Of two equally near ones Go takes the even one. */
+/** Formats a float with this number of decimals. Like Go, it rounds a tie to the even digit. */
 function fixedText(value: number, decimals: number): string {
   if (Math.abs(value) >= 1e21) return `${BigInt(value)}${(0).toFixed(decimals).slice(1)}`;
   const exact = value.toFixed(100);
@@ -176,7 +176,7 @@ function fixedText(value: number, decimals: number): string {
   return isTie && /[02468]$/.test(lower) ? lower : value.toFixed(decimals);
 }
 
-/** Quotes a text as Go does. */
+/** Quotes a string as Go does. */
 export function quoteText(text: string): string {
   const short: Readonly<Record<string, string>> = {
     "\x07": "\\a",

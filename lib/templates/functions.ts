@@ -17,7 +17,7 @@ import { SEMVER_FUNCTIONS } from "./functions/versions.ts";
 import { checkTextLength } from "./limits.ts";
 import type { Value } from "./values.ts";
 
-/** What the functions of a template can read of the machine of `gcheck`. */
+/** What template functions may read on the machine that runs `gcheck`. */
 export interface TemplateHost {
   /** `.Env`, the environment variables. */
   readonly env: Readonly<Record<string, string>>;
@@ -25,7 +25,7 @@ export interface TemplateHost {
   readonly readFile?: ((path: string) => string) | undefined;
 }
 
-/** Functions of Sprig that are an error only if they are called. */
+/** Unsupported Sprig functions. They parse, and raise an error only when they are called. */
 const UNSUPPORTED = [
   "bcrypt",
   "buildCustomCert",

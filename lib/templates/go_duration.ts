@@ -11,7 +11,10 @@ const UNIT_NS: Readonly<Record<string, number>> = {
 };
 const PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|\u00b5s|ms|s|m|h)/gy;
 
-/** The nanoseconds of a duration; `undefined` if the text is none, or exceeds 64 bits. */
+/**
+ * Parses a duration to nanoseconds. Returns `undefined` if the string is invalid, or the value exceeds 64
+ * bits.
+ */
 export function parseGoDuration(text: string): bigint | undefined {
   const unsigned = text.replace(/^[+-]/, "");
   const parts = [...unsigned.matchAll(PART)];

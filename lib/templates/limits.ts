@@ -6,7 +6,7 @@
 import { UsageError } from "../base/errors.ts";
 import { TEMPLATE_MAX_STEPS, TEMPLATE_OUTPUT_MAX_LENGTH } from "../base/limits.ts";
 
-/** Raises `UsageError` if a text of this length is too long. */
+/** Raises `UsageError` if a string of this length is too long. */
 export function checkTextLength(length: number): void {
   if (length <= TEMPLATE_OUTPUT_MAX_LENGTH) return;
   throw new UsageError(
@@ -20,7 +20,7 @@ export function checkListLength(length: number): void {
   throw new UsageError(`makes a list of ${length} items; maximum ${TEMPLATE_MAX_STEPS}`);
 }
 
-/** Joins the texts of items. Raises `UsageError` at the first one that makes the result too long. */
+/** Converts items to strings and joins them. Raises `UsageError` as soon as the result becomes too long. */
 export function joinTexts<T>(
   items: Iterable<T>,
   toText: (item: T) => string,

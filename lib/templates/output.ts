@@ -1,5 +1,5 @@
 /**
- * The output of a template, whose positions are those in the template.
+ * The output of a template, with a mapping from positions in the output back to positions in the template.
  * @module
  */
 import { type Position, type Positions, SourceText } from "../data_formats/source.ts";
@@ -10,13 +10,16 @@ export interface OutputPart {
   readonly text: string;
   /** The offset in the template that it comes from. */
   readonly at: number;
-  /** Whether the template has this very text there. */
+  /** Whether the text was copied literally from the template. */
   readonly isCopy: boolean;
   /** The value of the action that has written it. */
   readonly value?: Value;
 }
 
-/** Joins the output of a template. Errors in it name the place in the template. */
+/**
+ * Joins the parts of the output. An error in the result is reported at the corresponding position in the
+ * template.
+ */
 export function joinOutput(template: SourceText, written: readonly OutputPart[]): SourceText {
   const text = written.map((part) => part.text).join("");
   return new SourceText(text, { written: new TemplatePositions(template, written) });

@@ -18,7 +18,7 @@ const KEYWORDS = new Set(
 export interface KnownFunctions {
   /** Whether there is a function of this name. */
   has(name: string): boolean;
-  /** Matches the names of functions that Go would split, such as `tags.role`. It is sticky. */
+  /** A sticky expression that matches function names with dots, such as `tags.role`, which Go would split. */
   readonly dottedNames?: RegExp;
   /** What to write in place of an unknown function. */
   adviseOn?(name: string): string;
@@ -117,7 +117,7 @@ class Parser {
     }
   }
 
-  /** Parses `define`, which stands in no other action. */
+  /** Parses `define`, which is allowed only at the top level. */
   #define(token: Token): void {
     this.#definition(token, this.#name(token));
   }
@@ -290,7 +290,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   "'": "'",
 };
 
-/** The text of a quoted one; `undefined` if an escape is none of Go. */
+/** Unquotes a string literal. Returns `undefined` if it has an escape that is not valid in Go. */
 function unquote(written: string): string | undefined {
   const inner = written.slice(1, -1);
   if (written.startsWith("`")) return inner.replaceAll("\r", "");
@@ -303,7 +303,7 @@ function unquote(written: string): string | undefined {
         return ESCAPES[single] ?? "";
       }
       const code = octal === undefined ? parseInt(byte ?? short ?? long, 16) : parseInt(octal, 8);
-      // A byte of more than 7 bits is a part of a character.
+      // A byte escape above 127 would be only a part of a character, so it is refused.
       isValid &&= code < (short ?? long ? 0x110000 : 0x80);
       return isValid ? String.fromCodePoint(code) : "";
     },

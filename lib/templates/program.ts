@@ -1,7 +1,7 @@
-/** What the parser of templates makes of one. @module */
+/** The syntax tree of a template. @module */
 import type { Value } from "./values.ts";
 
-/** What has a value. `at` is its offset in the template. */
+/** An expression. `at` is its offset in the template. */
 export type TemplateExpression =
   | { readonly type: "value"; readonly value: Value; readonly at: number }
   | { readonly type: "dot"; readonly at: number }
@@ -17,21 +17,21 @@ export type TemplateExpression =
   | {
     readonly type: "call";
     readonly name: string;
-    /** What comes through a pipe is the last one. */
+    /** A piped value is the last argument. */
     readonly arguments: readonly TemplateExpression[];
     readonly at: number;
   };
 
 /** An expression, and the variables that it sets. */
 export interface Pipeline {
-  /** With their `$`; two are possible for `range` alone. */
+  /** The names include their `$`. Only `range` can have two. */
   readonly variables: readonly string[];
   /** Whether it declares them (`:=`). */
   readonly isNew: boolean;
   readonly value: TemplateExpression;
 }
 
-/** An action with an end. */
+/** An action that is closed by `{{end}}`. */
 export interface ControlNode {
   readonly type: "if" | "with" | "range";
   readonly pipeline: Pipeline;

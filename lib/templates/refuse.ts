@@ -1,11 +1,11 @@
-/** Errors of templates, with their place. @module */
+/** Errors in templates, with their positions. @module */
 import { type SourceText } from "../data_formats/source.ts";
 import { CheckFileError, UsageError } from "../base/errors.ts";
 
 /** A name or a key that has no value. In a strict template, `default` catches it. */
 export class MissingValue extends UsageError {}
 
-/** Raises the `CheckFileError` for what stands at the offset `at` of a template. */
+/** Raises a `CheckFileError` for the offset `at` of a template. */
 export function refuse(
   source: SourceText,
   { at, message, cause }: { readonly at: number; readonly message: string; readonly cause?: Error },

@@ -38,7 +38,7 @@ interface Variable {
   readonly before: Variable | undefined;
 }
 
-/** What to do about a name that `.Vars` or `.Env` lacks. */
+/** The messages for a name that is missing from `.Vars` or `.Env`. */
 const MISSING: Readonly<Record<string, (name: string) => string>> = {
   Vars: (name) => `there is no variable ${quote(name)}; give it with -var ${name}=… or -vars FILE`,
   Env: (name) => `the environment of gcheck has no variable ${quote(name)}`,
@@ -53,7 +53,7 @@ const LOOKUPS = new Set(
 export interface CalledFunctions {
   /** Raises `UsageError` if an argument is not valid. */
   call(name: string, values: readonly Value[], at: number): Value;
-  /** Whether it is an error to write nil, and `default` gets nil for a `MissingValue`. */
+  /** In strict mode, printing nil is an error, and `default` receives nil in place of a `MissingValue`. */
   readonly isStrict?: boolean;
   /** Decides a condition at an offset of the template. Default: as Go does. */
   isTrue?(value: Value, at: number): boolean;
@@ -74,7 +74,7 @@ export class Renderer {
   #work = 0;
   #variables: Variable | undefined;
 
-  /** `program` is what the parser made of `source`. */
+  /** `program` is the result of parsing `source`. */
   constructor(
     source: SourceText,
     { program, functions }: {
@@ -87,7 +87,7 @@ export class Renderer {
     this.#functions = functions;
   }
 
-  /** What the template writes for `data`. Raises `CheckFileError`. */
+  /** Renders the template with `data` as its dot. Raises `CheckFileError`. */
   render(data: Value): readonly OutputPart[] {
     this.#template(this.#program.nodes, data);
     return this.#written;
@@ -223,7 +223,7 @@ export class Renderer {
     return result;
   }
 
-  /** The newest variable of a name, which the parser has seen. */
+  /** Finds the innermost variable of a name. The parser has verified that it is declared. */
   #variable(name: string): Variable {
     let variable = this.#variables;
     while (variable?.name !== name) variable = variable?.before;
@@ -286,7 +286,7 @@ export class Renderer {
     refuse(this.#source, { at, message });
   }
 
-  /** One of the two may be missing. */
+  /** Evaluates the two arguments of `default`. Either may be missing, but not both. */
   #argumentsOfDefault(other: TemplateExpression, first: TemplateExpression, dot: Value): Value[] {
     const value = this.#unlessMissing(first, dot);
     const isNeeded = value === undefined;
@@ -302,7 +302,7 @@ export class Renderer {
     }
   }
 
-  /** Adds the place in the template to an error. */
+  /** Runs a function, and adds the position in the template to its error. */
   #guard<T>(at: number, run: () => T): T {
     try {
       return run();
@@ -313,7 +313,7 @@ export class Renderer {
   }
 }
 
-/** About how many bytes a value takes, without the values in it. */
+/** Estimates the size of a value in bytes, excluding nested values. */
 function weightOf(value: Value): number {
   if (typeof value === "string") return value.length;
   return isList(value) ? 16 * value.length : isMap(value) ? 64 * value.size : 0;

@@ -1,5 +1,13 @@
 /**
- * Renders the templates of Goss files: Go's `text/template` with the functions of Goss and Sprig.
+ * Renders the templates of Goss files: Go's `text/template` with the functions of Goss and Sprig. File
+ * templates use the same parser and renderer.
+ *
+ * Invariants:
+ * - Syntax and results follow Go and Sprig. A function that differs says so in its comment.
+ * - Steps, output and the bytes that functions process are limited, so no template can hang the program or
+ *   exhaust its memory.
+ * - A template reads files and environment variables only through `TemplateHost`.
+ * - Every error is a `CheckFileError` with a position in the template.
  * @module
  */
 import { SourceText } from "../data_formats/source.ts";
@@ -28,7 +36,10 @@ export function renderSource(
   return render(source, data, { env, readFile });
 }
 
-/** Renders a template whose dot is a value of JSON, without files and environment. Raises `CheckFileError`. */
+/**
+ * Renders a template with a JSON value as its dot, and without access to files or the environment. Raises
+ * `CheckFileError`.
+ */
 export function renderValue(text: string, value: unknown): string {
   return render(new SourceText(text), toValue(value), { env: {} }).text;
 }
@@ -39,13 +50,13 @@ function render(source: SourceText, data: Value, host: TemplateHost): SourceText
     const program = parseGoTemplate(source, functions);
     return joinOutput(source, new Renderer(source, { program, functions }).render(data));
   } catch (error) {
-    // The stack is full.
+    // A `RangeError` is a stack overflow.
     if (!(error instanceof RangeError)) throw error;
     refuse(source, { at: 0, message: "the template is nested too deep" });
   }
 }
 
-/** Renders a template to a text. Raises `CheckFileError`. */
+/** Renders a template to a string. Raises `CheckFileError`. */
 export function renderTemplate(text: string, data: TemplateData): string {
   return renderSource(new SourceText(text), data).text;
 }

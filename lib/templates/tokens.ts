@@ -8,15 +8,15 @@ import { refuse } from "./refuse.ts";
 /** A part of a template. */
 export interface Token {
   /**
-   * `text` stands outside of the actions, `end` is the end of an action. A `mark` is one of
-   * `( ) | , = :=` and a single dot.
+   * `text` is literal text outside of actions, and `end` is the end of an action. A `mark` is one of
+   * `( ) | , = :=` or a single dot.
    */
   readonly type: "text" | "end" | "word" | "field" | "variable" | "string" | "number" | "mark";
   /** As written. */
   readonly text: string;
   /** Index of its first UTF-16 unit. */
   readonly offset: number;
-  /** Whether it is the first one of its action, or follows a space. */
+  /** Whether it is the first token of its action, or follows a space. */
   readonly isApart: boolean;
 }
 
@@ -36,7 +36,10 @@ const PATTERNS: Patterns = [
   ["mark", /:=|[=|(),.]/y],
 ];
 
-/** Splits a template. What the sticky `names` matches is one word. Raises `CheckFileError`. */
+/**
+ * Splits a template into tokens. Each match of the sticky expression `names` is one word. Raises
+ * `CheckFileError`.
+ */
 export function tokensOf(source: SourceText, names?: RegExp): Token[] {
   const { text } = source;
   const tokens: Token[] = [];

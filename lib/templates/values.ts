@@ -1,5 +1,5 @@
 /**
- * The values of a template, with the types that Go tells apart, and their texts.
+ * The values of templates, with the types that Go distinguishes, and their conversion to strings.
  * @module
  */
 import { UsageError } from "../base/errors.ts";
@@ -32,7 +32,7 @@ export abstract class Struct {
 /** A value that a trial run does not know. Conditions on it run both branches, and loops run once. */
 export class UnknownValue extends Struct {
   readonly goType = "value";
-  /** What a loop over it gets. */
+  /** The item that a loop over this value receives. */
   readonly item: Value;
   /** The name that it stands for, such as `tags.tls`; absent if it was computed. */
   readonly name: string | undefined;
@@ -57,14 +57,14 @@ export class UnknownValue extends Struct {
 }
 
 /**
- * A number that keeps its spelling, such as `0.50` or `24G`; files of Goss have none. It is a text for
- * all functions but those of `file_templates/numbers.ts`.
+ * A number that retains its spelling, such as `0.50` or `24G`. It does not occur in Goss files. Only the
+ * functions of `lib/checks/templates/numbers.ts` treat it as a number; all others see a string.
  */
 export class SpelledNumber extends Struct {
   readonly goType = "string";
   readonly text: string;
   readonly number: bigint | number;
-  /** Whether it has a unit, and so is a text in JSON. */
+  /** Whether it has a unit, and is therefore a string in JSON. */
   readonly isSize: boolean;
 
   constructor(text: string, number: bigint | number, { isSize = false } = {}) {
@@ -92,7 +92,7 @@ export function unspelled(value: Value): Value {
   return value instanceof SpelledNumber ? value.text : value;
 }
 
-/** A map of texts alone, in which a missing key stands for the empty text. */
+/** A map of strings, in which a missing key yields the empty string. */
 export class TextMap extends Map<string, string> {}
 
 /** Whether it is a list. */
@@ -109,13 +109,13 @@ export function isMap(value: Value): value is ReadonlyMap<string, Value> {
 export interface Conversion {
   /** Whether whole numbers are floats too, as in JSON that Go reads. */
   readonly areFloats?: boolean;
-  /** What has been converted: a value of YAML can stand at several places. */
+  /** The objects that were already converted. A YAML alias can make one object appear in several places. */
   readonly known?: Map<object, Value>;
 }
 
 /**
- * Converts a value of JSON, YAML or TOML. A whole number is by default an integer, since JavaScript
- * does not tell 1 from 1.0.
+ * Converts a value from JSON, YAML or TOML. By default, a whole number becomes an integer, since JavaScript
+ * does not distinguish 1 from 1.0.
  */
 export function toValue(value: unknown, conversion: Conversion = {}): Value {
   const { areFloats = false, known = new Map<object, Value>() } = conversion;
@@ -135,7 +135,7 @@ export function toValue(value: unknown, conversion: Conversion = {}): Value {
   return made;
 }
 
-/** Whether `if` takes it as true: not nil, false, 0 or empty. */
+/** Whether `if` treats a value as true. Nil, false, 0 and empty values are false. */
 export function isTrue(value: Value): boolean {
   if (value instanceof SpelledNumber) return Boolean(value.number);
   if (isList(value)) return value.length > 0;
@@ -143,8 +143,8 @@ export function isTrue(value: Value): boolean {
 }
 
 /**
- * Reads an integer of Go: decimal, or with the prefix `0x`, `0b`, `0o` or `0`. `undefined` if it is
- * none, or exceeds 64 bits.
+ * Parses a Go integer: decimal, or with the prefix `0x`, `0b`, `0o` or `0`. Returns `undefined` if the string
+ * is invalid, or the value exceeds 64 bits.
  */
 export function integerOf(text: string): bigint | undefined {
   const [, sign, digits = ""] = text.replaceAll("_", "").match(/^([+-]?)(.+)$/) ?? [];
@@ -154,7 +154,7 @@ export function integerOf(text: string): bigint | undefined {
   return BigInt.asIntN(64, value) === value ? value : undefined;
 }
 
-/** The type of a value in errors. */
+/** Names the type of a value for an error message. */
 export function typeOf(value: Value): string {
   if (value === undefined) return "nil";
   if (value instanceof Struct) return `a ${value.goType}`;
@@ -187,7 +187,9 @@ export function textOf(value: Value): string {
   return `map[${joinTexts(entriesOf(value), ([key, each]) => `${key}:${textOf(each)}`, " ")}]`;
 }
 
-/** The texts of a list without its nils, or the text of another value. */
+/**
+ * Converts each item of a list to a string, and skips nils. Any other value is treated as a list of one item.
+ */
 export function textsOf(value: Value): string[] {
   let length = 0;
   return (isList(value) ? value : [value]).filter((each) => each !== undefined).map((each) => {
@@ -197,7 +199,10 @@ export function textsOf(value: Value): string[] {
   });
 }
 
-/** A text that two values share if they are deeply equal. Raises `UsageError` if it is too long. */
+/**
+ * Returns a key that is the same for two values if they are deeply equal. Raises `UsageError` if it is too
+ * long.
+ */
 export function identityOf(value: Value): string {
   if (isList(value)) return `[${joinTexts(value, identityOf, ",")}]`;
   if (isMap(value)) return `{${joinTexts(entriesOf(value), identityOf, ",")}}`;
@@ -210,7 +215,7 @@ export function entriesOf(map: ReadonlyMap<string, Value>): [string, Value][] {
   return [...map].sort(([a], [b]) => compareTexts(a, b));
 }
 
-/** Compares texts as Go does, by code points: negative if `a` comes first. */
+/** Compares strings by code points, as Go does. The result is negative if `a` comes first. */
 export function compareTexts(a: string, b: string): number {
   let at = 0;
   while (at < a.length && a[at] === b[at]) at++;

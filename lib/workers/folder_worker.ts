@@ -1,6 +1,6 @@
 /**
- * The worker thread that compares folders. It is a script of its own, since the libraries of `worker.ts`
- * would nearly double its memory.
+ * The worker thread that compares folders. It is a separate script, since the libraries of `worker.ts` would
+ * nearly double its memory use.
  * @module
  */
 import { runFolderJob } from "../content/folders/jobs.ts";

@@ -1,6 +1,6 @@
 /**
- * The process of the writer. In the executable it is a small script of its own, since to load the daemon's
- * would double the time of a small copy.
+ * The entry point of the writer process. In the executable it is a separate small script, since loading the
+ * daemon's script would double the time of a small copy.
  * @module
  */
 import { runOneOrder, serveOrders } from "../deno/storage/writer_process.ts";

@@ -1,6 +1,6 @@
 /**
- * Short texts by which the writer recognizes what is at a path, also after a reboot. They have no device
- * and no inode, since some file systems number these anew at each mount.
+ * Short descriptions of what is at a path, by which the writer recognizes an entry even after a reboot. They
+ * contain no device or inode numbers, since some file systems change these at each mount.
  * @module
  */
 import { HostError } from "../base/errors.ts";
@@ -8,10 +8,10 @@ import { digestOfPiece, joinDigests, type ListEntry, PIECE_BYTES } from "../mode
 import type { OpenEntry } from "../runtime/folders.ts";
 import { readChunks } from "./staging.ts";
 
-/** The state of a path at which nothing is. */
+/** The state of a path that does not exist. */
 export const NOTHING = "nothing";
 
-/** As `joinDigests`, by reading a regular file. Raises `HostError`. */
+/** Reads a regular file, and returns its digest in the form of `joinDigests`. Raises `HostError`. */
 export function readDigest(file: OpenEntry): string {
   return joinDigests(Array.from(readChunks(file), digestOfPiece));
 }
@@ -27,7 +27,7 @@ export function describeWanted(
   return entry.type === "symlink" ? `symlink ${entry.target}` : entry.type;
 }
 
-/** What `describeWanted` would say of an entry. */
+/** Describes an existing entry in the format of `describeWanted`. */
 export function describeContent(entry: OpenEntry | undefined): string {
   if (entry === undefined) return NOTHING;
   const { type, linkTarget } = entry.status;

@@ -9,7 +9,7 @@ import type { OpenEntry } from "../runtime/folders.ts";
 export const LABEL = "security.selinux";
 const ACL = "system.posix_acl_access";
 const CAPABILITIES = "security.capability";
-/** These vouch for the old content, and would be wrong or harmful on the new one. */
+/** Attributes that belong to the old content. They would be wrong or harmful on the new content. */
 const OF_CONTENT: readonly string[] = [CAPABILITIES, "security.ima", "security.evm"];
 
 /** By their bits, as in capabilities(7). */
@@ -29,7 +29,7 @@ export function copyExtended(old: ReadonlyMap<string, Uint8Array>, file: OpenEnt
     try {
       file.setExtended(name, value);
     } catch (cause) {
-      // Only these two decide who may use the file.
+      // A failure is fatal only for the ACL and the label, which control access to the file.
       if (name !== ACL && name !== LABEL) continue;
       const what = name === ACL ? "ACL" : "SELinux label";
       throw new HostError(`cannot preserve its ${what}: ${(cause as Error).message}`, { cause });
@@ -44,7 +44,8 @@ export function describeLoss(
 ): string | undefined {
   const value = old.get(CAPABILITIES);
   if (value === undefined) return undefined;
-  // After 4 bytes of flags, each 32 capabilities have 4 bytes of permitted and 4 of inheritable ones.
+  // After 4 bytes of flags, each group of 32 capabilities has 4 bytes of permitted bits and 4 bytes of
+  // inheritable bits.
   const names = CAPABILITY_NAMES.filter((_, bit) => {
     const at = 4 + 8 * (bit >> 5) + (bit % 32 >> 3);
     return ((value[at] ?? 0) | (value[at + 4] ?? 0)) & 1 << bit % 8;

@@ -1,11 +1,14 @@
 /**
- * Keeps what operations replace, and puts it back.
+ * Saves what operations replace, and restores it in a rollback. In this module, a _kept_ file is such a saved
+ * file.
  *
- * An old file gets a further name in a hidden directory of its own file system, so a release needs no
- * second copy. That is in the daemon's state if it can be, where a service that reads a whole directory
- * does not find it. The writers of a _change_ also share a durable list of what they have kept, so that a
- * later one can undo it all, also after a crash, and also if it is itself interrupted and started again.
- * The list also says what each path was and will be, so a restore knows whether it has succeeded.
+ * An old file is saved as a hard link in a hidden directory on its own file system, so saving even a large
+ * folder needs no second copy. If possible, that directory is in the daemon's state directory, where a
+ * service that reads a whole configuration directory does not find it.
+ *
+ * The writers of one _change_ share a durable list of what they have saved. A later writer can therefore roll
+ * back the whole change, even after a crash, and even if the rollback is itself interrupted and restarted.
+ * The list also records the old and the new state of each path, so that a restore can verify its result.
  * @module
  */
 import { useOnce } from "../base/disposal.ts";
@@ -18,15 +21,17 @@ import { type Leftovers, LIST_SUFFIX, nameKeptFolder, removeWithFiles } from "./
 import { changing, readChunks, stageFile, stageLink } from "./staging.ts";
 import { deviceOf, type OrderContext } from "./order_context.ts";
 
-/** Has the list of a change if the daemon has no state directory. */
+/** Where the list of a change is stored if the daemon has no state directory. */
 const FALLBACK_DIRECTORY = "/var/tmp";
-/** With more kept files than this, their whole file system is made durable, which is faster. */
+/**
+ * With more saved files than this, the whole file system is synced, which is faster than syncing each file.
+ */
 const SYNCED_SINGLY_MAX = 32;
 
 /** A path without links that is about to change. */
 export interface PathChange {
   readonly path: string;
-  /** What it will be, by `describeWanted`. Absent if only its mode and owner will change. */
+  /** Its new state, in the format of `describeWanted`. Absent if only its mode and owner will change. */
   readonly wanted?: string;
 }
 
@@ -41,9 +46,11 @@ interface Anchor {
   readonly identity: string | undefined;
 }
 
-/** The old state of a path. Nothing was there if it has neither `status` nor `kept`. */
+/** The old state of a path. If it has neither `status` nor `kept`, the path did not exist. */
 interface KeptEntry extends PathChange {
-  /** By `describeOld`. The lists of 0.6.0 lack it, as they lack `wanted` and the next two. */
+  /**
+   * In the format of `describeOld`. Lists written by 0.6.0 lack this field, `wanted`, `mount` and `anchor`.
+   */
   readonly old?: string;
   /** The mount point above the path. */
   readonly mount?: string;
@@ -55,29 +62,38 @@ interface KeptEntry extends PathChange {
     readonly userId: number;
     readonly groupId: number;
   };
-  /** For anything else: its name in the hidden directory of one of these, the first that can have it. */
+  /**
+   * For anything else: its name in a hidden directory. That directory is in the first of `folders` that can
+   * take the file.
+   */
   readonly kept?: { readonly name: string; readonly folders: readonly string[] };
-  /** Present in a later entry that only says that the path is back, so that a retry leaves it alone. */
+  /** Marks a later entry that only records that the path was restored, so that a retry skips the path. */
   readonly isRestored?: true;
 }
 
-/** A path that is not back yet: its first entry, and all that the change has made of it. */
+/**
+ * A path that is not restored yet: its first entry in the list, and all the states that the change has given
+ * it.
+ */
 interface ChangedPath extends KeptEntry {
   readonly states: string[];
 }
 
 interface WalkedFolder {
   readonly folder: string;
-  /** Absent if it is no directory. */
+  /** Absent if the path is not a directory. */
   readonly entry?: OpenEntry;
   /** The last mount point on the way to it. */
   readonly mount: string;
   readonly anchor: Anchor;
 }
 
-/** What one order has kept; with `order.change`, also what the orders before it have. */
+/**
+ * The entries that one order has saved. With `order.change`, it also covers the earlier orders of that
+ * change.
+ */
 export class KeptEntries {
-  readonly #place: OrderContext;
+  readonly #host: OrderContext;
   readonly #leftovers: Leftovers;
   /** The name of the hidden directories. */
   readonly #hidden: string;
@@ -85,15 +101,15 @@ export class KeptEntries {
   #list: OpenEntry | undefined;
   #last: WalkedFolder | undefined;
 
-  constructor(place: OrderContext, leftovers: Leftovers) {
-    this.#place = place;
+  constructor(host: OrderContext, leftovers: Leftovers) {
+    this.#host = host;
     this.#leftovers = leftovers;
-    this.#hidden = nameKeptFolder(place.order.change ?? place.system.token);
+    this.#hidden = nameKeptFolder(host.order.change ?? host.system.token);
   }
 
   /**
-   * To be called before these paths change, with the outer ones first. `top` is a directory above all of
-   * them that will stay. Rejects with `HostError`.
+   * Saves the old state of paths. Call it before they change, with parents before their children. `top` is a
+   * common ancestor that will not be removed. Rejects with `HostError`.
    */
   async keep(
     changes: readonly PathChange[],
@@ -113,7 +129,7 @@ export class KeptEntries {
       }
       const folders = [...new Set([state, top, folder])].filter((each) => each !== undefined);
       const number = this.#entries.length + index;
-      return { ...found, kept: { name: `${this.#place.system.token}.${number}`, folders } };
+      return { ...found, kept: { name: `${this.#host.system.token}.${number}`, folders } };
     });
     await this.#record(entries, state);
     const used = new Map<string, OpenEntry>();
@@ -127,7 +143,10 @@ export class KeptEntries {
     }
   }
 
-  /** The paths that are neither as the change has found them nor as it has left them. Rejects with `HostError`. */
+  /**
+   * Lists the paths that another program has edited: they have neither their old state nor a state that the
+   * change gave them. Rejects with `HostError`.
+   */
   async findEdited(): Promise<string[]> {
     return (await this.#listChanged()).filter((entry) =>
       changing(entry.path, () => {
@@ -140,7 +159,10 @@ export class KeptEntries {
     ).map(({ path }) => path);
   }
 
-  /** Puts back all that it can, and rejects with `HostError` unless that was all. It can be repeated. */
+  /**
+   * Restores as many paths as possible. Rejects with `HostError` if any path could not be restored. It is
+   * safe to repeat.
+   */
   async restore(): Promise<void> {
     const outerFirst = (await this.#listChanged()).sort((a, b) => a.path.length - b.path.length);
     const errors = new Map<KeptEntry, HostError>();
@@ -155,7 +177,7 @@ export class KeptEntries {
       }
     };
     each(outerFirst, (entry) => this.#requireMount(entry));
-    // The inner ones make way first, and then the outer ones come back first.
+    // Remove new entries from the inside out, and then restore old entries from the outside in.
     each(outerFirst.toReversed(), (entry) => this.#makeWay(entry));
     const state = await this.#findState();
     each(outerFirst, (entry) => this.#putBack(entry, state));
@@ -171,8 +193,9 @@ export class KeptEntries {
   }
 
   /**
-   * Leaves what an order without `change` has kept to a change, and resolves with its id; with `undefined`
-   * if there is no daemon, or the list cannot be written.
+   * Turns the entries that an order without `change` has saved into a change, so that a later order can
+   * restore them. Resolves with the id of the change, or with `undefined` if there is no daemon or the list
+   * cannot be written.
    */
   async handOver(): Promise<string | undefined> {
     const state = await this.#findState();
@@ -187,32 +210,32 @@ export class KeptEntries {
     for (const folder of [state, ...this.#entries.flatMap(({ kept }) => kept?.folders ?? [])]) {
       this.#leftovers.forget(`${folder}/${this.#hidden}`);
     }
-    return this.#place.system.token;
+    return this.#host.system.token;
   }
 
-  /** Removes what was kept, and last the list. Rejects with `HostError`. */
+  /** Removes the saved files, and the list last. Rejects with `HostError`. */
   async discard(): Promise<void> {
     const state = await this.#findState();
     const folders = new Set((await this.#read()).flatMap(({ kept }) => kept?.folders ?? []));
     folders.delete(state!);
     for (const folder of [...folders, state!]) {
       const directory = this.#open(folder);
-      if (directory) removeWithFiles(directory, this.#hidden, this.#place);
+      if (directory) removeWithFiles(directory, this.#hidden, this.#host);
     }
   }
 
-  /** Only a change needs this directory. */
+  /** Returns the directory of the list. It is created only for an order that is part of a change. */
   async #findState(): Promise<string | undefined> {
-    const { change, records = FALLBACK_DIRECTORY } = this.#place.order;
+    const { change, records = FALLBACK_DIRECTORY } = this.#host.order;
     if (change === undefined) return this.#leftovers.directory?.path;
-    const state = await this.#place.openDirectory(records, { creates: true });
+    const state = await this.#host.openDirectory(records, { creates: true });
     if (state === undefined) throw new HostError(`the directory ${records} does not exist`);
     return state.path;
   }
 
   async #record(entries: readonly KeptEntry[], state: string | undefined): Promise<void> {
     for (const entry of entries) this.#entries.push(entry);
-    if (this.#place.order.change === undefined) {
+    if (this.#host.order.change === undefined) {
       const folders = entries.flatMap(({ kept }) => kept?.folders ?? []);
       return await this.#leftovers.add(folders.map((each) => `${each}/${this.#hidden}`));
     }
@@ -229,9 +252,9 @@ export class KeptEntries {
   }
 
   async #recordRestored(entries: readonly KeptEntry[]): Promise<void> {
-    if (this.#place.order.change === undefined) return;
+    if (this.#host.order.change === undefined) return;
     try {
-      // A new directory that was not empty may be at a retry.
+      // Do not mark a new directory that could not be removed. It may be empty at a retry.
       const restored = entries.filter(({ path, status, kept }) => {
         const remaining = status || kept ? undefined : this.#openEntry(path);
         remaining?.[Symbol.dispose]();
@@ -239,7 +262,7 @@ export class KeptEntries {
       }).map(({ path }) => ({ path, isRestored: true } as const));
       if (restored.length > 0) await this.#record(restored, await this.#findState());
     } catch (error) {
-      // On a full disk, a retry recognizes the old files by `old`.
+      // Ignore a full disk: a retry can still recognize the restored files by `old`.
       if (!(error instanceof HostError)) throw error;
     }
   }
@@ -256,24 +279,27 @@ export class KeptEntries {
   }
 
   async #read(): Promise<readonly KeptEntry[]> {
-    if (this.#place.order.change === undefined) return this.#entries;
+    if (this.#host.order.change === undefined) return this.#entries;
     using hidden = this.#openHidden((await this.#findState())!);
     return (hidden ? listNames(hidden) : []).flatMap((name) => {
       using list = hidden!.open(name)!;
       const text = new TextDecoder().decode(list.readAt(0, new Uint8Array(list.status.sizeBytes)));
-      // What an unfinished line names was never changed.
+      // Ignore an incomplete last line. The paths in it were never changed.
       return text.split("\n").slice(0, -1).flatMap((line) => JSON.parse(line));
     });
   }
 
-  /** Without hard links, the entry's own directory gets a copy. */
+  /**
+   * Saves a file as a hard link in the first folder that allows it. If none does, the file is copied within
+   * its own directory.
+   */
   #addName(path: string, kept: Required<KeptEntry>["kept"], used: Map<string, OpenEntry>): void {
     const { folder, name } = splitEntryPath(path);
     for (const each of kept.folders) {
       try {
         if (!used.has(each)) used.set(each, this.#createHidden(each));
       } catch (error) {
-        // A full state directory must not keep an operator from mending the host.
+        // Try the next folder: a full state directory must not prevent an operator from fixing the host.
         if (each === folder || !(error instanceof HostError)) throw error;
         continue;
       }
@@ -289,11 +315,14 @@ export class KeptEntries {
     hidden.rename(partial, hidden, kept.name);
   }
 
-  /** Before a late mount, or below a new one, the path leads to other files than those of the change. */
+  /**
+   * Raises `HostError` if the path is now on a different file system, because a mount is missing or was
+   * added. The path would then lead to files that the change never touched.
+   */
   #requireMount({ path, mount, anchor }: KeptEntry): void {
     const present = this.#walk(splitEntryPath(path).folder).mount;
     if (mount === undefined || mount === present) return;
-    // A directory that is mounted on itself has the same files.
+    // A directory that is bind-mounted on itself still has the same files.
     if (this.#open(anchor!.path)?.status.identity === anchor!.identity) return;
     throw new HostError(
       mount.length > present.length
@@ -302,7 +331,10 @@ export class KeptEntries {
     );
   }
 
-  /** Removes what is new, and what a rename could not replace. A directory with other files stays. */
+  /**
+   * Removes an entry that is new, or that a rename could not replace. A directory that contains other files
+   * stays.
+   */
   #makeWay({ path, status, kept }: KeptEntry): void {
     const { folder, name } = splitEntryPath(path);
     const directory = this.#open(folder);
@@ -311,14 +343,14 @@ export class KeptEntries {
     if (present.status.type !== "directory") {
       if (status ? status.type === "directory" : !kept) directory.remove(name, false);
     } else if (status === undefined) {
-      removeWithFiles(present, this.#hidden, this.#place);
+      removeWithFiles(present, this.#hidden, this.#host);
       if (present.names().length === 0) directory.remove(name, true);
     }
   }
 
   #putBack({ path, status, kept, old: before }: KeptEntry, state: string | undefined): void {
     const { folder, name } = splitEntryPath(path);
-    // The state directory has another path after its member was renamed.
+    // Also try the current state directory, whose path changes when the member is renamed.
     for (const each of kept ? new Set([state ?? folder, ...kept.folders]) : []) {
       using hidden = this.#openHidden(each);
       const old = hidden?.open(kept!.name);
@@ -326,7 +358,8 @@ export class KeptEntries {
       if (old) return hidden!.rename(kept!.name, this.#require(folder), name);
     }
     if (kept !== undefined) {
-      // It was never replaced, or an earlier restore has put it back.
+      // There is no saved copy. That is fine if the file was never replaced, or an earlier attempt has
+      // restored it.
       using present = this.#openEntry(path);
       if (present !== undefined && (before === undefined || describeOld(present) === before)) {
         return;
@@ -352,7 +385,7 @@ export class KeptEntries {
 
   #openHidden(folder: string): OpenEntry | undefined {
     const directory = this.#open(folder);
-    return directory && this.#place.openMadeDirectory(directory, this.#hidden);
+    return directory && this.#host.openMadeDirectory(directory, this.#hidden);
   }
 
   #require(folder: string): OpenEntry {
@@ -376,7 +409,7 @@ export class KeptEntries {
     if (this.#last?.folder === folder) return this.#last;
     this.#last?.entry?.[Symbol.dispose]();
     this.#last = undefined;
-    let entry = this.#place.system.root.open(".")!;
+    let entry = this.#host.system.root.open(".")!;
     let path = "";
     let mount = "/";
     for (const name of folder.split("/").filter(Boolean)) {

@@ -1,7 +1,7 @@
 /**
- * The SELinux labels of new entries. An entry gets the label that the host's policy has for its path, as by
- * `restorecon`. If somebody has given its directory another type than the policy's, as `chcon` and container
- * volumes do, it keeps the label that it inherits.
+ * The SELinux labels of new entries. An entry gets the label that the host's policy defines for its path, as
+ * with `restorecon`. The exception is a directory whose type differs from the policy, for example after
+ * `chcon` or in a container volume: entries there keep their inherited label.
  * @module
  */
 import { encodeUtf8 } from "../base/utf8.ts";
@@ -11,7 +11,7 @@ import type { FileType } from "../runtime/host.ts";
 import { LABEL } from "./extended_attributes.ts";
 import { TOOL_ENVIRONMENT } from "./tools.ts";
 
-/** The words of `matchpathcon -m`. */
+/** Maps file types to the arguments of `matchpathcon -m`. */
 const LABELLED_TYPES: Partial<Record<FileType, string>> = { directory: "dir", symlink: "lnk_file" };
 
 /** New entries of one type below a directory. */

@@ -1,20 +1,20 @@
 /**
- * Follows a path one name at a time, by the one rule on symbolic links: a link that another user controls
- * is followed only to a place where that user could write.
+ * Resolves a path one component at a time, and enforces the rule for symbolic links: a link that another user
+ * controls is followed only if that user could write to its target anyway.
  *
- * The writer walks through descriptors, so a link that appears meanwhile leads nowhere else. A daemon
- * walks by names, to refuse a plan before it drains its member, and in a dry run.
+ * The writer walks by file descriptors, so a link that is created during the walk cannot redirect it. The
+ * daemon walks by names, in a dry run and to refuse a plan before it drains the member.
  * @module
  */
 import { HostError } from "../base/errors.ts";
 import { isWithin } from "../base/paths.ts";
 import type { FileStatus } from "../runtime/host.ts";
 
-/** As in Linux. */
+/** The same limit as in Linux. */
 const LINKS_MAX = 40;
 const [SEARCH, WRITE, STICKY] = [0o1, 0o2, 0o1000];
 
-/** A path leads through a link that is not followed, or through something that is no directory. */
+/** A path contains a link that must not be followed, or a component that is not a directory. */
 export class UnsafePathError extends HostError {}
 
 /** An entry of a directory, as a walk has found it. */
@@ -33,7 +33,6 @@ export interface PathWalker<E extends WalkedEntry> {
   listGroups(userId: number): Promise<readonly number[]> | readonly number[];
 }
 
-/** Options of `walkPath`. */
 export interface WalkOptions<E> {
   /** Whether a link at the end of the path is followed. */
   readonly follow?: boolean | undefined;
@@ -43,7 +42,7 @@ export interface WalkOptions<E> {
   readonly createParent?: ((directory: E, name: string) => Promise<void>) | undefined;
 }
 
-/** Where a walk has arrived. */
+/** A resolved path. */
 export interface Place<E> {
   /** Absolute, and without links. */
   readonly path: string;
@@ -55,13 +54,13 @@ export interface Place<E> {
   readonly parent?: Place<E>;
 }
 
-/** The accounts that can decide where a link leads. Without a user and a group, that is everybody. */
+/** The accounts that can change the target of a link. With neither a user nor a group, everybody can. */
 interface Controller {
   readonly userId?: number;
   readonly groupIds: readonly number[];
 }
 
-/** Walks an absolute path; what is missing of it has no entries. Rejects with `HostError`. */
+/** Resolves an absolute path. Components that do not exist have no `entry`. Rejects with `HostError`. */
 export function walkPath<E extends WalkedEntry>(
   path: string,
   walker: PathWalker<E>,
@@ -113,7 +112,8 @@ export function walkPath<E extends WalkedEntry>(
       ? await step(found.parent, found.name, create)
       : found;
     if (controller === undefined || mayWrite(controller, place, { isLast })) return place;
-    // Root has made this link, and it stays in the directory that the other user has anyway.
+    // Allow a link that root has created if its target is inside the directory that the other user controls
+    // anyway.
     const isInner = isWithin(place.path, directory.path);
     if (isInner && await walker.isTrusted(link.entry!.status.userId)) return place;
     const isOwn = await walker.isTrusted(link.entry!.status.userId);
@@ -127,14 +127,14 @@ export function walkPath<E extends WalkedEntry>(
   return descend(root, path, options);
 }
 
-/** The first directory on the way to a place that does not exist; undefined if they all do. */
+/** Returns the outermost parent directory that does not exist; undefined if all parents exist. */
 export function findMissingParent<E>({ parent }: Place<E>): string | undefined {
   return parent === undefined || parent.entry !== undefined
     ? undefined
     : findMissingParent(parent) ?? parent.path;
 }
 
-/** The other users that can put an entry into the place of one; undefined if none can. */
+/** Returns the untrusted accounts that can replace an entry; undefined if there are none. */
 async function findController<E extends WalkedEntry>(
   entry: FileStatus,
   directory: FileStatus,
@@ -151,7 +151,11 @@ async function findController<E extends WalkedEntry>(
   return mode & WRITE << 3 ? { groupIds: [groupId] } : undefined;
 }
 
-/** What a link at the end of a path leads to gets a mode or an owner, which only its owner may set. */
+/**
+ * Whether the controller of a link could change its target anyway. For a link at the end of a path, the
+ * controller must own the target: the operation may set a mode or an owner, which write permission does not
+ * allow.
+ */
 function mayWrite<E extends WalkedEntry>(
   controller: Controller,
   place: Place<E>,

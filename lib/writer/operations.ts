@@ -1,20 +1,20 @@
 /**
- * The operations on files, and the order in which a daemon passes them to the writer. An order is JSON.
- * After an upgrade the program that reads it is newer than the daemon, so a field keeps its meaning.
+ * The operations on files. A daemon sends them to the writer in an _order_: a list of steps, as JSON. After
+ * an upgrade the writer may be newer than the daemon, so the meaning of a field must never change.
  * @module
  */
 
-/** How the line begins with which the writer reports that `validate` has refused a file. */
+/** The prefix of the line with which the writer reports that `validate` has refused a file. */
 export const NOT_VALID = "not written: validate exited with ";
 /** The mode of a new file if its operation has none. */
 export const NEW_FILE_MODE = 0o644;
-/** How the name of a directory begins in which files wait for their rename. */
+/** The name prefix of staging directories, in which new files wait until they are renamed into place. */
 export const STAGED_PREFIX = ".gcheck-staged.";
 
 /** A mode and an owner. What is absent stays as it is. */
 export interface Attributes {
   readonly mode?: number | undefined;
-  /** A name or an id, as is `group`. The account may be made by an earlier step. */
+  /** A name or an id, like `group`. The account may be created by an earlier step. */
   readonly owner?: string | undefined;
   readonly group?: string | undefined;
   /** In place of `group`: the user whose primary group it is. */
@@ -40,39 +40,42 @@ export type FileContent =
   | { readonly pieces: readonly string[] }
   /** The path of a regular file on the host. The copy also gets its mode, its owner and its ACL. */
   | { readonly copy: string }
-  /** The present lines without some, and with others. A text has one character for each byte. */
+  /**
+   * The current lines of the file, minus `dropped`, plus `added`. The strings have one character for each
+   * byte.
+   */
   | { readonly dropped: readonly string[]; readonly added: readonly string[] };
 
-/** Replaces or creates a regular file in one step. */
+/** Replaces or creates a regular file atomically. */
 export interface WriteOperation extends OperationPath {
   readonly kind: "write";
   readonly content: FileContent;
   readonly set?: Attributes | undefined;
   /** For a file that does not exist yet, unless `set` says otherwise. The default mode is 0644. */
   readonly ifNew?: Attributes | undefined;
-  /** For an edit: the SHA-256 of the bytes that were edited. A file that has changed since stays. */
+  /** For an edit: the SHA-256 of the original bytes. If the file has changed since, it is not replaced. */
   readonly edited?: string | undefined;
   /** Whether the file takes the place of a symbolic link, as a new file. */
   readonly replacesLink?: boolean | undefined;
   /** A shell command that must accept the new file. */
   readonly validate?: string | undefined;
-  /** Whether the words of that command are left out. */
+  /** Whether the output of `validate` is hidden. */
   readonly isSecret?: boolean | undefined;
   /** The line to print afterwards. */
   readonly report?: string | undefined;
 }
 
-/** A path in a folder that is to go. */
+/** A path in a folder that must be removed. */
 export interface ExtraPath {
   readonly path: string;
   readonly isDirectory: boolean;
 }
 
-/** How a folder differs from a list. A folder that is to go comes after what is in it. */
+/** How a folder differs from a list. In the lists of paths to remove, a folder comes after its contents. */
 export interface FolderChanges {
   /** The positions in the list of the entries to write, ascending. */
   readonly positions: readonly number[];
-  /** What has to go before these can be written. */
+  /** The paths that must be removed before these entries can be written. */
   readonly inTheWay: readonly ExtraPath[];
   readonly extra: readonly ExtraPath[];
 }
@@ -86,7 +89,7 @@ export interface FolderOperation extends OperationPath, FolderChanges {
   readonly parts: readonly string[];
   /** Without a mode. */
   readonly set: Attributes;
-  /** Whether the top keeps its owner. It always keeps its mode. */
+  /** Whether the top-level folder keeps its owner. It always keeps its mode. */
   readonly keepsTop: boolean;
   /** The lines to print afterwards. */
   readonly report: string;
@@ -98,15 +101,18 @@ export type FileOperation =
   | FolderOperation
   /** Leaves an existing directory alone. The default mode is 0755. */
   | OperationPath & { readonly kind: "directory"; readonly ifNew?: Attributes | undefined }
-  /** Replaces an earlier link in one step. */
+  /** Replaces an existing link atomically. */
   | OperationPath & { readonly kind: "link"; readonly target: string }
-  /** With `isRecursive`, all that is below a directory gets the owner and the group too. */
+  /** With `isRecursive`, everything below a directory also gets the owner and the group. */
   | OperationPath & {
     readonly kind: "attributes";
     readonly set: Attributes;
     readonly isRecursive?: boolean;
   }
-  /** A file, a link or an empty directory; `withFiles`, a directory of the writer's user with its files. */
+  /**
+   * Removes a file, a link or an empty directory. With `withFiles`, it removes a directory that the writer's
+   * user owns, including the files in it.
+   */
   | OperationPath & { readonly kind: "remove"; readonly withFiles?: boolean };
 
 /** Saves the fingerprints of the files that a `folder` has written, at least `SETTLED_MS` ago. */
@@ -121,14 +127,16 @@ export type OrderStep =
   | FileOperation
   | FingerprintStep
   | { readonly kind: "print"; readonly line: string }
-  /** With `undoes`, a failure puts back what the order has changed, and then runs `afterUndo`. */
+  /**
+   * With `undoes`, a failure of the command rolls back the changes of the order, and then runs `afterUndo`.
+   */
   | {
     readonly kind: "shell";
     readonly command: string;
     readonly undoes?: boolean;
     readonly afterUndo?: string | undefined;
   }
-  /** Puts back, or removes, all that the orders of a `change` have kept. Both can be repeated. */
+  /** Restores or deletes everything that the orders of a `change` have saved. Both are safe to repeat. */
   | { readonly kind: "restore" | "discard" }
   /** Finds the paths of a `change` that another program has edited since. It changes nothing. */
   | { readonly kind: "compare" }
@@ -145,13 +153,18 @@ export interface WriterFolders {
   readonly fingerprints?: string | undefined;
 }
 
-/** Steps that one writer takes in a row. */
+/** Steps that one writer runs in sequence. */
 export interface WriterOrder extends WriterFolders {
   readonly steps: readonly OrderStep[];
-  /** The id of a change that may be undone: what the steps replace is kept beyond this order. */
+  /**
+   * The id of a change that may be rolled back later. What the steps replace then stays saved after this
+   * order ends.
+   */
   readonly change?: string | undefined;
   /** When the change was sent, in Unix milliseconds: the time of the written files. Default: now. */
   readonly sentAtMs?: number | undefined;
-  /** For a writer that takes only this order: whether its stdout gets the answer, and nothing else. */
+  /**
+   * For a writer that runs only this order: whether it writes the answer as JSON to stdout, and nothing else.
+   */
   readonly answersInJson?: boolean;
 }

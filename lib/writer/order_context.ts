@@ -1,5 +1,5 @@
 /**
- * The host as the operations of one order see it: places, accounts, labels, and the store of pieces.
+ * The writer's access to the host during one order: paths, accounts, SELinux labels and the store of pieces.
  * @module
  */
 import { concat } from "@std/bytes";
@@ -19,7 +19,7 @@ import {
 } from "./operations.ts";
 import { TOOL_ENVIRONMENT } from "./tools.ts";
 
-/** Why a piece is not used. */
+/** The error message for a piece that does not match its digest. */
 export const DAMAGED_PIECE = "a chunk in the cache of this node is damaged; try again";
 /** The bits of a mode that let the group or everybody write. */
 export const WRITABLE_BY_OTHERS = 0o022;
@@ -42,11 +42,11 @@ export interface ReachedName {
   readonly name: string;
   /** Absolute, and without links. */
   readonly path: string;
-  /** What had the name when it was reached. */
+  /** The entry that had this name when the path was resolved. */
   readonly entry: OpenEntry | undefined;
 }
 
-/** Reaches places and answers questions for the writer. The methods reject with `HostError`. */
+/** Resolves paths, accounts, labels and pieces for the writer. The methods reject with `HostError`. */
 export class OrderContext {
   readonly system: WriterSystem;
   readonly order: WriterOrder;
@@ -72,7 +72,7 @@ export class OrderContext {
       directory.createDirectory(name, 0o755);
       if (await this.#walker.isTrusted(userId)) return;
       using made = this.openMadeDirectory(directory, name);
-      // A share that maps root to another user does not let it give anything away.
+      // On a network share that maps root to another user, root cannot change the owner.
       if (made?.status.userId === this.system.userId) made.setOwner({ userId, groupId });
     };
     const { follow, below } = options;
@@ -84,7 +84,10 @@ export class OrderContext {
     return { ...place, name: place.name || ".", directory: { path: above, entry: entry! } };
   }
 
-  /** The path of a destination without its links, after those of its parents that are missing. */
+  /**
+   * Lists the missing parents of a destination, outermost first, followed by the destination. All links are
+   * resolved.
+   */
   async listNewPaths({ path, follow, below }: OperationPath): Promise<string[]> {
     const place = await walkPath(path, this.#walker, { follow, below });
     const paths = [place.path];
@@ -103,7 +106,7 @@ export class OrderContext {
     return await this.openDirectory(path);
   }
 
-  /** Opens a directory that was just created; undefined if another user has put one in its place. */
+  /** Opens a directory that was just created. Returns undefined if another user has replaced it. */
   openMadeDirectory(directory: OpenEntry, name: string): OpenEntry | undefined {
     const made = directory.open(name);
     if (made !== undefined && this.isOwnDirectory(made, directory)) return made;
@@ -112,8 +115,9 @@ export class OrderContext {
   }
 
   /**
-   * Whether an entry is a directory with the owner that the writer's new files get there. That is another
-   * user on a share that maps root, such as NFS with `root_squash` or CIFS with `uid=`.
+   * Whether an entry is a directory that belongs to the writer, which means that it has the same owner as a
+   * file that the writer creates in it. On a share that maps root, such as NFS with `root_squash` or CIFS
+   * with `uid=`, that owner is not root.
    */
   isOwnDirectory(entry: OpenEntry, parent: OpenEntry): boolean {
     const { status } = entry;
@@ -130,11 +134,14 @@ export class OrderContext {
     return ((this.#tryNewFile(directory)?.mode ?? 0) & WRITABLE_BY_OTHERS) !== 0;
   }
 
-  /** Refuses a file that another user could have given this name, to have it read or changed. */
+  /**
+   * Refuses a hard link that another user could have created to make the writer read or change a different
+   * file.
+   */
   async requireOwnName({ entry, directory, path }: ReachedName): Promise<void> {
     const status = entry?.status;
     if (status === undefined || status.type === "directory" || status.links === 1) return;
-    // Also in a sticky directory, anybody can make a hard link.
+    // The sticky bit does not help: anybody who can write to a directory can create a hard link in it.
     const { userId, mode } = directory.entry.status;
     if (await this.#walker.isTrusted(userId) && (mode & WRITABLE_BY_OTHERS) === 0) return;
     throw new HostError(`${path} is a hard link that another user could have planted`);
@@ -179,7 +186,7 @@ export class OrderContext {
     const store = this.#store ??= await this.openDirectory(this.order.store!);
     const buffer = new Uint8Array(PIECE_BYTES);
     let last: { readonly digest: string; readonly bytes: Uint8Array } | undefined;
-    // The files of a pack come one after the other.
+    // Cache the last piece, since the files of one pack are read consecutively.
     return (digest) => {
       if (last?.digest === digest) return last.bytes;
       using piece = store?.entry.open(digest);

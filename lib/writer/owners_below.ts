@@ -1,5 +1,5 @@
 /**
- * Gives all that is below a directory an owner and a group.
+ * Sets the owner and the group of everything below a directory.
  * @module
  */
 import { HostError } from "../base/errors.ts";
@@ -11,14 +11,16 @@ import { deviceOf, type Directory, type OrderContext } from "./order_context.ts"
 const SET_ID_BITS = 0o6000;
 
 /**
- * Follows no link, and enters no other file system. A directory comes after what is in it, so its new owner
- * cannot change it meanwhile. Resolves with what the files have lost. A file that must stay as it is does not
- * stop the others: the call rejects with `HostError` at the end.
+ * Changes owners recursively, without following links or crossing into other file systems. A directory is
+ * changed after its contents, so that its new owner cannot interfere with the walk.
+ *
+ * Resolves with messages about lost capabilities. If a file cannot be changed, the other files are still
+ * changed, and the call rejects with `HostError` at the end.
  */
 export async function setOwnersBelow(
   top: Directory,
   owner: Ownership,
-  place: OrderContext,
+  host: OrderContext,
 ): Promise<string[]> {
   const [losses, skipped]: [string[], string[]] = [[], []];
   const visit = async (directory: Directory) => {
@@ -32,7 +34,7 @@ export async function setOwnersBelow(
         if (type === "file" && mode & SET_ID_BITS) {
           throw new HostError(`${path} would lose its set-ID bits; give it a check with a "mode"`);
         }
-        await place.requireOwnName({ directory, name, path, entry });
+        await host.requireOwnName({ directory, name, path, entry });
         changing(path, () => {
           const loss = type === "file" && describeLoss(path, entry.readExtended());
           entry.setOwner(owner);

@@ -1,6 +1,6 @@
 /**
- * Stages files: makes each whole, with its owner, mode, ACL and label, where nobody else can read it.
- * One rename then puts it in place.
+ * Stages files. Each file is written completely, with its owner, mode, ACL and label, in a _stage_: a staging
+ * directory that nobody else can read. A single rename then moves it into place.
  * @module
  */
 import { useOnce } from "../base/disposal.ts";
@@ -11,7 +11,7 @@ import { copyExtended, LABEL } from "./extended_attributes.ts";
 import { STAGED_PREFIX } from "./operations.ts";
 import type { Directory, OrderContext } from "./order_context.ts";
 
-/** A file or a link to stage. Without an owner, it gets that of what it replaces. */
+/** A file or a link to stage. If `owner` is empty, it gets the owner of the entry that it replaces. */
 export interface EntryToStage {
   readonly name: string;
   readonly owner: Ownership;
@@ -35,19 +35,19 @@ export function stageName({ system }: OrderContext): string {
 }
 
 /** The path of a writer's stage in a directory. */
-export function stagePath(directory: string, place: OrderContext): string {
-  return joinEntryPath(directory, stageName(place));
+export function stagePath(directory: string, host: OrderContext): string {
+  return joinEntryPath(directory, stageName(host));
 }
 
 /**
- * Opens the stage of a directory: a directory in it that only the writer's user can enter. What is made
- * there inherits the same group and ACL as beside it. Raises `HostError`.
+ * Creates and opens the stage of a directory: a subdirectory that only the writer's user can enter. Files in
+ * it inherit the same group and ACL as files in the parent directory. Raises `HostError`.
  */
-export function openStage({ entry, path }: Directory, place: OrderContext): OpenEntry {
-  entry.createDirectory(stageName(place), 0o700);
-  const stage = place.openMadeDirectory(entry, stageName(place));
-  if (stage !== undefined && place.isClosedToOthers(stage)) return stage;
-  throw new HostError(`${stagePath(path, place)} was replaced`);
+export function openStage({ entry, path }: Directory, host: OrderContext): OpenEntry {
+  entry.createDirectory(stageName(host), 0o700);
+  const stage = host.openMadeDirectory(entry, stageName(host));
+  if (stage !== undefined && host.isClosedToOthers(stage)) return stage;
+  throw new HostError(`${stagePath(path, host)} was replaced`);
 }
 
 /** Writes a file into a stage, and returns it. Raises `HostError`. */
@@ -87,7 +87,7 @@ export function* readChunks(file: OpenEntry): Generator<Uint8Array> {
   for (let at = 0, part; (part = file.readAt(at, buffer)).length > 0; at += part.length) yield part;
 }
 
-/** Runs a change of a path, whose errors get that path. Raises `HostError`. */
+/** Runs `change`, and adds the path to the message of its error. Raises `HostError`. */
 export function changing<T>(path: string, change: () => T): T {
   try {
     return change();

@@ -1,5 +1,5 @@
 /**
- * The operation `write`: stages a file, lets `validate` look at it, and renames it.
+ * The operation `write`: stages a file, runs `validate` on it, and renames it into place.
  * @module
  */
 import { Buffer } from "node:buffer";
@@ -34,9 +34,9 @@ const VALIDATE = 'cd / && GOSSIPCHECK_FILE=$1 exec /bin/sh -c "$2" </dev/null 2>
 
 /** What a write needs of its writer. */
 export interface WriteContext {
-  readonly place: OrderContext;
+  readonly host: OrderContext;
   readonly leftovers: Leftovers;
-  /** Present if the order may be undone. */
+  /** Present if the order may be rolled back. */
   readonly kept?: KeptEntries | undefined;
   /** For the answer. */
   readonly findings: {
@@ -53,19 +53,19 @@ export class RefusedFileError extends HostError {
   output = "";
 }
 
-/** Writes a file. Resolves with what it has lost, if anything. Rejects with `HostError`. */
+/** Writes a file. Resolves with a message if the file has lost capabilities. Rejects with `HostError`. */
 export async function writeFile(
   operation: WriteOperation,
   context: WriteContext,
 ): Promise<string | undefined> {
-  const { place, leftovers, kept, findings } = context;
-  const reached = await place.reach(operation);
+  const { host, leftovers, kept, findings } = context;
+  const reached = await host.reach(operation);
   const isReplacedLink = operation.replacesLink && reached.entry?.status.type === "symlink";
   const slot = isReplacedLink ? { ...reached, entry: undefined } : reached;
   const { directory, name, path, entry: old } = slot;
-  const staged = await describeStaged(operation, slot, place);
-  await leftovers.add([stagePath(directory.path, place)]);
-  using stage = changing(path, () => openStage(directory, place));
+  const staged = await describeStaged(operation, slot, host);
+  await leftovers.add([stagePath(directory.path, host)]);
+  using stage = changing(path, () => openStage(directory, host));
   using file = changing(path, () => stageFile(stage, staged));
   if (operation.validate !== undefined) {
     await validate(operation, { slot, stage, staged, digest: digestOfFile(file) }, context);
@@ -84,8 +84,8 @@ export async function writeFile(
     stage.rename(name, directory.entry, name);
     findings.written.push({ stamp: stampOf(file.status), digest });
     if (stage.names().length === 0) {
-      directory.entry.remove(stageName(place), true);
-      leftovers.forget(stagePath(directory.path, place));
+      directory.entry.remove(stageName(host), true);
+      leftovers.forget(stagePath(directory.path, host));
     }
     directory.entry.sync();
   });
@@ -95,7 +95,7 @@ export async function writeFile(
 async function describeStaged(
   operation: WriteOperation,
   slot: ReachedName,
-  place: OrderContext,
+  host: OrderContext,
 ): Promise<FileToStage> {
   const { content, set = {}, ifNew = {}, edited } = operation;
   const { directory, name, path, entry: old } = slot;
@@ -104,28 +104,29 @@ async function describeStaged(
     throw new HostError(`${path} is a symbolic link to ${status.linkTarget}: name that file`);
   }
   if (status && status.type !== "file") throw new HostError(`${path} is not a regular file`);
-  if ("copy" in content) return { name, ...await describeCopy(content.copy, place) };
-  if (edited !== undefined || "added" in content) await place.requireOwnName(slot);
-  const [owner, first] = [await place.findIds(set), await place.findIds(old ? {} : ifNew)];
-  const { sentAtMs = 0 } = place.order;
+  if ("copy" in content) return { name, ...await describeCopy(content.copy, host) };
+  if (edited !== undefined || "added" in content) await host.requireOwnName(slot);
+  const [owner, first] = [await host.findIds(set), await host.findIds(old ? {} : ifNew)];
+  const { sentAtMs = 0 } = host.order;
   const { userId = status?.userId, groupId = status?.groupId } = owner;
-  // As by chown: the program of one user must not run with the rights of another.
+  // Like chown, clear the set-ID bits if the owner changes. One user's program must not run as another user.
   const isOwned = userId === status?.userId && groupId === status?.groupId;
   const keptMode = status && (isOwned ? status.mode : status.mode & ~SET_ID_BITS);
   return {
     name,
     old,
-    chunks: await readContent(content, old, place),
+    chunks: await readContent(content, old, host),
     owner: { userId: owner.userId ?? first.userId, groupId: owner.groupId ?? first.groupId },
     mode: set.mode ?? keptMode ?? ifNew.mode ?? NEW_FILE_MODE,
-    label: old ? undefined : await place.findLabel(directory, "file", path),
-    // A template gives new contents for one sending, and programs notice them only by a later time.
+    label: old ? undefined : await host.findLabel(directory, "file", path),
+    // Use the send time only if it is later than that of the old file. One version of a template can render
+    // different contents over time, and programs notice a change only if the modification time advances.
     modifiedMs: sentAtMs > (status?.modifiedMs ?? 0) ? sentAtMs : undefined,
   };
 }
 
-async function describeCopy(path: string, place: OrderContext): Promise<Omit<FileToStage, "name">> {
-  const { entry } = await place.reach({ path });
+async function describeCopy(path: string, host: OrderContext): Promise<Omit<FileToStage, "name">> {
+  const { entry } = await host.reach({ path });
   if (entry?.status.type !== "file") throw new HostError(`${path} is not a regular file`);
   const chunks = { [Symbol.iterator]: () => readChunks(entry) };
   return { old: entry, chunks, owner: {}, mode: entry.status.mode };
@@ -135,7 +136,7 @@ async function describeCopy(path: string, place: OrderContext): Promise<Omit<Fil
 async function readContent(
   content: Exclude<FileContent, { readonly copy: string }>,
   old: OpenEntry | undefined,
-  place: OrderContext,
+  host: OrderContext,
 ): Promise<Iterable<Uint8Array>> {
   if ("base64" in content) return [Uint8Array.fromBase64(content.base64)];
   if ("added" in content) {
@@ -146,7 +147,7 @@ async function readContent(
     const all = [...kept, ...new Set(content.added).difference(new Set(kept))];
     return [Buffer.from(all.map((line) => `${line}\n`).join(""), "latin1")];
   }
-  const readPiece = await place.openStore();
+  const readPiece = await host.openStore();
   return {
     *[Symbol.iterator]() {
       for (const digest of content.pieces) {
@@ -159,16 +160,17 @@ async function readContent(
 }
 
 /**
- * The command gets a copy beside the destination, where relative includes work. That has the permissions
- * of the file to come, since the command may run as the service's user, and a name that ends as its own.
+ * Runs the `validate` command on a copy of the new file. The copy is beside the destination, so that relative
+ * includes work, and its name ends with the destination's name. It has the final permissions, since the
+ * command may run as the service's user.
  */
 async function validate(
   { validate: command, isSecret }: WriteOperation,
   file: { slot: ReachedName; stage: OpenEntry; staged: FileToStage; digest: string },
-  { place, leftovers }: WriteContext,
+  { host, leftovers }: WriteContext,
 ): Promise<void> {
   const { slot: { directory, name, path }, stage, staged, digest } = file;
-  const whole = `.gcheck-copy.${place.system.token.slice(0, 6)}-${name}`;
+  const whole = `.gcheck-copy.${host.system.token.slice(0, 6)}-${name}`;
   const trial = truncateUtf8(whole, NAME_MAX_BYTES).text;
   const trialPath = joinEntryPath(directory.path, trial);
   await leftovers.add([trialPath]);
@@ -176,10 +178,10 @@ async function validate(
     stageFile(stage, { ...staged, name: trial })[Symbol.dispose]();
     stage.rename(trial, directory.entry, trial);
   });
-  const { status, output } = await place.system.ask(VALIDATE, { args: [trialPath, command!] });
+  const { status, output } = await host.system.ask(VALIDATE, { args: [trialPath, command!] });
   const tested = directory.entry.open(trial);
   const isEdited = !tested || useOnce(tested, digestOfFile) !== digest;
-  removeWithFiles(directory.entry, trial, place);
+  removeWithFiles(directory.entry, trial, host);
   if (status !== 0) {
     const words = isSecret ? "" : output.trimEnd().replace(/[\n\t ]+/g, " ");
     const { text } = truncateUtf8(words, WORDS_MAX_BYTES);

@@ -1,9 +1,10 @@
 /**
  * The operation `folder`.
  *
- * All files are first staged and made durable. Then the new ones are renamed, then the replaced ones, and
- * last the extra ones are removed. So a full disk leaves the old files, and a new page never names a file
- * that is not there yet. Each directory is opened from the one above it, so no link is followed.
+ * First, all files are staged and synced. Then new files are renamed into place, then changed files are
+ * replaced, and finally extra files are removed. A full disk therefore leaves the old files intact, and a
+ * changed web page never refers to a file that is not there yet. Each directory is opened from its parent, so
+ * no link is followed.
  * @module
  */
 import { HostError } from "../base/errors.ts";
@@ -39,35 +40,37 @@ import {
 } from "./order_context.ts";
 import type { WriteContext } from "./write_file.ts";
 
-/** More files than this are made durable together with their whole file system, which is faster. */
+/** With more files than this, the whole file system is synced, which is faster than syncing each file. */
 const SYNCED_SINGLY_MAX = 32;
 /** What the owner of a directory needs to change it. */
 const OWNER_ACCESS = 0o700;
 
-/** Writes a folder. Resolves with what its files have lost. Rejects with `HostError`. */
+/**
+ * Writes a folder. Resolves with messages about files that have lost capabilities. Rejects with `HostError`.
+ */
 export async function writeFolder(
   operation: FolderOperation,
-  { place, leftovers, kept, findings }: WriteContext,
+  { host, leftovers, kept, findings }: WriteContext,
 ): Promise<string[]> {
-  const top = await place.reach(operation);
+  const top = await host.reach(operation);
   if (top.path !== operation.realPath) {
     throw new HostError(`${operation.path} now resolves to a different folder; try again`);
   }
-  const readPiece = await place.openStore();
-  const entries = await place.readEntries(operation);
+  const readPiece = await host.openStore();
+  const entries = await host.readEntries(operation);
   const labels = new Map<string, Uint8Array>();
   for (const [type, same] of Map.groupBy(entries, ({ type }) => type)) {
     const paths = same.map(({ path }) => joinEntryPath(top.path, path));
     for (
-      const [path, label] of await findLabels(place.system, { top: top.directory, type, paths })
+      const [path, label] of await findLabels(host.system, { top: top.directory, type, paths })
     ) {
       labels.set(path, label);
     }
   }
-  const owner = await place.findIds(operation.set);
+  const owner = await host.findIds(operation.set);
   const leaves = entries.filter(({ type }) => type !== "directory");
   const folders = [...new Set(leaves.map(({ path }) => splitEntryPath(path).folder))];
-  await leftovers.add(folders.map((each) => stagePath(joinEntryPath(top.path, each), place)));
+  await leftovers.add(folders.map((each) => stagePath(joinEntryPath(top.path, each), host)));
   const change = (path: string, wanted: string) => ({
     path: joinEntryPath(top.path, path),
     wanted,
@@ -76,9 +79,9 @@ export async function writeFolder(
     ...entries.map((entry) => change(entry.path, describeWanted(entry))),
     ...[...operation.inTheWay, ...operation.extra].map(({ path }) => change(path, NOTHING)),
   ], { top: top.path });
-  const parts = { operation, top, place, leftovers, readPiece, owner, labels };
+  const parts = { operation, top, host, leftovers, readPiece, owner, labels };
   const { losses, writtenMs } = new FolderWriter(parts).write(entries);
-  const { store, fingerprints, sentAtMs } = place.order;
+  const { store, fingerprints, sentAtMs } = host.order;
   const digests = leaves.reduce(
     (sum, each) => sum + ("digests" in each ? each.digests.length : 0),
     0,
@@ -95,7 +98,7 @@ export async function writeFolder(
 interface FolderWriterParts {
   readonly operation: FolderOperation;
   readonly top: ReachedName;
-  readonly place: OrderContext;
+  readonly host: OrderContext;
   readonly leftovers: Leftovers;
   readonly readPiece: (digest: string) => Uint8Array;
   readonly owner: Ownership;
@@ -109,7 +112,10 @@ interface OpenFolder extends Directory {
   /** Its path from the top. */
   readonly inner: string;
   stage?: OpenEntry;
-  /** The mode that its last new file has got, with the owner. The next one needs no proof of these. */
+  /**
+   * The mode for which it was verified that the file system applies mode and owner. Further files with this
+   * mode are not verified.
+   */
   takenMode?: number | undefined;
 }
 
@@ -118,12 +124,12 @@ class FolderWriter {
   readonly #syncsSingly: boolean;
   /** The directories from the top down to the one that was used last. */
   readonly #open: OpenFolder[] = [];
-  /** The directories that are read-only in the end, and are not meanwhile: their modes by path. */
+  /** The final modes, by path, of read-only directories that are temporarily writable. */
   readonly #finalModes = new Map<string, number>();
-  /** The directories that have a stage, and all whose names have changed. */
+  /** The directories that have a stage, and the directories whose entries have changed. */
   readonly #staged = new Set<string>();
   readonly #changed = new Set<string>();
-  /** The directories that did not exist before, in which nothing is to be replaced. */
+  /** The newly created directories, in which there is nothing to replace. */
   readonly #made = new Set<string>();
   readonly #losses: string[] = [];
   /** The path of the last of `#open`. */
@@ -136,7 +142,10 @@ class FolderWriter {
     this.#syncsSingly = positions.length + extra.length <= SYNCED_SINGLY_MAX;
   }
 
-  /** Returns what files have lost, and when all were in place by the clock of their file system. */
+  /**
+   * Returns messages about lost capabilities, and the time when all files were in place, by the clock of
+   * their file system.
+   */
   write(entries: readonly ListEntry[]): { losses: string[]; writtenMs: number } {
     try {
       this.#install(entries);
@@ -151,7 +160,7 @@ class FolderWriter {
 
   #install(entries: readonly ListEntry[]): void {
     const { inTheWay, extra } = this.#parts.operation;
-    // A directory that gives way to a file stays until that file is staged.
+    // A directory that is replaced by a file is removed only after that file is staged.
     const leaves = new Set(entries.flatMap(({ type, path }) => type === "directory" ? [] : path));
     const givesWay = ({ path }: ExtraPath) =>
       path.split("/").some((_, index, names) => leaves.has(names.slice(0, index + 1).join("/")));
@@ -162,21 +171,21 @@ class FolderWriter {
       else (this.#stage(entry) ? replaced : added).push(entry.path);
     }
     if (!this.#syncsSingly) this.#syncAll();
-    const place = (path: string) =>
+    const host = (path: string) =>
       this.#at(path, (folder, name) => this.#stageOf(folder).rename(name, folder.entry, name));
-    added.forEach(place);
+    added.forEach(host);
     for (const each of inTheWay) if (givesWay(each)) this.#remove(each);
-    replaced.forEach(place);
+    replaced.forEach(host);
     for (const each of extra) this.#remove(each);
   }
 
   /** Removes the stages, and then makes directories read-only, the inner ones first. */
   #tidy(): void {
-    const { place, leftovers } = this.#parts;
+    const { host, leftovers } = this.#parts;
     for (const folder of this.#staged) {
       this.#in(folder, ({ entry, path }) => {
-        removeWithFiles(entry, stageName(place), place);
-        leftovers.forget(stagePath(path, place));
+        removeWithFiles(entry, stageName(host), host);
+        leftovers.forget(stagePath(path, host));
         this.#writtenMs = Math.min(this.#writtenMs, entry.status.changedMs);
       });
     }
@@ -207,10 +216,10 @@ class FolderWriter {
     });
   }
 
-  /** Stages a file or a link. Returns whether something is in its place. */
+  /** Stages a file or a link. Returns whether its path already exists. */
   #stage(entry: ListEntry & { readonly type: "file" | "symlink" }): boolean {
-    const { owner, labels, place } = this.#parts;
-    const modifiedMs = place.order.sentAtMs;
+    const { owner, labels, host } = this.#parts;
+    const modifiedMs = host.order.sentAtMs;
     return this.#at(entry.path, (folder, name) => {
       using present = this.#made.has(folder.inner) ? undefined : folder.entry.open(name);
       const old = present?.status.type === entry.type ? present : undefined;
@@ -255,7 +264,7 @@ class FolderWriter {
   }
 
   #stageOf(folder: OpenFolder): OpenEntry {
-    return folder.stage ??= openStage(folder, this.#parts.place);
+    return folder.stage ??= openStage(folder, this.#parts.host);
   }
 
   /** Calls back with the directory of an entry that is to change, and with the entry's name. */
@@ -273,9 +282,9 @@ class FolderWriter {
     changing(joinEntryPath(this.#parts.top.path, folder), () => use(this.#enter(folder)));
   }
 
-  /** Only root can change a read-only directory as it is. */
+  /** Temporarily makes a read-only directory writable. Root does not need that. */
   #unlock(folder: string, entry: OpenEntry): void {
-    const [{ mode, userId }, self] = [entry.status, this.#parts.place.system.userId];
+    const [{ mode, userId }, self] = [entry.status, this.#parts.host.system.userId];
     if (self === 0 || userId !== self || (mode & OWNER_ACCESS) === OWNER_ACCESS) return;
     entry.setMode(mode | OWNER_ACCESS);
     this.#finalModes.set(folder, mode);
@@ -311,7 +320,10 @@ class FolderWriter {
   }
 }
 
-/** No second comparison follows the writer, and some file systems ignore modes and owners. */
+/**
+ * Verifies the mode and the owner. Some file systems silently ignore them, and no comparison runs after the
+ * writer.
+ */
 function requireAttributes({ status }: OpenEntry, owner: Ownership, mode: number): void {
   const { userId = status.userId, groupId = status.groupId } = owner;
   if (status.mode === mode && status.userId === userId && status.groupId === groupId) return;

@@ -1,8 +1,17 @@
 /**
- * The writer: does all operations on the files of a host, for `copy` and for every repair.
+ * The writer performs all operations on the files of a host, for `copy` and for every repair. It is a
+ * separate process, so a hanging disk blocks nothing else, and a detached repair outlives its daemon.
  *
- * It is a process of its own, so a disk that hangs holds up nothing else, and a detached repair outlives
- * its daemon. It works through descriptors, by the rule of `links.ts`.
+ * Invariants:
+ * - A file is replaced atomically. It is staged with its final owner, mode, ACL and label, and then renamed.
+ * - Paths are resolved through file descriptors. A link that another user controls is followed only as
+ *   `links.ts` allows.
+ * - If an order may be rolled back, the old state of a path is saved before the path changes. Restoring is
+ *   safe to repeat.
+ * - Temporary files are recorded before they are created, so that a sweep can clean up after a killed writer.
+ *   If the record cannot be written, the writer continues without it.
+ * - The first step that fails ends the order.
+ * - The writer must understand the orders of older daemons, since an upgrade replaces it first.
  * @module
  */
 import { HostError } from "../base/errors.ts";
@@ -21,12 +30,12 @@ import { RefusedFileError, type WriteContext, writeFile } from "./write_file.ts"
 import { writeFolder } from "./write_folder.ts";
 import { saveFingerprints } from "./written_fingerprints.ts";
 
-/** A report names this many files that have lost a capability. */
+/** Maximum number of files with lost capabilities that a report lists. */
 const LOSSES_MAX = 5;
 
 type Of<Kind> = Extract<FileOperation, { readonly kind: Kind }>;
 
-/** Carries out an order. A failure is in the answer. */
+/** Runs an order. A failure is reported in the answer, and not as a rejection. */
 export async function carryOut(order: WriterOrder, system: WriterSystem): Promise<WriterAnswer> {
   const findings: WriteContext["findings"] = { written: [] };
   try {
@@ -44,21 +53,21 @@ export async function carryOut(order: WriterOrder, system: WriterSystem): Promis
   }
 }
 
-/** Resolves with the exit status. Rejects with `HostError`. */
+/** Resolves with the exit code. Rejects with `HostError`. */
 async function takeSteps(
   order: WriterOrder,
   system: WriterSystem,
   findings: WriteContext["findings"],
 ): Promise<number> {
-  const place = new OrderContext(system, order);
+  const host = new OrderContext(system, order);
   const mayUndo = order.change !== undefined ||
     order.steps.some((step) => step.kind === "shell" && step.undoes);
-  const leftovers = new Leftovers(place);
+  const leftovers = new Leftovers(host);
   const context = {
-    place,
+    host,
     leftovers,
     findings,
-    kept: mayUndo ? new KeptEntries(place, leftovers) : undefined,
+    kept: mayUndo ? new KeptEntries(host, leftovers) : undefined,
   };
   try {
     for (const step of order.steps) {
@@ -71,16 +80,16 @@ async function takeSteps(
   }
 }
 
-/** Resolves with the exit status of a shell command. */
+/** Runs one step. For a shell command, resolves with its exit code. */
 async function takeStep(step: OrderStep, context: WriteContext): Promise<number | void> {
-  const { place, kept } = context;
-  if (kept && "path" in step) await keepDestination(step, place, kept);
+  const { host, kept } = context;
+  if (kept && "path" in step) await keepDestination(step, host, kept);
   const report = (line: string | undefined, losses: readonly (string | undefined)[]) => {
     const lost = losses.filter((each) => each !== undefined).map(printable);
     const more = lost.length > LOSSES_MAX &&
       `${lost.length - LOSSES_MAX} more files have lost their capabilities`;
     const whole = [line, ...lost.slice(0, LOSSES_MAX), more].filter(Boolean).join("; ");
-    if (whole !== "") place.system.print(whole);
+    if (whole !== "") host.system.print(whole);
   };
   switch (step.kind) {
     case "write":
@@ -88,17 +97,17 @@ async function takeStep(step: OrderStep, context: WriteContext): Promise<number 
     case "folder":
       return report(step.report, await writeFolder(step, context));
     case "fingerprint":
-      return await saveFingerprints(step, place);
+      return await saveFingerprints(step, host);
     case "directory":
-      return await makeDirectory(step, place);
+      return await makeDirectory(step, host);
     case "link":
       return await makeLink(step, context);
     case "attributes":
-      return report(undefined, await setAttributes(step, place));
+      return report(undefined, await setAttributes(step, host));
     case "remove":
-      return await remove(step, place);
+      return await remove(step, host);
     case "print":
-      return place.system.print(step.line);
+      return host.system.print(step.line);
     case "shell":
       return await runShell(step, context);
     case "restore":
@@ -109,19 +118,22 @@ async function takeStep(step: OrderStep, context: WriteContext): Promise<number 
     case "discard":
       return await kept!.discard();
     case "sweep":
-      return await sweep(place);
+      return await sweep(host);
     default:
       throw new HostError(`the installed program is older than the daemon: restart the daemon`);
   }
 }
 
-/** A file and a folder are kept later, when it is known that they will be written. */
+/**
+ * Saves the old state of an operation's destination and of its missing parents. For `write` and `folder`, the
+ * destination itself is saved later, when it is certain to be written.
+ */
 async function keepDestination(
   operation: FileOperation,
-  place: OrderContext,
+  host: OrderContext,
   kept: KeptEntries,
 ): Promise<void> {
-  const paths = await place.listNewPaths(operation);
+  const paths = await host.listNewPaths(operation);
   const path = paths.pop()!;
   const directory = describeWanted({ type: "directory" });
   const changes: PathChange[] = paths.map((parent) => ({ path: parent, wanted: directory }));
@@ -136,10 +148,10 @@ async function keepDestination(
 
 async function runShell(
   { command, undoes, afterUndo }: Extract<OrderStep, { readonly kind: "shell" }>,
-  { place: { system }, kept, findings }: WriteContext,
+  { host: { system }, kept, findings }: WriteContext,
 ): Promise<number> {
   const { status, isStopped } = await system.run(command);
-  // An action that was cut short has not refused the file. It stays owed.
+  // Do not roll back if the action was interrupted: it has not rejected the file, and must still run later.
   if (status === 0 || !undoes || isStopped) return status;
   await kept!.restore().catch(async (error) => {
     const id = await kept!.handOver();
@@ -151,53 +163,55 @@ async function runShell(
   return status;
 }
 
-async function makeDirectory(operation: Of<"directory">, place: OrderContext): Promise<void> {
-  const { directory, name, path, entry } = await place.reach(operation);
+async function makeDirectory(operation: Of<"directory">, host: OrderContext): Promise<void> {
+  const { directory, name, path, entry } = await host.reach(operation);
   const { ifNew = {} } = operation;
   if (entry?.status.type === "directory") return;
   if (entry !== undefined) {
     throw new HostError(`${path} is a ${entry.status.type}, not a directory`);
   }
-  const owner = await place.findIds(ifNew);
-  const label = await place.findLabel(directory, "directory", path);
+  const owner = await host.findIds(ifNew);
+  const label = await host.findLabel(directory, "directory", path);
   changing(path, () => {
     directory.entry.createDirectory(name, ifNew.mode ?? 0o755);
-    using made = place.openMadeDirectory(directory.entry, name);
+    using made = host.openMadeDirectory(directory.entry, name);
     if (made !== undefined) adopt(made, { owner, label });
     directory.entry.sync();
   });
 }
 
-async function makeLink(operation: Of<"link">, { place, leftovers }: WriteContext): Promise<void> {
-  const { directory, name, path, entry } = await place.reach(operation);
+async function makeLink(operation: Of<"link">, { host, leftovers }: WriteContext): Promise<void> {
+  const { directory, name, path, entry } = await host.reach(operation);
   if (entry && entry.status.type !== "symlink") throw new HostError(`${path} is not a link`);
-  const label = await place.findLabel(directory, "symlink", path);
-  await leftovers.add([stagePath(directory.path, place)]);
+  const label = await host.findLabel(directory, "symlink", path);
+  await leftovers.add([stagePath(directory.path, host)]);
   changing(path, () => {
-    using stage = openStage(directory, place);
+    using stage = openStage(directory, host);
     stageLink(stage, { name, owner: {}, label }, operation.target);
     stage.rename(name, directory.entry, name);
     directory.entry.sync();
   });
 }
 
-/** Resolves with what the files have lost: a new owner clears their capabilities. */
+/**
+ * Sets a mode and an owner. Resolves with messages about lost capabilities, which a change of owner clears.
+ */
 async function setAttributes(
   operation: Of<"attributes">,
-  place: OrderContext,
+  host: OrderContext,
 ): Promise<(string | undefined)[]> {
-  const [owner, { mode }] = [await place.findIds(operation.set), operation.set];
-  const slot = await place.reach(operation);
+  const [owner, { mode }] = [await host.findIds(operation.set), operation.set];
+  const slot = await host.reach(operation);
   const { entry, path } = slot;
   if (entry === undefined) throw new HostError(`${path} does not exist`);
   const { type, userId, groupId } = entry.status;
   if (type === "symlink" && mode !== undefined) {
     throw new HostError(`${path} is a link, which has no mode`);
   }
-  await place.requireOwnName(slot);
+  await host.requireOwnName(slot);
   const isOwned = (owner.userId ?? userId) === userId && (owner.groupId ?? groupId) === groupId;
   const below = operation.isRecursive && type === "directory"
-    ? await setOwnersBelow({ path, entry }, owner, place)
+    ? await setOwnersBelow({ path, entry }, owner, host)
     : [];
   return changing(path, () => {
     const loss = isOwned ? undefined : describeLoss(path, entry.readExtended());
@@ -207,10 +221,10 @@ async function setAttributes(
   });
 }
 
-async function remove(operation: Of<"remove">, place: OrderContext): Promise<void> {
-  const { directory, name, path, entry } = await place.reach(operation);
+async function remove(operation: Of<"remove">, host: OrderContext): Promise<void> {
+  const { directory, name, path, entry } = await host.reach(operation);
   changing(path, () => {
-    if (operation.withFiles) removeWithFiles(directory.entry, name, place);
+    if (operation.withFiles) removeWithFiles(directory.entry, name, host);
     else directory.entry.remove(name, entry?.status.type === "directory");
     directory.entry.sync();
   });

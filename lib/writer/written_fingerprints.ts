@@ -1,7 +1,7 @@
 /**
- * The step `fingerprint`: saves the fingerprints of the files that a `folder` has written, so that the
- * next comparison need not read them. It follows in an order of its own, since a fingerprint is valid only
- * after its file has settled.
+ * The step `fingerprint`: saves the fingerprints of the files that a `folder` operation has written, so that
+ * the next comparison need not read them. It runs in a later order, since a fingerprint is valid only once
+ * its file has been unchanged for `SETTLED_MS`.
  * @module
  */
 import { PIECE_BYTES, splitEntryPath } from "../model/content.ts";
@@ -12,12 +12,12 @@ import type { FingerprintStep } from "./operations.ts";
 import { type OrderContext, WRITABLE_BY_OTHERS } from "./order_context.ts";
 
 /** Rejects with `HostError`. */
-export async function saveFingerprints(step: FingerprintStep, place: OrderContext): Promise<void> {
-  const { system, order } = place;
+export async function saveFingerprints(step: FingerprintStep, host: OrderContext): Promise<void> {
+  const { system, order } = host;
   const cache = system.openCache(order.fingerprints!);
   const known = new Fingerprints(step.realPath, { cache, nowMs: step.writtenMs + SETTLED_MS + 1 });
-  const files = (await place.readEntries(step)).filter((entry) => entry.type === "file");
-  const top = await place.openDirectory(step.realPath);
+  const files = (await host.readEntries(step)).filter((entry) => entry.type === "file");
+  const top = await host.openDirectory(step.realPath);
   if (top === undefined) return;
   for (const [folder, same] of Map.groupBy(files, ({ path }) => splitEntryPath(path).folder)) {
     using directory = openBelow(top.entry, folder);
@@ -29,7 +29,8 @@ export async function saveFingerprints(step: FingerprintStep, place: OrderContex
         status.changedMs <= step.writtenMs &&
         Math.floor(status.modifiedMs!) === Math.floor(order.sentAtMs!);
       if (!isUntouched) continue;
-      // Another user could have edited it during the renames, and set its time back.
+      // If another user can write to the file, verify its content: that user could have edited it and reset
+      // its time.
       const isPrivate = status.userId === system.userId && !(status.mode & WRITABLE_BY_OTHERS);
       const isVerified = isPrivate ||
         entry.size <= PIECE_BYTES && readDigest(file) === entry.digests[0];
@@ -39,7 +40,9 @@ export async function saveFingerprints(step: FingerprintStep, place: OrderContex
   known.saveWithEarlier();
 }
 
-/** The times as a comparison gets them from Deno: in whole milliseconds, and the ctime in whole seconds. */
+/**
+ * Rounds times to the precision that a comparison gets from Deno: milliseconds, and seconds for the ctime.
+ */
 function roundTimes({ identity, sizeBytes, modifiedMs, changedMs }: OpenStatus): FileStamp {
   return {
     identity,

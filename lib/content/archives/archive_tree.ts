@@ -1,8 +1,12 @@
 /**
  * The entries of an unpacked archive, as folders that a `SourceListing` can read.
  *
- * The data of all files lies in one scratch file, and the names only in memory. So no name or link of an
- * archive ever reaches the file system of the client, and a folder is the same on every client.
+ * Invariants:
+ * - The data of all files is in one scratch file, and the names are only in memory. No name or link from an
+ *   archive reaches the client's file system, so the result is the same on every client.
+ * - A name that points outside the archive is refused, and so is a link that points outside the selected
+ *   folder.
+ * - Modes have no set-ID or sticky bit, and only the owner may write.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
@@ -13,9 +17,9 @@ import { FOLDER_ENTRIES_MAX, joinEntryPath } from "../../model/content.ts";
 import type { EntryStatus, FolderReader } from "../../runtime/folders.ts";
 import type { SizedFile } from "../../runtime/url_files.ts";
 
-/** As in Linux. */
+/** The same limit as in Linux. */
 const LINK_HOPS_MAX = 40;
-/** An error names this many paths. */
+/** Maximum number of paths that an error lists. */
 const NAMED_MAX = 5;
 /** No set-ID or sticky bit, and only the owner may write, as with the umask 022. */
 const MODE_MASK = 0o755;
@@ -48,7 +52,7 @@ export class ArchiveTree {
   readonly #data: SizedFile;
   readonly #root: TreeNode = { entry: { type: "directory" }, path: "", children: new Map() };
   readonly #nodes: TreeNode[] = [];
-  /** Whether it stands for one compressed file, which is not a folder. */
+  /** Whether the download is a single compressed file, and not an archive. */
   isOneFile = false;
 
   /** `data` has the bytes of the files. */
@@ -56,7 +60,7 @@ export class ArchiveTree {
     this.#data = data;
   }
 
-  /** Adds an entry, and the folders above it. As in tar, it replaces an earlier one of its name. */
+  /** Adds an entry and its parent folders. As in tar, it replaces an earlier entry of the same name. */
   add(name: string, given: ArchiveEntry): void {
     const entry = given.type === "hard link" ? this.#findLinked(name, given.target) : given;
     let node = this.#root;
@@ -75,8 +79,8 @@ export class ArchiveTree {
   }
 
   /**
-   * A reader whose path `/` is the one file or folder that a pattern matches. A match that is a link
-   * stands for its target. The reader refuses a link that leads out of that folder.
+   * Returns a reader whose path `/` is the single file or folder that a pattern matches. If the match is a
+   * link, its target is used. The reader refuses links that point outside the selected folder.
    */
   select(pattern: string, type: "file" | "directory"): FolderReader {
     const isTop = /^[./]*$/.test(pattern);
@@ -120,7 +124,9 @@ export class ArchiveTree {
     throw new HostError(`${what} ${quote(match.path || ".")}, which is ${reason}`);
   }
 
-  /** Names the entries with the last name of the pattern, or else the topmost ones. */
+  /**
+   * Suggests the entries whose name matches the last component of the pattern, or else the topmost entries.
+   */
   #suggest(pattern: string, type: "file" | "directory"): string {
     const isAlike = compileExclusions([pattern.split("/").findLast(Boolean)!]);
     const typed = this.#nodes.filter((node) => follow(node, this.#root)?.entry.type === type);
@@ -201,15 +207,15 @@ function statusOf(node: TreeNode, top: TreeNode): EntryStatus {
   }
 }
 
-/** What a node stands for: itself, or the end of its links. */
+/** Resolves the links of a node. Returns undefined if the target is missing or outside `top`. */
 function follow(node: TreeNode, top: TreeNode): TreeNode | undefined {
   const end = resolve(node, top);
   return typeof end === "string" ? undefined : end;
 }
 
 /**
- * Follows the links from a node as the kernel does, so `a/..` leaves the folder if `a` is a link to `.`.
- * A loop counts as outside, and so does `..` after a name that is missing, which a host may add as a link.
+ * Follows the links from a node as the kernel does, so `a/..` leaves the folder if `a` is a link to `.`. A
+ * loop counts as outside. So does `..` after a missing name, because on a host that name could be a link.
  */
 function resolve(start: TreeNode, top: TreeNode): TreeNode | "missing" | "outside" {
   const names: string[] = [];

@@ -12,9 +12,13 @@ import { XzReadableStream } from "../../std/xz.ts";
 import { ZstdDecoder } from "../../std/zstd.ts";
 
 const CHUNK_BYTES = 256 * 1024;
-/** The decoder expands all that it gets at once, and 4 bytes of zstd can stand for 128 KiB. */
+/**
+ * The input is fed in small parts: the decoder expands each part at once, and 4 bytes can expand to 128 KiB.
+ */
 const ZSTD_INPUT_BYTES = 2 * 1024;
-/** The decoder misreads longer distances, and verifies no checksum. */
+/**
+ * With a larger window the decoder produces wrong data, and would not notice, since it verifies no checksum.
+ */
 const ZSTD_WINDOW_MAX_BYTES = 2 ** 25;
 const XZ_HEADER_BYTES = 12;
 const XZ_FOOTER_BYTES = 12;
@@ -44,10 +48,10 @@ export function* readChunks(
   }
 }
 
-/** Unlike the library's `DecompressionStream`, zlib reads several members, and the padding of bsdtar. */
+/** Uses zlib, which unlike `DecompressionStream` accepts several gzip members and the padding of bsdtar. */
 function gunzip(file: SizedFile): AsyncIterable<Uint8Array> {
   const input = Readable.from(readChunks(file), { objectMode: false });
-  // An error reaches the reader of the result.
+  // The callback can ignore errors, since they also reach the reader of the returned stream.
   return pipeline(input, createGunzip({ chunkSize: CHUNK_BYTES }), () => {});
 }
 
@@ -57,22 +61,23 @@ async function* unxz(file: SizedFile): AsyncGenerator<Uint8Array> {
     try {
       yield* stream.values({ preventCancel: true });
     } catch (cause) {
-      // XZ_OPTIONS_ERROR and the two errors of memory.
+      // XZ_OPTIONS_ERROR and the two memory errors.
       if (!/error code [2-46]$/.test(String(cause))) throw cause;
       throw new HostError(
         "it uses an xz filter or integrity check that is not supported; unpack it into a local source",
         { cause },
       );
     } finally {
-      // The next stream waits for this one. The library throws if it has read all its input already.
+      // The next stream cannot start until this one is canceled. The library throws if it has already read
+      // all its input.
       await stream.cancel().catch(() => {});
     }
   }
 }
 
 /**
- * Finds the streams of an xz file by their indexes, from its end (The .xz File Format, sections 2 and 4).
- * The decoder would stop after the first one without an error.
+ * Finds the streams of an xz file by reading their indexes backwards from the end (The .xz File Format,
+ * sections 2 and 4). The decoder alone would silently stop after the first stream.
  */
 function listXzStreams(file: SizedFile): { start: number; end: number }[] {
   const read = (at: number, length: number) => {
@@ -138,7 +143,10 @@ async function* unzstd(file: SizedFile): AsyncGenerator<Uint8Array> {
   yield* blocks;
 }
 
-/** Reads the header of the first frame (RFC 8878, section 3.1.1.1). `pzstd` puts a skippable one first. */
+/**
+ * Checks the window size in the header of the first frame (RFC 8878, section 3.1.1.1). `pzstd` puts a
+ * skippable frame before it.
+ */
 function hasSmallWindow(file: SizedFile): boolean {
   const first = Buffer.from(file.readAt(0, new Uint8Array(8)));
   const start = first[0] === 0x28 ? 0 : 8 + first.readUInt32LE(4);

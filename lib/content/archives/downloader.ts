@@ -1,5 +1,6 @@
 /**
- * Gets the sources at URLs for `gcheck`: from its cache or from their server, and always by their checksum.
+ * Gets the sources at URLs for `gcheck`, from its cache or from their server. Every file is verified against
+ * its checksum.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -15,22 +16,21 @@ import { readChunks } from "./decompress.ts";
 import type { BodySink, UrlRequest } from "./get_url.ts";
 import { unpackArchive } from "./unpack.ts";
 
-/** What a `Downloader` needs. */
 export interface DownloaderOptions {
   readonly cache: DownloadCache;
   /** Rejects with `HostError`. */
   readonly get: (request: UrlRequest, sink: BodySink) => Promise<void>;
   readonly warn: (message: string) => void;
-  /** Shows a line that changes, until the returned function is called. */
+  /** Shows a progress line until the returned function is called. */
   readonly showProgress: (line: () => string) => () => void;
 }
 
 /** Downloads and unpacks each file once, however many checks name it. */
 export class Downloader {
   readonly #options: DownloaderOptions;
-  /** By their checksums and URLs. */
+  /** Keyed by checksum and URL. */
   readonly #files = new Map<string, Promise<SizedFile>>();
-  /** By their checksums, and the names that they have if they are single files. */
+  /** Keyed by checksum, and for a single compressed file also by its name. */
   readonly #trees = new Map<string, Promise<ArchiveTree>>();
 
   constructor(options: DownloaderOptions) {
@@ -52,7 +52,8 @@ export class Downloader {
 
   async #get(source: UrlSource): Promise<SizedFile> {
     const { cache, warn } = this.#options;
-    // A new URL is asked: a new version with the old checksum must fail, and not give the old file.
+    // The cache is keyed by the URL too. A new URL with the old checksum must fail, and not return the old
+    // file.
     const kept = cache.find(source.sha256, showUrl(source.url));
     if (kept !== undefined && checksumOf(kept) === source.sha256) return kept;
     const file = cache.createDownload();
@@ -114,7 +115,7 @@ function once<T>(results: Map<string, T>, key: string, make: () => T): T {
   return results.get(key)!;
 }
 
-/** Returns the handler that puts a text before the message of a `HostError`. */
+/** Returns an error handler that prefixes the message of a `HostError`. */
 function explain(what: string): (cause: unknown) => never {
   return (cause) => {
     throw cause instanceof HostError

@@ -1,6 +1,6 @@
 /**
- * Gets the bytes at a URL as its server stores them. `fetch` would not do: it unpacks a tar.gz that a
- * server declares with `Content-Encoding: gzip`, and the checksum is that of the packed file.
+ * Downloads the bytes at a URL exactly as the server stores them. `fetch` is not suitable: it decompresses a
+ * tar.gz that is served with `Content-Encoding: gzip`, but the checksum is for the compressed file.
  * @module
  */
 import { formatAddress } from "../../base/address.ts";
@@ -24,16 +24,18 @@ import { adviseOnProxy, chooseProxy } from "./proxy_choice.ts";
 
 /** A download fails if the server sends nothing for this long. */
 const STALL_MS = 60_000;
-/** Connections need a deadline. A download that advances ends long before this one. */
+/**
+ * Connections require a deadline. This one is so long that a download which makes progress never reaches it.
+ */
 const TIMEOUT_MS = 24 * 60 * 60 * 1_000;
 
 /** How to reach servers. */
 export interface UrlNetwork {
   readonly services: Pick<Services, "clock" | "connect">;
   readonly timers: Timers;
-  /** Names the proxies. */
+  /** The environment variables that configure proxies. */
   readonly environment: Readonly<Record<string, string>>;
-  /** The CA certificates in PEM that are trusted beside those of the runtime. */
+  /** Reads the CA certificates, in PEM, that are trusted in addition to those of the runtime. */
   readonly readTrusted: () => Promise<string>;
 }
 
@@ -43,10 +45,10 @@ export interface UrlRequest {
   readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
-/** Takes the body of an answer. */
+/** Receives the body of a response. */
 export interface BodySink {
   readonly maxBytes: number;
-  /** Gets the size that the server states, if it does. */
+  /** Called with the size that the server announces, if it announces one. */
   readonly onSize: (bytes: number) => void;
   readonly write: (bytes: Uint8Array) => void;
 }
@@ -142,7 +144,8 @@ async function send(
     const obstacle = await findLibraryObstacle(server, services, tls.trusted);
     // A `HostError` of the runtime does not say what is wrong with the certificate.
     if (typeof obstacle !== "string") throw error instanceof HostError && obstacle || error;
-    // The runtime cannot verify the connection of the request. The checksum covers the answer.
+    // The runtime cannot verify this certificate. If the request has nothing confidential, connect without
+    // verification: the checksum protects the response.
     const isPublic = Object.keys(request.headers).every((name) => PUBLIC_HEADER.test(name));
     if (isPublic && request.url.search === "") {
       return await write(to, { ...call, proxy, tls: { ...tls, verify: false } }, bytes);
@@ -154,7 +157,10 @@ async function send(
   }
 }
 
-/** Why the runtime refuses a certificate that curl would trust, or the error for which curl would refuse it too. */
+/**
+ * Diagnoses a certificate that the runtime has refused. Returns a string with the reason if curl would trust
+ * the certificate, or the error if curl would refuse it too.
+ */
 async function findLibraryObstacle(
   server: TlsServer,
   { clock }: UrlNetwork["services"],

@@ -33,7 +33,10 @@ export function adviseOnProxy(url: URL, environment: Readonly<Record<string, str
   return isSet("all_proxy") && !isSet(variable) ? `; all_proxy is not read: set ${variable}` : "";
 }
 
-/** An exception is `*`, a domain with all names below it, an address, or a network. */
+/**
+ * Whether a `no_proxy` entry covers a host. An entry is `*`, a domain with its subdomains, an address, or a
+ * network.
+ */
 function covers(exception: string, host: string): boolean {
   if (exception === "*" || exception === host) return true;
   if (!isIp(host)) return `.${host}`.endsWith(exception.replace(/^\*?\.?/, "."));

@@ -20,7 +20,10 @@ export interface SparseHeader {
   readonly size: number;
 }
 
-/** The last bytes of an archive's stream. The reader of tar does not show GNU's extended headers. */
+/**
+ * Buffers the most recent bytes of an archive's stream, because the tar reader does not expose GNU's extended
+ * headers.
+ */
 export class RecentBytes {
   readonly #chunks: Uint8Array[] = [];
   /** The position of the first chunk in the stream, and the size of all. */

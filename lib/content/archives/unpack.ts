@@ -13,7 +13,7 @@ import { type ArchiveEntry, ArchiveTree } from "./archive_tree.ts";
 import { COMPRESSIONS, readChunks } from "./decompress.ts";
 import { expandSparseFile, RecentBytes, TAR_BLOCK_BYTES } from "./sparse_files.ts";
 
-/** The most that the files of one archive may have together. */
+/** Maximum total size of the files of one archive. */
 export const UNPACKED_MAX_BYTES: number = 4 * 2 ** 30;
 
 /** Formats that are not unpacked, by their first bytes in hexadecimal digits. */
@@ -33,8 +33,8 @@ const ZIP_METHODS = [0, 8];
 const ZIP_UNIX_SYSTEMS = [3, 19];
 
 /**
- * Unpacks all files into `scratch`. A compressed file that is no archive becomes the one entry `fileName`.
- * Rejects with `HostError`, whose message calls the archive "it".
+ * Unpacks all files into `scratch`. A compressed file that is not an archive becomes a single entry named
+ * `fileName`. Rejects with `HostError`, whose message calls the archive "it".
  */
 export async function unpackArchive(
   archive: SizedFile,
@@ -80,7 +80,7 @@ function isTarHeader(head: Uint8Array): boolean {
   return parseInt(text.slice(148, 156), 8) === sum;
 }
 
-/** The zeros at the end of a stream after this chunk, if it had `before` without it. */
+/** Counts the trailing zero bytes of a stream after `chunk`. `before` is the count before this chunk. */
 function countLastZeros(chunk: Uint8Array, before: number): number {
   const last = chunk.findLastIndex((byte) => byte !== 0);
   return last < 0 ? before + chunk.length : chunk.length - 1 - last;
@@ -98,7 +98,10 @@ class Unpacker {
     this.#maxBytes = maxBytes;
   }
 
-  /** The compression shows that the data is whole, so its tar archive needs no mark of its end. */
+  /**
+   * Reads decompressed data. The compression format detects truncation, so a tar archive in it needs no end
+   * marker.
+   */
   async readCompressed(
     input: AsyncIterable<Uint8Array>,
     fileName: string,
@@ -127,9 +130,10 @@ class Unpacker {
     }
   }
 
-  /** Returns whether the archive has the mark of its end. */
+  /** Reads a tar archive, and returns whether it has its end marker. */
   async readTar(input: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<boolean> {
-    // The reader takes the end of its input for the end of the archive, which is a block of zeros.
+    // The tar reader accepts truncated input, so count the trailing zeros to detect the end marker, a block
+    // of zeros.
     let [zeros, zerosOfEntry] = [0, 0];
     const recent = new RecentBytes();
     const counted = async function* () {
@@ -186,14 +190,14 @@ class Unpacker {
   }
 
   async readZip(archive: SizedFile): Promise<void> {
-    // The tree judges the names, for both formats alike.
+    // `ArchiveTree` validates the names, in the same way for zip and tar.
     const options = { useWebWorkers: false, filenameValidation: "tolerant" } as const;
     for await (
       const entry of new ZipReader(new FileInput(archive), options).getEntriesGenerator()
     ) {
       const isFromUnix = ZIP_UNIX_SYSTEMS.includes(entry.versionMadeBy >> 8);
       const mode = isFromUnix && (entry.externalFileAttributes >>> 16 & 0o777) || undefined;
-      // PowerShell 5 writes the separator of Windows.
+      // PowerShell 5 writes backslashes as separators.
       const name = isFromUnix ? entry.filename : entry.filename.replaceAll("\\", "/");
       const isFolder = entry.directory || name.endsWith("/");
       this.tree.add(name, isFolder ? { type: "directory", mode } : await this.#unzip(entry, mode));
@@ -208,7 +212,7 @@ class Unpacker {
     this.#requireRoom(entry.uncompressedSize);
     const offset = this.#scratch.sizeBytes;
     const write = (chunk: Uint8Array) => {
-      // The stated size may be false.
+      // Check each chunk, since the size in the header may be wrong.
       this.#requireRoom(chunk.length);
       this.#scratch.append(chunk);
     };

@@ -1,5 +1,6 @@
 /**
- * Compares a folder with a list. It follows no link, and looks into no excluded folder.
+ * Compares a folder with the list of entries that it should have. It follows no link, and does not descend
+ * into excluded folders.
  * @module
  */
 import { compileExclusions } from "../../base/path_patterns.ts";
@@ -16,28 +17,28 @@ import type { EntryStatus, FolderReader, Ownership } from "../../runtime/folders
 import { type ExtraPath, STAGED_PREFIX } from "../../writer/operations.ts";
 import { type FingerprintOptions, Fingerprints } from "../../model/fingerprints.ts";
 
-/** The folder that is wanted. */
+/** The desired state of a folder. */
 export interface WantedFolder {
   /** Absolute, and without links. */
   readonly path: string;
   /** The encoded entries. */
   readonly list: Uint8Array;
   readonly exclude: readonly string[];
-  /** Whether what the list lacks is a difference. */
+  /** Whether an entry that is not in the list counts as a difference. */
   readonly deletes: boolean;
   readonly owner: Ownership;
-  /** Whether the top keeps its owner. It always keeps its mode. */
+  /** Whether the top-level folder keeps its owner. It always keeps its mode. */
   readonly keepsTop: boolean;
-  /** Paths from its top that are never removed: mount points, and what other checks keep. */
+  /** Relative paths that are never removed: mount points, and paths that other checks manage. */
   readonly spared: readonly string[];
 }
 
-/** An entry of the list that is not as wanted. */
+/** An entry of the list that differs from the file system. */
 export interface DifferingEntry {
   readonly entry: ListEntry;
   /** In the list, from 0. */
   readonly position: number;
-  /** What is there in its place; absent if nothing is. */
+  /** What is currently at its path; absent if nothing is. */
   readonly old?: EntryStatus | undefined;
   /** Such as `content, mode 644 to 755`; empty if nothing is there. */
   readonly what: string;
@@ -47,9 +48,9 @@ export interface DifferingEntry {
 export interface FolderDifferences {
   /** In the order of the list. */
   readonly entries: DifferingEntry[];
-  /** What has to go before these can be written. A folder comes after what is in it. */
+  /** The paths that must be removed before `entries` can be written. A folder comes after its contents. */
   readonly inTheWay: ExtraPath[];
-  /** What else has to go, in the same order. */
+  /** The other paths to remove, in the same order. */
   readonly extra: ExtraPath[];
   /** Why the folder cannot be made equal. */
   readonly obstacles: string[];
@@ -57,10 +58,9 @@ export interface FolderDifferences {
   readonly listed: string[];
 }
 
-/** Options of `compareFolder`. */
 export interface CompareOptions extends FingerprintOptions {
   readonly reader: FolderReader;
-  /** Called between steps; raises `HostError` to end the work. */
+  /** Called between steps. Raises `HostError` to cancel the comparison. */
   readonly proceed: () => void;
 }
 
@@ -89,7 +89,7 @@ class FolderComparison {
     const entries: DifferingEntry[] = [];
     const [inTheWay, extra]: [ExtraPath[], ExtraPath[]] = [[], []];
     const obstacles: string[] = [];
-    /** The folders of the list that exist, each with the names that no entry has claimed yet. */
+    /** The folders of the list that exist, each with its names that no entry of the list has matched yet. */
     const present = new Map<string, { readonly device: number; readonly names: Set<string> }>();
     const excluded = new Set<string>();
     let position = -1;
@@ -125,7 +125,8 @@ class FolderComparison {
     for (const [folder, { device, names }] of present) {
       for (const name of [...names].sort()) {
         const path = joinEntryPath(folder, name);
-        // A stage is removed by its writer, or by a sweep. Release 0.5.0 has staged files instead.
+        // A staging directory is removed by its writer or by a sweep, so skip it. Release 0.5.0 left staged
+        // files instead of directories, and those are removed here.
         const isStaged = name.startsWith(STAGED_PREFIX);
         if (isStaged && this.#status(path)?.type === "directory") continue;
         if (isStaged) inTheWay.push({ path, isDirectory: false });
@@ -136,7 +137,9 @@ class FolderComparison {
     return { entries, inTheWay, extra, obstacles, listed: this.#listed };
   }
 
-  /** Adds what may be removed at a path and below it. Returns whether that is all. */
+  /**
+   * Adds the removable paths at and below `path` to `paths`. Returns whether everything there is removable.
+   */
   #collect(path: string, device: number, paths: ExtraPath[]): boolean {
     if (this.#isExcluded(path) || this.#wanted.spared.includes(path)) return false;
     const status = this.#status(path);

@@ -18,7 +18,10 @@ export interface DestinationHost {
   readonly ownPaths: () => readonly string[];
 }
 
-/** The folder of a request, for a job. Rejects with `HostError` if the request is not allowed. */
+/**
+ * Validates the destination of a request, and returns it in the form that a job needs. Rejects with
+ * `HostError` if the request is not allowed.
+ */
 export async function admitDestination(
   { path, exclude, deletes, spared: kept, owner, isConfined }: FolderRequest,
   { host, ownPaths }: DestinationHost,
@@ -35,7 +38,9 @@ export async function admitDestination(
   return { path, exclude, deletes, owner, keepsTop: isSystemFolder(path), spared };
 }
 
-/** The mount points in a folder, from its top. Raises `HostError` for an empty table. */
+/**
+ * Lists the mount points inside a folder, as relative paths. Raises `HostError` if the mount table is empty.
+ */
 export function listMountPoints(table: string, path: string): string[] {
   const mounts = parseMounts(table);
   if (mounts.length === 0) {

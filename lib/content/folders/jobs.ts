@@ -8,13 +8,13 @@ import { joinEntryPath, listFilePieces, PIECE_BYTES } from "../../model/content.
 import type { FolderCache, FolderReader } from "../../runtime/folders.ts";
 import { compareFolder, type FolderDifferences, type WantedFolder } from "./compare.ts";
 
-/** Findings name this many paths. */
+/** Maximum number of paths that the findings list. */
 const LINES_MAX = 500;
 
 /** What a thread is to do. */
 export interface FolderJob {
   readonly wanted: WantedFolder;
-  /** Whether the result is to have the `changes`. */
+  /** Whether the result must include `changes`, which a repair needs. */
   readonly isRepaired: boolean;
   /** In Unix milliseconds. */
   readonly nowMs: number;

@@ -1,5 +1,6 @@
 /**
- * The order to write a folder that a daemon of 0.5.0 gives its program, which an upgrade may have replaced.
+ * Reads a folder order in the format of release 0.5.0. During an upgrade, a running 0.5.0 daemon may send
+ * such an order to the newly installed program.
  * @module
  */
 import { concat } from "@std/bytes";
@@ -13,7 +14,7 @@ import type { WantedFolder } from "./compare.ts";
 import { listMountPoints } from "./destination.ts";
 import { runFolderJob } from "./jobs.ts";
 
-/** One line of JSON, which the mount table follows. */
+/** The first line of the input, in JSON. The mount table follows it. */
 interface FolderOrder extends Omit<WantedFolder, "list" | "spared"> {
   /** The directory of the pieces. */
   readonly store: string;

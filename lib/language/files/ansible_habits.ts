@@ -1,5 +1,5 @@
 /**
- * What users of Ansible and Jinja write from habit, each with the form that it has here.
+ * Recognizes Ansible and Jinja syntax that users write out of habit, and suggests the equivalent.
  * @module
  */
 import { quote } from "../../base/quote.ts";
@@ -19,7 +19,7 @@ const GO_FORMS: Readonly<Record<string, string>> = {
 
 const LOOP = "write for, and {{item}} in the name of the check";
 
-/** The keywords of a task, with the remedy. */
+/** Maps the keywords of an Ansible task to advice on what to write instead. */
 const TASK_FIELDS: Readonly<Record<string, string>> = {
   when: "write only_if, with a target such as os_family=debian or with a check",
   notify: "name this check in reload_after or restart_after of its service, " +
@@ -36,7 +36,7 @@ const TASK_FIELDS: Readonly<Record<string, string>> = {
   dest: "write path",
 };
 
-/** The values of `state`, with the field that says the same here. */
+/** Maps the values of Ansible's `state` to the equivalent field and value. */
 const STATES: Readonly<Record<string, readonly [field: string, value: string]>> = {
   absent: ["absent", "true"],
   removed: ["absent", "true"],
@@ -46,7 +46,7 @@ const STATES: Readonly<Record<string, readonly [field: string, value: string]>> 
   directory: ["filetype", "directory"],
 };
 
-/** The first block or comment of Jinja in a text, which nothing here fills in. */
+/** Finds the first Jinja block or comment in a string. These are not rendered, so they deserve a warning. */
 export function findJinja(
   text: string,
 ): { readonly offset: number; readonly message: string } | undefined {
@@ -58,7 +58,7 @@ export function findJinja(
   return { offset: found.index, message };
 }
 
-/** A warning about `==` or `=~` in a target, whose second character becomes a part of the value. */
+/** Returns a warning if a target uses `==` or `=~`. The second character would become part of the value. */
 export function warnOfOperator(where: string): string | undefined {
   const unquoted = where.replace(/"[^"]*"|'[^']*'/g, "x").replace(/\s+/g, " ");
   const [, operator] = /(?:^|[,( ])[^=~!,( ]+ ?(!?=[=~])/.exec(unquoted) ?? [];
@@ -68,7 +68,7 @@ export function warnOfOperator(where: string): string | undefined {
     `write ${meant}, as in role${meant}web`;
 }
 
-/** The remedy for a field that a type lacks, if it is a keyword of Ansible. */
+/** Returns advice for an unknown field that is an Ansible keyword. */
 export function adviseOnField(
   field: string,
   value: FieldValue | undefined,
@@ -86,7 +86,7 @@ export function adviseOnField(
   return forms.length === 0 ? undefined : `in its place write ${forms.join(", and ")}`;
 }
 
-/** The remedy for a list in a field that takes one of its items. */
+/** Returns advice for a list in a field that takes only a single value. */
 export function adviseOnList(
   field: string,
   value: FieldValue | undefined,
@@ -97,7 +97,7 @@ export function adviseOnList(
   return isList ? `for several, put the list into "for" and write "{{item}}" here` : undefined;
 }
 
-/** The remedy for a file that is a playbook, or a list of tasks. */
+/** Returns advice for a file that is an Ansible playbook or a list of tasks. */
 export function adviseOnPlaybook({ type, children = [] }: SourceNode): string | undefined {
   const has = (key: string) =>
     children.some((each) => each.type === "object" && propertyNamed(key, each) !== undefined);

@@ -1,6 +1,6 @@
 /**
- * Writes checks: a file of them, or one more at the end of a text in any format, of which all else is
- * kept as it is.
+ * Writes checks to files: either a new YAML file, or one more check at the end of an existing file in any
+ * format. Appending leaves the rest of the file unchanged.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -12,14 +12,14 @@ import type { Language } from "../../model/format_names.ts";
 import { parseSource } from "../../data_formats/formats.ts";
 import { SourceText } from "../../data_formats/source.ts";
 
-/** A check as a file has it. */
+/** A check in the form in which it is written in a file. */
 export interface WrittenCheck {
   readonly name: string;
   /** All fields, `type` first. */
   readonly fields: FieldValues;
 }
 
-/** Adds a check to a text that has none of that name. */
+/** Appends a check to the text of a file, which must not have a check of that name. */
 type Extend = (text: string, check: WrittenCheck) => string | Promise<string>;
 
 const EXTENDERS: Readonly<Record<Language, Extend>> = {
@@ -27,7 +27,7 @@ const EXTENDERS: Readonly<Record<Language, Extend>> = {
   jsonc: extendJson,
   yaml: async (text, check) => withLineEnd(text) + await yamlOf([check]),
   toml: (text, { name, fields }) => {
-    // Texts, numbers, true, false and lists of them are written as in JSON.
+    // TOML writes strings, numbers, booleans and lists of them in the same way as JSON.
     const lines = Object.entries(fields).map(([field, value]) =>
       `${field} = ${JSON.stringify(value)}\n`
     );
@@ -43,8 +43,8 @@ export async function yamlOf(checks: readonly WrittenCheck[]): Promise<string> {
 }
 
 /**
- * The text of a file that gets more checks, with its own line ends. Raises `CheckFileError` if it is
- * not UTF-8, or too long.
+ * Decodes a file to which checks will be appended, preserving its line endings. Raises `CheckFileError` if
+ * the file is not UTF-8, or is too long.
  */
 export function textToExtend(content: Uint8Array): string {
   const source = SourceText.decode(content);
@@ -54,8 +54,9 @@ export function textToExtend(content: Uint8Array): string {
 }
 
 /**
- * The text with one more check at its end. Rejects with `CheckFileError` if the text or the check is
- * not valid, and with `UsageError` if it has a check of that name or nothing can be put at its end.
+ * Appends a check to the text of a file. Rejects with `CheckFileError` if the text or the check is invalid.
+ * Rejects with `UsageError` if the name is already used, or if the layout of the file does not allow
+ * appending.
  */
 export async function extendedText(
   text: string,
@@ -97,7 +98,8 @@ async function extendJson(text: string, { name, fields }: WrittenCheck): Promise
   const property = `\n  ${JSON.stringify(name)}: ${value}`;
   if (isBlank(text)) return `${withLineEnd(text)}{${property}\n}\n`;
   const { modify } = await import("../../std/jsonc.ts");
-  // It finds the place; it would also format the check before that.
+  // `modify` is only used to find the position. If it did the insertion, it would reformat the previous
+  // check.
   const [edit] = modify(text, [name], null, {});
   if (edit === undefined) return text;
   const { offset, content } = edit;

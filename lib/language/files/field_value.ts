@@ -1,12 +1,14 @@
 /**
- * Reads the value of a field of a check, with each number as its author meant it.
+ * Reads the value of a field, and preserves what the author meant by numbers such as `0o644` or `3.10`.
  * @module
  */
 import type { FieldValue } from "../../model/check.ts";
 import { BOUND_NAMES, isLongInteger, trailingZeroWarning } from "../../data_formats/numbers.ts";
 import { mapNode, type SourceNode } from "../../data_formats/source.ts";
 
-/** The value of a field. `warn` gets messages that follow the name of the field. */
+/**
+ * Returns the value of a field. The caller puts the name of the field before each message that `warn` gets.
+ */
 export function fieldValueOf(
   node: SourceNode,
   { field, warn }: { readonly field: string; readonly warn?: (message: string) => void },
@@ -16,7 +18,7 @@ export function fieldValueOf(
     // A mode is compared digit by digit.
     if (field === "mode" && /^0o[0-7]+$/.test(written)) return written.slice(2).padStart(4, "0");
     if (BOUND_NAMES.includes(key)) {
-      // As a text, nodes without `free_spellings` would refuse it.
+      // Send a number even if that rounds it: nodes without `free_spellings` would refuse a string.
       if (isLongInteger(written) && BigInt(written) !== BigInt(value as number)) {
         warn?.(`has ${written}, which is rounded; put it in quotes to compare it exactly`);
       }

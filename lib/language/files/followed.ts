@@ -1,6 +1,6 @@
 /**
- * Reads `reload_after` and `restart_after` of a check file: finds their errors, and marks the checks that
- * they name.
+ * Validates `reload_after` and `restart_after`, and marks the checks that they name. In the code, a service
+ * _follows_ the checks that it subscribes to with these fields.
  * @module
  */
 import { nearWord } from "../../base/near_word.ts";
@@ -24,7 +24,9 @@ export interface FollowingProblem extends FieldProblem {
   readonly check: string;
 }
 
-/** The checks with `isFollowed`. A pattern passes over those that change nothing. */
+/**
+ * Sets `isFollowed` on the checks that a service subscribes to. Patterns skip checks that cannot be followed.
+ */
 export function markFollowed(checks: readonly Check[]): readonly Check[] {
   const patterns = checks.flatMap((check) => VERBS.flatMap((verb) => listPatterns(check, verb)));
   if (patterns.length === 0) return checks;
@@ -36,7 +38,7 @@ export function markFollowed(checks: readonly Check[]): readonly Check[] {
   );
 }
 
-/** The errors of marked checks. `unmade` is as for `expandDependencies`. */
+/** Validates the checks that `markFollowed` has returned. See `expandDependencies` for `unmade`. */
 export function findFollowingProblems(
   checks: readonly Check[],
   unmade: readonly string[],
@@ -76,7 +78,7 @@ export function findFollowingProblems(
   return [...unknown, ...apart, ...findCycleProblem(checks) ?? []];
 }
 
-/** Why a check cannot be followed. */
+/** Returns why a service cannot subscribe to a check, or undefined if it can. */
 function findObstacle(check: Check): string | undefined {
   if (isFollower(check)) {
     return "itself has reload_after or restart_after; name the checks that it lists";

@@ -14,7 +14,7 @@ import { Expansion } from "../variables/expansion.ts";
 import type { Scope, ScopeVariables } from "../../checks/variables/names.ts";
 import { type ValueReader, VariableLayers } from "../variables/parameters.ts";
 import { SECTION_KEY } from "../../checks/variables/sections.ts";
-import { findSectionSlips, listLoneNames, type LoneName } from "../variables/near_misses.ts";
+import { findSectionMistakes, listLoneNames, type LoneName } from "../variables/near_misses.ts";
 import { formatOfPath, formatOfText, parseSource } from "../../data_formats/formats.ts";
 import {
   describeAsCheck,
@@ -32,13 +32,12 @@ import type { Translator } from "./translator.ts";
 export interface FileUse {
   readonly path: string;
   readonly source: CheckSource;
-  /** Whether it has parameters or defaults. */
+  /** Whether the file has parameters or defaults. */
   readonly isRole: boolean;
-  /** To be called with each variable that its checks name. */
+  /** Must be called with each variable that the checks of the file refer to. */
   onVariable(name: string): void;
 }
 
-/** What an `IncludeReader` needs. */
 export interface IncludeReaderOptions {
   readonly format?: FormatName;
   readonly goss?: Translator;
@@ -48,25 +47,25 @@ export interface IncludeReaderOptions {
   readonly refuse: (problem: Problem) => void;
 }
 
-/** A file that was read. One of Goss has no parts. */
+/** A parsed file. A Goss file has no `parts`. */
 interface ParsedFile {
   readonly positions: SourceText;
   readonly bytes: number;
   readonly parts?: FileParts;
-  /** The variables that its text names. */
+  /** The variables that the file refers to. */
   readonly names: ReadonlySet<string>;
 }
 
-/** What a file gets from the files that include it. */
+/** What a file inherits from the chain of files that include it. */
 interface Caller {
   readonly layers: VariableLayers;
-  /** The paths of those files. */
+  /** The paths of the including files. */
   readonly chain: readonly string[];
-  /** The includes with parameters among them, the nearest last. */
+  /** The includes in the chain that have parameters, the innermost last. */
   readonly calls: readonly Call[];
-  /** Set below a `for` without items: only the names of the checks count. */
+  /** Set inside an include whose `for` is empty. Only the names of the checks are then collected. */
   readonly isUnused?: boolean;
-  /** The includes with a name, conditions or an order among them, the nearest last. */
+  /** The includes in the chain that have a name, conditions or dependencies, the innermost last. */
   readonly within?: readonly IncludeEntry[];
 }
 
@@ -75,7 +74,7 @@ interface Call {
   readonly parameters: SourceNode;
   readonly file: string;
   readonly positions: SourceText;
-  /** The variables that the included files name. */
+  /** The variables that the included files refer to. */
   readonly named: Set<string>;
 }
 
@@ -85,7 +84,7 @@ interface OpenFile extends Caller {
   readonly positions: SourceText;
 }
 
-/** A file that is used once for each check is within this bound. */
+/** Maximum number of uses of files. It allows one use for each file plus one for each check. */
 const USES_MAX = CHECK_FILES_MAX + CHECKS_MAX;
 
 /** Reads the files of one batch. */
@@ -95,18 +94,18 @@ export class IncludeReader {
   readonly #top: VariableLayers;
   /** Undefined for a file with errors. */
   readonly #files = new Map<string, ParsedFile | undefined>();
-  /** By path: the variables with which a file was used. */
+  /** Maps the path of a file to the sets of variables with which it has been used. */
   readonly #used = new Map<string, Set<VariableLayers | "unused">>();
   readonly #calls: Call[] = [];
-  /** By the path of a file that the user names: the uses that it has brought. */
+  /** Maps the path of each file that the user named to the uses that loading it has added. */
   readonly #brought = new Map<string, readonly FileUse[]>();
   #count = 0;
 
   /** In the order of their checks. */
   uses: FileUse[] = [];
-  /** The variables that any file names. */
+  /** The variables that any of the files refers to. */
   readonly named: Set<string> = new Set();
-  /** The names in `defaults` that only sections set, by the path of their file. */
+  /** For each file, the variables of its `defaults` that are set only in sections. */
   readonly loneNames: Map<string, readonly LoneName[]> = new Map();
   /** Bytes of the files that were read. */
   bytes = 0;
@@ -121,7 +120,9 @@ export class IncludeReader {
     return [...this.#files.keys()];
   }
 
-  /** Loads a file that the user names, unless another one has included it. Rejects with `UsageError`. */
+  /**
+   * Loads a file that the user named, unless another file has already included it. Rejects with `UsageError`.
+   */
   async load(path: string): Promise<void> {
     if (this.#files.has(path)) return;
     const before = new Set(this.uses);
@@ -129,7 +130,10 @@ export class IncludeReader {
     this.#brought.set(path, this.uses.filter((use) => !before.has(use)));
   }
 
-  /** Warns of each parameter that nothing names: a misspelt one would leave a default in force. */
+  /**
+   * Warns about each parameter that no file refers to. A misspelled parameter would silently leave the
+   * default in effect.
+   */
   warnOfUnusedParameters(): void {
     for (const { parameters, file, positions, named } of this.#calls) {
       if (named.has(ANY_NAME)) continue;
@@ -152,7 +156,8 @@ export class IncludeReader {
       for (const { named } of [this, ...caller.calls]) named.add(name);
     };
     parsed.names.forEach(onVariable);
-    // Otherwise the order of the names in a directory would decide whether a condition applies.
+    // If the user named this file too, drop that unconditional use. Otherwise the order of the files in a
+    // directory would decide whether the conditions of the include apply.
     const unconditional = new Set(caller.within && this.#brought.get(path));
     if (unconditional.size > 0) this.uses = this.uses.filter((use) => !unconditional.has(use));
     const used = this.#used.get(path) ?? new Set();
@@ -177,7 +182,7 @@ export class IncludeReader {
       isUnused,
       within,
       includedAt: call && `${call.file}, line ${call.positions.line(call.parameters.offset)}`,
-      // The template of a check that is not made is not read.
+      // The template of a check with an empty `for` is never read, so it may refer to any parameter.
       onEmptyLoop: ({ children = [] }) => {
         const hasTemplate = children.some(({ children: [key] = [] }) => key?.value === "template");
         if (hasTemplate) calls.forEach(({ named }) => named.add(ANY_NAME));
@@ -228,7 +233,7 @@ export class IncludeReader {
     return this.#files.get(path);
   }
 
-  /** Refuses a file with the problems that `work` raises. */
+  /** Runs `work`, and reports the problems of a `CheckFileError` as problems of this file. */
   async #inFile(path: string, work: () => Promise<void>): Promise<void> {
     try {
       await work();
@@ -242,7 +247,7 @@ export class IncludeReader {
     const { path, positions, within, layers: { variables: { value: variables } } } = open;
     const { access, goss } = this.#options;
     const warn: Warn = (warning) => this.#options.warn({ file: shownPath(path), ...warning });
-    // Its templates can put the name of a variable together.
+    // A Goss template can compute the name of a variable, so all variables count as used.
     Object.keys(variables).forEach(onVariable);
     await this.#inFile(path, async () => {
       const sources = await goss!.load({ path, source: positions }, { access, variables, warn });
@@ -256,14 +261,14 @@ export class IncludeReader {
     if (defaults === undefined || open.isUnused) return open;
     const reader = this.#valueReader(open, "defaults");
     if (second !== undefined) reader.refuse(second.offset, "appears twice; remove one");
-    this.#report([...mistakesIn(defaults), ...findSectionSlips(defaults)], open, "defaults");
+    this.#report([...mistakesIn(defaults), ...findSectionMistakes(defaults)], open, "defaults");
     const { path, positions } = open;
     const placeOf = (offset: number) => ({ file: shownPath(path), ...positions.position(offset) });
     this.loneNames.set(path, listLoneNames(defaults, placeOf));
     return { ...open, layers: open.layers.withDefaults(defaults, reader) };
   }
 
-  /** Loads what an entry of `include` names, or refuses it with its place. */
+  /** Loads the files of one `include` entry. An error is reported at the position of the entry. */
   async #include(entry: SourceNode, open: OpenFile): Promise<void> {
     try {
       const include = readInclude(entry);
@@ -277,7 +282,7 @@ export class IncludeReader {
         await this.#includeItem({ file: include.file }, undefined, { ...inner, isUnused: true });
       }
       if (include.name === undefined) return;
-      // Checks can depend on an include whose list is empty.
+      // Register the name even though the list is empty, so that checks can depend on the include.
       const isUnused = open.isUnused || /\bitem\b[^{}]*\}\}/.test(String(include.name.value));
       const named = { file: include.file, name: include.name };
       this.#addEntry(named, { isNamed: true }, { ...open, isUnused });
@@ -287,7 +292,7 @@ export class IncludeReader {
     }
   }
 
-  /** The items of `for`; without it, one that is undefined. */
+  /** Returns the items of `for`. Without a `for`, returns a single undefined item. */
   #listItems({ loop }: Include, { layers: { variables } }: OpenFile): Scope["item"][] {
     if (loop === undefined) return [undefined];
     const { value, written } = this.#expansion.items(loop, { variables });
@@ -325,7 +330,7 @@ export class IncludeReader {
     if (entry) this.#addEntry(include, entry, open);
   }
 
-  /** Passes on the name and the rules of an include. */
+  /** Adds the name and the rules of an include to `uses`, in the form of a check. */
   #addEntry(include: Include, entry: IncludeEntry, open: OpenFile): void {
     const { path, positions, layers: { variables }, isUnused, calls } = open;
     const within = [...open.within ?? [], entry];
@@ -353,5 +358,5 @@ export class IncludeReader {
   }
 }
 
-/** Among the names of a call if not all are known. */
+/** Added to `Call.named` if the variables that are referred to cannot all be determined. */
 const ANY_NAME = "*";

@@ -1,10 +1,13 @@
 /**
- * Applies the conditions and the order of includes to their checks, and reduces each list of conditions to
- * what a member evaluates: one condition for each check.
+ * Applies the conditions and dependencies of includes to the included checks. A member can evaluate only one
+ * condition for each check, so lists of conditions are reduced here:
  *
- * Targets are joined to one expression, and `false` becomes `skip`. Each further condition becomes a _gate_:
- * a check that has only this condition, and on which the real check depends. The gate of an include is
- * evaluated once, so its checks cannot change the answer for each other.
+ * - Adjacent targets are joined into one expression.
+ * - `false` becomes `skip`.
+ * - Each further condition becomes a _gate_: an extra check that has only this condition, and that the real
+ *   check depends on.
+ *
+ * The gate of an include is evaluated once, so one included check cannot change the result for the others.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -24,26 +27,32 @@ export const ALWAYS_PASSES = {
   fields: { content: true, matches: true },
 } as const;
 
-/** An include or a check, as the owner of conditions. */
+/** An include or a check that has conditions. */
 export interface RuleOwner {
   /** Its gates are named after it. */
   readonly name: string;
   readonly clauses: readonly Clause[];
-  /** Reports an error at its place in the file. */
+  /** Reports an error at the owner's position in the file. */
   refuse(problem: FieldProblem): void;
-  /** Gets each of its gates. */
+  /** Called with each gate that is created for the owner. */
   onGate(gate: Check): void;
 }
 
-/** One use of an include that has a name, conditions or an order. */
+/** One use of an include that has a name, conditions or dependencies. */
 export interface IncludeRules extends RuleOwner, Pick<Check, "dependsOn" | "after"> {}
 
-/** A check of a file. `clauses` has its `only_if` if that is a list or a boolean. */
+/** A check of a file. If its `only_if` is a list or a boolean, `clauses` contains the conditions. */
 export interface IncludedCheck extends Omit<RuleOwner, "name"> {
   readonly check: Check;
-  /** For each time that it was included: the includes around it, the outermost first. */
+  /**
+   * One entry for each time that the check was included. Each lists the enclosing includes, the outermost
+   * first.
+   */
   readonly uses: readonly (readonly IncludeRules[])[];
-  /** Set if it stands for the innermost of these includes, and so depends on all checks of that. */
+  /**
+   * Whether the check represents the innermost include itself, and therefore depends on all checks of that
+   * include.
+   */
   readonly isInclude: boolean;
 }
 
@@ -52,7 +61,7 @@ export interface RuledCheck {
   readonly check: Check;
   /** The last of the gates on which it depends. */
   readonly gate: string | undefined;
-  /** The gates that no earlier check has. */
+  /** The gates that were first created for this check. */
   readonly newGates: readonly Check[];
 }
 
@@ -63,12 +72,15 @@ interface OwnedClause {
 }
 
 const ORDER_FIELDS = { dependsOn: "depends_on", after: "after" } as const;
-/** Room for the end of a gate's name. */
+/** Bytes that are reserved for the suffix of a gate's name. */
 const SUFFIX_BYTES = 24;
 const DIFFERING_CONDITIONS = "comes from several includes that have different checks in only_if; " +
   "move it to a file of its own, or use targets as conditions";
 
-/** The checks with the rules of their includes, in the same order. `unmade` is as for `expandDependencies`. */
+/**
+ * Applies the rules of the includes to the checks, and returns them in the same order. See
+ * `expandDependencies` for `unmade`.
+ */
 export function applyIncludeRules(
   all: readonly IncludedCheck[],
   unmade: readonly string[],
@@ -83,11 +95,11 @@ class RuleApplier {
   readonly #names: Set<string>;
   /** The names of the checks of each include. */
   readonly #members = new Map<RuleOwner, Set<string>>();
-  /** What each include waits for, without patterns. */
+  /** The dependencies of each include, with patterns expanded. */
   readonly #orders = new Map<RuleOwner, Record<keyof typeof ORDER_FIELDS, readonly string[]>>();
-  /** The names of the gates of an owner, by their condition and the gate before. */
+  /** For each owner, the names of its gates. The key consists of the condition and the preceding gate. */
   readonly #gates = new Map<RuleOwner, Map<string, string>>();
-  /** The checks with their order. */
+  /** The checks, with the dependencies of their includes added. */
   #ordered: readonly Check[] = [];
 
   constructor(all: readonly IncludedCheck[], unmade: readonly string[]) {
@@ -126,19 +138,19 @@ class RuleApplier {
     const waiting = findWaiting(this.#ordered, isSkippable, { inGroups: false });
     return ruled.map((each, index) => {
       const { check } = each;
-      // Earlier releases refuse this mark, so a check gets it only if it can matter.
+      // Earlier releases refuse `ignoresSkips`, so set it only if a dependency can actually be skipped.
       const needsMark = this.#all[index]!.isInclude &&
         check.dependsOn?.some((name) => isSkippable.has(name) || waiting.has(name));
       return needsMark ? { ...each, check: { ...check, ignoresSkips: true } } : each;
     });
   }
 
-  /** What the includes of one use wait for. */
+  /** The dependencies of all includes of one use. */
   #listOrder(use: readonly RuleOwner[], key: keyof typeof ORDER_FIELDS): Set<string> {
     return new Set(use.flatMap((include) => this.#orders.get(include)?.[key] ?? []));
   }
 
-  /** The check with the order that all its uses agree on. */
+  /** Adds the dependencies that all uses of the check have in common. */
   #withOrder({ check, uses, isInclude }: IncludedCheck): Check {
     const common = (key: keyof typeof ORDER_FIELDS) =>
       uses.map((use) => this.#listOrder(use, key)).reduce((one, other) => one.intersection(other));
@@ -147,7 +159,10 @@ class RuleApplier {
     return addOrder(ordered, "after", [...common("after")]);
   }
 
-  /** A check that several includes share runs after what any of them waits for, unless that waits for it. */
+  /**
+   * Orders a check that several includes share. It runs after the dependencies of each of these includes,
+   * except for dependencies that themselves wait for this check.
+   */
   #orderSharedCheck(index: number): void {
     const { uses } = this.#all[index]!;
     if (uses.length === 1) return;
@@ -229,7 +244,7 @@ class RuleApplier {
     return [...common, { owner: self, clause: targetClause(where) }];
   }
 
-  /** A gate is evaluated when its owner could start, as a single condition is. */
+  /** Creates a gate. Like a single condition, a gate is evaluated at the time when its owner could start. */
   #makeGate(
     owner: RuleOwner,
     { onlyIf, templates }: FilledCondition,
@@ -245,7 +260,8 @@ class RuleApplier {
     const awaited = members
       ? [...this.#listOrder(around, "dependsOn"), ...this.#listOrder(around, "after")]
       : listAwaited(ordered);
-    // No check can run in the middle of a service's change.
+    // No check can run in the middle of a service's change, so the gate cannot wait for a part of that
+    // change.
     const guarded = members ?? new Set([ordered.name]);
     const together = findChangeGroups(this.#ordered)
       .filter((group) => !group.members.isDisjointFrom(guarded));
@@ -281,7 +297,9 @@ function addOrder(check: Check, key: keyof typeof ORDER_FIELDS, names: readonly 
   return { ...check, [key]: [...new Set([...check[key] ?? [], ...added])] };
 }
 
-/** The conditions in their order, without booleans, and with neighbouring targets as one expression. */
+/**
+ * Returns the conditions in order. Booleans are removed, and adjacent targets are joined into one expression.
+ */
 function joinTargets(
   clauses: readonly OwnedClause[],
 ): { readonly owner: RuleOwner; readonly clause: FilledCondition }[] {

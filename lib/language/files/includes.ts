@@ -1,5 +1,5 @@
 /**
- * The keys of a check file that are no checks: `include` and `defaults`.
+ * Reads the two keys of a check file that are not checks: `include` and `defaults`.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -26,14 +26,16 @@ export interface FileParts {
   /** The entries of `include`, for `readInclude`. */
   readonly includes: readonly SourceNode[];
   readonly defaults: readonly SourceNode[];
-  /** The file without these; undefined if it has nothing else. */
+  /** The rest of the file; undefined if it has only `include` and `defaults`. */
   readonly checks: SourceNode | undefined;
 }
 
 const RULE_KEYS = ["only_if", "depends_on", "after"];
 const KEYS = ["file", "with", "for", "name", ...RULE_KEYS];
 
-/** Splits a parsed file. A check may have the name `include` or `defaults`: it has a `type`. */
+/**
+ * Splits a parsed file into its parts. A key `include` or `defaults` counts as a check if it has a `type`.
+ */
 export function splitFile(root: SourceNode): FileParts {
   const [includes, defaults, children]: [SourceNode[], SourceNode[], SourceNode[]] = [[], [], []];
   for (const property of root.type === "object" ? root.children ?? [] : []) {
@@ -78,8 +80,8 @@ export function readInclude(entry: SourceNode): Include {
 }
 
 /**
- * An include as a check file with one check that always passes, and has its name and its rules. So these are
- * filled in and validated as those of any check.
+ * Represents an include as a check file with a single check that always passes. The check has the name and
+ * the rules of the include, so these are substituted and validated in the same way as for any check.
  */
 export function describeAsCheck({ file, name, rules = [] }: Include): SourceNode {
   const { offset } = file;

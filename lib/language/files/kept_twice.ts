@@ -1,5 +1,6 @@
 /**
- * Finds the files, users and packages that two checks keep: each repair would undo the other one.
+ * Finds files, users and packages that two checks manage in conflicting ways, so that each repair would undo
+ * the other.
  * @module
  */
 import { join } from "@std/path";
@@ -20,9 +21,11 @@ export interface Conflict<T> {
 }
 
 /**
- * Each check that writes the path of an earlier one, unless both manage the same link, or only lines and
- * different blocks. Two checks with different `only_if`
- * are taken to be for different members, and so are those for which `shareMembers` says so.
+ * Finds each check that writes the same path as an earlier check. There is no conflict if:
+ * - both manage the same link;
+ * - both manage only lines, and no block with the same marker;
+ * - they have different `only_if`, and so are assumed to run on different members;
+ * - `shareMembers` returns false.
  */
 export function keptTwice<T extends { readonly check: Check }>(
   checks: readonly T[],
@@ -47,8 +50,8 @@ export function keptTwice<T extends { readonly check: Check }>(
 }
 
 /**
- * Each subject, such as `user "bob"`, that one check makes (`first`) and another one removes (`second`).
- * To remove only some versions of a package is no conflict.
+ * Finds each subject, such as `user "bob"`, that one check creates (`first`) and another removes (`second`).
+ * Removing only some versions of a package is not a conflict.
  */
 export function madeAndRemoved<T extends { readonly check: Check }>(
   checks: readonly T[],
@@ -71,7 +74,10 @@ export function madeAndRemoved<T extends { readonly check: Check }>(
   });
 }
 
-/** Each path that a check keeps (`second`) in the folder of one that removes it (`first`). */
+/**
+ * Finds each path that one check (`second`) manages inside a folder from which another check (`first`) would
+ * delete it.
+ */
 export function keptInPrunedFolder<T extends { readonly check: Check }>(
   checks: readonly T[],
   shareMembers: (first: T, second: T) => boolean,

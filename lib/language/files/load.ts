@@ -1,5 +1,14 @@
 /**
- * Loads check files: several ones, those of a directory, and those that they include, as one.
+ * Loads check files as one list of checks: the files and directories that the user named, and all the files
+ * that they include. This is the entry point of the check language, which runs on the client.
+ *
+ * Invariants:
+ * - One error in any file refuses all of them, so nothing is sent or run. Warnings never do.
+ * - Every error names its file, and its line and column if it has a position.
+ * - The size of what `for`, variables and aliases would produce is checked before it is built.
+ * - Includes, `for`, `vars` and `item` are resolved here. Members receive plain checks, each with at most one
+ *   condition, and resolve only the references that differ by member.
+ * - The user's files are read only through `FileAccess`.
  * @module
  */
 import { CheckFileError, HostError, type Problem, UsageError } from "../../base/errors.ts";
@@ -37,21 +46,24 @@ import { privateKeyWarnings } from "../../model/private_keys.ts";
 export interface LoadOptions extends VariableSources {
   /** Files and directories; `-` is stdin. */
   readonly paths: readonly string[];
-  /** The format of all files; absent if their names or contents tell. */
+  /** The format of all files. If it is absent, the format is detected from each file's name or content. */
   readonly format?: FormatName;
-  /** Of the format `goss`. */
+  /** Translates files in the format `goss`. */
   readonly goss?: Translator;
   /** Whether the checks are refused if they do not fit in a batch. */
   readonly forBatch?: boolean;
-  /** A larger `source` is spread as a content. Default: the size of the largest check file. */
+  /**
+   * A larger `source` is distributed as a content, instead of inside its check. Default: the maximum size of
+   * a check file.
+   */
   readonly inlineBytes?: number;
-  /** Set if the checks will not run: a source at a URL then stays as it is written. */
+  /** Set if the checks will not run. A source at a URL is then not downloaded. */
   readonly isOffline?: boolean;
 }
 
 /**
- * Loads the checks of files, in order; those of an included file come where it is included, once.
- * Rejects with `CheckFileError` with the errors of all files, and with `UsageError` for a file that
+ * Loads the checks of all files, in order. The checks of an included file appear once, at the position of the
+ * include. Rejects with a `CheckFileError` that has the errors of all files, or with `UsageError` if a file
  * cannot be read.
  */
 export async function loadChecks(options: LoadOptions, access: FileAccess): Promise<Check[]> {
@@ -59,8 +71,8 @@ export async function loadChecks(options: LoadOptions, access: FileAccess): Prom
 }
 
 /**
- * The same checks as one file has them, with the fields that were written: those of another program
- * translated, and names such as `{{vars.x}}` as they are. Rejects as `loadChecks` does.
+ * Loads the checks in a form that can be written to a single file. Goss files are translated, and references
+ * such as `{{vars.x}}` are left unchanged. Rejects as `loadChecks` does.
  */
 export async function loadWritten(
   options: LoadOptions,
@@ -86,24 +98,26 @@ async function loaded(options: LoadOptions, access: FileAccess): Promise<Loader>
   return loader;
 }
 
-/** A smaller template is never spread. */
+/** A smaller template always stays inside its check. */
 const SPREAD_MIN_BYTES = 4 * 1024;
-/** Room for what a schedule has beside its checks. */
+/** Bytes that are reserved for the settings of a schedule. */
 const SETTINGS_BYTES = 1024;
 
-/** A use of a file that has made a check, with the item of its `for`. */
+/** The use of a file that has produced a check, with the item of the check's `for`. */
 type Maker = FileUse & Pick<Scope, "item">;
 
 class Loader {
   readonly #options: LoadOptions;
   readonly #access: FileAccess;
   readonly #files: IncludeReader;
-  /** The lone names among the user's variables. */
+  /** The user's variables that may be misspelled (see `LoneName`). */
   readonly #loneNames: readonly LoneName[];
-  /** Several includes of one file can make the same check. */
+  /** The uses that have produced each check. Several includes of one file can produce the same check. */
   readonly #makers = new Map<Check, Maker[]>();
   readonly #problems: Problem[] = [];
-  /** The problems and warnings so far: a file or a template that is used often has each of them once. */
+  /**
+   * The problems and warnings so far, so that a file or template that is used often reports each only once.
+   */
   readonly #reported = new Set<string>();
 
   constructor(
@@ -144,7 +158,9 @@ class Loader {
     return this.#files.load(path);
   }
 
-  /** The check with the local files that it names; undefined after a problem. */
+  /**
+   * Reads the local files that a check refers to into the check. Returns undefined after reporting a problem.
+   */
   async #withFiles(
     check: Check,
     maker: Maker,
@@ -188,7 +204,7 @@ class Loader {
       return whole;
     } catch (error) {
       if (error instanceof HostError) {
-        // It is no error of the file, which `validate` could show.
+        // A failed download is not an error in the check file, so it is not reported as one.
         const text = formatProblem({ check: check.name, message: error.message });
         throw new UsageError(`${place.file}: ${text}`, { cause: error });
       }
@@ -201,8 +217,8 @@ class Loader {
   }
 
   /**
-   * Makes contents of the largest templates until the checks fit. The others stay in their checks, where
-   * members of earlier releases and `render` can read them.
+   * Moves the largest templates out of their checks into contents, until the checks fit the size limit. The
+   * other templates stay inline, where `render` and members of earlier releases can read them.
    */
   async #spreadTemplates(given: readonly Check[], checks: Check[]): Promise<void> {
     const { forBatch, inlineBytes = BATCH_BODY_MAX_BYTES } = this.#options;
@@ -262,7 +278,10 @@ class Loader {
     throw new CheckFileError("the check files have errors", { problems });
   }
 
-  /** The checks as they were written, and those of roles filled in. Raises `UsageError`. */
+  /**
+   * Returns the checks as they were written. The checks of roles have their parameters substituted. Raises
+   * `UsageError`.
+   */
   written(): WrittenCheck[] {
     const made = Map.groupBy(this.#makers, ([, [first]]) => first!.source);
     return this.#files.uses.flatMap(({ source, isRole }) => {
@@ -270,10 +289,10 @@ class Loader {
       if (isUnused) return [];
       if (isRole) return (made.get(source) ?? []).map(([check]) => writtenRoleCheck(check));
       return (root.children ?? []).flatMap(({ children: [key, body] = [] }) => {
-        // The name of the JSON Schema is no check.
+        // Skips `$schema`, which is not a check.
         if (key === undefined || body?.type !== "object") return [];
         const check = { name: String(key.value), fields: writtenFields(body) };
-        // Double braces have no meaning in the file of another program.
+        // Double braces have no meaning in a translated file, so escape them.
         return [variables === undefined ? escapedTexts(check) as typeof check : check];
       });
     });
@@ -286,7 +305,7 @@ class Loader {
     for (const warning of warnings.slice(0, CHECK_PROBLEMS_MAX)) this.#warn(warning);
   }
 
-  /** A misspelt variable would leave the default of another one in force. */
+  /** Refuses a `-var` that no file uses. A misspelled variable would silently leave a default in effect. */
   #mustUseVariables(): void {
     const unused = Object.keys(this.#options.variables ?? {}).find((name) =>
       !this.#files.named.has(name)
@@ -338,7 +357,10 @@ function writtenRoleCheck(check: Check): WrittenCheck {
   );
 }
 
-/** The fields of a check; the items of `for` keep their digits, which may go into texts. */
+/**
+ * Returns the fields of a check. Numbers in `for` keep their spelling, since they may be inserted into
+ * strings.
+ */
 function writtenFields({ children = [] }: SourceNode): FieldValues {
   const entries = children.flatMap(({ children: [key, node] = [] }) => {
     const field = String(key?.value);
@@ -349,7 +371,9 @@ function writtenFields({ children = [] }: SourceNode): FieldValues {
   return Object.fromEntries(entries);
 }
 
-/** Values of a body beside its checks: its row, its type and their list. */
+/**
+ * The MessagePack values that a body has in addition to its checks: its row, its type and the list of checks.
+ */
 const BODY_VALUES = 3;
 
 /** Why a daemon would refuse a batch of these checks; `undefined` if it would accept it. */
@@ -367,7 +391,7 @@ function batchProblem(checks: readonly Check[]): string | undefined {
     : `the checks cannot be sent: ${read.reason}`;
 }
 
-/** In MessagePack the keys of a map are values too. */
+/** Counts the MessagePack values in a value. The keys of a map count as values too. */
 function countOf(value: unknown): number {
   if (typeof value !== "object" || value === null) return 1;
   const keys = Array.isArray(value) ? 0 : Object.keys(value).length;

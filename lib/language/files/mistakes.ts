@@ -1,6 +1,6 @@
 /**
- * Finds places in a check file or a file of variables where the format reads something else than its
- * author wrote.
+ * Finds places in a check file or variable file that the parser reads differently from what the author
+ * probably meant.
  * @module
  */
 import { quote } from "../../base/quote.ts";
@@ -10,13 +10,13 @@ import { type SourceNode, valueOf } from "../../data_formats/source.ts";
 /** One such place. */
 export interface Mistake {
   readonly offset: number;
-  /** Follows the name of a field, or the words "the file". */
+  /** The caller puts the name of a field, or the words "the file", before it. */
   readonly message: string;
-  /** Set if the value may be as meant; otherwise the file is refused. */
+  /** Set if the value may be intended. Without this flag, the file is refused. */
   readonly isWarning?: true;
 }
 
-/** The mistakes in a value and in all that it holds. With `isPrivate`, they quote no value. */
+/** Finds the mistakes in a value, including nested values. With `isPrivate`, the messages quote no value. */
 export function mistakesIn(node: SourceNode, { isPrivate = false } = {}): readonly Mistake[] {
   const found: Mistake[] = [];
   collect(node, found, isPrivate);
@@ -30,7 +30,7 @@ function collect(node: SourceNode, found: Mistake[], isPrivate: boolean): void {
     const message = `has a "!" that YAML drops as a tag; put ${whole} in quotes`;
     found.push({ offset, message });
   } else if (lost === '! "') {
-    // Some writers of YAML put this tag before any text in quotes.
+    // Only a warning, because some YAML generators put this tag before every quoted string.
     const message = 'has a "!" that YAML drops as a tag; remove it, or move it into the quotes';
     found.push({ offset, message, isWarning: true });
   } else if (lost !== undefined) {
@@ -43,7 +43,7 @@ function collect(node: SourceNode, found: Mistake[], isPrivate: boolean): void {
   for (const child of children) collect(child, found, isPrivate);
 }
 
-/** A key that is repeated with the same value loses nothing. */
+/** Reports repeated keys. A key that is repeated with the same value is accepted, since nothing is lost. */
 function collectRepeatedKeys(properties: readonly SourceNode[], found: Mistake[]): void {
   const seen = new Map<unknown, SourceNode>();
   for (const { offset, children: [key, value] = [] } of properties) {

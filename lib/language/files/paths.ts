@@ -12,7 +12,9 @@ import type { PackageIdentity } from "../../checks/check_type.ts";
 export interface FileAccess {
   /** Reads a file, or stdin for `-`. Rejects with `UsageError` that names it. */
   read(path: string): Promise<Uint8Array>;
-  /** The names in a directory; `undefined` if the path is no directory. Rejects with `UsageError`. */
+  /**
+   * Lists the names in a directory; `undefined` if the path is not a directory. Rejects with `UsageError`.
+   */
   list(path: string): Promise<readonly string[] | undefined>;
   /**
    * Reads a folder, or a file of over `inlineBytes`, as a content; `undefined` for a smaller file. Rejects
@@ -38,7 +40,7 @@ export interface WantedSource {
   readonly directoryMode?: string | undefined;
 }
 
-/** The check files of a directory, by name; a path that is no directory stands for itself. */
+/** Lists the check files of a directory, sorted by name. Any other path is returned as the only item. */
 export async function filesAt(path: string, access: FileAccess): Promise<readonly string[]> {
   const names = path === "-" ? undefined : await access.list(path);
   if (names === undefined) return [path];
@@ -47,8 +49,8 @@ export async function filesAt(path: string, access: FileAccess): Promise<readonl
 }
 
 /**
- * The files that an include names, sorted: a path from the directory of the file that includes it,
- * with the wildcards of a shell in any part. None if nothing matches.
+ * Lists the files that the pattern of an include matches, sorted. The pattern is relative to the directory of
+ * the including file, and may have shell wildcards in any component. The result may be empty.
  */
 export async function filesMatching(
   pattern: string,

@@ -1,7 +1,8 @@
 /**
- * The client's last look at the valid fields of a check: it refuses patterns that never match and
- * thresholds that never warn, warns of values that are hardly meant so, and rewrites spellings that
- * nodes without `free_spellings` would refuse or misread.
+ * The client's final pass over the fields of a check, after they were validated:
+ * - It refuses patterns that never match and thresholds that never warn.
+ * - It warns about values that are probably unintended.
+ * - It rewrites spellings that nodes without `free_spellings` would refuse or misread.
  * @module
  */
 import { quote } from "../../base/quote.ts";
@@ -20,11 +21,12 @@ import {
   withInlineFlags,
 } from "../../checks/probes/text/line_patterns.ts";
 
-/** The kinds of fields that say how a thing must be, and not which thing is meant. */
+/**
+ * The kinds of fields that describe the desired state of a resource, as opposed to identifying the resource.
+ */
 const ATTRIBUTE_KINDS = ["matcher", "list", "lines", "comparison", "mode", "boolean"];
 const WITH_ABSENT = 'with "absent"';
 
-/** How to review the fields of one check. */
 export interface ReviewOptions {
   readonly type: CheckType;
   /** Whether a field is a template, which only the nodes can validate. */
@@ -33,7 +35,7 @@ export interface ReviewOptions {
   readonly isCondition?: boolean;
   /** Gets each warning. */
   warn(warning: FieldProblem): void;
-  /** Gets each field that nodes would accept, and judge wrongly. */
+  /** Called for each field that nodes would accept, but that would give a wrong outcome. */
   refuse(problem: FieldProblem): void;
 }
 
@@ -86,7 +88,7 @@ export function reviewFields(fields: FieldValues, options: ReviewOptions): Field
   return isSame ? fields : Object.fromEntries(entries);
 }
 
-/** What makes a field useless, such as `with "absent"`. */
+/** Returns why a field has no effect, such as `with "absent"`; undefined if it has an effect. */
 function whyIgnored(field: string, fields: FieldValues, type: CheckType): string | undefined {
   if (type.whyIgnored) return type.whyIgnored(field, fields);
   const { kind, required, default: absent } = type.fields[field]!;
@@ -94,7 +96,10 @@ function whyIgnored(field: string, fields: FieldValues, type: CheckType): string
   return isAttribute && fields.absent === true ? WITH_ABSENT : undefined;
 }
 
-/** Why the threshold that `warn` has for a field is useless; it follows the name of the field. */
+/**
+ * Returns why the `warn` threshold of a field can never trigger. The caller puts the name of the field before
+ * it.
+ */
 function whyNeverWarns(
   field: string,
   fields: FieldValues,
@@ -116,7 +121,7 @@ function whyNeverWarns(
   }, which can never warn: ${cause}; make it stricter, or remove it`;
 }
 
-/** The value with the flags of each pattern of lines inside its expression. */
+/** Reviews each line pattern in a value, and moves its flags into the regular expression. */
 function withPatterns(
   value: FieldValue,
   { isPatterns, review }: { isPatterns: boolean; review: (pattern: string) => void },

@@ -1,6 +1,7 @@
 /**
- * Finds the roles in which a changed file can take a service down: several files each restart it by their
- * actions, or its check is skipped while a file that restarts it differs.
+ * Finds roles in which changing a file can take a service down. There are two such layouts:
+ * - Several files each restart the service in their own action.
+ * - The check of the service depends on a file that restarts it, and is skipped while that file differs.
  * @module
  */
 import { quote } from "../../base/quote.ts";
@@ -16,7 +17,7 @@ const RESTARTS = [
   new RegExp(String.raw`(?:\b(?:service|invoke-rc\.d)\s+|/init\.d/)${UNIT}["']?\s+${VERB}`, "g"),
 ];
 const PLAIN_NAME = /^[A-Za-z_][\w.-]*$/;
-/** A warning names this many checks. */
+/** Maximum number of checks that a warning lists. */
 const NAMED_MAX = 20;
 
 /** A warning about the action of a check. */
@@ -32,7 +33,10 @@ interface Restart {
   readonly isReload: boolean;
 }
 
-/** One warning for each such service, with the line to write. */
+/**
+ * Returns one warning for each service at risk. The warning includes the line that the user should write
+ * instead.
+ */
 export function findRiskyLayouts(checks: readonly Check[]): LayoutWarning[] {
   const restarts = checks.flatMap(listRestarts);
   return [...Map.groupBy(restarts, ({ unit }) => unit)].flatMap(([unit, same]) => {
@@ -82,7 +86,7 @@ function listRestarts(check: Check): Restart[] {
   ));
 }
 
-/** Two checks with different `only_if` are taken to be for different members. */
+/** Whether two checks can run on the same member. Checks with different `only_if` are assumed not to. */
 function runTogether(one: Check, other: Check): boolean {
   if (one === other) return false;
   return !one.onlyIf || !other.onlyIf ||

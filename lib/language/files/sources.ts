@@ -11,8 +11,8 @@ import { checkType } from "../../checks/registry.ts";
 import { SOURCE } from "../../checks/fields/url_source.ts";
 
 /**
- * The check with the content of its `source` in place of that field, also in its `only_if`. `from` is
- * the path of its check file. Rejects with `UsageError`, and with `HostError` if a download fails.
+ * Replaces the `source` of a check, and of the check in its `only_if`, with the content of that source.
+ * `from` is the path of the check file. Rejects with `UsageError`, or with `HostError` if a download fails.
  */
 export async function withSources(
   check: Check,
@@ -22,7 +22,7 @@ export async function withSources(
   },
 ): Promise<Check> {
   const read = async <T extends Probed>(probed: T, prefix = ""): Promise<T> => {
-    // The content has the chosen modes, so a member of any release writes them.
+    // The modes are stored in the content itself, so that members of any release apply them.
     const { source, file_mode, directory_mode, ...fields } = probed.fields;
     const kind = checkType(probed.type)?.source;
     if (kind === undefined || source === undefined) return probed;
@@ -90,7 +90,7 @@ export function hasSource(check: Check): boolean {
     .some(({ type, fields }) => "source" in fields && checkType(type)?.source !== undefined);
 }
 
-/** The check without a `source` that was not downloaded, which no member would get. */
+/** Removes a `source` that was not downloaded. Members never receive this field. */
 export function withoutSource(check: Check): Check {
   if (!hasSource(check)) return check;
   const strip = <T extends Probed>(probed: T): T => {
@@ -104,7 +104,10 @@ export function withoutSource(check: Check): Check {
   };
 }
 
-/** A text if the bytes are one, so that differences between versions can be read. */
+/**
+ * Returns a string if the bytes are plain text, so that diffs between versions are readable. Otherwise uses
+ * Base64.
+ */
 function contentValue(bytes: Uint8Array): FieldValue {
   const text = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
   return /[\0\ufeff\ufffd]|\{\{/.test(text) ? { base64: bytes.toBase64() } : text;

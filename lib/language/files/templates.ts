@@ -14,16 +14,19 @@ import { checkType } from "../../checks/registry.ts";
 import type { Scope } from "../../checks/variables/names.ts";
 import { SOURCES } from "../../checks/variables/template.ts";
 
-/** What a template needs beside its check. */
+/** The context in which the template of a check is read. */
 export interface TemplateOrigin {
   /** The path of the check file. */
   readonly from: string;
   readonly scope: Scope;
   readonly read: (path: string) => Promise<Uint8Array>;
-  /** Gets each variable that the template names. */
+  /** Called with each variable that the template refers to. */
   readonly onVariable: (name: string) => void;
   readonly warn: (warning: Problem) => void;
-  /** Present if the text is to be spread: reads it as a content. */
+  /**
+   * Reads the template as a content. Present only if the template is to be distributed separately from its
+   * check.
+   */
   readonly readContent?: ((path: string) => Promise<ContentName | undefined>) | undefined;
 }
 
@@ -41,8 +44,8 @@ function hasField({ type, fields }: Probed): boolean {
 }
 
 /**
- * The check with its template as the field `content`, also in its `only_if`. Rejects with `UsageError`,
- * and with `CheckFileError` for a mistake in a template.
+ * Replaces the `template` of a check, and of the check in its `only_if`, with the field `content`. Rejects
+ * with `UsageError`, or with `CheckFileError` if the template has an error.
  */
 export async function withTemplates(check: Check, origin: TemplateOrigin): Promise<Check> {
   const read = async <T extends Probed>(probed: T, prefix = ""): Promise<T> => {
@@ -64,7 +67,7 @@ export async function withTemplates(check: Check, origin: TemplateOrigin): Promi
     const { template, variableNames, warnings } = readTemplate(path, bytes, origin.scope);
     variableNames.forEach(origin.onVariable);
     for (const warning of warnings) origin.warn(warning);
-    // A text with renamed variables is not that of the file.
+    // If variables were renamed, the text differs from the file, so the file cannot be sent in its place.
     const isAsRead = equals(encodeUtf8(template.text), bytes);
     const text = isAsRead ? await origin.readContent?.(path) : undefined;
     const content = text ? packSpreadTemplate(template, text) : packTemplate(template);
@@ -78,14 +81,17 @@ export async function withTemplates(check: Check, origin: TemplateOrigin): Promi
   };
 }
 
-/** The first name such as `{{node.name}}` in a content that is sent as it is. */
+/** Finds the first reference, such as `{{node.name}}`, in a content that is sent without rendering. */
 export function findUnfilledName(content: FieldValue | undefined): string | undefined {
   const bytes = content === undefined ? undefined : INPUT.read(content);
   const text = bytes instanceof Uint8Array ? decodeUtf8(bytes) : undefined;
   return KNOWN_NAME.exec(text ?? "")?.[0].replace(/ *\|$/, "}}");
 }
 
-/** What follows a source with such a name, in a warning. */
+/**
+ * The warning for a reference that `findUnfilledName` has found. The caller puts the name of the source
+ * before it.
+ */
 export function unfilledWarning(name: string, remedy: string): string {
   return `has ${name}, which is copied to the file unchanged; to substitute it, use ${remedy}`;
 }

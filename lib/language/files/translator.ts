@@ -15,9 +15,9 @@ export interface Translator {
   load(file: ReadFile, context: TranslatorContext): Promise<readonly CheckSource[]>;
 }
 
-/** What the files of another program refer to. */
+/** The context in which the file of another program is translated. */
 export interface TranslatorContext {
-  /** Reads the files that they include. */
+  /** Reads included files. */
   readonly access: FileAccess;
   readonly variables: Variables;
   /** A warning without a `file` is about the file that is translated. */

@@ -9,7 +9,7 @@ import { COMMON_FIELDS } from "../../checks/fields/fields.ts";
 import { escapedTexts } from "../../checks/variables/fill.ts";
 import type { WrittenCheck } from "./extend.ts";
 
-/** The check as a file would have it, without what only Goss files can say, such as `meta`. */
+/** Converts a check to the fields of a check file. Omits what only Goss files can express, such as `meta`. */
 export function writtenCheck(check: Check): WrittenCheck {
   const { type, action, retry, onlyIf, templates = [] } = check;
   const duration = (ms: number | undefined) => ms === undefined ? undefined : formatDuration(ms);
@@ -48,7 +48,10 @@ export function writtenCondition(condition: Condition): FieldValue | undefined {
   return { type: condition.check.type, ...condition.check.fields };
 }
 
-/** Templates stay as they are and come last, in their order, which the parser keeps. */
+/**
+ * Escapes literal double braces. Fields that are templates are not escaped, and come last in their original
+ * order, which the parser preserves.
+ */
 function escapedFields(
   fields: Readonly<Record<string, FieldValue | undefined>>,
   templates: readonly string[],

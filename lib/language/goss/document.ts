@@ -11,21 +11,21 @@ import { nearWord } from "../../base/near_word.ts";
 import { SECTIONS } from "./recognize.ts";
 import { type GossAttribute, Resource } from "./resource.ts";
 
-/** Attributes in which a number with a leading zero stays a text: `0644`, or an id such as `000366`. */
+/** Attributes in which a number with a leading zero stays a string: `0644`, or an id such as `000366`. */
 const KEEP_ZEROS = ["mode", "meta"];
 
-/** An error at a place of the file. */
+/** An error and its offset in the file. */
 export interface PlacedProblem extends Pick<Problem, "check" | "field" | "message"> {
   readonly offset: number;
 }
 
-/** What a file holds. */
+/** The result of reading one Goss file. */
 export interface GossDocument {
-  /** Its resources, also those of `gossfile`. */
+  /** All resources, including the `gossfile` entries. */
   readonly resources: readonly Resource[];
-  /** What Goss refuses too. */
+  /** Errors for which Goss also refuses the file. */
   readonly problems: readonly PlacedProblem[];
-  /** What Goss ignores, or reads otherwise than its author meant. */
+  /** Parts that Goss ignores, or reads differently from what the author meant. */
   readonly warnings: readonly PlacedProblem[];
 }
 
@@ -84,7 +84,7 @@ interface Property {
   readonly offset: number;
 }
 
-/** The properties of an object; of one that comes twice the last one, as in Goss. */
+/** Returns the properties of an object. If a key is repeated, the last value wins, as in Goss. */
 function propertiesOf(
   { type, children = [] }: SourceNode,
   refuse: (offset: number, message: string) => void,

@@ -1,6 +1,11 @@
 /**
- * Loads a Goss file, with those that it includes, as checks. What Goss refuses is refused; a resource
- * that cannot be checked becomes a check of the type `invalid`, and the others run.
+ * Loads a Goss file and the files that it includes, and translates them to checks.
+ *
+ * Invariants:
+ * - A file that Goss refuses is refused here too.
+ * - A resource that cannot be checked becomes a check of the type `invalid`, so the other resources still
+ *   run. With `isStrict`, it is an error of the file instead.
+ * - Errors have their positions in the Goss file as it was written, before its template was rendered.
  * @module
  */
 import type { Check, Meta } from "../../model/check.ts";
@@ -26,20 +31,19 @@ import type { TemplateData } from "../../templates/template.ts";
 import { checkNameOf, commonFields, metaOf, translate, validate } from "./translate.ts";
 import type { GossYaml } from "./yaml.ts";
 
-/** What Goss files refer to. */
 export interface GossOptions extends TemplateData {
-  /** Reads the files that they include. */
+  /** Reads included files. */
   readonly access: FileAccess;
-  /** What relative paths in resources start from; absent if the checks run on other machines. */
+  /** The base directory for relative paths in resources; absent if the checks run on other machines. */
   readonly directory?: string;
-  /** Gets what is ignored, and the resources that cannot be checked. */
+  /** Called for parts that are ignored, and for resources that cannot be checked. */
   readonly warn?: Warn;
   /** Whether a resource that cannot be checked is an error of the file. */
   readonly isStrict?: boolean;
 }
 
 /**
- * The checks that say the same as a Goss file, with their places in it. Rejects with
+ * Translates a Goss file to equivalent checks, with their positions in that file. Rejects with
  * `CheckFileError`.
  */
 export async function loadGossFile(file: ReadFile, options: GossOptions): Promise<CheckSource[]> {
@@ -66,7 +70,7 @@ class GossLoader {
   readonly #problems: Problem[] = [];
   /** By the name of the check. */
   readonly #metas = new Map<string, Meta>();
-  /** As JSON: a file may be included twice. */
+  /** The warnings so far, as JSON. A file may be included twice, but should warn only once. */
   readonly #warned = new Set<string>();
   #files = 0;
   /** Characters of the files so far, with their templates and aliases expanded. */
@@ -76,7 +80,10 @@ class GossLoader {
     this.#options = options;
   }
 
-  /** Loads a file, and then those that it includes, whose resources replace others of their name. */
+  /**
+   * Loads a file, and then the files that it includes. An included resource replaces an earlier one of the
+   * same name.
+   */
   async load({ path, source: template }: ReadFile, includedBy: readonly string[]): Promise<void> {
     const rendered = template.text.includes("{{")
       ? (await import("../../templates/template.ts")).renderSource(template, this.#options)
@@ -85,7 +92,7 @@ class GossLoader {
     if (!/^(?!---\s*$)[ \t]*[^\s#]/m.test(rendered.text)) return;
     const { root, source, warnings: dropped } = await parse(rendered, path);
     const file = { path, source };
-    // The parser limits each single file.
+    // The parser limits only the size of a single file, so the total is counted here.
     if (includedBy.length > 0) {
       this.#length += Math.max(source.text.length, JSON.stringify(valueOf(root)).length);
     }
@@ -153,7 +160,7 @@ class GossLoader {
       if (!checks.has(file)) checks.set(file, []);
       checks.get(file)!.push(propertyOf(name, { check, offset: resource.id.offset }));
     }
-    // A file that is included twice has its errors twice.
+    // Remove duplicates: a file that is included twice reports its errors twice.
     const problems = new Map(this.#problems.map((problem) => [JSON.stringify(problem), problem]));
     if (problems.size > 0) {
       throw new CheckFileError("the Goss file has errors", { problems: [...problems.values()] });
@@ -217,18 +224,19 @@ async function parse(source: SourceText, path: string): Promise<GossYaml> {
   return (await import("./yaml.ts")).parseGossYaml(source);
 }
 
-/** A check with what check files have no field for. */
+/** Adds the properties that check files have no field for. */
 function amended(check: Check, meta: Meta | undefined): Check {
   const { onlyIf } = check;
   return {
     ...check,
     ...(meta && { meta }),
-    // The condition is that the thing exists, and Goss passes if it need not.
+    // The condition is that the resource exists. If it does not exist, Goss passes the check instead of
+    // skipping it.
     ...(onlyIf?.type === "check" && { onlyIf: { ...onlyIf, passesOtherwise: true } }),
   };
 }
 
-/** The problem that an `AttributeError` stands for. Throws any other error. */
+/** Converts an `AttributeError` to a problem. Rethrows any other error. */
 function problemOf(error: unknown, { name: check, resource }: Named): PlacedProblem {
   if (!(error instanceof AttributeError)) throw error;
   const { attribute: field, message, offset = resource.offsetOf(field) } = error;

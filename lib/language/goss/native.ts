@@ -1,12 +1,12 @@
 /**
- * The checks that resources of Goss are translated to, as in a check file.
+ * The result of translating a Goss resource: a check in the form that a check file would have.
  * @module
  */
 import type { FieldValue } from "../../model/check.ts";
 import type { SourceNode } from "../../data_formats/source.ts";
 import type { Placed, Resource, Truths } from "./resource.ts";
 
-/** Fields by name; one that is undefined is absent. */
+/** Fields by name. A field whose value is undefined is omitted. */
 export type NativeFields = Readonly<Record<string, Placed | FieldValue | undefined>>;
 
 /** A check without its name. */
@@ -15,7 +15,7 @@ export interface NativeCheck {
   readonly fields: NativeFields;
 }
 
-/** The check of a resource that passes whatever the machine is like. */
+/** The check for a resource that passes on any machine. */
 export const ALWAYS: NativeCheck = { type: "matching", fields: { content: true, matches: true } };
 
 /** Translates the resources of one type. */
@@ -26,12 +26,12 @@ export interface GossType {
   translate(resource: Resource): NativeCheck;
 }
 
-/** What is there or not, with attributes that count only if it is. */
+/** Creates the check for a resource that may or may not exist. The `attributes` apply only if it exists. */
 export function existing(
   type: string,
   { truths: { yes, no }, identity, attributes = {} }: {
     readonly truths: Truths;
-    /** The fields that name it. */
+    /** The fields that identify the resource. */
     readonly identity: NativeFields;
     readonly attributes?: NativeFields;
   },
@@ -48,12 +48,12 @@ export function valuesOf(fields: NativeFields): Readonly<Record<string, FieldVal
   return Object.fromEntries(present.map(([name, field]) => [name, valueOf(field)]));
 }
 
-/** The place of a field in the Goss file; `undefined` if no attribute stands for it. */
+/** The offset of a field in the Goss file; `undefined` if it does not come from an attribute. */
 export function offsetOf(field: NativeFields[string]): number | undefined {
   return isPlaced(field) ? field.offset : undefined;
 }
 
-/** A check as a property of a check file, with the places of the Goss file. */
+/** Converts a check to a property of a check file. The nodes have their offsets in the Goss file. */
 export function propertyOf(
   name: string,
   { check: { type, fields }, offset }: { readonly check: NativeCheck; readonly offset: number },

@@ -1,5 +1,5 @@
 /**
- * Recognizes Goss files among check files, also those whose templates are not filled in yet.
+ * Distinguishes Goss files from check files, even before their templates are rendered.
  * @module
  */
 
@@ -23,7 +23,7 @@ export const SECTIONS: readonly string[] = [
   "matching",
 ];
 
-/** The first key of a file in JSON whose value holds objects, as the sections of Goss do. */
+/** Matches the first key of a JSON file if its value contains objects, as a Goss section does. */
 const JSON_SECTION = /^\s*\{\s*"([a-z-]+)"\s*:\s*\{\s*(?:\}|"(?:[^"\\]|\\.)*"\s*:\s*\{)/;
 /** A line of YAML with a key: its indentation, the key, and what follows on the line. */
 const YAML_KEY = /^( *)["']?([^\s#].*?)["']?:(?:\s+([^\s#].*)?|$)/;
@@ -31,15 +31,15 @@ const YAML_KEY = /^( *)["']?([^\s#].*?)["']?:(?:\s+([^\s#].*)?|$)/;
 const TYPE = /[{,]\s*["']?type["']?\s*:\s*[^\s{]|^type\s*=\s*["']/;
 
 /**
- * Whether a text in YAML or JSON has a section of Goss, and no check, which may be named like one.
- * Goss ignores other keys beside its sections.
+ * Whether a YAML or JSON text is a Goss file: it must have a Goss section, and no check. A check may have the
+ * same name as a section. Other keys are allowed, because Goss ignores them.
  */
 export function isGossFile(written: string): boolean {
   const text = withoutComments(written);
   if (/^\s*\{\s*"/.test(text)) return isGossJson(text);
   let hasSection = false;
   let outermost: number | undefined;
-  /** The indentation of the keys right below the last outermost one. */
+  /** The indentation of the keys one level below the most recent top-level key. */
   let inner: number | undefined;
   for (const line of text.split("\n")) {
     if (line.startsWith("type") && TYPE.test(line)) return false;
@@ -50,14 +50,14 @@ export function isGossFile(written: string): boolean {
       hasSection ||= SECTIONS.includes(key) && /^[{&*]/.test(value ?? "{");
       inner = undefined;
     } else if (indent.length === (inner ??= indent.length) && key === "type") {
-      // A resource of this name would hold attributes.
+      // A Goss resource with this name would have a map of attributes, not a scalar.
       if (value !== undefined && !value.startsWith("{")) return false;
     }
   }
   return hasSection;
 }
 
-/** A map on one line, with only the opening brace of each map in it. */
+/** Reduces each map that is nested in a one-line map to its opening brace. */
 function withoutInnerMaps(line: string): string {
   let depth = 0;
   return line.replaceAll(/[{}]|[^{}]+/g, (part) => {
@@ -73,12 +73,12 @@ function isGossJson(text: string): boolean {
     return Object.keys(file).some((key) => SECTIONS.includes(key)) && !("include" in file) &&
       Object.values(file).every((each) => typeof each?.type !== "string");
   } catch {
-    // It is a template, or has comments.
+    // The text is not plain JSON: it is a template, or has comments.
     return SECTIONS.includes(JSON_SECTION.exec(text)?.[1] ?? "");
   }
 }
 
-/** The text without the comments of templates, whose lines may look like keys. */
+/** Removes template comments, whose lines may look like keys. */
 function withoutComments(text: string): string {
   return text.replaceAll(/\{\{(?:- )?\/\*[^]*?(?:\*\/|$)/g, "");
 }

@@ -11,7 +11,7 @@ import { formatDuration } from "../../base/duration.ts";
 import { HostError, UsageError } from "../../base/errors.ts";
 import { nearWord } from "../../base/near_word.ts";
 
-/** A value with its place in the file. */
+/** A value and its offset in the file. */
 export interface Placed {
   readonly value: FieldValue;
   /** Index of its first UTF-16 unit. */
@@ -28,10 +28,10 @@ export interface GossAttribute extends Placed {
 export class AttributeError extends UsageError {
   /** Name of the attribute. */
   readonly attribute: string;
-  /** Its place, if the file calls it something else. */
+  /** The offset of the attribute, if it has a different name in the file. */
   readonly offset: number | undefined;
 
-  /** `message` follows the name of the attribute. */
+  /** The caller puts the name of the attribute before `message`. */
   constructor(attribute: string, message: string, offset?: number) {
     super(message);
     this.offset = offset;
@@ -39,7 +39,7 @@ export class AttributeError extends UsageError {
   }
 }
 
-/** Which of the two values of a boolean match. */
+/** Whether a matcher accepts true (`yes`), and whether it accepts false (`no`). */
 export interface Truths {
   readonly yes: boolean;
   readonly no: boolean;
@@ -53,7 +53,7 @@ export interface ResourceParts {
   readonly id: string;
   readonly offset: number;
   readonly attributes: ReadonlyMap<string, GossAttribute>;
-  /** What relative paths start from; absent if the checks run on other machines. */
+  /** The base directory for relative paths; absent if the checks run on other machines. */
   readonly directory?: string | undefined;
 }
 
@@ -61,7 +61,7 @@ export interface ResourceParts {
 export class Resource {
   /** Such as `service`. */
   readonly type: string;
-  /** Its key, with its place. */
+  /** Its key, with its offset. */
   readonly id: { readonly value: string; readonly offset: number };
   readonly #attributes: ReadonlyMap<string, GossAttribute>;
   readonly #asked = new Set<string>();
@@ -74,32 +74,32 @@ export class Resource {
     this.#attributes = attributes;
   }
 
-  /** The place of an attribute, or of the resource if it has none of this name. */
+  /** The offset of an attribute, or the offset of the resource if it lacks the attribute. */
   offsetOf(attribute: string): number {
     return this.#attributes.get(attribute)?.offset ?? this.id.offset;
   }
 
-  /** An attribute as it is; `undefined` if it is absent or null. */
+  /** Reads an attribute without conversion; `undefined` if it is absent or null. */
   value(attribute: string): GossAttribute | undefined {
     this.#asked.add(attribute);
     const found = this.#attributes.get(attribute);
     return found?.value === null ? undefined : found;
   }
 
-  /** A matcher that may be an empty list, which asks for nothing. */
+  /** Reads a matcher. An empty list requires nothing, so it counts as absent. */
   lines(attribute: string): Placed | undefined {
     const found = this.value(attribute);
     return Array.isArray(found?.value) && found.value.length === 0 ? undefined : found;
   }
 
-  /** A matcher of a list, in which a text or number alone stands for the whole list. */
+  /** Reads the matcher of a list. A single string or number is compared with the whole list. */
   list(attribute: string): Placed | undefined {
     const found = this.value(attribute);
     if (found === undefined || typeof found.value === "object") return found;
     return { ...found, value: { and: [found.value] } };
   }
 
-  /** A text; numbers and booleans are texts too. Raises `AttributeError`. */
+  /** Reads a string. Numbers and booleans are converted to strings. Raises `AttributeError`. */
   text(attribute: string): Placed & { readonly value: string } | undefined {
     const found = this.value(attribute);
     if (found === undefined || found.value === "") return undefined;
@@ -109,12 +109,15 @@ export class Resource {
     throw new AttributeError(attribute, `must be a string, not ${describe(found.value)}`);
   }
 
-  /** A text, or the key of the resource. Raises `AttributeError`. */
+  /** Reads a string, which defaults to the key of the resource. Raises `AttributeError`. */
   name(attribute: string): Placed & { readonly value: string } {
     return this.text(attribute) ?? this.id;
   }
 
-  /** A path as check types read it: absolute if that is possible, and with nothing to expand. */
+  /**
+   * Converts a path for a check: makes it absolute if possible, and escapes the characters that look like
+   * expansions.
+   */
   path({ value, offset }: Placed & { readonly value: string }): Placed {
     const base = value.startsWith("/") ? "/" : this.#directory;
     const path = base === undefined ? value : resolve(base, value);
@@ -168,7 +171,10 @@ export class Resource {
     throw new AttributeError(attribute, `is missing; Goss fails each ${this.type} without it`);
   }
 
-  /** The error for the first attribute that the translation has not read; Goss refuses it too. */
+  /**
+   * Returns an error for the first attribute that the translation has not read. Goss also refuses unknown
+   * attributes.
+   */
   unknownAttribute(): AttributeError | undefined {
     const known = [...this.#asked];
     const other = this.#attributes.keys().find((name) => !this.#asked.has(name));
@@ -178,7 +184,7 @@ export class Resource {
   }
 }
 
-/** Changes every text in a matcher, but for names of matchers. */
+/** Applies `change` to every string in a matcher, except the names of matchers. */
 export function withTexts(matcher: FieldValue, change: (text: string) => string): FieldValue {
   if (typeof matcher === "string") return change(matcher);
   if (matcher === null || typeof matcher !== "object") return matcher;

@@ -138,8 +138,8 @@ function metaText(meta: unknown): string {
 }
 
 /**
- * A name for the check of a resource that is not among `names`, and adds it to them. The key of a
- * resource may be a long script.
+ * Creates a name for the check of a resource that is not yet in `names`, and adds it there. The name is
+ * truncated, since the key of a resource may be a long script.
  */
 export function checkNameOf({ type, id }: Resource, names: Set<string>): string {
   const line = inOneLine(`${type} ${id.value}`);

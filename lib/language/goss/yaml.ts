@@ -10,9 +10,9 @@ import { CHECK_FILE_MAX_DEPTH } from "../../base/limits.ts";
 import { type Event, parseEvents, YAMLException } from "../../std/yaml.ts";
 import type { PlacedProblem } from "./document.ts";
 
-/** Lines that `withIndentedValues` indents; each takes another pass of the parser. */
+/** Maximum number of lines that `withIndentedValues` indents. Each line costs another pass of the parser. */
 const REPAIRS_MAX = 200;
-/** A line that is no comment and no marker of a document. */
+/** Matches a line that is neither a comment nor a document marker. */
 const CONTENT = /^(?!---\s*$|\.\.\.\s*$|%)[ \t]*[^\s#]/m;
 
 /** A parsed file. */
@@ -20,7 +20,7 @@ export interface GossYaml {
   readonly root: SourceNode;
   /** The text that all offsets refer to. */
   readonly source: SourceText;
-  /** What Goss drops. */
+  /** Warnings about the parts that Goss drops. */
   readonly warnings: readonly PlacedProblem[];
 }
 
@@ -64,8 +64,8 @@ function unknownTags(text: string): PlacedProblem[] {
 }
 
 /**
- * Indents the lines of values in quotes or brackets that start left of their key, which templates
- * often cause. White space at the start of such a line is no part of the value.
+ * Indents the continuation lines of quoted or bracketed values that start to the left of their key. Templates
+ * often produce such lines. This is safe, since their leading white space is not part of the value.
  */
 function withIndentedValues(written: SourceText): SourceText {
   let { text } = written;

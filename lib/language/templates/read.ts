@@ -13,17 +13,17 @@ import type { FileTemplate } from "../../checks/templates/packed.ts";
 import { markNumbers } from "../../checks/templates/spelling.ts";
 import { runTrial, type Trial } from "./trial.ts";
 
-/** A template, and the variables that it names. */
+/** A template, and the variables that it refers to. */
 export interface ReadTemplate {
   readonly template: FileTemplate;
   readonly variableNames: ReadonlySet<string>;
-  /** What is probably not meant so, each with its place in the template. */
+  /** Probable mistakes, each with its position in the template. */
   readonly warnings: readonly Problem[];
 }
 
 /**
- * Reads a template; `path` is its name in messages. Raises `CheckFileError` with the place of its first
- * mistake, and `UsageError`.
+ * Reads a template. `path` is its name in messages. Raises `UsageError`, or `CheckFileError` with the
+ * position of the first error in the template.
  */
 export function readTemplate(path: string, bytes: Uint8Array, scope: Scope): ReadTemplate {
   let text = decodeTemplate(path, bytes);
@@ -54,7 +54,7 @@ export function readTemplate(path: string, bytes: Uint8Array, scope: Scope): Rea
   }
   const paths = [...trial.names].map((name) => name.split("."));
   const named = new Set(paths.flatMap(([source, name = ""]) => source === "vars" ? name : []));
-  // Every member gets these values, so those that the template does not name stay here.
+  // Every member receives these values, so send only the variables that the template refers to.
   const variables = listVariables(scope, named);
   return {
     template: { file, text, variables, ...paths.some(([source]) => source === "item") && item },
@@ -63,7 +63,9 @@ export function readTemplate(path: string, bytes: Uint8Array, scope: Scope): Rea
   };
 }
 
-/** The values for all members, and then those of each section: all, or those of some names. */
+/**
+ * Lists the values for all members, followed by the values of each section. `names` restricts the variables.
+ */
 function listVariables(
   { variables }: Scope,
   names?: ReadonlySet<string>,
@@ -82,7 +84,10 @@ function listVariables(
   });
 }
 
-/** A byte order mark and the line ends stay, since they are a part of the file that is written. */
+/**
+ * Decodes a template. A byte order mark and the line endings are preserved, since they belong in the rendered
+ * file.
+ */
 function decodeTemplate(path: string, bytes: Uint8Array): string {
   if (bytes.length > TEMPLATE_FILE_MAX_BYTES) {
     throw new UsageError(

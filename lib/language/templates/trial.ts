@@ -1,5 +1,6 @@
 /**
- * The trial run of a template on the client, in which all that differs between members is unknown.
+ * Runs a template on the client to find its errors early. Values that differ between members are treated as
+ * unknown.
  * @module
  */
 import { quote } from "../../base/quote.ts";
@@ -14,9 +15,9 @@ const VERSION = /^v?\d+(?:\.\d+)*$/;
 
 /** What a trial run has found. */
 export interface Trial {
-  /** The names and functions that the template has. */
+  /** The references and functions that the template uses. */
   readonly names: ReadonlySet<string>;
-  /** At most one for each place; a message follows the words "the template". */
+  /** At most one warning for each position. The caller puts "the template" before each message. */
   readonly warnings: readonly {
     readonly offset: number;
     readonly message: string;
@@ -24,14 +25,14 @@ export interface Trial {
   }[];
 }
 
-/** Whether a text reads as "switched off" although a condition takes it as true. */
+/** Whether a string looks like "off" to a reader, although a condition treats it as true. */
 export function looksFalse(value: unknown): value is string {
   return typeof value === "string" && /^(?:no|off|0)$/i.test(value);
 }
 
 /**
- * Runs all branches of a template. `tags` has those of the members, if they are known. Raises
- * `CheckFileError` with the place of the first mistake.
+ * Runs all branches of a template. `tags` contains the tags of the members, if they are known. Raises
+ * `CheckFileError` with the position of the first error.
  */
 export function runTrial(
   template: FileTemplate,

@@ -1,6 +1,6 @@
 /**
- * Fills in a value once for each section that its variables have, so that the client can validate each
- * form, and pass it on as a parameter.
+ * Substitutes a value once for each target section of its variables. Each result is a _form_ of the value.
+ * The client validates every form, and can pass the forms on as a parameter.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -11,11 +11,14 @@ import type { Meaning, Names } from "../../checks/variables/fill.ts";
 export interface Forms<T> {
   /** By `DEFAULT_KEY` and the keys of the sections, in the order in which these apply. */
   readonly forms: ReadonlyMap<string, T | UsageError>;
-  /** Whether each member has one of the forms: all variables have the same sections. */
+  /** Whether the forms cover every member. This is the case if all variables have the same sections. */
   readonly isComplete: boolean;
 }
 
-/** Calls `fill` for each section. It passes its names through `narrow`, which picks that section's values. */
+/**
+ * Calls `fill` once for each section. `fill` must pass its names through `narrow`, which selects the values
+ * of that section.
+ */
 export function fillForms<T>(fill: (narrow: (names: Names) => Names) => T): Forms<T> {
   const keys = new Set([DEFAULT_KEY]);
   const met = new Set<MemberValues>();

@@ -1,6 +1,6 @@
 /**
- * What `for` and variables make of a check file. The size of the result is known before any check is
- * made: a small file can describe millions of checks, or gigabytes of text.
+ * Expands `for` and variables in a check file. The size of the result is computed before any check is
+ * created, because a small file can describe millions of checks, or gigabytes of text.
  * @module
  */
 import type { FieldValue } from "../../model/check.ts";
@@ -14,20 +14,22 @@ import { clientNames, type Scope, valueAt } from "../../checks/variables/names.t
 import { makeReference, readReference } from "../../checks/variables/secret_reference.ts";
 import { sectionsOf } from "../../checks/variables/sections.ts";
 
-/** The names that the client fills in. One outside of braces counts too, which is harmless. */
+/**
+ * Matches the references that the client substitutes. It also matches outside of braces, which is harmless.
+ */
 const CLIENT_NAME = /\b(?:vars\.|item\b)[^\s|{}"']*/g;
 
 const NO_VALUE: Written<FieldValue> = { value: null, written: null };
 
-/** The items of a `for`, and the same with each number as it was written. */
+/** The items of a `for`. In `written`, numbers have their original spelling. */
 export type Items = Written<readonly FieldValue[]>;
 
 /** Reads the lists of `for` and measures checks, for the files of one batch. */
 export class Expansion {
-  /** Many checks may name one long value: it is split and measured once. */
+  /** Caches, so that a long value that many checks refer to is split and measured only once. */
   readonly #items = new Map<FieldValue, readonly FieldValue[]>();
   readonly #lengths = new WeakMap<object, number>();
-  /** Characters of the values that were put together by `fill`. */
+  /** Total length of the values that `fill` has produced. */
   #filledLength = 0;
 
   /** The items of the value of a `for`; none if `omit` leaves it out. Raises `UsageError`. */
@@ -37,7 +39,7 @@ export class Expansion {
     return { value: this.#split(value), written: this.#split(written) };
   }
 
-  /** Fills in a value that the client needs before the checks are made. Raises `UsageError`. */
+  /** Substitutes a value that the client needs before it creates the checks. Raises `UsageError`. */
   fill(node: SourceNode, scope: Scope): Written<FieldValue> {
     const filled = this.#fill(node, scope) ?? NO_VALUE;
     refuseReference(filled.value);
@@ -45,8 +47,8 @@ export class Expansion {
   }
 
   /**
-   * As `fill`, by `DEFAULT_KEY` and the key of each section that its variables have. A form is undefined
-   * if `omit` leaves it out, and null if a variable has no value there.
+   * Like `fill`, but returns one form for `DEFAULT_KEY` and one for each section of the value's variables. A
+   * form is undefined if `omit` leaves it out, and null if a variable has no value in that section.
    */
   fillByTarget(node: SourceNode, scope: Scope): Map<string, Written<FieldValue> | undefined> {
     const { forms, isComplete } = fillForms((narrow) => this.#fill(node, scope, narrow));
@@ -62,7 +64,10 @@ export class Expansion {
     );
   }
 
-  /** The name that only each node knows, if a value is nothing but that. Raises `UsageError`. */
+  /**
+   * If a value consists only of a reference that members resolve, returns that reference. Raises
+   * `UsageError`.
+   */
   findNodeName({ value }: SourceNode, scope: Scope): string | undefined {
     const [, name] = typeof value === "string" && /^\{\{\s*([^\s|{}"']+)\s*\}\}$/.exec(value) || [];
     const meaning = name === undefined ? undefined : clientNames(scope)(name);
@@ -109,7 +114,7 @@ export class Expansion {
     };
   }
 
-  /** How many characters a value has when it is filled in: once, or once for each item. */
+  /** Computes the length of a value after substitution. With `items`, returns the total for all items. */
   lengthOf(node: SourceNode, scope: Scope, items?: Items): number {
     const counts = new Map<string, number>();
     let each = ownLength(node, counts);
@@ -120,7 +125,7 @@ export class Expansion {
       if (name.startsWith("item")) paths.set(path, count);
       else each += count * this.#variableLength(scope, path);
     }
-    // Over the maximum the items need not be looked at, which may take long.
+    // If the maximum is already exceeded, skip the loop over the items, which may take long.
     const times = items?.written.length ?? 1;
     if (each * times > CHECKS_MAX_LENGTH) return each * times;
     for (const [path, count] of paths) {
@@ -137,7 +142,7 @@ export class Expansion {
     return items;
   }
 
-  /** With all its values by target, which travel together. */
+  /** The length of a variable, including all its values by target, since these are sent together. */
   #variableLength({ variables: { written } }: Scope, path: string): number {
     return sectionsOf(written, path).reduce(
       (sum, [key, values]) => sum + key.length + this.#valueLength(valueAt(values, path)),
@@ -160,7 +165,7 @@ function refuseReference(value: FieldValue): void {
   if (name !== undefined) throw new UsageError(`has {{${name}}}, which is resolved on each member`);
 }
 
-/** The characters of a value as it is written, without a `for`; counts the names in it. */
+/** Returns the length of a value as it is written, excluding its `for`. Adds its references to `counts`. */
 function ownLength(node: SourceNode, counts: Map<string, number>): number {
   const { type, value, children = [] } = node;
   if (type === "property" && children[0]?.value === "for" && children[1]?.type !== "object") {

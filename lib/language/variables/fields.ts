@@ -1,5 +1,5 @@
 /**
- * Fills in the fields of a check of a file with what the client knows.
+ * Substitutes the references that the client can resolve in the fields of a check.
  * @module
  */
 import type { FieldValue } from "../../model/check.ts";
@@ -14,10 +14,10 @@ import { checkType } from "../../checks/registry.ts";
 import { fillForms } from "./by_target.ts";
 import { fillIn, type Names } from "../../checks/variables/fill.ts";
 
-/** The fields of types that the client acts on, so that their value cannot wait for a member. */
+/** Type-specific fields that the client itself uses, so they cannot have references that members resolve. */
 const CLIENT_FIELDS = ["source", "template", "exclude", "delete", "repair", "secret", "same"];
 
-/** The value of a field, filled in. */
+/** The value of a field after substitution. */
 interface FilledField {
   /** Undefined if `omit` leaves the field out. */
   readonly value: FieldValue | undefined;
@@ -26,20 +26,20 @@ interface FilledField {
   readonly warnings: readonly string[];
 }
 
-/** The fields of a check, filled in. */
+/** The fields of a check after substitution. */
 export interface FilledFields {
   /** Without the fields that `omit` leaves out. */
   readonly values: ReadonlyMap<string, FieldValue>;
   /**
-   * The fields whose texts are templates that each node fills in; those of the check of `only_if` as
-   * `only_if.path`.
+   * The fields that still have references for members to resolve. A field of the check in `only_if` is listed
+   * as in `only_if.path`.
    */
   readonly templates: readonly string[];
   readonly problems: readonly FieldProblem[];
   readonly warnings: readonly FieldProblem[];
 }
 
-/** Fills in the fields of a check, whose types their own type tells. */
+/** Substitutes all fields of a check. The check's type determines the kind of each field. */
 export function fillFields(
   fields: ReadonlyMap<string, FieldValue>,
   names: Names | undefined,
@@ -85,7 +85,7 @@ function fillField(
   if (filled.later === undefined) return { value: filled.value, templates: [], warnings };
   const isForNodes = field === "action" || !Object.hasOwn(COMMON_FIELDS, field);
   if (!listForms(filled.value).next().done) {
-    // The source of a mount is a matcher, and no file of the client.
+    // In a `mount` check, `source` is a matcher and not a local file.
     const isForClient = CLIENT_FIELDS.includes(field) && definition?.kind !== MATCHER;
     if (!isForNodes || isForClient) {
       throw new UsageError(
@@ -107,7 +107,10 @@ function fillField(
   );
 }
 
-/** Raises `UsageError` if a value by target does not fit. A member without one reports that itself. */
+/**
+ * Raises `UsageError` if one of the values by target is invalid for the field. A missing value is not an
+ * error here: the member reports it.
+ */
 function validateForms(value: FieldValue, names: Names, kind: Kind<unknown>): void {
   const { forms } = fillForms((narrow) => fillIn(value, { names: narrow(names), kind }));
   for (const [key, form] of forms) {

@@ -13,7 +13,7 @@ import { asWritten, SourceText, type Written } from "../../data_formats/source.t
 import { mergeVariables } from "../../checks/variables/sections.ts";
 import {
   findNamesInValues,
-  findSectionSlips,
+  findSectionMistakes,
   listLoneNames,
   listPlainNames,
   type LoneName,
@@ -31,13 +31,13 @@ export interface VariableSources {
   readonly variables?: Variables;
   /** Gets each warning as it is found, also if the files are then refused. */
   readonly warn?: (warning: Problem) => void;
-  /** Gets the variables of each file, for `warnOfLoneNames`. */
+  /** Called with the variables of each file that may be misspelled, for `warnOfLoneNames`. */
   readonly onLoneNames?: (names: readonly LoneName[]) => void;
 }
 
 /**
- * Loads all variables; a later file replaces those of an earlier one. Rejects with `CheckFileError` that
- * names the file, and with `UsageError` for a file that cannot be read.
+ * Loads all variables. A later file overrides an earlier one. Rejects with a `CheckFileError` that names the
+ * file, or with `UsageError` if a file cannot be read.
  */
 export async function loadVariables(
   { variableFiles = [], inlineVariables = [], variables = {}, warn, onLoneNames }: VariableSources,
@@ -50,7 +50,7 @@ export async function loadVariables(
     found.push(await variablesIn(() => SourceText.decode(content), from));
   }
   for (const text of inlineVariables) {
-    // JSON is YAML too, and scripts for Goss rely on what only YAML allows.
+    // Parse as YAML, which includes JSON. Scripts written for Goss rely on syntax that only YAML allows.
     found.push(
       await variablesIn(() => new SourceText(text), {
         file: "-vars-inline",
@@ -72,7 +72,7 @@ export async function loadVariables(
   return { value: merged("value"), written: merged("written") };
 }
 
-/** One text with variables. */
+/** One source of variables: a file or a `-vars-inline`. */
 interface Origin {
   /** Its name in messages. */
   readonly file: string;
@@ -111,7 +111,7 @@ async function parseVariables(
   let warnings = 0;
   const mistakes = [
     ...mistakesIn(root, { isPrivate: true }),
-    ...findSectionSlips(root),
+    ...findSectionMistakes(root),
     ...findNamesInValues(root),
   ];
   for (const { offset, message, isWarning } of mistakes) {

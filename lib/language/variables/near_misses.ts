@@ -1,5 +1,6 @@
 /**
- * Finds what a file of variables has in a nearly right form, and would ignore or pass on as text.
+ * Finds near misses in a variable file: entries that are almost correct, and would be ignored or passed on as
+ * plain strings.
  * @module
  */
 import type { Problem } from "../../base/errors.ts";
@@ -11,7 +12,10 @@ import type { SourceNode } from "../../data_formats/source.ts";
 import { SECTION_KEY } from "../../checks/variables/sections.ts";
 import { SOURCES } from "../../checks/variables/template.ts";
 
-/** No name in braces can have such a key: a word for members with more after it, or a condition. */
+/**
+ * Keys that look like the header of a section: a word such as `host` with more text after it, or a condition.
+ * No reference can name such a key, so it cannot be meant as a variable.
+ */
 const SECTION_LIKE =
   /^\s*(?:(targets?|groups?|tags?)|(members?|hosts?|nodes?))(?:\s+|\s*:\s*)(\S.*)$/i;
 const CONDITION = /^[\w.-]+\s*!?[=~]\s*\S/;
@@ -19,8 +23,11 @@ const NAME_IN_BRACES = new RegExp(
   String.raw`(?<!\$)\{\{\s*(${SOURCES.join("|")})\.[\w.-]{1,100}(?=\s*(?:\||\}\}))`,
 );
 
-/** The warnings about the sections of an object of variables; each follows the words "the file". */
-export function findSectionSlips({ children = [] }: SourceNode): Mistake[] {
+/**
+ * Returns warnings about malformed sections in an object of variables. The caller puts "the file" before
+ * each.
+ */
+export function findSectionMistakes({ children = [] }: SourceNode): Mistake[] {
   return children.flatMap(({ offset, children: [key, value] = [] }) => {
     const name = String(key?.value);
     const isSection = SECTION_KEY.test(name) && value?.type === "object";
@@ -76,7 +83,9 @@ function whyUnused(key: string, { type, children = [] }: SourceNode): string | u
   }"`;
 }
 
-/** A variable that may be mistyped: a plain one, or one that only sections of its file set. */
+/**
+ * A variable that may be misspelled: either a top-level variable, or one that its file sets only in sections.
+ */
 export interface LoneName {
   readonly name: string;
   /** Absent for a plain value. */
@@ -86,7 +95,7 @@ export interface LoneName {
   place(): Omit<Problem, "message">;
 }
 
-/** The plain variables of an object of variables. `placeOf` finds the place of an offset. */
+/** Lists the top-level variables of an object. `placeOf` converts an offset to a position. */
 export function listPlainNames(
   { children = [] }: SourceNode,
   placeOf: (offset: number) => Omit<Problem, "message">,
@@ -102,7 +111,7 @@ function nameOf({ children: [key] = [] }: SourceNode): string {
   return String(key?.value);
 }
 
-/** The variables that only sections of an object set. `placeOf` finds the place of an offset. */
+/** Lists the variables that an object sets only in sections. `placeOf` converts an offset to a position. */
 export function listLoneNames(
   { children = [] }: SourceNode,
   placeOf: (offset: number) => Omit<Problem, "message">,
@@ -123,8 +132,8 @@ export function listLoneNames(
 }
 
 /**
- * Warns of the names that nothing uses and that are near a used one, whose default stays in force.
- * Two names that one file or section sets side by side are different variables.
+ * Warns about each unused variable whose name is similar to a used one, since the default of the used
+ * variable would stay in effect. There is no warning if the same file or section sets both names.
  */
 export function warnOfLoneNames(names: readonly LoneName[], used: ReadonlySet<string>): Problem[] {
   const unused = Map.groupBy(names.filter(({ name }) => !used.has(name)), ({ name }) => name);
@@ -142,7 +151,10 @@ export function warnOfLoneNames(names: readonly LoneName[], used: ReadonlySet<st
   });
 }
 
-/** A warning about a name such as `{{secrets.db}}` in a value, which is never filled in. */
+/**
+ * Returns a warning if a value contains a reference such as `{{secrets.db}}`, which is never substituted
+ * there.
+ */
 export function warnOfNameInValue(text: string): string | undefined {
   const [name] = NAME_IN_BRACES.exec(text) ?? [];
   if (name === undefined) return undefined;
@@ -153,7 +165,7 @@ export function warnOfNameInValue(text: string): string | undefined {
     (secret ? `, or as { $secret: ${secret} }` : "");
 }
 
-/** The warnings of `warnOfNameInValue` for all texts in a value. */
+/** Applies `warnOfNameInValue` to all strings in a value. */
 export function findNamesInValues({ offset, value, children = [] }: SourceNode): Mistake[] {
   const message = typeof value === "string" ? warnOfNameInValue(value) : undefined;
   if (message !== undefined) return [{ offset, message, isWarning: true }];

@@ -1,6 +1,6 @@
 /**
- * The variables of one file: the parameters of its include win over the user's variables, and these over
- * its defaults. A file passes all three on to the files that it includes.
+ * The variables of one file. From highest to lowest precedence, they come from the parameters of its include,
+ * from the user, and from its defaults. A file passes all three layers on to the files that it includes.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -23,10 +23,10 @@ import {
   SECTION_KEY,
 } from "../../checks/variables/sections.ts";
 
-/** Gets a mistake with its place. The message follows the word `with` or `defaults`. */
+/** Reports an error at an offset. The caller puts the word `with` or `defaults` before the message. */
 export type Refuse = (offset: number, message: string) => void;
 
-/** What reads the values of `with` and `defaults`. */
+/** The context for reading the values of `with` and `defaults`. */
 export interface ValueReader {
   readonly expansion: Expansion;
   readonly refuse: Refuse;
@@ -51,12 +51,12 @@ export class VariableLayers {
     this.#parameters = parameters;
   }
 
-  /** What `{{vars.NAME}}` stands for. */
+  /** The merged values for `{{vars.NAME}}`. */
   get variables(): ScopeVariables {
     return this.#variables ??= overlay(overlay(this.#defaults, this.#user), this.#parameters);
   }
 
-  /** The same variables, for a further use of a file. */
+  /** Copies the layers, so that the same file can be used again with the same variables. */
   copy(): VariableLayers {
     const layers = { defaults: this.#defaults, parameters: this.#parameters };
     return new VariableLayers(this.#user, layers);
@@ -72,7 +72,7 @@ export class VariableLayers {
     return new VariableLayers(this.#user, { defaults: this.#defaults, parameters });
   }
 
-  /** The layers with the `defaults` of a file. A default can name those before it. */
+  /** Adds the `defaults` of a file. A default can refer to earlier defaults. */
   withDefaults(node: SourceNode, reader: ValueReader): VariableLayers {
     const { children = [] } = node;
     const given = overlay(this.#user, this.#parameters);
@@ -80,7 +80,8 @@ export class VariableLayers {
       if (SECTION_KEY.test(nameOf(property))) return "section";
       return needsFilling(property) ? "filled" : "literal";
     });
-    // Each variable gets its plain value, and then those of its sections wherever these stand.
+    // Each variable gets its top-level value first and then its section values, wherever the sections are in
+    // the file.
     const own = filled.map((each) => [nameOf(each), each] as const);
     const sections = section.flatMap(splitSection);
     const names = new Set(own.map(([name]) => name));
@@ -109,7 +110,7 @@ function needsFilling({ children: [, value] = [] }: SourceNode): boolean {
   return value !== undefined && hasBraces(valueOf(value));
 }
 
-/** Each variable of a section by its name, as a section of its own. */
+/** Splits a section into one section for each variable, paired with the name of the variable. */
 function splitSection(section: SourceNode): (readonly [string, SourceNode])[] {
   const [key, body] = section.children ?? [];
   if (key === undefined || body?.type !== "object") return [];
@@ -117,7 +118,9 @@ function splitSection(section: SourceNode): (readonly [string, SourceNode])[] {
     .map((each) => [nameOf(each), { ...section, children: [key, { ...body, children: [each] }] }]);
 }
 
-/** The variables that one property of `with` or `defaults` sets; none after a mistake. */
+/**
+ * Reads the variables that one property of `with` or `defaults` sets. Returns none after reporting an error.
+ */
 function readProperty(property: SourceNode, scope: Scope, reader: ValueReader): ScopeVariables {
   const [name, node] = [nameOf(property), property.children?.[1]];
   if (node === undefined) return NO_VARIABLES;
@@ -138,7 +141,7 @@ function readSection(
   scope: Scope,
   expansion: Expansion,
 ): ScopeVariables {
-  // It would win over the targets of the user.
+  // A member section in `defaults` would override the user's target sections.
   if (key.startsWith("member")) throw new UsageError("belongs in a variable file; move it");
   const { value, written } = expansion.fill(node, scope);
   readSections({ [key]: value });
@@ -168,7 +171,7 @@ function readVariable(
   return { value: form(({ value }) => value), written: form(({ written }) => written) };
 }
 
-/** The variables of both; those of `upper` win, and its sections apply after all of `lower`. */
+/** Merges two sets of variables. `upper` wins, and its sections apply after all sections of `lower`. */
 function overlay(lower: ScopeVariables, upper: ScopeVariables): ScopeVariables {
   if (lower === NO_VARIABLES) return upper;
   if (upper === NO_VARIABLES) return lower;
@@ -176,7 +179,8 @@ function overlay(lower: ScopeVariables, upper: ScopeVariables): ScopeVariables {
     const isShared = (key: string) => Object.hasOwn(above, key) && SECTION_KEY.test(key);
     if (!Object.keys(below).some(isShared)) return mergeVariables([below, above]);
     const entries = Object.entries(below).map(([given, value]) => {
-      // With another spelling, a section that both have stays two, each in its place.
+      // If both sets have the same section, append spaces to one key. The two then stay separate and keep
+      // their order.
       let key = given;
       if (isShared(key)) {
         while (Object.hasOwn(above, key) || Object.hasOwn(below, key)) key += " ";

@@ -1,5 +1,5 @@
 /**
- * The functions that every template of Go has, and those of Sprig that test values and types.
+ * The built-in functions of Go templates, and the Sprig functions that test values and types.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -68,7 +68,7 @@ function lengthOf(value: Value): bigint {
   throw new UsageError(`len needs a list, a map or a string, not ${typeOf(value)}`);
 }
 
-/** Joins values as Go's `Sprint`: with a space between two that are no texts. */
+/** Joins values like Go's `Sprint`, which puts a space between two operands if neither is a string. */
 function print(values: readonly Value[]): string {
   return joinTexts(values.entries(), ([at, value]) => {
     const isApart = at > 0 && typeof value !== "string" && typeof values[at - 1] !== "string";
@@ -95,7 +95,7 @@ function escapeQuery(text: string): string {
   return percentEncoded(text, /[^\w.~ -]/gu).replaceAll(" ", "+");
 }
 
-/** The functions by name. The renderer decides `and` and `or`, which skip arguments. */
+/** The functions by name. The renderer itself evaluates `and` and `or`, because they short-circuit. */
 export const BUILTINS: FunctionTable = {
   and: define({ fixed: ["any"], rest: "any" }, (value) => value),
   or: define({ fixed: ["any"], rest: "any" }, (value) => value),

@@ -14,7 +14,7 @@ import {
 import { offsetAt, UTC, type Zone } from "./time_zones.ts";
 
 const SECOND_NS = 1_000_000_000n;
-/** The year 1, which Go gives for a text that is no time. */
+/** The zero time (year 1), which Go returns for a string that is not a valid time. */
 const ZERO: ZonedTime = { timeNs: -62_135_596_800n * SECOND_NS, zone: UTC };
 /** The units of `durationRound`, with their seconds. */
 const ROUND_UNITS = Object.entries(
@@ -99,7 +99,7 @@ function mustBeTime(value: Value): Time {
   );
 }
 
-/** The nanoseconds of a time or of Unix seconds. Sprig takes anything else for the present. */
+/** Converts a time or Unix seconds to nanoseconds. As in Sprig, any other value means the current time. */
 function timeNsOf(value: Value): bigint {
   if (typeof value === "bigint") return value * SECOND_NS;
   return (value instanceof Time ? value : now()).timeNs;

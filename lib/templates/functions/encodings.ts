@@ -9,7 +9,10 @@ import { entriesOf, isList, isMap, SpelledNumber, Struct, toValue, type Value } 
 
 const BASE32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 
-/** A value as JSON; on several lines if `indent`, the start of its line, is given. */
+/**
+ * Serializes a value as JSON. If `indent` is given, the output has several lines, and `indent` starts each
+ * line of this level.
+ */
 function jsonOf(value: Value, indent?: string): string {
   const inner = indent === undefined ? undefined : `${indent}  `;
   const enclose = <T>([open, close]: string, items: readonly T[], toText: (item: T) => string) => {
@@ -37,7 +40,7 @@ function withEscapes(json: string, escaped = /[<>&]/g): string {
   );
 }
 
-/** The value of a text in JSON; nil if it is not valid. */
+/** Parses JSON. Returns nil if it is invalid. */
 function parseJson(text: string): Value {
   try {
     return toValue(JSON.parse(text), { areFloats: true });
@@ -76,7 +79,10 @@ function decodeBase64(text: string): Uint8Array | undefined {
   return isValid ? Uint8Array.fromBase64(text) : undefined;
 }
 
-/** Sprig returns the message of an error as if it were the decoded text; here it is an error. */
+/**
+ * Defines a decoding function. For invalid input it raises an error, whereas Sprig returns the error message
+ * as the result.
+ */
 function decoder(encoding: string, decode: (text: string) => Uint8Array | undefined) {
   return define(["text"], (text) => {
     const bytes = decode(text.replaceAll(/[\r\n]/g, ""));

@@ -15,7 +15,7 @@ import {
 } from "../values.ts";
 import { wholeOf } from "./numbers.ts";
 
-/** The identities of the items of a list. Raises `UsageError` if they are too long together. */
+/** Applies `identityOf` to the items of a list. Raises `UsageError` if the total length exceeds the limit. */
 function identitiesOf(list: readonly Value[]): string[] {
   let length = 0;
   return list.map((item) => {

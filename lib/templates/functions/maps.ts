@@ -24,7 +24,9 @@ function makeMap(...values: Value[]): Value {
   return map;
 }
 
-/** Raises `UsageError` if a value is too large to visit: its parts may be shared many times over. */
+/**
+ * Raises `UsageError` if a value is too large to traverse. Shared parts can make a small value very large.
+ */
 function checkSize(value: Value): void {
   textOf(value);
 }

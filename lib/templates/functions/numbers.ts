@@ -23,7 +23,7 @@ function floatOf(value: Value): number {
   return /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(value) ? Number(value) : 0;
 }
 
-/** Reads a decimal number, or the nearest one of 64 bits. */
+/** Parses a decimal integer, and clamps it to 64 bits. */
 function decimalOf(text: string): bigint {
   if (!/^[+-]?\d+$/.test(text)) return 0n;
   const value = BigInt(text);
@@ -145,7 +145,7 @@ function shuffle(text: string): string {
   return keyed.sort((a, b) => a.key - b.key).map(({ character }) => character).join("");
 }
 
-/** All nodes get the same value, since the client fills in the template. */
+/** The functions for random values. All nodes get the same value, since the client renders the template. */
 export const RANDOM: FunctionTable = {
   randAlpha: randomText(/[a-z]/i),
   randAlphaNum: randomText(/[a-z\d]/i),

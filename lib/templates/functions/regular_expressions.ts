@@ -13,7 +13,7 @@ interface Match {
   readonly named: ReadonlyMap<string, string>;
 }
 
-/** The matches in a text; at most `count`, unless that is negative. Raises `UsageError`. */
+/** Yields at most `count` matches. A negative `count` means no limit. Raises `UsageError`. */
 function* matchesOf(pattern: string, text: string, count = -1): Generator<Match> {
   // This also checks the limits on the expression and the text.
   if (!expressionOf(pattern)(text)) return;

@@ -1,5 +1,5 @@
 /**
- * The functions of Sprig and Goss that cut, join and quote texts, and change their case.
+ * The functions of Sprig and Goss that cut, join and quote strings, and change their case.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -9,7 +9,7 @@ import { quoteText } from "../format.ts";
 import { checkTextLength, joinTexts } from "../limits.ts";
 import { TextMap, textOf, textsOf } from "../values.ts";
 
-/** Runs `change` on a text with one character for each byte of UTF-8, since Go counts bytes. */
+/** Runs `change` on a string that has one character for each UTF-8 byte, since Go counts bytes. */
 function onBytes(text: string, change: (bytes: string) => string): string {
   if (/^\p{ASCII}*$/u.test(text)) return change(text);
   const changed = change(asBytes(text));
@@ -26,7 +26,7 @@ function repeat(count: number, text: string): string {
   return text.repeat(count);
 }
 
-/** The parts of a text; at most `count`, unless that is negative. */
+/** Splits a string into at most `count` parts. A negative `count` means no limit. */
 function split(separator: string, text: string, count = -1): string[] {
   const parts = separator === "" ? [...text] : text.split(separator);
   if (count < 0 || parts.length <= count) return parts;
@@ -192,8 +192,8 @@ const WORD = new RegExp(
 );
 
 /**
- * `HTTPServer` becomes `http_server`. A number belongs to the small letters after it (`http_2xx`),
- * or else to the word before it (`http2_server`).
+ * `HTTPServer` becomes `http_server`. A number is joined to the lower-case letters after it (`http_2xx`), or
+ * else to the word before it (`http2_server`).
  */
 function separated(text: string, separator: string): string {
   const words = [...text.matchAll(WORD)];

@@ -1,5 +1,6 @@
 /**
- * Formats and parses times by the layouts of Go, which show the time `2006-01-02 15:04:05 -0700`.
+ * Formats and parses times with Go layouts. A layout is the reference time `2006-01-02 15:04:05 -0700`,
+ * written in the wanted format.
  * @module
  */
 import { type Offset, offsetAt, UTC, type Zone } from "./time_zones.ts";
@@ -11,7 +12,7 @@ export interface ZonedTime {
   readonly zone: Zone;
 }
 
-/** The parts of a layout that stand for something. */
+/** Matches the placeholders of a layout. */
 const ELEMENT =
   /(January|Jan(?![a-z])|Monday|Mon(?![a-z])|MST|002|0[1-6]|15|2006|__2|_2(?!006)|[1-5]|PM|pm|[-Z]07(?:0000|:00:00|00|:00)?|[.,](?:0+|9+)(?!\d))/g;
 const MONTHS =
@@ -100,7 +101,9 @@ function formatOffset(element: string, seconds: number): string {
   return (seconds < 0 ? "-" : "+") + element.slice(1).replaceAll(/\d\d/g, () => parts.shift()!);
 }
 
-/** Parses a time, which is local unless it names its zone; `undefined` if it does not fit. */
+/**
+ * Parses a time, which is local unless it names a zone. Returns `undefined` if it does not match the layout.
+ */
 export function parseTime(text: string, layout: string): ZonedTime | undefined {
   const fields = {
     year: 0,
@@ -136,7 +139,7 @@ export function parseTime(text: string, layout: string): ZonedTime | undefined {
     else if (field !== undefined) {
       const least = pad === "0" && field !== "hour" ? width : 1;
       fields[field] = Number(take(`${pad === " " ? " *" : ""}\\d{${least},${width}}`));
-      // A fraction of a second is accepted also if the layout has none.
+      // As in Go, fractional seconds are accepted even if the layout has none.
       const hasFraction = /^[.,]/.test(parts[index + 2] ?? "");
       if (field === "second" && !hasFraction) nanoseconds = takeFraction("[.,]\\d+|");
     } else if (part === "06") fields.year = (Number(take("\\d\\d")) + 31) % 100 + 1969;
@@ -169,7 +172,10 @@ export function parseTime(text: string, layout: string): ZonedTime | undefined {
   };
 }
 
-/** The time in nanoseconds at which the clocks of a zone show what those of UTC show at `wallMs`. */
+/**
+ * Converts a wall-clock time in a zone to nanoseconds since 1970. `wallMs` is that wall-clock time, read as
+ * if it were UTC.
+ */
 export function fromWallClock(wallMs: number, zone: Zone): bigint {
   const nearMs = wallMs - offsetAt(zone, wallMs).seconds * 1_000;
   return BigInt(wallMs - offsetAt(zone, nearMs).seconds * 1_000) * 1_000_000n;

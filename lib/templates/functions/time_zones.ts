@@ -11,10 +11,10 @@ export interface Offset {
   readonly name: string;
 }
 
-/** The zone of times that name none. */
+/** The zone of a time that does not name one. */
 export const UTC: Offset = { seconds: 0, name: "UTC" };
 
-/** Each knows the abbreviations of its own part of the world. */
+/** Several locales are tried, since each knows only the zone abbreviations of its own region. */
 const LOCALES = ["en-US", "en-GB", "en-AU", "en-IN", "en-ZA", "en-NZ"];
 
 /** The offset of a zone at a time. An unknown zone is UTC, as in Sprig. */

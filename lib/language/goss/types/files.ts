@@ -16,7 +16,7 @@ export const GOSS_FILE: GossType = {
     const contents = resource.lines("contents");
     return existing("file_exists", {
       truths: resource.neededTruths("exists"),
-      // Goss looks at a symbolic link itself.
+      // Goss checks a symbolic link itself, not its target.
       identity: { home, path, follow: false },
       attributes: {
         filetype: resource.value("filetype"),
@@ -41,7 +41,7 @@ function modeOf(resource: Resource): Placed | undefined {
   return found && { ...found, value: octal(found.value) };
 }
 
-/** Goss compares the four octal digits as a text or as a decimal number: 644 stands for 0644. */
+/** Goss compares the four octal digits as a string or as a decimal number, so 644 means 0644. */
 function octal(value: FieldValue): FieldValue {
   if (typeof value === "number" || typeof value === "string") {
     const digits = typeof value === "number" ? String(value).padStart(4, "0") : value;

@@ -17,7 +17,7 @@ export const GOSS_INTERFACE: GossType = {
     }),
 };
 
-/** The protocols of Goss, which keeps IPv4 and IPv6 apart. */
+/** Maps the protocol names of Goss, which distinguishes IPv4 from IPv6. */
 const PROTOCOLS: Readonly<Record<string, string>> = {
   tcp: "tcp4",
   tcp6: "tcp6",
@@ -75,7 +75,7 @@ export const GOSS_ADDR: GossType = {
     if (protocol === "tcp") {
       return { type: "port", fields: { host, port, ...(no && { open: false }), within } };
     }
-    // UDP has no connections: Goss passes if it finds the address.
+    // UDP has no connections, so Goss passes if it can resolve the name.
     const fields = { name: host, record: "address", ...(no && { absent: true }), within };
     return { type: "dns", fields };
   },
@@ -83,7 +83,7 @@ export const GOSS_ADDR: GossType = {
 
 /** How long Goss waits for a name server. */
 const DNS_TIMEOUT_MS = 500;
-/** Records with a name, which ends with a dot in Goss. */
+/** Record types whose value contains a host name. Goss writes that name with a trailing dot. */
 const WITH_NAMES = ["CNAME", "MX", "NS", "PTR", "SRV"];
 
 /** The translation of `dns`. */
@@ -129,7 +129,7 @@ function serverOf(resource: Resource): NativeFields & { readonly server?: Native
   };
 }
 
-/** An answer of Goss as the type shows it. */
+/** Converts a DNS answer from the format of Goss to the format of the `dns` type. */
 function answerOf(text: string, record: string): string {
   if (WITH_NAMES.includes(record)) return text.replace(/(?<=.)\.$/, "");
   return record === "CAA" ? text.replace(/^(\d+ \w+) ([^"].*)$/s, '$1 "$2"') : text;

@@ -56,7 +56,7 @@ export const GOSS_SERVICE: GossType = {
       if (resource.value("running") ?? resource.value("enabled")) return ALWAYS;
       throw new AttributeError("running", "is missing; expected running, enabled or runlevels");
     }
-    // Goss takes a service that does not exist for one that is stopped.
+    // Goss treats a service that does not exist as stopped.
     const optional = running?.value !== true && enabled?.value !== true;
     const enabled_as = enabled && "systemctl";
     const fields = { name, running, enabled, enabled_as, runlevels, ...(optional && { optional }) };
@@ -93,7 +93,7 @@ export const GOSS_COMMAND: GossType = {
       throw new AttributeError("exit-status", "is missing; Goss fails each command without it");
     }
     const [stdout, stderr] = [resource.lines("stdout"), resource.lines("stderr")];
-    // Patterns of lines do not see the end of the last one.
+    // A list of line patterns does not see the final line break, but any other matcher gets the whole output.
     const isWhole = [stdout, stderr].some((each) => each && !Array.isArray(each.value));
     return {
       type: "command",
@@ -151,7 +151,7 @@ export const GOSS_MATCHING: GossType = {
   },
 };
 
-/** What Goss reads line by line, as a file. */
+/** Converts `content` to a string, which Goss reads line by line like a file. */
 function asText(content: Placed): Placed {
   if (typeof content.value !== "object") return { ...content, value: String(content.value) };
   throw new AttributeError("content", "must be a string for as-reader");
