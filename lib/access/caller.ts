@@ -1,5 +1,5 @@
 /**
- * Roles, and the caller of a request.
+ * The roles of tokens, which decide their permissions, and the caller of a request.
  * @module
  */
 
@@ -14,7 +14,10 @@ export interface Caller {
   /** The name of its token; absent for the daemon's own token. */
   readonly token?: string;
   readonly role: Role;
-  /** With the role `check`: the paths that its checks may name. Default: all but the daemons' own. */
+  /**
+   * With the role `check`: the paths that its checks may use. Default: all paths except the daemons' own
+   * files.
+   */
   readonly paths?: readonly string[];
   /** Aborts when its token is no longer valid; absent if that cannot happen. */
   readonly revoked?: AbortSignal;
@@ -26,10 +29,10 @@ export const OWNER: Caller = { role: "admin" };
 /** A role, or several of which one is enough. */
 export type NeededRole = Role | readonly Role[];
 
-/** The roles that may pause a roll-out: `check` only one that its token has sent. */
+/** The roles that may pause a roll-out. A `check` token may pause only a roll-out that it has sent. */
 export const PAUSING: NeededRole = ["check", "operator"];
 
-/** The other roles whose rights a role has. */
+/** The other roles whose permissions each role includes. */
 const INCLUDED: Readonly<Record<Role, readonly Role[]>> = {
   metrics: [],
   view: ["metrics"],
@@ -38,12 +41,12 @@ const INCLUDED: Readonly<Record<Role, readonly Role[]>> = {
   admin: ROLES,
 };
 
-/** Whether a role may do all that `needed` may. */
+/** Whether a role has all the permissions of `needed`. */
 export function hasRole(role: Role, needed: NeededRole): boolean {
   return [needed].flat().some((each) => each === role || INCLUDED[role].includes(each));
 }
 
-/** Why a caller lacks a role, in one line; undefined if it has it. */
+/** Returns a one-line refusal if the caller lacks a role, and undefined if the caller has it. */
 export function roleRefusal({ token, role }: Caller, needed: NeededRole): string | undefined {
   if (hasRole(role, needed)) return undefined;
   const roles = [needed].flat().join(" or ");

@@ -1,13 +1,16 @@
 /**
- * Marks the checks of the role `check` that could reach a daemon's files or secrets, so that each node
- * confines them. A node of a release that cannot confine does not run a check with the mark.
+ * Marks the checks of a `check` token that could reach a daemon's files or secrets, so that each node
+ * confines them. A node whose release cannot confine checks refuses to run a marked check.
  * @module
  */
 import { checkType } from "../checks/registry.ts";
 import { encodeBody, readBody } from "../model/body.ts";
 import type { Check, Probed } from "../model/check.ts";
 
-/** The body with its checks confined to some paths; the same bytes if they are, or need not be. */
+/**
+ * Returns the body with its checks confined to some paths. Returns the same bytes if the checks are already
+ * confined, or need no confinement.
+ */
 export function confinedBody(bytes: Uint8Array, paths: readonly string[]): Uint8Array {
   const body = readBody(bytes);
   if (!("checks" in body)) return bytes;

@@ -1,7 +1,7 @@
 /**
- * Named tokens: their text, `gct_NAME_SECRET`, and their keys. The keys are those of SCRAM (RFC 5802
- * section 3) with SHA-256; the secret is random, so it needs no salt. Nodes store only a verifier, with
- * which nobody can act as the token's holder.
+ * Named tokens: their text, `gct_NAME_SECRET`, and their keys. The keys are derived as in SCRAM (RFC 5802
+ * section 3) with SHA-256. The secret is random, so it needs no salt. Nodes store only a verifier, which is
+ * not enough to impersonate the token's owner.
  * @module
  */
 import { Buffer } from "node:buffer";
@@ -43,7 +43,7 @@ export function formatNamedToken({ name, secret }: NamedToken): string {
   return `gct_${name}_${Buffer.from(secret).toString("hex")}`;
 }
 
-/** Reads the text of a token; undefined if it is none. */
+/** Parses a token; undefined if the string is not a named token. */
 export function parseNamedToken(text: string): NamedToken | undefined {
   const [, name = "", digits = ""] = /^gct_(.{1,64})_([0-9a-f]{64})$/.exec(text) ?? [];
   if (!isTokenName(name)) return undefined;
@@ -61,7 +61,7 @@ export function tokenProof({ secret }: NamedToken, challenge: Uint8Array): Uint8
   return xor(clientKey, hmac(sha256(clientKey), challenge));
 }
 
-/** Whether a proof is that of `tokenProof`, compared in constant time. */
+/** Verifies a result of `tokenProof`, in constant time. */
 export function isTokenProof(
   proof: Uint8Array | undefined,
   { storedKey }: TokenVerifier,

@@ -1,6 +1,6 @@
 /**
- * Decides whether a batch only reads, as those of the role `check` must. What this version does not
- * know counts as a change: a node of a later release might run it.
+ * Decides whether a batch is read-only, which is required of the batches of a `check` token. Anything that
+ * this version does not know counts as a change, since a node of a later release might run it.
  * @module
  */
 import { checkType } from "../checks/registry.ts";
@@ -8,7 +8,10 @@ import { guardOf, type ReadBody } from "../model/body.ts";
 import type { Check, Probed } from "../model/check.ts";
 import { renewsLists } from "../checks/repairs/traits.ts";
 
-/** What a batch does beside reading, such as `check "app" has an action`; undefined if nothing. */
+/**
+ * Describes what a batch does other than reading, such as `check "app" has an action`. Returns undefined if
+ * it is read-only.
+ */
 export function effectOf(body: ReadBody): string | undefined {
   if (body.type === "unreadable") return `the batch cannot be read: ${body.reason}`;
   if (body.type === "keys") return "the batch is an operation on the cluster keys";

@@ -27,7 +27,7 @@ export const TOKENS = "tokens";
 export const TOKEN_NAMES_MAX = 1_000;
 const VALUE_MAX_BYTES = 1_024;
 
-/** What is not secret of a token. */
+/** The properties of a token that are not secret. */
 export interface TokenGrant {
   readonly role: Role;
   /** By the clock of its creator, in Unix milliseconds. */
@@ -50,7 +50,10 @@ export interface TokenInfo extends TokenGrant {
   readonly refusal?: string;
 }
 
-/** A grant as it travels. A daemon without `scoped_tokens` reads only its own roles, and skips `later`. */
+/**
+ * The wire format of a grant. A daemon without `scoped_tokens` knows only these three roles, and ignores
+ * `later`.
+ */
 export interface SentGrant extends Pick<TokenGrant, "createdAtMs" | "author"> {
   readonly role: "view" | "check" | "admin";
   readonly later?: Pick<TokenGrant, "role" | "expiresAtMs" | "paths">;
@@ -71,7 +74,10 @@ export const GRANT_FIELDS: Fields<SentGrant> = {
   })),
 };
 
-/** A value with its grant as it travels. It has `later` unless a daemon without `scoped_tokens` enforces all of it. */
+/**
+ * Converts the grant in a value to its wire format. `later` is omitted if a daemon without `scoped_tokens`
+ * can enforce the whole grant.
+ */
 export function sentGrant<T extends TokenGrant>(
   { role, expiresAtMs, paths, ...rest }: T,
 ): Omit<T, "role" | "expiresAtMs" | "paths"> & Pick<SentGrant, "role" | "later"> {
@@ -95,9 +101,10 @@ const KEY = checked(bytes({ max: TOKEN_KEY_BYTES }), (key, at) => {
 const { later, ...FIRST_FIELDS } = GRANT_FIELDS;
 
 /**
- * A token that a daemon without `scoped_tokens` would take for more than it is has its stored key behind `later`, and in
- * the first place one that no proof matches. So such a node accepts the entry, which replaces any
- * earlier token of that name and is forwarded, but it never accepts the token.
+ * The codec of a stored token. A daemon without `scoped_tokens` would give a restricted token too many
+ * permissions. The real key of such a token is therefore in `laterKey`, and `storedKey` has a dummy that no
+ * proof matches. The older daemon still accepts and forwards the entry, which replaces any earlier token of
+ * that name, but it never accepts the token.
  */
 const STORED = mapped<StoredToken, SentGrant & TokenVerifier & { readonly laterKey?: Uint8Array }>(
   row({ ...FIRST_FIELDS, storedKey: KEY, serverKey: KEY, later, laterKey: optional(KEY) }),

@@ -1,9 +1,14 @@
 /**
- * The tokens that a daemon accepts: its own, and the named tokens of the cluster.
+ * The tokens that a daemon accepts: its own token, and the named tokens of the cluster. Named tokens are a
+ * replicated map, so a node that was down or cut off learns of a revocation by anti-entropy.
  *
- * Named tokens are a replicated map, so a node that was down or cut off learns of a revocation by
- * anti-entropy. After its start, a daemon therefore accepts none until it has compared its map with
- * that of another member, or has reached none for `CATCH_UP_MS`.
+ * Invariants:
+ * - After startup, a daemon accepts no named token until it has synchronized that map with another member, or
+ *   `CATCH_UP_MS` has passed. A daemon without members and peers does not wait.
+ * - Nodes store only the verifier of a named token, never its secret.
+ * - When a token is revoked or expires, or its signer is no longer trusted, `Caller.revoked` aborts, which
+ *   ends its connections and sessions.
+ * - An older daemon never accepts a token whose restrictions it cannot enforce (`token_entry.ts`).
  * @module
  */
 import { Buffer } from "node:buffer";
@@ -41,7 +46,6 @@ export interface TokenChange {
   readonly signer?: string;
 }
 
-/** Options of `Tokens`. */
 export interface TokensOptions {
   /** The daemon's own token; undefined if it has none. */
   readonly own: Uint8Array | undefined;
@@ -71,9 +75,9 @@ export interface ValidToken {
 export class Tokens {
   readonly #options: TokensOptions;
   readonly #map: ReplicatedMap;
-  /** Until when the stored tokens may be some that were revoked. */
+  /** Until this time, the stored tokens may include revoked ones. */
   readonly #doubtfulUntilMs: number;
-  /** By name: the tokens that were asked for, and are still valid. */
+  /** The tokens that have been looked up and are still valid, by name. */
   readonly #inUse = new Map<string, ValidToken & { readonly revoke: () => void }>();
 
   /** Opens the map. Raises `StoreError` and `WireError`. */
@@ -131,8 +135,8 @@ export class Tokens {
   }
 
   /**
-   * The caller with a token, named or else the daemon's own, and a stamp that differs after the token
-   * was replaced. Undefined if the daemon does not accept such a token now.
+   * Returns the caller for a named token, or for the daemon's own token if `name` is undefined. The stamp
+   * changes when the token is replaced. Returns undefined if the daemon does not currently accept the token.
    */
   stamped(
     name: string | undefined,

@@ -1,7 +1,7 @@
 /**
- * Parses and formats IP addresses and `host:port` text. The canonical text of an IP address is the
- * dotted form for IPv4 (also for an IPv4-mapped IPv6 address), and that of RFC 5952, without a
- * zone, for IPv6.
+ * Parses and formats IP addresses and `host:port` strings. The canonical form of an IPv4 address, including
+ * an IPv4-mapped IPv6 address, is dotted decimal. The canonical form of an IPv6 address follows RFC 5952, and
+ * has no zone.
  * @module
  */
 import { AddressError, WireError } from "./errors.ts";
@@ -36,11 +36,11 @@ export function formatAddress(address: Address | HostPort): string {
   return host.includes(":") ? `[${host}]:${address.port}` : `${host}:${address.port}`;
 }
 
-/** Whether two addresses are the same endpoint, in whatever text form the IP addresses are. */
+/** Whether two addresses are the same endpoint, however their IP addresses are spelled. */
 export function sameAddress(a: Address, b: Address): boolean {
   if (a.port !== b.port) return false;
   if (a.host === b.host) return true;
-  // An IPv4 address has only one text without a colon.
+  // Fast path: without a colon, each IPv4 address has only one spelling.
   if (!a.host.includes(":") && !b.host.includes(":")) return false;
   const first = parseIp(a.host);
   return first !== undefined && first.toString() === parseIp(b.host)?.toString();

@@ -1,5 +1,5 @@
 /**
- * Sizes in bytes as people write them: `512M`, `2GiB`, `10 GB`, `1.5T`. The units are powers of 1024.
+ * Parses and formats sizes such as `512M`, `2GiB`, `10 GB` and `1.5T`. The units are powers of 1024.
  * @module
  */
 
@@ -14,7 +14,8 @@ const FACTORS: Readonly<Record<string, number>> = {
 };
 
 /**
- * The number of bytes of a unit: `G`, `g`, `GB`, `Gi` and `GiB` are one; `undefined` if there is none.
+ * The number of bytes in a unit; `undefined` for an unknown unit. `G`, `g`, `GB`, `Gi` and `GiB` all mean the
+ * same.
  */
 export function unitBytes(unit: string): number | undefined {
   const short = shortUnit(unit);
@@ -26,7 +27,7 @@ function shortUnit(unit: string): string {
   return unit.replace(/^([KMGTP])i?B?$|^(B)ytes?$/i, "$1$2").toUpperCase();
 }
 
-/** Parses a size, in bytes; `undefined` if the text is none. A number alone counts bytes. */
+/** Parses a size to bytes; `undefined` if it is invalid. A number without a unit means bytes. */
 export function parseSize(text: string): number | undefined {
   const [, number, unit = ""] = /^(\d+(?:\.\d+)?|\.\d+)\s*([a-z]*)$/i.exec(text.trim()) ?? [];
   const factor = unitBytes(unit);

@@ -1,13 +1,13 @@
 /**
- * Which of the two programs the executable `gossipcheck` is called as.
+ * Decides whether the single executable runs as `gossipcheckd` or as `gcheck`.
  * @module
  */
 
-/** The one argument with which a daemon starts its own program as the writer. */
+/** The only argument with which a daemon starts its own executable as the writer. */
 export const SERVE_WRITES = "--serve-writes";
-/** That of a writer for one order, which a detached repair and a daemon of 0.6.0 start. */
+/** Starts a writer for a single order. Detached repairs and daemons of 0.6.0 use it. */
 export const WRITE_FILES = "--write-files";
-/** That of a daemon of 0.5.0, whose program may have been upgraded. */
+/** Starts a writer for a folder. A daemon of 0.5.0 uses it, possibly after its executable was upgraded. */
 export const WRITE_FOLDER = "--write-folder";
 
 /** The programs of gossipcheck. */
@@ -17,8 +17,8 @@ export type Program = "gossipcheckd" | "gcheck";
 export const READ_FILES = "--read-files";
 
 /**
- * The program that the first word of a command line (`argv[0]`) names, with or without its folder,
- * and its arguments. By another name, the first argument `daemon` selects `gossipcheckd`.
+ * Returns the program that `argv[0]` names, with or without a folder, and its arguments. If `argv[0]` is any
+ * other name, the first argument `daemon` selects `gossipcheckd`.
  */
 export function calledProgram(
   calledAs: string,

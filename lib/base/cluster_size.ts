@@ -1,10 +1,10 @@
 /**
- * The size of cluster that all bounds allow for.
+ * The cluster size for which all limits are designed.
  * @module
  */
 
 /**
- * Maximum of the records that a node keeps for single members, such as failed members and drains. It
- * is twice the 10,000 members that the benchmark runs, so that all of them can also be replaced.
+ * Maximum number of per-member records on a node, such as failed members and drains. It is twice the 10,000
+ * members of the benchmark, so that there is room even if every member is replaced.
  */
 export const MEMBER_RECORDS_MAX = 20_000;

@@ -1,5 +1,5 @@
 /**
- * Disposal for a resource that is used once. The minifier would drop such a `using`.
+ * Replaces `using` for a resource that is used only once, since the minifier would drop such a declaration.
  * @module
  */
 

@@ -12,7 +12,7 @@ const UNIT_MS = {
   w: 604_800_000,
 } as const;
 
-/** The spellings of each unit. `M` is none: it could mean months. */
+/** The spellings of each unit. `M` is not accepted, because it could mean months. */
 const SPELLINGS: readonly (readonly [RegExp, number])[] = [
   [/^(?:ms|msecs?|milliseconds?)$/i, UNIT_MS.ms],
   [/^(?:s|secs?|seconds?)$/i, UNIT_MS.s],

@@ -1,5 +1,5 @@
 /**
- * Finds the line that explains a failure in what a command has written.
+ * Finds the line in a command's output that explains why the command has failed.
  * @module
  */
 
@@ -11,12 +11,12 @@ const HARMLESS =
 const PROGRESS = /^(?:check|connect|load|runn|start|test|wait)ing\b|\.\.\.$/i;
 
 /**
- * The first line that names an error, or else the first one that reports no progress; earlier outputs
- * come before later ones.
- * Warnings, the traces of a shell and indented lines count only if there is no other line. Empty if
- * nothing was written.
+ * Returns the first line that names an error, or else the first line that is not a progress message. The
+ * outputs are searched in order. Warnings, shell traces and indented lines are used only if there is no other
+ * line. The result is empty if there is no output.
  *
- *     findErrorLine("Warning: old syntax\n", "checking\nreplica is behind\n"); // "replica is behind"
+ * For example, `findErrorLine("Warning: old syntax\n", "checking\nreplica is behind\n")` returns "replica is
+ * behind".
  */
 export function findErrorLine(...outputs: readonly string[]): string {
   const all = outputs.flatMap((text) => text.trim().split(/[\r\n]+/)).filter(Boolean);
@@ -26,7 +26,7 @@ export function findErrorLine(...outputs: readonly string[]): string {
   return line?.trim() ?? "";
 }
 
-/** Whether a line names an error, and is no warning, trace or indented line. */
+/** Whether a line names an error, and is not a warning, a shell trace or an indented line. */
 export function namesError(line: string): boolean {
   return ERROR_WORDS.test(line) && !HARMLESS.test(line);
 }

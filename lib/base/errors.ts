@@ -1,16 +1,20 @@
 /**
- * Error classes of the project. Programs decide by the class or the `code` of an error, never by
- * its message. A message is one line: what failed, the value, what was expected, what to do.
+ * The error classes of the project, and the exit codes that they lead to.
+ *
+ * Invariants:
+ * - Code decides by the class, the `code` or the `kind` of an error, never by its message.
+ * - A message is one line: what failed, the value, what was expected, what to do.
+ * - Scripts rely on the exit codes, so their meanings must not change.
  * @module
  */
 
-/** Exit statuses of both programs, which scripts rely on. */
+/** Exit codes of both programs, which scripts rely on. */
 export const EXIT_STATUS = {
   /** All checks passed or were repaired on all nodes. */
   ok: 0,
   /**
-   * At least one outcome is neither pass nor repaired, or with `-strict` is not pass, or a member
-   * refused the batch; for the daemon: it could not continue.
+   * A check has neither passed nor been repaired, or a member has refused the batch. With `-strict`, a
+   * repaired check counts too. For the daemon: it could not continue.
    */
   failed: 1,
   /** Wrong usage or an invalid file; nothing was done. */
@@ -25,7 +29,7 @@ export const EXIT_STATUS = {
   interrupted: 130,
 } as const;
 
-/** The exit status of a program that ends on an error, by the error's code. */
+/** Maps the code of an error to the exit code of a program that ends with this error. */
 export const ERROR_EXIT_STATUS = {
   usage: EXIT_STATUS.usage,
   check_file: EXIT_STATUS.usage,
@@ -44,13 +48,13 @@ export const ERROR_EXIT_STATUS = {
 /** Stable code of an error class. */
 export type ErrorCode = keyof typeof ERROR_EXIT_STATUS;
 
-/** The faults to which a client adds its own advice. */
+/** The kinds of errors to which a client adds its own advice. */
 export const ERROR_KINDS = ["unsigned", "unknown_member"] as const;
 
 /** One of `ERROR_KINDS`. */
 export type ErrorKind = typeof ERROR_KINDS[number];
 
-/** Options of an error. Without a `kind`, it has that of its `cause`. */
+/** If `kind` is absent, the error inherits the kind of its `cause`. */
 export interface KindOptions extends ErrorOptions {
   readonly kind?: ErrorKind | undefined;
 }
@@ -73,7 +77,7 @@ export abstract class GossipcheckError extends Error {
   override get name(): string {
     return this.constructor.name;
   }
-  /** Exit status of a program that ends on this error. */
+  /** The exit code of a program that ends with this error. */
   get exitStatus(): number {
     return ERROR_EXIT_STATUS[this.code];
   }
@@ -147,13 +151,14 @@ export class StreamError extends GossipcheckError {
 }
 
 /**
- * What a service did wrong, as a check of it sees it. `unknown_name`: its name does not exist;
- * `unreached`: it refused the connection, or nothing answered; `broken`: it was reached, and then
- * did not do what its protocol says.
+ * How a network service has failed a check:
+ * - `unknown_name`: its name does not exist.
+ * - `unreached`: it refused the connection, or did not answer.
+ * - `broken`: it was reached, but violated its protocol.
  */
 export type ServiceFailure = "unknown_name" | "unreached" | "broken";
 
-/** A service that a check looks at does not work. The outcome of the check is then `fail`. */
+/** A network service that a check probes does not work. The outcome of the check is then `fail`. */
 export class ServiceError extends GossipcheckError {
   /** What the service did wrong. */
   readonly failure: ServiceFailure;
@@ -211,8 +216,8 @@ export class StoreError extends GossipcheckError {
 }
 
 /**
- * This node may not be what its name or its state says: another machine has its name, or its state
- * was written on another machine.
+ * This node's identity is in conflict: another machine has its name, or its state was written on another
+ * machine.
  */
 export class IdentityError extends GossipcheckError {
   /** `message` names both machines and says how to resolve it. */
@@ -238,7 +243,10 @@ export type UnreachableReason =
 export class UnreachableError extends GossipcheckError {
   /** Default `no_daemon`. */
   readonly reason: UnreachableReason;
-  /** The message without its advice, which does not fit a daemon that a file of clusters names. */
+  /**
+   * The message without its advice. The advice does not apply to a daemon that is listed in a file of
+   * clusters.
+   */
   readonly problem: string;
 
   /** `problem` names the address and what happened. `advice` follows it, such as how to start a daemon. */
@@ -253,7 +261,7 @@ export class UnreachableError extends GossipcheckError {
   }
 }
 
-/** What an error says, of any class or none. */
+/** The message of any thrown value, even if it is not an `Error`. */
 export function errorText(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
@@ -296,12 +304,12 @@ export class WireError extends GossipcheckError {
 }
 
 /**
- * How the refusal of an unsigned change begins. Older releases of `gcheck` add their advice by these
- * words, so they must stay.
+ * The prefix of the refusal of an unsigned change. Older releases of `gcheck` recognize these words to add
+ * their advice, so they must not change.
  */
 export const NOT_SIGNED_BY = "it is not signed by";
 
-/** Resolves with `undefined` where `answer` rejects with `HostError`. */
+/** Resolves with `undefined` if `answer` rejects with `HostError`. */
 export async function ignoreHostError<T>(answer: Promise<T>): Promise<T | undefined> {
   try {
     return await answer;

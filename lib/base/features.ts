@@ -1,10 +1,12 @@
 /**
- * The features that not every release has, and the one question about them: `supports`.
+ * The table of features that older releases lack, and `supports`, which tests for them.
  *
- * Code that treats an older member or daemon differently asks `supports`, and its comments name the
- * feature. So a search for a feature finds all that can go once its release is the oldest one that
- * must work with this one. Two neighbours of this table: `lib/api/requests.ts` lists the fields of a
- * client's requests by release, and `NODE_PROTOCOL` says which kinds of messages a member can decode.
+ * Code that treats an older member or daemon differently must call `supports`, and its comments must name the
+ * feature. A search for a feature then finds all the code that can be deleted once older releases are no
+ * longer supported.
+ *
+ * There are two related tables: `lib/api/requests.ts` lists the fields of client requests by release, and
+ * `NODE_PROTOCOL` says which kinds of messages a member can decode.
  * @module
  */
 
@@ -13,12 +15,12 @@ export type Release = `${number}.${number}.${number}`;
 
 /** Something that members of earlier releases lack. */
 export interface Requirement {
-  /** To follow the word "has": `the field purge`. */
+  /** A phrase that continues the word "has": `the field purge`. */
   readonly what: string;
   readonly since: Release;
 }
 
-/** The release of a daemon that names none. */
+/** The release that is assumed for a daemon that does not state its version. */
 export const FIRST_RELEASE = "0.1.0";
 
 /** A row of `FEATURES`. */
@@ -26,15 +28,15 @@ interface FeatureRow {
   /** The first release that has the feature. */
   readonly since: Release;
   /**
-   * Whether a member that publishes no version counts as having the feature. Such a member runs the
-   * first release, or its tags leave no room for the version. Set this if the question matters only
-   * for members that run schedules or hold replicated maps, which the first release does not.
+   * Whether a member that publishes no version is assumed to have the feature. Such a member either runs the
+   * first release, or has so many tags that the version does not fit. Set this if the feature matters only
+   * for members that run schedules or store replicated maps, since the first release does neither.
    */
   readonly isAssumed?: boolean;
 }
 
 const FEATURES = {
-  /** Answers calls, and so holds replicated maps, runs schedules and serves its results to peers. */
+  /** Answers calls, and therefore stores replicated maps, runs schedules and serves its results to peers. */
   calls: { since: "0.2.0" },
   /** Accepts the named tokens of `gcheck token`. */
   named_tokens: { since: "0.2.0" },
@@ -50,7 +52,7 @@ const FEATURES = {
   free_spellings: { since: "0.2.0" },
   /** Reports the end and the digest of a command's output. */
   output_digests: { since: "0.2.0" },
-  /** Lets a check pass whose condition does not hold, if the check asks for that. */
+  /** Lets a check pass instead of skipping it if its condition is not met, if the check asks for that. */
   passing_conditions: { since: "0.2.0" },
   /** Enforces the roles and limits that a token has in `later`; see `lib/access/token_entry.ts`. */
   scoped_tokens: { since: "0.3.0", isAssumed: true },
@@ -72,7 +74,7 @@ const FEATURES = {
   timelines: { since: "0.3.0" },
   /** Decodes the hold `booting` in a summary. */
   boot_holds: { since: "0.3.0" },
-  /** Has what the verdict of a batch needs in the list of batches. */
+  /** Includes the counts that the verdict of a batch needs in the list of batches. */
   verdict_counts: { since: "0.3.0" },
   /** Carries the requests of a command on one connection. */
   multiplexing: { since: "0.4.0" },
@@ -80,17 +82,20 @@ const FEATURES = {
   brief_status: { since: "0.4.0" },
   /** Runs `gcheck patch`, and makes a reboot wait for other changes. */
   patching: { since: "0.4.0" },
-  /** Gives its files to `gcheck fetch`. An older member answers the call as `unsupported`. */
+  /** Serves its files to `gcheck fetch`. An older member answers the call as `unsupported`. */
   file_fetch: { since: "0.4.0" },
   /** Compares the values of a schedule that it hides from a token. */
   hidden_comparisons: { since: "0.4.0" },
-  /** Asks the others before a guarded change, and reports only when it is back for the time of `-drain`. */
+  /**
+   * Asks the other members before a guarded change. Afterwards it reports only once it has been back in
+   * service for the time of `-drain`.
+   */
   shared_guard: { since: "0.4.0" },
   /** Accepts a schedule with `-drain`. */
   drained_repairs: { since: "0.4.0" },
   /** Accepts a schedule with `-fail-when`. */
   fail_when: { since: "0.4.0" },
-  /** Gives up its seats as an arbiter when it has asked to be forgotten, before it stops. */
+  /** Hands over its seats as an arbiter before it stops, if it has asked to be forgotten. */
   seat_handover: { since: "0.4.0" },
   /** Keeps the severities of acknowledged problems, and narrows acknowledgements without being asked. */
   ack_reviews: { since: "0.4.0", isAssumed: true },
@@ -110,17 +115,20 @@ const FEATURES = {
   same_checks: { since: "0.5.0" },
   /** Has `restart_required`, and runs `gcheck patch` with `-restart`, `-autoremove`, `-exclude` and `-skip-unavailable`. */
   patch_options: { since: "0.5.0" },
-  /** Spreads large files and folders, and runs `directory_equals`. */
+  /** Distributes large files and folders, and runs `directory_equals`. */
   contents: { since: "0.5.0" },
-  /** Gives folders and patterns to `gcheck fetch`, and sends large files on a stream. */
+  /** Serves folders and patterns to `gcheck fetch`, and sends large files on a stream. */
   folder_fetch: { since: "0.5.0" },
   /** Picks values by target in a field, decides `omit`, has the fact `os_family`, and pulls a large template. */
   member_values: { since: "0.6.0" },
-  /** Keeps the files that it replaces, and shows the changed lines in a dry run with `-diff`. */
+  /** Saves the files that it replaces, and shows the changed lines in a dry run with `-diff`. */
   file_differences: { since: "0.6.0" },
-  /** Holds the secrets of `gcheck secret set`. An older member answers their calls as `unsupported`. */
+  /** Stores the secrets of `gcheck secret set`. An older member answers their calls as `unsupported`. */
   secrets: { since: "0.6.0", isAssumed: true },
-  /** Holds the repairs that only a correction wants, by the release that has sent their schedule. */
+  /**
+   * Knows which release has sent a schedule, and blocks the repairs that are needed only because a later
+   * release has corrected a check.
+   */
   release_marks: { since: "0.7.0" },
   /** Keeps a previous and a staged value of a secret, accepts a binary one, and waits for versions. */
   secret_versions: { since: "0.7.0", isAssumed: true },
@@ -152,8 +160,8 @@ export function firstReleaseWith(feature: Feature): Release {
 }
 
 /**
- * Whether `release` precedes `other`. A suffix such as `-rc1` does not count, and a release that is
- * no version number precedes all.
+ * Whether `release` precedes `other`. A suffix such as `-rc1` is ignored. A release that is not a version
+ * number precedes all others.
  */
 export function isOlder(release: string, other: string): boolean {
   const [numbers, otherNumbers] = [parseRelease(release), parseRelease(other)];

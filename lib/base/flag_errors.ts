@@ -20,7 +20,7 @@
  */
 import { AddressError, UsageError } from "./errors.ts";
 
-/** The value of a flag is wrong, or the file that it names. The message begins with `flag -NAME: `. */
+/** The value of a flag, or the file that it names, is invalid. The message begins with `flag -NAME: `. */
 export class FlagError extends UsageError {
   /** With its dash. */
   readonly flag: string;
@@ -34,7 +34,7 @@ export class FlagError extends UsageError {
   }
 }
 
-/** A line of a file, and what it defines. As a text: `fleet.yaml:3: schedule web`. */
+/** A line of a file, and what it defines. It is formatted as `fleet.yaml:3: schedule web`. */
 export class FileLine {
   readonly file: string;
   /** From 1. */
@@ -47,7 +47,7 @@ export class FileLine {
     this.subject = subject;
   }
 
-  /** The same line, for what it defines. */
+  /** Returns the same line with the given subject. */
   of(subject: string): FileLine {
     return new FileLine(this.file, this.line, subject);
   }

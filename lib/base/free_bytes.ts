@@ -1,5 +1,6 @@
 /**
- * Frees large buffers at once. The garbage collector runs only after tens of megabytes of them.
+ * Frees large buffers immediately. The garbage collector would run only after tens of megabytes have
+ * accumulated.
  * @module
  */
 

@@ -16,7 +16,7 @@ export function formatEndpoint(endpoint: HttpEndpoint): string {
   return `${endpoint.tls ? "https" : "http"}://${formatAddress(endpoint)}`;
 }
 
-/** Parses the text of `formatEndpoint`; undefined for any other. */
+/** Parses the output of `formatEndpoint`; undefined for any other string. */
 export function parseEndpoint(text: string): HttpEndpoint | undefined {
   const [, secure, ipv6, name = "", port] = ENDPOINT.exec(text) ?? [];
   if (port === undefined || Number(port) > 65_535 || ipv6 && !isIp(ipv6)) return undefined;

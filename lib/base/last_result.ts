@@ -3,7 +3,7 @@
  * @module
  */
 
-/** Wraps a parser so that it parses a text once, if many checks in a row pass the same text. */
+/** Wraps a parser with a cache of its last result, since many checks in a row often parse the same text. */
 export function keepingLastResult<T>(parse: (text: string) => T): (text: string) => T {
   let last: { readonly text: string; readonly result: T } | undefined;
   return (text) => {

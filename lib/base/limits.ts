@@ -29,9 +29,9 @@ export const GOSSIP_MESSAGE_MAX_BYTES = 8 * 1024 * 1024;
 export const CLIENT_FRAME_MAX_BYTES = 16 * 1024 * 1024;
 /** Size of a check file. */
 export const CHECK_FILE_MAX_BYTES = 1024 * 1024;
-/** Nesting depth of the value of one field: with it, a batch stays within `MESSAGE_MAX_DEPTH`. */
+/** Nesting depth of the value of one field. It keeps a batch within `MESSAGE_MAX_DEPTH`. */
 export const FIELD_VALUE_MAX_DEPTH = 8;
-/** Values in the value of one field: each matcher may be compared with each element of a list. */
+/** Number of values nested in one field. Each matcher may be compared with each element of a list. */
 export const FIELD_VALUE_MAX_VALUES = 1_000;
 /** Nesting depth of a MessagePack message from a socket; valid messages have at most 6 levels. */
 export const MESSAGE_MAX_DEPTH = 16;
@@ -51,8 +51,8 @@ export const PACKET_MAX_MESSAGES = 4096;
 /** Decompressed size of a stream message: `maxDecompressedBytes` in memberlist's `net.go`. */
 export const DECOMPRESSED_MAX_BYTES = 2 * PUSH_PULL_MAX_BYTES;
 /**
- * Time in which all stream messages together may take `DECOMPRESSED_MAX_BYTES` decompressed. Only
- * members that do not run gossipcheck send compressed ones.
+ * The window in which all stream messages together may decompress to `DECOMPRESSED_MAX_BYTES`. Only members
+ * that do not run gossipcheck send compressed messages.
  */
 export const DECOMPRESSION_WINDOW_MS = 10_000;
 /**
@@ -60,7 +60,7 @@ export const DECOMPRESSION_WINDOW_MS = 10_000;
  * not know.
  */
 export const PUSH_PULL_NODE_MAX_BYTES = 2048;
-/** Stdout of a command that a check runs; the same of its stderr. */
+/** Stdout of a command that a check runs. Its stderr has the same limit. */
 export const COMMAND_OUTPUT_MAX_BYTES = 1024 * 1024;
 /** Maximum size of the files of /proc and /sys that are read together. */
 export const KERNEL_TEXTS_MAX_BYTES = 32 * 1024 * 1024;
@@ -70,7 +70,10 @@ export const PROCESS_LIST_MAX_BYTES = 64 * 1024 * 1024;
 export const HISTORY_MAX_IDS = 1_000_000;
 /** Whole batches that a node keeps for nodes that lack them, until they expire. */
 export const HISTORY_MAX_BATCHES = 5_000;
-/** Batches whose results a node holds in memory; with a state directory older ones are read from there. */
+/**
+ * Batches whose results a node keeps in memory. Older results are read from the state directory, if there is
+ * one.
+ */
 export const RESULTS_IN_MEMORY_MAX = 2_000;
 /** Batches whose results a node keeps in its state directory: one a minute for 30 days, and some more. */
 export const RESULTS_MAX_BATCHES = 50_000;
@@ -90,7 +93,9 @@ export const TARGET_MAX_PATTERNS = 8;
 export const TARGET_MAX_DEPTH = 16;
 /** Node names and patterns in one target; a printed list of a large cluster fits. */
 export const TARGET_MAX_NODES = 10_000;
-/** All node names and patterns of one target: with them a batch's content keeps its maximum. */
+/**
+ * Total size of the node names and patterns of one target. It keeps a batch within `BATCH_CONTENT_MAX_BYTES`.
+ */
 export const TARGET_NODES_MAX_BYTES: number = 256 * 1024;
 /** Signature of a batch, with the public key of the signer. */
 export const SIGNATURE_MAX_BYTES = 1024;
@@ -98,7 +103,7 @@ export const SIGNATURE_MAX_BYTES = 1024;
 export const DIGEST_MAX_IDS = 20_000;
 /** Messages in one `bundle`, and in one message to or from a relay. */
 export const CARRIED_MAX = 100;
-/** Bytes of these messages together, if they are several: the link then sends them in packets. */
+/** Total size of these messages if there are several, so that the link can send them in packets. */
 export const CARRIED_MAX_BYTES = 7 * 1024;
 /** The random number of a report, which its confirmation repeats. */
 export const REPORT_NONCE_BYTES = 16;
@@ -108,11 +113,11 @@ export const ACTION_OUTPUT_MAX_BYTES = 64 * 1024;
 export const SCRIPT_MAX_BYTES = 256 * 1024;
 /** Standard input of a command, and a file of `gcheck copy`. */
 export const INPUT_MAX_BYTES = 4 * 1024 * 1024;
-/** Such input that travels in its batch; members fetch a larger one from the origin. */
+/** Input that is sent inside its batch. Members fetch a larger input from the origin. */
 export const INPUT_IN_BATCH_MAX_BYTES = 1024 * 1024;
-/** One part of an input that the origin holds. */
+/** One part of an input that members fetch from the origin. */
 export const INPUT_PART_BYTES = 512 * 1024;
-/** How long the origin holds such a part after its last use. */
+/** How long the origin keeps such a part after its last use. */
 export const INPUT_KEEP_MS = 3_600_000;
 /** One path: `PATH_MAX` of Linux (`linux/limits.h`). */
 export const PATH_MAX_BYTES = 4096;
@@ -120,9 +125,9 @@ export const PATH_MAX_BYTES = 4096;
 export const ACTION_TIMEOUT_DEFAULT_MS = 5 * 60_000;
 /** Default of a check's `recheck`. */
 export const RECHECK_DEFAULT_MS = 10_000;
-/** Pause before the second time that a check runs again after its action; the pauses double. */
+/** The pause before the second recheck after an action. Each further pause is twice as long. */
 export const RECHECK_FIRST_PAUSE_MS = 100;
-/** Maximum pause between two times that a check runs again. */
+/** Maximum pause between two rechecks. */
 export const RECHECK_PAUSE_MAX_MS = 5_000;
 /** Default of a check's `timeout`. */
 export const CHECK_TIMEOUT_MS = 30_000;
@@ -151,8 +156,8 @@ export const DEFAULT_CLIENT_TLS_PORT = 5925;
 /** Requests of `gcheck` that wait for results at once; a daemon refuses further ones. */
 export const CLIENT_WAITING_MAX = 64;
 /**
- * Requests that a daemon serves at once beside those that wait for results: so many clients may wait,
- * and a batch can still be cancelled.
+ * Requests that a daemon serves at once in addition to those that wait for results. A batch can therefore be
+ * canceled even if the maximum number of clients is waiting.
  */
 export const CLIENT_PROMPT_MAX = 16;
 /** Open connections of clients that are not authenticated; a further one evicts the oldest. */
@@ -177,19 +182,19 @@ export const CLIENT_HANDSHAKE_TIMEOUT_MS = 5_000;
 export const CLIENT_REQUEST_MAX_BYTES: number = BATCH_CONTENT_MAX_BYTES + 64 * 1024;
 /** Deadline for receiving a whole request, and for sending a whole reply. */
 export const CLIENT_FRAME_TIMEOUT_MS = 30_000;
-/** Checks in one batch: with 50 values for each, it keeps `MESSAGE_MAX_VALUES`. */
+/** Checks in one batch. With 50 values for each check, a batch stays within `MESSAGE_MAX_VALUES`. */
 export const CHECKS_MAX = 5_000;
 /** Name of a check in UTF-8. */
 export const CHECK_NAME_MAX_BYTES = 255;
 /** Name of a check type in UTF-8. */
 export const CHECK_TYPE_MAX_BYTES = 64;
-/** Fields of a check that its nodes fill in. */
+/** Fields of a check that have references for members to resolve. */
 export const CHECK_TEMPLATES_MAX = 100;
 /** Name of such a field in UTF-8. */
 export const CHECK_TEMPLATE_MAX_BYTES = 255;
-/** Expressions in double braces that a node fills in in one batch: it takes a tenth of a second. */
+/** Expressions in double braces that a node substitutes in one batch. That takes about 0.1 s. */
 export const TEMPLATE_EXPRESSIONS_MAX = 20_000;
-/** The values of all of them together, in UTF-16 units. */
+/** Total length of the values of these expressions, in UTF-16 units. */
 export const TEMPLATE_VALUES_MAX_LENGTH: number = 4 * 1024 * 1024;
 /** `title` of a check in UTF-8. */
 export const TITLE_MAX_BYTES = 255;
@@ -226,9 +231,9 @@ export const AWAY_MAX_MS: number = ACTION_TIMEOUT_MAX_MS + RETURN_GRACE_MS;
 export const ANNOUNCE_TIMEOUT_MS = 5_000;
 /** Reason of an outcome in UTF-8, and thereby `GOSSIPCHECK_MESSAGE`. */
 export const REASON_MAX_BYTES = 2 * 1024;
-/** What a result keeps of the words of a `validate` that has refused a file. */
+/** How much of the output of a failed `validate` command a result includes. */
 export const VALIDATE_OUTPUT_MAX_BYTES = 1_000;
-/** What an alert quotes of the output of a service, or of its `validate`. */
+/** How much of the output of a service, or of its `validate` command, an alert quotes. */
 export const ERROR_LINE_MAX_BYTES = 200;
 /** Reason of a refused batch in UTF-8. */
 export const REFUSAL_REASON_MAX_BYTES = 512;
@@ -237,12 +242,12 @@ export const WAIT_REASON_MAX_BYTES = 512;
 /** Default time for the restart of all services that run replaced code. */
 export const RESTART_TIMEOUT_MS: number = 15 * 60_000;
 /**
- * Total output of all actions, and performance data of all checks, in one report; if they exceed it,
- * each is cut to an equal share. All reasons, and the names, titles and descriptions of a maximum
- * body, fit beside it in a report.
+ * Total size of the action output and performance data in one report. If the total is exceeded, each output
+ * is truncated to an equal share. The limit leaves room in the report for all reasons, and for the names,
+ * titles and descriptions of a batch of maximum size.
  */
 export const RESULTS_OUTPUT_MAX_BYTES = 2 * 1024 * 1024;
-/** Total reasons in one report, with the same equal shares. */
+/** Total size of the reasons in one report. They are truncated to equal shares too. */
 export const RESULTS_REASONS_MAX_BYTES: number = 2 * 1024 * 1024;
 /** Nesting depth of a check file; a valid one has two levels. */
 export const CHECK_FILE_MAX_DEPTH = 64;
@@ -254,7 +259,10 @@ export const CHECK_FILE_MAX_VALUES = 100_000;
 export const CHECKS_MAX_LENGTH: number = 32 * 1024 * 1024;
 /** The template of a file. */
 export const TEMPLATE_FILE_MAX_BYTES: number = 1024 * 1024;
-/** Output of a template, and each text in it, in UTF-16 units: a check file. */
+/**
+ * The output of a template, and each string that it builds, in UTF-16 units. It equals the limit of a check
+ * file.
+ */
 export const TEMPLATE_OUTPUT_MAX_LENGTH: number = CHECK_FILE_MAX_BYTES;
 /** Elements, attributes and texts of a document that the matcher `xml` searches. */
 export const XML_MAX_NODES = 20_000;
@@ -262,7 +270,7 @@ export const XML_MAX_NODES = 20_000;
 export const XPATH_MAX_MS = 1_000;
 /** Steps of a template, and items of a list that it counts up. */
 export const TEMPLATE_MAX_STEPS = 500_000;
-/** Bytes of the texts, lists and maps that the functions of a template read or build, in all. */
+/** Total bytes of the strings, lists and maps that the functions of a template read or build. */
 export const TEMPLATE_MAX_WORK = 200_000_000;
 /** Messages that are sent to other nodes at once, each over a connection of its own. */
 export const SENDS_MAX = 512;
@@ -284,7 +292,7 @@ export const STREAM_DEADLINE_MS = 10_000;
 export const OWN_REPORTS_MAX_BYTES = 32 * 1024 * 1024;
 /** Batches that `gcheck results` lists. */
 export const BATCH_LINES_MAX = 100;
-/** Checks that these have together: their names fit in `CLIENT_FRAME_MAX_BYTES`. */
+/** Total number of checks in the listed batches, so that their names fit in `CLIENT_FRAME_MAX_BYTES`. */
 export const BATCH_LINES_MAX_CHECKS = 60_000;
 /** Default fan-out of the burst: as in the original Go program. */
 export const GOSSIP_GROUP_DEFAULT = 5;
@@ -296,7 +304,10 @@ export const ADVERTISE_INTERVAL_DEFAULT_MS = 20_000;
 export const RESULTS_TIMEOUT_DEFAULT_MS = 30_000;
 /** Default time until a batch without actions expires: nodes accept it only before that. */
 export const BATCH_EXPIRES_DEFAULT_MS = 3_600_000;
-/** Default time until a batch with actions expires, so that a late node makes no old change. */
+/**
+ * Default time until a batch with actions expires. It is short, so that a node that returns late does not
+ * make an outdated change.
+ */
 export const ACTIONS_EXPIRE_DEFAULT_MS = 900_000;
 /** Default time until a roll-out expires. Its members start only when the origin says so. */
 export const ROLLOUT_EXPIRES_DEFAULT_MS = 30 * 24 * 3_600_000;
@@ -304,7 +315,7 @@ export const ROLLOUT_EXPIRES_DEFAULT_MS = 30 * 24 * 3_600_000;
 export const STAGE_DELAY_MAX_MS = 7 * 24 * 3_600_000;
 /** How long a batch that changes hosts waits for an earlier one that the node lacks. */
 export const MISSING_BATCH_WAIT_MS = 30_000;
-/** Notes in one report, each on an earlier batch that the node skipped. */
+/** Notes in one report. Each is about an earlier batch that the node has skipped. */
 export const REPORT_NOTES_MAX = 16;
 /** Maximum time until a batch expires, unless it never does. */
 export const BATCH_EXPIRES_MAX_MS = 365 * 24 * 3_600_000;
@@ -327,7 +338,10 @@ export const KEYRING_MAX_KEYS = 16;
  * same (RFC 4120, section 5.2).
  */
 export const SIGNED_CLOCK_TOLERANCE_MS = 5 * 60_000;
-/** A smaller step of the wall clock is a correction; a larger one may be a suspension of the machine. */
+/**
+ * A smaller jump of the wall clock is treated as a correction. A larger one may mean that the machine was
+ * suspended.
+ */
 export const CLOCK_STEP_MIN_MS = 30_000;
 /** Lines of the log that wait in memory if its reader stalls; further ones are dropped. */
 export const LOG_BUFFER_MAX_BYTES = 128 * 1024;
@@ -339,7 +353,7 @@ export const AUDIT_FILE_MAX_BYTES = 16 * 1024 * 1024;
 export const AUDIT_FILES_KEPT = 8;
 /** Refused batches that are recorded one by one per minute; further ones are counted. */
 export const AUDIT_REFUSALS_PER_MINUTE = 60;
-/** Default number of checks, each with its action, that run at once per processor core. */
+/** Default number of checks, each with its action, that run at once per CPU core. */
 export const PARALLEL_PER_CORE = 4;
 /**
  * Age at which the journal deletes acknowledged reports and collected results, counted while the node
@@ -353,8 +367,8 @@ export const JOURNAL_REPORTS_MAX_BYTES = 128 * 1024 * 1024;
 /** The state database: above this, the results that this node collected as an origin are trimmed. */
 export const JOURNAL_MAX_BYTES = 640 * 1024 * 1024;
 /**
- * Members that a node saves, to rejoin its cluster after a restart and to count those that it does
- * not find again: more than any cluster that was measured has.
+ * Members that a node saves, so that after a restart it can rejoin its cluster and count the missing members.
+ * This is larger than any cluster that was measured.
  */
 export const KNOWN_MEMBERS_MAX = 20_000;
 /**

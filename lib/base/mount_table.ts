@@ -46,18 +46,19 @@ export const parseMounts: (text: string) => readonly Mount[] = keepingLastResult
 );
 
 /**
- * The mount that holds the file at a real path. The table also lists mounts that are hidden, because
- * a later one covers their mount point or a directory above it.
+ * Finds the mount that contains the file at a real path. The table also lists hidden mounts, whose mount
+ * point or one of its parents is covered by a later mount. These are skipped.
  */
 export function mountHolding(mounts: readonly Mount[], path: string): Mount | undefined {
   const above = mounts.filter(({ mountPoint }) => isWithin(path, mountPoint));
-  // As the kernel resolves a path: of the mounts on the current one, it enters the first that it meets.
+  // Walk as the kernel does: among the mounts attached to the current one, enter the first that the path
+  // reaches.
   const first = (some: readonly Mount[]) =>
     some.toSorted((a, b) => b.mountPoint.length - a.mountPoint.length).at(-1);
   let current = first(above.filter((mount) => !above.some((other) => isOn(mount, other))));
   while (current !== undefined) {
     const parent = current;
-    // The root of a process stays what it is if something is mounted on it.
+    // Mounting something on `/` does not change the root directory of a running process.
     const next = first(above.filter((mount) => isOn(mount, parent) && mount.mountPoint !== "/"));
     if (next === undefined) break;
     current = next;
@@ -65,7 +66,9 @@ export function mountHolding(mounts: readonly Mount[], path: string): Mount | un
   return current;
 }
 
-/** The options as `mount` shows them: it is writable only if the mount and its file system are. */
+/**
+ * The effective options, as `mount` shows them. A mount is writable only if both it and its file system are.
+ */
 export function optionsInForce({ own, shared }: Mount): string[] {
   const all = new Set([...own, ...shared]);
   if (all.has("ro")) all.delete("rw");
@@ -81,7 +84,7 @@ export function optionsOf(text: string): string[] {
   return text.match(/(?:"[^"]*"|[^,])+/g)?.map(unescaped) ?? [];
 }
 
-/** Replaces white space and backslashes, which the kernel writes as octal numbers (fstab(5)). */
+/** Decodes the octal escapes in which the kernel writes white space and backslashes (fstab(5)). */
 export function unescaped(text: string): string {
   return text.replaceAll(/\\([0-7]{3})/g, (_, digits) => String.fromCharCode(parseInt(digits, 8)));
 }

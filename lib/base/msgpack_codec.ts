@@ -67,7 +67,6 @@ export function encodeMessage<T>(codec: Codec<T>, value: T): Uint8Array<ArrayBuf
   return encoded;
 }
 
-/** Options of `decodeMessage`. */
 export interface DecodeOptions<T> {
   readonly codec: Codec<T>;
   /** Name of the message in errors: `a batch`. */
@@ -114,7 +113,7 @@ function asIs<T>(decode: (value: unknown, at: string) => T): Codec<T> {
   return { encode: (value) => value as ValueType, decode };
 }
 
-/** Text of `min` (default 0) to `max` bytes in UTF-8. */
+/** A string of `min` (default 0) to `max` bytes in UTF-8. */
 export function text({ min = 0, max }: { min?: number; max: number }): Codec<string> {
   return asIs((value, at) => {
     // A lone surrogate comes from bytes that are not UTF-8; it would be encoded differently.
@@ -226,7 +225,7 @@ function placeOf(at: string, part: string): string {
   return `${at}${part}`.slice(0, PLACE_MAX_LENGTH);
 }
 
-/** A map from any text to values of one type. */
+/** A map from arbitrary strings to values of one type. */
 export function dictionary<T>(codec: Codec<T>): Codec<Readonly<Record<string, T>>> {
   return {
     properties: codec.properties,
@@ -330,8 +329,8 @@ export function taggedRow<T extends object, K extends keyof T & string>(
 const UNKNOWN_TAG_MAX_LENGTH = 32;
 
 /**
- * A `taggedRow` that later versions may add variants to: `read` makes a value of an unknown one, from its
- * tag in quotes.
+ * Wraps a `taggedRow` so that later versions may add variants. For an unknown variant, `read` gets its quoted
+ * tag and returns the value to use.
  */
 export function tolerant<T>(codec: Codec<T>, read: (tag: string) => T): Codec<T> {
   return {
@@ -380,7 +379,7 @@ function codecOf<T>(codecs: ReadonlyMap<unknown, Codec<T>>, tag: unknown): Codec
   return codec;
 }
 
-/** A property and its codec; not a pair, which takes an iterator to destructure. */
+/** A property and its codec. It is not a tuple, because destructuring a tuple needs an iterator. */
 type Entry<T> = { readonly key: keyof T & string; readonly codec: Codec<unknown> };
 
 function entriesOf<T>(fields: Fields<T>): Entry<T>[] {

@@ -63,7 +63,7 @@ export class ValueScanner {
 
   /** Counts the value that was just passed. */
   #count(children: number): void {
-    // Each child takes at least one byte, so that a count is limited as a length is.
+    // Each child takes at least one byte, so the limit on the length also limits the count.
     if (this.#offset + children > this.#limitBytes) {
       throw new WireError(
         "too_large",

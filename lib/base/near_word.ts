@@ -3,14 +3,15 @@
  * @module
  */
 
-/** Characters of the word that are compared: no known one is as long. */
+/** Only this many characters are compared. No known word is that long. */
 const COMPARED_LENGTH = 80;
-/** Shorter words are the beginning of too many others. */
+/** Minimum length of a prefix match. A shorter word is a prefix of too many known words. */
 const BEGINNING_MIN_LENGTH = 3;
 
 /**
- * The known word that begins with `word`, or else differs least from it, in at most a third of its
- * characters or in their order; `undefined` if there is none. Case does not matter.
+ * Suggests a known word, ignoring case. It prefers a word that begins with `word`, and otherwise takes the
+ * most similar one. That word may differ in at most a third of the characters, or in their order. Returns
+ * `undefined` if no word is close enough.
  *
  * @example
  * ```ts
@@ -35,7 +36,7 @@ export function nearWord(word: string, known: readonly string[]): string | undef
 /** The function of Deno's standard library would keep a table of 4 MB in every process. */
 function levenshteinDistance(from: string, to: string): number {
   const others = [...to];
-  // The distances from the characters so far to each beginning of `to`.
+  // The distances from the characters read so far to each prefix of `to`.
   let row = Array.from({ length: others.length + 1 }, (_, length) => length);
   for (const character of from) {
     const next = [row[0]! + 1];

@@ -1,14 +1,16 @@
 /**
- * Patterns for the paths in a folder. In a name, `*` stands for any characters, `?` for one, `[a-z]`
- * and `[!a-z]` for one of a set, and a backslash makes the next character an ordinary one. The name `**`
- * stands for any number of folders. No pattern takes more than quadratic time.
+ * Glob patterns for the paths in a folder. Matching takes at most quadratic time.
+ * - `*` matches any characters in a name, and `?` matches one.
+ * - `[a-z]` and `[!a-z]` match one character that is in a set, or not in it.
+ * - A backslash escapes the next character.
+ * - The name `**` matches any number of folders.
  * @module
  */
 import { literalPath } from "./paths.ts";
 
 const TOKENS = /\\.|\[[!^]?\]?[^\]]*\]|./gsu;
 
-/** What other tools give a meaning, and what to write instead. `\0` stands for an escaped character. */
+/** Syntax from other tools that is not supported here, with advice. `\0` stands for an escaped character. */
 const FOREIGN_SYNTAX: readonly (readonly [RegExp, string])[] = [
   [/[{}|]/, "has alternatives, which are not expanded: give each as a pattern of its own"],
   [/,/, "has a comma: write a list of patterns, or \\, for a comma in a name"],
@@ -39,9 +41,9 @@ export function splitAtWildcard(pattern: string): { folder: string; names: strin
 }
 
 /**
- * Returns the test whether a path from the top of a folder is excluded. As in `.gitignore`, a pattern
- * with a slash at its start or in its middle begins at the top, and any other one matches a name at any
- * depth. The caller does not look into an excluded folder.
+ * Returns a predicate that tests whether a relative path is excluded. As in `.gitignore`, a pattern with a
+ * slash at its start or in its middle is anchored at the top of the folder. Any other pattern matches a name
+ * at any depth. The caller must not descend into an excluded folder.
  */
 export function compileExclusions(patterns: readonly string[]): (path: string) => boolean {
   if (patterns.length === 0) return () => false;
@@ -52,8 +54,8 @@ export function compileExclusions(patterns: readonly string[]): (path: string) =
 }
 
 /**
- * The warning about an excluded path below the top of a folder, if only a plain name such as `log` excludes
- * it. The names of tools' own folders, such as `.git`, are meant for any depth.
+ * Returns a warning if a nested path is excluded only by a plain name such as `log`, which the user may have
+ * meant for the top level. Names such as `.git` or `node_modules` are assumed to be meant for any depth.
  */
 export function warnOfDeepMatch(patterns: readonly string[], path: string): string | undefined {
   const name = path.slice(path.lastIndexOf("/") + 1);
@@ -67,15 +69,16 @@ export function warnOfDeepMatch(patterns: readonly string[], path: string): stri
       }; write /${name} for the top of the folder, or **/${name} for any depth`;
 }
 
-/** Splits a text at the commas that are not escaped, and are in no brackets or braces. */
+/** Splits a string at commas, except those that are escaped or inside brackets or braces. */
 export function splitPatterns(text: string): string[] {
   return (text.match(/(?:\\.|\[[^\][]*\]|\{[^{}]*\}|[^,])+/gsu) ?? [])
     .map((pattern) => pattern.trim()).filter((pattern) => pattern !== "");
 }
 
 /**
- * Why an exclusion would not match what it seems to name, in words that begin with the pattern; undefined
- * if it would. `folders` are absolute paths of the folder that it is for, such as source and destination.
+ * Explains why an exclusion would not match what the user probably meant. The message begins with the
+ * pattern. Returns undefined if all patterns are fine. `folders` are the absolute paths of the folder, such
+ * as its source and destination.
  */
 export function findExclusionProblem(
   patterns: readonly string[],
@@ -99,8 +102,9 @@ function findSyntaxProblem(pattern: string): string | undefined {
 }
 
 /**
- * Finds the path of the folder, or the end of that path, at the start of a pattern. The folder may hold a
- * path of the same name, so the intent is unknown; `/./` in front says that this one is meant.
+ * Detects a pattern that begins with the path of the folder, or with the last components of that path. This
+ * is ambiguous, since the folder may contain a path of the same name. The prefix `/./` says that the inner
+ * path is meant.
  */
 function findFolderPrefix(pattern: string, folder: readonly string[]): string | undefined {
   if (!isAnchored(pattern) || pattern.startsWith("/./")) return undefined;
@@ -136,7 +140,7 @@ function matchesCharacter(token: string, character: string): boolean {
   return isNegated !== ranges.some(([, from, to = from]) => from! <= character && character <= to!);
 }
 
-/** Matches items against tokens, of which `star` takes any number of items. */
+/** Matches items against tokens. The token `star` matches any number of items. */
 function matchesAll(
   tokens: readonly string[],
   items: readonly string[],

@@ -1,9 +1,9 @@
 /**
- * Paths as users write them, in check files and flags. No program of this project expands a path,
- * as a shell or systemd does, so a path with a part that looks as if it were to be expanded is
- * refused: a file named `~/x` or `$HOME/x` does not exist, and a check would run its action.
+ * Paths as users write them in check files and flags. Unlike a shell or systemd, gossipcheck never expands a
+ * path. A path that looks as if it needed expansion is therefore refused. Otherwise `~/x` or `$HOME/x` would
+ * name a file that does not exist, and the check would run its action.
  *
- * A backslash before a special character stands for the character itself, as in a shell.
+ * As in a shell, a backslash escapes a special character.
  *
  * @example
  * ```ts
@@ -23,10 +23,10 @@ import { printable } from "./printable.ts";
 
 /** Maximum characters of a part that a message shows. */
 const SHOWN_MAX_LENGTH = 80;
-/** A backslash and the special character that it makes an ordinary one. */
+/** Matches an escaped special character. */
 const ESCAPED = /\\([~$`%*?[\]{}\\])/g;
 
-/** A character of each of `EXPANDED`. */
+/** Every pattern of `EXPANDED` contains one of these characters, which allows a fast test. */
 const EXPANDING = /[~{$`%*?[]/;
 
 /** What shells, systemd and templates expand, with a description for errors. */
@@ -48,7 +48,7 @@ const EXPANDED: readonly { readonly pattern: RegExp; readonly what: string }[] =
  */
 export function unexpandedPart(path: string): string | undefined {
   if (!EXPANDING.test(path)) return undefined;
-  // A character that cannot be in a path, so that offsets and neighbours stay as they are.
+  // Mask escapes with NUL, which cannot be in a path. Offsets and neighboring characters stay unchanged.
   const bare = path.replace(ESCAPED, "\0\0");
   for (const { pattern, what } of EXPANDED) {
     const found = pattern.exec(bare);
@@ -61,12 +61,12 @@ export function unexpandedPart(path: string): string | undefined {
   return undefined;
 }
 
-/** The path that a text without unexpanded parts names: removes the backslashes of escapes. */
+/** Removes the backslashes of escapes from a path that `unexpandedPart` has accepted. */
 export function literalPath(path: string): string {
   return path.replace(ESCAPED, "$1");
 }
 
-/** The text that names exactly this path: the reverse of `literalPath`. */
+/** Escapes the special characters of a path. It is the reverse of `literalPath`. */
 export function escapedPath(path: string): string {
   return path.replace(/[~$`%*?[\]{}\\]/g, "\\$&");
 }

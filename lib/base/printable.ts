@@ -4,7 +4,10 @@
  * @module
  */
 
-/** Most text has none of these. An expression with Unicode categories takes a millisecond to make. */
+/**
+ * A fast path, since most text is plain ASCII. Compiling an expression with Unicode categories takes a
+ * millisecond.
+ */
 const NOT_VISIBLE_ASCII = /[^ -~]/;
 
 /** Whether a text has a character of the category "other": control, format, private use, unassigned. */

@@ -15,7 +15,7 @@ export function quote(text: string): string {
 /** A word that needs no quotes. */
 const PLAIN_WORD = /^(?:--?[\w@%+=:,./-]+|[\w@%+:,./-]+)$/;
 
-/** Writes a text so that the shell reads it as one word. */
+/** Quotes a string so that the shell reads it as one word. */
 export function quoteWord(text: string): string {
   return PLAIN_WORD.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -11,12 +11,12 @@ import { RE2JS, RE2JSException } from "../std/re2.ts";
 /** The number of steps that an expression compiles to, or why it is refused. */
 export type Validity = { readonly steps: number } | { readonly problem: string };
 
-/** Expressions that were validated. To validate one is to compile it, which can take seconds. */
+/** Caches the results of validation, which compiles the expression and can take seconds. */
 const VALIDATED = new BoundedMap<string, Validity>({ max: 20_000 });
 
 /**
- * Makes a search for a regular expression that takes linear time. Raises `UsageError`. The search
- * raises `HostError` if the text is too long for so large an expression.
+ * Returns a function that searches for a regular expression in linear time. Raises `UsageError`. The function
+ * raises `HostError` if its input is too long for an expression of this size.
  */
 export function expressionOf(pattern: string): (text: string) => boolean {
   const validity = validityOf(pattern);
@@ -49,7 +49,7 @@ export function recordValidity(pattern: string, validity: Validity): void {
   VALIDATED.set(pattern, validity);
 }
 
-/** To compile one step of an expression costs as much as to run it on this many characters. */
+/** Compiling one step of an expression costs as much as running it on this many characters. */
 const COMPILE_FACTOR = 100;
 
 /**
@@ -139,9 +139,9 @@ const OPTIONAL = /^(?:[*?]|\{0)/;
 const REPETITION = /^(?:[*+?]|\{\d.*)$/;
 
 /**
- * Texts of which each match of a valid expression contains at least one, except for letter case if
- * the expression has the flag `i`. Empty if none are known. A search for them is many times faster
- * than the expression, and rules out most lines of a file.
+ * Returns substrings of which every match of a valid expression contains at least one. With the flag `i`,
+ * their case may differ. The list is empty if none are known. Searching for them is many times faster than
+ * running the expression, and rules out most lines of a file.
  *
  * @example
  * ```ts
@@ -152,7 +152,7 @@ const REPETITION = /^(?:[*+?]|\{\d.*)$/;
  * ```
  */
 export function requiredTexts(pattern: string): readonly string[] {
-  // `TOKEN` does not divide these as the parser does.
+  // `TOKEN` splits these constructs differently from the real parser.
   if (pattern.includes("\\Q") || pattern.includes("-[:")) return [];
   const tokens = Array.from(pattern.matchAll(TOKEN), ([token]) => token)
     .filter((token) => !FLAGS.test(token));
@@ -202,7 +202,10 @@ const LINE_FEED = /^(?:\n|\\n|\\x0[aA]|\\x\{0*[aA]\}|\\012|\[(?:\\r)?\\n(?:\\r)?
  */
 export function needsLineFeed(pattern: string): boolean {
   const tokens = Array.from(pattern.matchAll(TOKEN), ([token]) => token);
-  /** Of each open group: whether all its earlier alternatives need one, and whether the last does. */
+  /**
+   * For each open group: whether all its earlier alternatives need a line feed, and whether the current one
+   * does.
+   */
   const groups = [{ earlier: true, last: false }];
   for (const [at, token] of tokens.entries()) {
     const group = groups.at(-1)!;
@@ -223,14 +226,14 @@ function shortest(texts: readonly string[]): number {
   return texts.length === 0 ? 0 : Math.min(...texts.map(({ length }) => length));
 }
 
-/** Characters of a text that a prefilter looks for: its time is bounded by their number. */
+/** Maximum length of a substring that a prefilter searches for. It bounds the time of the search. */
 const PREFILTER_TEXT_LENGTH = 16;
 /** With the flag `i`, the Kelvin sign and the long s match these letters. */
 const FOLDED: Readonly<Record<string, string>> = { k: "[k\u212a]", s: "[s\u017f]" };
 
 /**
- * A native global expression that finds something in each text in which a valid expression does, and
- * cannot backtrack far; `undefined` if none is known.
+ * Builds a prefilter: a native global expression that matches wherever the valid `pattern` does, and perhaps
+ * more often. It cannot backtrack far. Returns `undefined` if none is known.
  */
 export function prefilterOf(pattern: string): RegExp | undefined {
   const ignoresCase = /\(\?[\w-]*i/.test(pattern);
@@ -245,22 +248,27 @@ export function prefilterOf(pattern: string): RegExp | undefined {
   return best.length === 0 ? undefined : new RegExp(best.join("|"), ignoresCase ? "gi" : "g");
 }
 
-/** Whether an expression is only short texts between bars, so that its prefilter decides alone. */
+/** Whether an expression consists only of short literal alternatives. Its prefilter is then exact. */
 export function isPlainAlternation(pattern: string): boolean {
   return pattern.split("|").every((text) =>
     /^[\w :=/-]+$/.test(text) && text.length <= PREFILTER_TEXT_LENGTH
   );
 }
 
-/** A shorter text occurs in most lines, so a row of classes around it rules out more. */
+/**
+ * A shorter substring occurs in most lines, so a sequence of character classes around it is a better filter.
+ */
 const SELECTIVE_TEXT_LENGTH = 3;
 /** A class of ASCII characters that means the same to both engines, or more to the native one. */
 const ASCII_CLASS = /^(?:\\[dws]|\[(?!\^)(?:\\[dws]|\w-\w|[\w .,:;=@/+])+-?\])$/;
 
 /**
- * For each alternative of a valid expression without the flag `i`: the longest row of ASCII classes and
- * characters that each of its matches contains, as a native expression. Counts are written out, so it
- * cannot backtrack. Empty if an alternative has no row, or if no row is longer than the required texts.
+ * For each alternative of a valid expression without the flag `i`, returns the longest sequence of ASCII
+ * classes and characters that every match contains, as a native expression. Repetitions are written out, so
+ * it cannot backtrack.
+ *
+ * The result is empty if an alternative has no such sequence, or if no sequence is longer than the result of
+ * `requiredTexts`.
  */
 function requiredRows(pattern: string): string[] {
   if (pattern.includes("\\Q") || pattern.includes("[:")) return [];
@@ -298,7 +306,8 @@ function requiredRows(pattern: string): string[] {
       const repeated = new Array<string>(Math.min(count, PREFILTER_TEXT_LENGTH)).fill(source);
       row = [...row, ...repeated];
       consider([row.slice(0, PREFILTER_TEXT_LENGTH)]);
-      // What follows comes after the last repetitions, which need not be the first ones.
+      // With a variable count, the next token follows the last repetitions, not the first ones, so restart
+      // the sequence.
       const isFixed = count <= PREFILTER_TEXT_LENGTH && /^(?:\{\d+\})?$/.test(repetitions.join(""));
       if (!isFixed) row = repeated;
     }

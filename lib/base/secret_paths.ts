@@ -13,8 +13,8 @@ const TOKEN = /[0-9a-f]{32}[^/]*$/i;
 const KEY = /[\w+/]{22}={1,2}(?!\w)|PRIVATE KEY/;
 
 /**
- * Runs `read`, which reads the file of a secret. If that raises `UsageError` and the path looks like a
- * secret, the error is replaced by one without the path. A file that has such a name can be used.
+ * Runs `read`, which reads a secret from a file. If it raises `UsageError` and the path looks like a secret
+ * itself, the error is replaced by one without the path. A file that really has such a name still works.
  */
 export function inSecretPath<T>(path: string, read: () => T): T {
   try {
@@ -28,7 +28,7 @@ export function inSecretPath<T>(path: string, read: () => T): T {
   }
 }
 
-/** A message without the secrets of the named tokens in it, wherever they were typed. */
+/** Hides the secret part of each named token in a message, wherever the user has typed the token. */
 export function withoutTokens(message: string): string {
   return message.replace(/(gct_[\w.-]*_)[0-9a-f]{32,}/g, "$1(not shown)");
 }

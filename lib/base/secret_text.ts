@@ -11,20 +11,26 @@ export const SECRET_MAX_BYTES: number = 64 * 1024;
 
 /** Maximum size of a secret of `secret set -binary`. */
 export const BINARY_SECRET_MAX_BYTES: number = 32 * 1024;
-/** Precedes the base64 of a binary secret. No text of a secret has it. */
+/** The prefix of the base64 of a binary secret. A text secret cannot contain this character. */
 const BINARY_MARK = "\0";
 
 /** How many earlier values of a secret a member keeps in memory to redact them, and their total length. */
 const [FORMER_MAX, FORMER_MAX_LENGTH] = [8, 2 * SECRET_MAX_BYTES];
 
-/** Of the earlier values of a secret, oldest first, the latest distinct ones that a member may keep. */
+/**
+ * Selects the earlier values of a secret that a member may keep: the latest distinct ones. `values` has the
+ * oldest first.
+ */
 export function keepLatestValues(values: readonly string[]): string[] {
   let length = 0;
   return [...new Set(values.toReversed())].slice(0, FORMER_MAX)
     .filter((value) => (length += value.length) <= FORMER_MAX_LENGTH).reverse();
 }
 
-/** A secret with exactly these bytes: their text, if they are one. Raises `HostError` as `decodeSecret` does. */
+/**
+ * Encodes exactly these bytes as a secret: as text if they are text, and otherwise as marked base64. Raises
+ * `HostError` like `decodeSecret`.
+ */
 export function encodeExactSecret(bytes: Uint8Array, source: string): string {
   if (bytes.length > BINARY_SECRET_MAX_BYTES) {
     throw new HostError(
@@ -36,19 +42,19 @@ export function encodeExactSecret(bytes: Uint8Array, source: string): string {
   return isText ? text : BINARY_MARK + bytes.toBase64();
 }
 
-/** Whether the value of a secret stands for bytes that are no text. */
+/** Whether the value of a secret represents binary data. */
 export function isBinarySecret(value: string): boolean {
   return value.startsWith(BINARY_MARK);
 }
 
-/** The text of a secret; of a binary one, its base64. */
+/** Returns the text of a secret, or the base64 of a binary secret. */
 export function secretAsText(value: string): string {
   return isBinarySecret(value) ? value.slice(BINARY_MARK.length) : value;
 }
 
 /**
- * The text without what editors add: a byte order mark and a last line end. Raises `HostError` that
- * names `source`, and never the content.
+ * Decodes a secret, and removes what editors add: a byte order mark and a final line ending. Raises a
+ * `HostError` that names `source`, and never quotes the content.
  */
 export function decodeSecret(bytes: Uint8Array, source: string): string {
   if (bytes.length > SECRET_MAX_BYTES) {

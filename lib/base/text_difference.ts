@@ -14,8 +14,8 @@ export function decodeText(bytes: Uint8Array): string | undefined {
 }
 
 /**
- * The hunks of a unified difference, a line each; none for equal texts. If more than `changedMax` lines
- * differ, one hunk replaces the whole text.
+ * Returns the hunks of a unified diff, one array item for each line. The result is empty for equal texts. If
+ * more than `changedMax` lines differ, a single hunk replaces the whole text.
  */
 export function diffLines(from: string, to: string, changedMax = CHANGED_LINES_MAX): string[] {
   const options = { context: 3, maxEditLength: changedMax };

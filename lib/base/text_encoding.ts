@@ -20,7 +20,7 @@ export interface DecodedText {
   readonly encoding: TextEncoding;
 }
 
-/** Byte order marks; that of UTF-32LE begins with that of UTF-16LE. */
+/** Byte order marks. UTF-32LE comes first, because its mark begins with the mark of UTF-16LE. */
 const MARKS: readonly (readonly [WideEncoding, readonly number[]])[] = [
   ["UTF-32LE", [0xff, 0xfe, 0, 0]],
   ["UTF-32BE", [0, 0, 0xfe, 0xff]],
@@ -95,7 +95,7 @@ function decodeWhole(bytes: Uint8Array): DecodedText {
   if (encoding !== undefined) return { text: new TextDecoder(encoding).decode(bytes), encoding };
   const text = decodeUtf8(bytes);
   if (text !== undefined) return { text, encoding: "UTF-8" };
-  // One old comment must not change the other lines of a file in UTF-8.
+  // Decode line by line, so that one old Latin-1 comment does not garble the other lines of a UTF-8 file.
   const latin = new TextDecoder("latin1");
   const lines = Array.from(
     linesOf(bytes),

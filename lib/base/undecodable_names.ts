@@ -1,6 +1,6 @@
 /**
- * Finds the names in directories that are not UTF-8. Deno cannot open such a file, and its listing of a
- * directory leaves the name out (2.6.8) or replaces bytes of it (2.9.6). So a shell has to look.
+ * Finds file names that are not UTF-8. Deno cannot open such a file, and its directory listing either omits
+ * the name (2.6.8) or replaces some of its bytes (2.9.6). A shell script therefore does the search.
  * @module
  */
 import { HostError } from "./errors.ts";
@@ -20,7 +20,7 @@ for folder; do
 done | tr '\n\000' '?\n' |
   grep -avE "$(printf '^(${CHARACTER.replaceAll("T", String.raw`[\200-\277]`)})*$')"`;
 
-/** Half of what Linux allows for one argument, in which an inspection gets them all. */
+/** Half of Linux's limit for one argument. An inspection receives all its arguments joined into one. */
 const ARGUMENTS_MAX_BYTES = 64 * 1024;
 
 /** Runs a script of `/bin/sh` in the C locale, as `Host.inspect` does. */
@@ -30,8 +30,8 @@ export type Inspect = (
 ) => Promise<{ readonly code: number; readonly output: string }>;
 
 /**
- * The paths of such names directly in `folders`, which are absolute. They have U+FFFD for bad bytes, and
- * `?` for a line feed. Rejects with `HostError`.
+ * Lists the paths of non-UTF-8 names directly in `folders`, which must be absolute. In the result, U+FFFD
+ * replaces invalid bytes, and `?` replaces a line feed. Rejects with `HostError`.
  */
 export async function findUndecodablePaths(
   folders: Iterable<string>,
@@ -60,7 +60,7 @@ export async function findUndecodablePaths(
   return found.flat();
 }
 
-/** What is wrong with such a path, and what to do. */
+/** The error message for a path whose name is not UTF-8. */
 export function describeUndecodable(path: string): string {
   const slash = path.lastIndexOf("/");
   const [folder, name] = [path.slice(0, slash) || "/", path.slice(slash + 1)];
@@ -75,7 +75,7 @@ export interface ListedTree {
   readonly exclude: readonly string[];
 }
 
-/** Rejects with `HostError` if one of the folders has such a name that is not excluded. */
+/** Rejects with `HostError` if one of the folders contains a non-UTF-8 name that is not excluded. */
 export async function requireDecodableNames(
   { top, folders, exclude }: ListedTree,
   inspect: Inspect,

@@ -59,7 +59,7 @@ export function truncateUtf8(text: string, maximumBytes: number): Truncated {
   const bytes = new TextEncoder().encode(text);
   if (bytes.length <= maximumBytes) return { text, droppedBytes: 0 };
   let end = maximumBytes;
-  // The first byte is no continuation byte, so that this ends there at the latest.
+  // The loop ends at the first byte at the latest, since that is never a continuation byte.
   while ((bytes[end]! & 0xc0) === 0x80) end--;
   return {
     text: new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes.subarray(0, end)),

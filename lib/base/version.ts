@@ -19,9 +19,13 @@ export interface ProtocolVersions {
 }
 
 /**
- * The versions of the protocol between nodes, which each node publishes in its metadata. A new kind of
- * message raises `max`, and is sent only to members that read it; values that are appended to a message
- * need no version. Every member must read `current`: raise it one release after `max` at the earliest,
- * so that a cluster can be upgraded node by node. 3: releases up to 0.1.0. 4: `call` and `answer`.
+ * The versions of the protocol between nodes, which each node publishes in its metadata.
+ *
+ * A new kind of message raises `max`, and is sent only to members that can read it. Appending values to a
+ * message needs no new version. Every member must be able to read `current`, so raise it at least one release
+ * after `max`. A cluster can then be upgraded node by node.
+ *
+ * - 3: releases up to 0.1.0.
+ * - 4: adds `call` and `answer`.
  */
 export const NODE_PROTOCOL: ProtocolVersions = { min: 3, max: 4, current: 3 };

@@ -24,7 +24,6 @@ const LINES_PER_WINDOW: Readonly<Record<LogLevel, number>> = {
 /** Format of log lines: text, or one JSON object per line. */
 export type LogFormat = "text" | "json";
 
-/** Options of a `StderrLog`. */
 export interface StderrLogOptions {
   /** Minimum level of the events that are written. */
   readonly level: LogLevel;

@@ -16,7 +16,6 @@ const WRITE_MAX_BYTES = 4096;
 const RETRY_MS = 50;
 const LINE_FEED = 0x0a;
 
-/** Options of a `LogOutput`. */
 export interface LogOutputOptions {
   /**
    * Writes the start of `bytes` and resolves with the number of bytes. May wait for the reader for
@@ -93,7 +92,7 @@ export class LogOutput {
     return true;
   }
 
-  /** Adds the line about dropped lines, once there is room for many more lines. */
+  /** Queues the line that reports dropped lines, once half of the buffer is free again. */
   #sayLoss(): void {
     if (this.#dropped === 0 || this.#waitingBytes > LOG_BUFFER_MAX_BYTES / 2) return;
     const lines = this.#dropped;
@@ -101,14 +100,17 @@ export class LogOutput {
     this.#add({ bytes: this.#encoder.encode(this.#lossLine(lines)), lines });
   }
 
-  /** Writes all that waits. No line may come between the last look and the end of the write. */
+  /**
+   * Writes all queued lines. There must be no `await` between finding the queue empty and clearing
+   * `#writing`, or a line could be left behind.
+   */
   async #writeAll(): Promise<void> {
     while (this.#waiting.length > 0) {
       const lines = this.#nextLines();
       const written = await this.#writeLines(lines);
       for (const { bytes } of lines) this.#waitingBytes -= bytes.length;
       if (written) this.#sayLoss();
-      // Said before the next line: at once it would fail as well, and so on without end.
+      // Report the loss before the next line. Reporting it now would fail too, in an endless loop.
       else for (const line of lines) this.#dropped += line.lines;
     }
     this.#writing = undefined;

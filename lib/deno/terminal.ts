@@ -15,9 +15,12 @@ const LINE_MAX_BYTES = 4_096;
 export interface Terminal {
   /** Whether stdout is a terminal. */
   readonly stdout: boolean;
-  /** The width of the terminal of stdout; undefined if it is none. */
+  /** The width of stdout's terminal; undefined if stdout is not a terminal. */
   readonly columns: number | undefined;
-  /** Reads the present height of that terminal; undefined if it is none, or reports none. */
+  /**
+   * Reads the current height of that terminal; undefined if stdout is not a terminal, or the height is
+   * unknown.
+   */
   readonly rows: () => number | undefined;
   /** Whether stdin and stderr are terminals. */
   readonly interactive: boolean;

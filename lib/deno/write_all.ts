@@ -35,8 +35,8 @@ export function writeAll(
 }
 
 /**
- * The bytes of the next write: whole lines if possible. Stdout is line-buffered, so it writes an
- * unfinished last line separately, and may fail at that after it has written the others.
+ * Returns the bytes of the next write, which are whole lines if possible. Stdout is line-buffered, so it
+ * writes an incomplete last line separately, and that could fail after the other lines were written.
  */
 function nextWrite(rest: Uint8Array): Uint8Array {
   const bytes = rest.subarray(0, WRITE_MAX_BYTES);
@@ -74,7 +74,7 @@ function sleep(durationMs: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs);
 }
 
-/** The width of the terminal of stderr; undefined if it is none, or reports none. */
+/** The width of stderr's terminal; undefined if stderr is not a terminal, or the width is unknown. */
 export function messageColumns(): number | undefined {
   try {
     return Deno.stderr.isTerminal() && Deno.consoleSize().columns || undefined;

@@ -15,13 +15,15 @@ import type { Timers } from "../runtime/runtime.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
 
 /**
- * A record of a batch's run on this node. `action_starting`: an action is about to start; once it is
- * durable, so is that the batch was accepted and runs. `action_ended`: its check is to run again.
- * `check_ended`: a check and its action have ended. If the action
- * has only waited for its turn, the `action_starting` that follows undoes it. `finished`: the run has
- * ended; from now on the node sends the encoded `report` to the origin until the origin acknowledges
- * it. `waiting`: the run waits for earlier batches, and is queued again after a restart. `begun`: its
- * wait has ended.
+ * A record of a batch's run on this node:
+ * - `action_starting`: an action is about to start. Once this record is durable, so is the fact that the
+ *   batch was accepted and is running.
+ * - `action_ended`: the action has ended, and its check must run again.
+ * - `check_ended`: a check and its action have ended. If the action was only waiting for a slot, a later
+ *   `action_starting` cancels this record.
+ * - `finished`: the run has ended. The node sends the encoded `report` until the origin acknowledges it.
+ * - `waiting`: the run waits for earlier batches, and is queued again after a restart.
+ * - `begun`: that wait has ended.
  */
 export type RunJournalEntry =
   | { readonly type: "waiting" | "begun"; readonly batchId: BatchId }
@@ -29,7 +31,7 @@ export type RunJournalEntry =
     readonly type: "action_starting";
     readonly batch: Batch;
     readonly check: string;
-    /** The result of its check so far, if a later session may have to decide that. */
+    /** The preliminary result of the check, if a later session may have to determine the final one. */
     readonly detached?: CheckResult;
   }
   | {
@@ -54,9 +56,8 @@ export type Recorded = (error: StoreError | undefined) => void;
 /** Stores records of batches, and the reports of this node. */
 export interface BatchStore {
   /**
-   * Stores a record. `done` is called once, later (never from inside this call), and in the order
-   * of the calls. A record without `done` is written as well, but its write may be lost in a crash
-   * of the host.
+   * Stores a record. `done` is called once, asynchronously, and in the order of the calls. A record without
+   * `done` is written too, but may be lost if the host crashes.
    */
   keep(record: JournalRecord, done?: Recorded): void;
   /**
@@ -77,8 +78,8 @@ export interface BatchStore {
 }
 
 /**
- * Stores reports in memory, and evicts the oldest. Ignores other records: dissemination holds their
- * state.
+ * Stores reports in memory, and evicts the oldest. Other records are ignored, since dissemination has their
+ * state in memory.
  */
 export class MemoryBatchStore implements BatchStore {
   readonly #timers: TimerSet;
@@ -111,7 +112,7 @@ export class MemoryBatchStore implements BatchStore {
     return this.#reports.get(batchId)?.origin;
   }
 
-  /** `undefined`: what dissemination does not hold any more is gone. */
+  /** Always `undefined`: results that dissemination has evicted are gone. */
   collection(): undefined {
     return undefined;
   }

@@ -28,11 +28,10 @@ export interface NodePlace {
   readonly listen: Address;
   /** Where other nodes reach it. */
   readonly address: Address;
-  /** Whether the operator says that state of another machine is to be used here. */
+  /** Whether the operator has allowed using the state of another machine here (`-state-moved`). */
   readonly stateMoved: boolean;
 }
 
-/** Options of a `StateClaim`. */
 export interface StateClaimOptions {
   readonly name: string;
   readonly place: NodePlace;
@@ -43,11 +42,14 @@ export interface StateClaimOptions {
   readonly openStore: (name: string) => Store;
 }
 
-/** The claim of one node to its state: first `prepare`, then its store is opened, then `complete`. */
+/** Claims the state of one node. Call `prepare`, then open the store, and then call `complete`. */
 export class StateClaim {
   readonly #options: StateClaimOptions;
   readonly #identity: NodeIdentity;
-  /** Nodes of this machine that do not run: what they ran does not run here again, and their changes end here. */
+  /**
+   * The other nodes of this machine that are not running. Their batches do not run here again, and this node
+   * takes over their unfinished changes.
+   */
   readonly #dormant: string[] = [];
 
   constructor(options: StateClaimOptions) {
@@ -63,9 +65,9 @@ export class StateClaim {
   }
 
   /**
-   * If the node has no directory, and a node of another name that does not run listened at the same
-   * address of this machine, this node is that one renamed: its directory gets the new name. Raises
-   * `StoreError`, and `IdentityError` if the state was written on another machine.
+   * Checks who owns the state, and detects a renamed node. If this node has no directory, and a stopped node
+   * with another name listened at the same address on this machine, that node's directory is renamed for this
+   * node. Raises `StoreError`, or `IdentityError` if the state was written on another machine.
    */
   prepare(): void {
     const { name, directories, place, log } = this.#options;
@@ -115,15 +117,15 @@ export class StateClaim {
     try {
       if (own?.identity !== text) directories.writeIdentity(name, text);
     } catch (error) {
-      // Each boot changes the identity, and a node must also start on a full disk. The next start
-      // finds the earlier identity, and repeats these steps.
+      // Only warn: each boot changes the identity, and a node must be able to start on a full disk. The next
+      // start finds the earlier identity, and repeats these steps.
       if (!(error instanceof StoreError) || recorded === undefined) throw error;
       log.write("warn", "identity_not_written", error.message);
     }
     return formerNames;
   }
 
-  /** Takes what belongs to the machine from the store of a node that does not run. */
+  /** Imports the state that belongs to the machine from the store of a stopped node. */
   #inherit(store: Store, from: Store, node: string): void {
     const { name, directories, log } = this.#options;
     const batches = importSeen(store, from);

@@ -10,20 +10,20 @@ import { followsUpgrade, isDetached } from "../checks/repairs/traits.ts";
 import type { Report } from "../model/report.ts";
 import { tagsReport } from "../model/tag_change.ts";
 
-/** A run with checks that this session of the daemon decides. */
+/** An interrupted run that has checks whose outcomes this session of the daemon must determine. */
 export interface ResumableRun {
   readonly batch: Batch;
   /** The results of all checks, as if the detached actions were interrupted. */
   readonly results: readonly CheckResult[];
-  /** The checks to decide. */
+  /** The checks whose outcomes must be determined. */
   readonly detached: readonly DetachedStarted[];
   /** The names of the checks to run after those. */
   readonly following?: readonly string[];
 }
 
 /**
- * A check whose action is detached, is a part of a service's change, had ended without its recheck, or ran
- * in an earlier boot.
+ * A check whose outcome this session must determine. Its action is detached, is part of a service's change,
+ * ended without a recheck, or ran in an earlier boot.
  */
 export interface DetachedStarted {
   readonly check: Check;
@@ -46,11 +46,11 @@ export interface InterruptedRun {
   readonly detached: readonly CheckResult[];
   /** Whether the actions were started in an earlier boot. */
   readonly hasRebooted?: boolean;
-  /** By the name of its check, what still runs of a started action and could not be ended. */
+  /** For each check, the processes of its action that still run and could not be ended. */
   readonly survivors: ReadonlyMap<string, string>;
 }
 
-/** The checks that this session decides. */
+/** Lists the checks whose outcomes this session must determine. */
 export function detachedOf(
   { body, ended, detached, hasRebooted }: Omit<InterruptedRun, "survivors">,
 ): readonly DetachedStarted[] {
@@ -65,7 +65,10 @@ export function detachedOf(
   });
 }
 
-/** The checks that this session runs: they waited for an upgrade that has started. */
+/**
+ * Lists the checks that this session must still run, because they were waiting for an upgrade that has
+ * started.
+ */
 export function followingChecks({ body, started, ended }: InterruptedRun): readonly string[] {
   const read = readBody(body);
   if (read.type !== "checks") return [];
@@ -79,7 +82,7 @@ const UNDECIDED: Outcome = {
   reason: "the node went down before this check was decided; it is not run again",
 };
 
-/** The start of a command is not recorded. */
+/** The start of a command is not recorded, so it is unknown whether the command has run. */
 const COMMAND_UNDECIDED: Outcome = {
   status: "error",
   reason: "interrupted: the node went down, and the command may have run; it is not run again",

@@ -1,7 +1,16 @@
 /**
- * The journal: the state of a node that must survive a crash, in a `Store`. It holds the ids of all
- * batches that the node has seen, the batches themselves, the progress of its runs, its reports,
- * and the reports that it has collected as an origin.
+ * The journal is the state of a node that must survive a crash. It contains the ids of all batches that the
+ * node has seen, the batches themselves, the progress of its runs, its reports, and the reports that it has
+ * collected as an origin.
+ *
+ * Invariants:
+ * - A batch runs at most once. An action starts only after the record of its start is durable, and an
+ *   interrupted action is reported, never repeated.
+ * - `done` is called asynchronously and in order, and reports success only for a durable record.
+ * - Records of how started work has ended are essential: they are written even if the disk is full.
+ * - Retention is measured in the node's running time, so a jump of the wall clock deletes nothing.
+ * - The state of every earlier release can be opened. A change of layout needs a step in
+ *   `migrations/migrate.ts`, and a released step never changes.
  * @module
  */
 import { BATCH, type Batch } from "../model/batch.ts";
@@ -35,7 +44,6 @@ import {
 import { RunningTime } from "./running_time.ts";
 import { JournalTrimmer } from "./trim.ts";
 
-/** Options of a `Journal`. */
 export interface JournalOptions {
   /** Opened with `JOURNAL_SCHEMA`. Closed by the caller. */
   readonly store: Store;
@@ -45,15 +53,15 @@ export interface JournalOptions {
   readonly timers: Timers;
   /** For write errors. */
   readonly log: Log;
-  /** Ends what is left of the actions of these checks; default: nothing is left. */
+  /** Ends the remaining processes of interrupted actions. By default, none are assumed to remain. */
   readonly endActions?: EndActions;
   /** The kernel's id of this boot, if it is known. */
   readonly bootId?: string | undefined;
 }
 
 /**
- * Ends what is left of the actions of these checks of a batch, which an earlier session has started.
- * Blocks until it has ended. Returns what could not be ended, by the names of the checks.
+ * Ends the remaining processes of the actions that an earlier session has started for these checks of a
+ * batch. It blocks until they have ended. Returns the processes that could not be ended, by check name.
  */
 export type EndActions = (
   batchId: BatchId,
@@ -72,8 +80,8 @@ interface Waiting {
 }
 
 /**
- * A durable `BatchStore`. All records of one turn of the event loop are written in one commit, since
- * an origin may receive a thousand reports at once. Nothing waits for the disk but the answers.
+ * A durable `BatchStore`. All records of one turn of the event loop are written in one commit, since an
+ * origin may receive a thousand reports at once. Only the `done` callbacks wait for the disk.
  */
 export class Journal implements BatchStore {
   readonly #store: Store;
@@ -90,8 +98,8 @@ export class Journal implements BatchStore {
   readonly #writing = new Set<readonly Waiting[]>();
 
   /**
-   * Writes the reports of the runs that a stop or a crash interrupted, except of those that can be
-   * resumed, and trims the tables. Raises `StoreError`, and `WireError` on rows of another version.
+   * Writes the reports of the runs that a stop or a crash has interrupted, except runs that can be resumed,
+   * and trims the tables. Raises `StoreError`, or `WireError` for rows of another version.
    */
   constructor(options: JournalOptions) {
     this.#store = options.store;
@@ -116,7 +124,7 @@ export class Journal implements BatchStore {
   /** Number of batches that were running when the node went down. */
   readonly interrupted: number;
 
-  /** The batches with checks that this session decides, oldest first. */
+  /** The interrupted runs that this session must finish, oldest first. */
   readonly resumable: readonly ResumableRun[];
 
   /** The batches that were waiting for earlier ones: nothing of them has run. */
@@ -223,7 +231,7 @@ export class Journal implements BatchStore {
     return errors;
   }
 
-  /** Whether a record says how something ended that has started: it is written also to a full disk. */
+  /** Whether a record says how started work has ended. Such a record is written even if the disk is full. */
   #isEssential({ record }: Waiting): boolean {
     if (record.type === "cancelled" || record.type === "rollout") return true;
     if (record.type === "progress") return record.progress.state === "done";
@@ -313,10 +321,13 @@ export class Journal implements BatchStore {
     if (record.collection !== undefined) this.#insertCollection(record);
   }
 
-  /** If the acceptance could not be written, it is now, or the action does not start. */
+  /**
+   * Records the start of an action. If the acceptance of the batch could not be written earlier, it is
+   * written now. If that fails, the action does not start.
+   */
   #actionStarting(record: RunJournalEntry & { type: "action_starting" }): void {
     const { batch, check, detached } = record;
-    // To insert the run encodes the whole batch, which may have thousands of actions.
+    // Check first, because inserting the run encodes the whole batch, which may have thousands of actions.
     if (this.#store.query("SELECT 1 FROM run WHERE id = ?", batch.id).length === 0) {
       this.#store.run("INSERT OR IGNORE INTO seen (id) VALUES (?)", batch.id);
       this.#insertRun(batch);
@@ -330,7 +341,7 @@ export class Journal implements BatchStore {
     if (detached && this.#boot) {
       this.#store.run("INSERT OR IGNORE INTO record VALUES (?, ?, ?)", BOOTS, batch.id, this.#boot);
     }
-    // While the action waited for its turn, its check counted as ended without it.
+    // While the action waited for a slot, its check was recorded as ended without an action. Undo that.
     this.#store.run("DELETE FROM ended_check WHERE id = ? AND check_name = ?", batch.id, check);
   }
 

@@ -1,6 +1,6 @@
 /**
- * Saves the known members, so that a node can rejoin its cluster after a restart without `-peers`
- * (as Serf's snapshot), and counts those that it does not find again as failed.
+ * Saves the known members, like Serf's snapshot, so that a node can rejoin its cluster after a restart
+ * without `-peers`. Saved members that the node does not find again count as failed.
  * @module
  */
 import type { NodeReference } from "../base/address.ts";
@@ -15,7 +15,6 @@ import type { RunningTime } from "./running_time.ts";
 /** Changes within this time are written together: when a large cluster starts there are many. */
 const WRITE_DELAY_MS = 200;
 
-/** Options of `KnownMembers`. */
 export interface KnownMembersOptions {
   /** Opened with `JOURNAL_SCHEMA`. Closed by the caller. */
   readonly store: Store;
@@ -35,7 +34,10 @@ interface Known {
   readonly address: Address;
   /** Its metadata, with its tags. */
   readonly meta: Uint8Array;
-  /** When it failed or left, or at a restart when it was last a member, by the running time. */
+  /**
+   * When it failed or left, in running time. For a member that was alive at a restart, the time of that
+   * restart.
+   */
   readonly failedMs: number | undefined;
   /** Whether it has left the cluster. */
   readonly left: boolean;
@@ -79,7 +81,10 @@ export class KnownMembers {
     this.#deleteOld();
   }
 
-  /** The members before the restart; if none is listed, as in the state of 07511d8, the removed ones. */
+  /**
+   * The members from before the restart. If there are none, as in the state that 07511d8 wrote, the removed
+   * members.
+   */
   formerOrRemoved(): NodeReference[] {
     const former = this.former();
     if (former.length > 0) return former;
@@ -92,8 +97,8 @@ export class KnownMembers {
   }
 
   /**
-   * Addresses of the members that were alive when this node last was one: most others may have left
-   * for good. To be called before any of them joins.
+   * The addresses of the members that were alive when this node was last in the cluster. Most other members
+   * may have left for good. Call it before any of them joins.
    */
   lastAlive(): Address[] {
     return this.lastAliveNames().map((name) => this.#known.get(name)!.address);
@@ -101,14 +106,14 @@ export class KnownMembers {
 
   /** The names of those members. */
   lastAliveNames(): string[] {
-    // At the restart these were last members, and were removed from the list.
+    // For a member that was alive at the restart, both times were set to the time of that restart.
     const found = [...this.#known].filter(([, { left, failedMs, removedMs }]) =>
       !left && failedMs !== undefined && failedMs === removedMs
     );
     return found.map(([name]) => name);
   }
 
-  /** Notes that this node has outlived those of them that have not joined again. */
+  /** Records that the members of `lastAliveNames` that have not rejoined no longer count as last alive. */
   caughtUp(): void {
     for (const name of this.lastAliveNames()) this.#update(name, { removedMs: this.runningMs });
   }
@@ -186,7 +191,7 @@ export class KnownMembers {
     const sinceMs = this.runningMs - KNOWN_MEMBERS_KEEP_MS;
     const failedSinceMs = this.runningMs - (this.#options.failedKeptMs ?? 0);
     for (const [name, { removedMs, failedMs }] of this.#known) {
-      // One that was failed at a restart counts as removed, but is still listed.
+      // A member that was failed at a restart counts as removed, but is still listed.
       if (failedMs !== undefined && failedMs > failedSinceMs) continue;
       if (removedMs !== undefined && removedMs < sinceMs) this.#delete(name);
     }

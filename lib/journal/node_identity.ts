@@ -1,7 +1,7 @@
 /**
- * The identity of a node, in a file beside its journal: on which machine, in which directory and at
- * which address the state was written. It recognizes state of a machine that was renamed, and state
- * that was copied to another machine.
+ * The identity of a node, stored in a file beside its journal: the machine, the directory and the address at
+ * which the state was written. It is used to recognize a renamed machine, and state that was copied to
+ * another machine.
  * @module
  */
 import { isIp, isLoopback, splitHostPort } from "../base/address.ts";
@@ -17,7 +17,7 @@ export interface FormerName {
   readonly renamedWallMs: number;
 }
 
-/** What the file holds. */
+/** The content of the identity file. */
 export interface NodeIdentity extends Machine {
   readonly name: string;
   /** Where the node listened for other nodes, as `host:port`. */
@@ -30,7 +30,10 @@ export interface NodeIdentity extends Machine {
   readonly formerNames: readonly FormerName[];
 }
 
-/** Whether a recorded identity is that of this machine; `unknown` if nothing proves either. */
+/**
+ * Whether a recorded identity belongs to this machine. It is `unknown` if there is no evidence either way,
+ * and has a `reason` if it belongs to another machine.
+ */
 export type Kinship = "same" | "unknown" | { readonly reason: string };
 
 /** Former names that are recorded. */
@@ -60,9 +63,9 @@ export function parseIdentity(text: string, { path }: { path: string }): NodeIde
 }
 
 /**
- * Compares a recorded identity with that of this machine. An id of the system or of the hardware that
- * differs proves another machine. A directory that is a copy counts as foreign if the node also has
- * another address: at the same address it replaces the original.
+ * Compares a recorded identity with this machine's. A different system id or hardware id proves that it is
+ * another machine. A copied directory counts as foreign only if the node also has a different address. At the
+ * same address, the copy replaces the original.
  */
 export function kinship(recorded: NodeIdentity, present: NodeIdentity): Kinship {
   for (

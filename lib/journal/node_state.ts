@@ -27,8 +27,8 @@ export interface LocalState {
   /** The durable state of all other modules. */
   readonly records: OpenRecords;
   /**
-   * Returns the initial state of dissemination, once: to keep it would keep its batches and results in
-   * memory after they have expired. Absent without a state directory.
+   * Returns the initial state of dissemination, and can be called only once. Retaining that state here would
+   * keep its batches and results in memory after they expire. Absent without a state directory.
    */
   readonly takeRestored?: () => RestoredState | undefined;
   /** The batches whose detached actions may still run; absent without a state directory. */
@@ -68,13 +68,14 @@ export interface StateRuntime {
   /** This machine. Default: nothing is known of it. */
   readonly machine?: Machine;
   /**
-   * Ends what is left of actions that an earlier session has started, by their ids. Blocks until it
-   * has ended. Returns what could not be ended, by id. Default: nothing is left.
+   * Ends the remaining processes of actions that an earlier session has started. It blocks until they have
+   * ended. Returns the processes that could not be ended, by action id. By default, none are assumed to
+   * remain.
    */
   readonly endActions?: (ids: readonly string[]) => ReadonlyMap<string, string>;
 }
 
-/** The states of clusters that a store holds, before one of them is read. */
+/** The cluster states in a store, from which one can be chosen before it is read. */
 export interface StateChoice {
   /** The records of the present state. */
   readonly records: OpenRecords;
@@ -83,13 +84,12 @@ export interface StateChoice {
   /** The ids of the clusters whose state is set aside. */
   readonly aside: readonly string[];
   /**
-   * Sets the present state aside under the id `present`, and brings back the newest of `wanted`, if
-   * given. Raises `StoreError`; nothing has changed then.
+   * Sets the current state aside under the id `present`. If `wanted` is given, restores the newest state of
+   * that cluster. Raises `StoreError`, in which case nothing has changed.
    */
   exchange(ids: { readonly present: string | undefined; readonly wanted?: string }): void;
 }
 
-/** Options of `openState`. */
 export interface OpenStateOptions {
   /** Name of the node. */
   readonly name: string;

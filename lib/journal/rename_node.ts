@@ -1,6 +1,5 @@
 /**
- * Changes the journal of a machine that was renamed: what concerned the node under its former name
- * concerns it under its present one.
+ * Updates the journal of a renamed machine, so that records about its former name refer to its current name.
  * @module
  */
 import { CHANGE_RECORDS, OWED_RECORDS } from "../runtime/records.ts";
@@ -40,8 +39,9 @@ export function importSeen(store: Store, other: Store): number {
 }
 
 /**
- * Takes over what another node of this machine has left unfinished: its changes move, so that one node rolls
- * them back, and what it owes is copied. Returns the number of the moved records. Raises `StoreError`.
+ * Takes over the unfinished work of another node of this machine. Its open changes are moved, so that only
+ * one node rolls them back. Its pending actions and restarts are copied. Returns the number of moved records.
+ * Raises `StoreError`.
  */
 export function takeOverChanges(store: Store, other: Store, moveKeptFiles: () => void): number {
   if (other.query("SELECT 1 FROM sqlite_schema WHERE name = 'record'").length === 0) return 0;

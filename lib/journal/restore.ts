@@ -145,9 +145,9 @@ function restoredBatches(store: Store, now: RestartTime): RestoredBatch[] {
 }
 
 /**
- * How long ago a batch was accepted. If the wall clock shows less than the node has run since, it was
- * set back, and nobody knows for how long the node was down: the batch then counts as expired here,
- * since a new member must not get an old batch from this node.
+ * How long ago a batch was accepted. If the wall clock shows less time than the node has run since, the clock
+ * was set back, and the node's downtime is unknown. The batch then counts as expired, so that this node
+ * cannot pass an old batch to a new member.
  */
 function sinceAcceptedMs(
   row: Record<string, StoreValue>,

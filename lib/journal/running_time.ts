@@ -1,7 +1,7 @@
 /**
- * How long a node has run in all, over all its sessions. What the journal keeps ages by it, and not by
- * the wall clock: a clock that is set ahead by a year deletes nothing, and neither does a host that
- * was off for a year.
+ * The total running time of a node, over all its sessions. Rows of the journal age by this time, not by the
+ * wall clock. Setting the clock ahead by a year therefore deletes nothing, and neither does leaving the host
+ * off for a year.
  * @module
  */
 import type { Clock, Store } from "../runtime/runtime.ts";

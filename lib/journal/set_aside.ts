@@ -1,8 +1,10 @@
 /**
- * Sets the state of one cluster aside in the journal, and brings it back. It becomes collections of
- * records that nothing else reads: `aside/NAME/record/COLLECTION`, and `aside/NAME/TABLE` with a record
- * for each row. The ids of the batches that the node has seen stay, so that none runs twice. So do the
- * records of the host: a rollback goes on in another cluster.
+ * Sets the state of one cluster aside in the journal, and restores it. The state is stored in collections of
+ * records that nothing else reads: `aside/NAME/record/COLLECTION`, and `aside/NAME/TABLE` with one record for
+ * each row.
+ *
+ * Two things are not set aside. The ids of seen batches stay, so that no batch runs twice. The records of the
+ * host stay, so that a rollback continues even in another cluster.
  * @module
  */
 import { encode } from "@std/msgpack";
@@ -28,7 +30,7 @@ const IS_ASIDE = "collection GLOB 'aside/*'";
 const IN_USE = `NOT ${IS_ASIDE} AND collection NOT IN ('${CHANGE_RECORDS}', '${OWED_RECORDS}')`;
 const ROWS_PER_QUERY = 100;
 
-/** Whether the store holds any state of a cluster. Raises `StoreError`. */
+/** Whether the store contains any state of a cluster. Raises `StoreError`. */
 export function isInUse(store: Store): boolean {
   return [...TABLES, `record WHERE ${IN_USE}`]
     .some((rows) => store.query(`SELECT 1 FROM ${rows} LIMIT 1`).length > 0);

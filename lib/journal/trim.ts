@@ -87,7 +87,10 @@ export class JournalTrimmer {
     this.#bytes = 0;
   }
 
-  /** Keeps the rows that were written last. Ids would not do: they sort by the clocks of their origins. */
+  /**
+   * Keeps the rows that were written last. It does not order by id, since ids depend on the clocks of their
+   * origins.
+   */
   #trimTable({ name, column, condition, maxRows, maxBytes }: typeof TABLES[number]): void {
     this.#store.run(
       `DELETE FROM ${name} WHERE ${condition} AND id IN (
@@ -101,8 +104,9 @@ export class JournalTrimmer {
   }
 
   /**
-   * Deletes the oldest results that this node collected as an origin, a sixteenth at a time, while
-   * there are too many or the database is too large: to add up their bytes would read them all.
+   * Deletes the oldest results that this node has collected as an origin, while there are too many or the
+   * database is too large. It deletes 1/16 of them at a time, because summing their sizes would read them
+   * all.
    */
   #trimCollections(): void {
     const oldest = "SELECT id FROM collection ORDER BY rowid LIMIT ?";

@@ -7,12 +7,11 @@ import type { Address, Network, Timers } from "../runtime/runtime.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
 import { reachableAddress } from "./advertised_address.ts";
 
-/** Time between two looks at the interfaces. */
+/** The interval at which the interfaces are checked. */
 const CHECK_INTERVAL_MS = 5_000;
 /** The interval while the host has only loopback, so that the node joins with its new address. */
 const NO_NETWORK_INTERVAL_MS = 500;
 
-/** Options of an `AddressWatch`. */
 export interface AddressWatchOptions {
   readonly network: Network;
   readonly timers: Timers;
@@ -25,10 +24,11 @@ export interface AddressWatchOptions {
 }
 
 /**
- * Compares the advertised address with those of the interfaces. As long as the host has it, another
- * default route changes nothing; once it has not, the address is derived again. While the network is
- * down, as during a start before DHCP has answered, only bridges to containers have addresses: none of
- * them is published, and one that was is replaced.
+ * Compares the advertised address with the addresses of the interfaces. While the host still has that
+ * address, a change of the default route is ignored. Once the address is gone, a new one is derived.
+ *
+ * While the network is down, for example before DHCP has answered, only container bridges have addresses.
+ * Such an address is never published here, and is replaced if it was published earlier.
  */
 export class AddressWatch {
   readonly #options: AddressWatchOptions;

@@ -16,7 +16,6 @@ import type { Address, Network } from "../runtime/runtime.ts";
 /** What a node advertises while its host has no address but loopback, as before DHCP has answered. */
 const NO_NETWORK = "127.0.0.1";
 
-/** Options of `advertisedAddress`. */
 export interface AdvertisedAddressOptions {
   /** The address that the node listens on. */
   readonly bound: Address;
@@ -25,8 +24,9 @@ export interface AdvertisedAddressOptions {
 }
 
 /**
- * The address to advertise: the one of `-advertise`; else the bound one; else, if bound to all
- * interfaces, that of `reachableAddress`, or loopback until there is one. Rejects with `AddressError`.
+ * Returns the address to advertise. It is the value of `-advertise`, or else the bound address. If the node
+ * is bound to all interfaces, it is the result of `reachableAddress`, or loopback until there is one. Rejects
+ * with `AddressError`.
  */
 export async function advertisedAddress(
   network: Network,
@@ -56,11 +56,14 @@ export function advertisesInterface(
 }
 
 /**
- * The address at which other nodes reach a node that listens on all interfaces: that of the interface
- * of the default route, whatever its range; without a default route the first private one, or else
- * the first that is not loopback, and that of a bridge to containers only if there is no other. IPv4
- * comes before IPv6, because peers without IPv6 are more common than peers without IPv4. `undefined`
- * if there is none.
+ * Returns the address at which other nodes reach a node that listens on all interfaces, or `undefined` if
+ * there is none. In order of preference:
+ * - the address of the interface with the default route, whatever its range;
+ * - the first private address;
+ * - the first address that is not loopback;
+ * - the address of a container bridge.
+ *
+ * IPv4 is preferred, because peers without IPv6 are more common than peers without IPv4.
  */
 export function reachableAddress(network: Network, bound: Address): Address | undefined {
   const ipv4Only = !bound.host.includes(":");

@@ -110,7 +110,7 @@ interface Binding<T> {
   readonly listen: (local: Address) => T;
   readonly portOf: (bound: T) => number;
   readonly close: (bound: T) => void;
-  /** Makes one of the sockets of both families. */
+  /** Combines the IPv4 and the IPv6 socket into one. */
   readonly both: (sockets: Dual<T>) => T;
 }
 
@@ -132,9 +132,9 @@ async function bindFirst<T>(network: Network, binding: Binding<T>): Promise<T> {
 }
 
 /**
- * Binds IPv4, then IPv6 to the same port. If both work, IPv6 sockets of this host do not accept IPv4
- * (`net.ipv6.bindv6only`), and the two are used as one. Else the IPv6 socket serves both families, or
- * there is no IPv6.
+ * Binds IPv4, and then IPv6 on the same port. If both succeed, IPv6 sockets on this host do not accept IPv4
+ * (`net.ipv6.bindv6only`), and the two sockets are used as one. Otherwise, either the IPv6 socket serves both
+ * families, or the host has no IPv6.
  */
 function bindAllInterfaces<T>(binding: Binding<T>): T {
   const { bind, flag, listen, portOf, close, both } = binding;

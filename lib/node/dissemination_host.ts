@@ -22,7 +22,6 @@ import { StreamReader } from "../cluster/wire/stream_reader.ts";
 import type { Drops } from "./drops.ts";
 import { readMessage, withStream } from "./stream_io.ts";
 
-/** Options of a `DisseminationHost`. */
 export interface DisseminationHostOptions
   extends Omit<DisseminationOptions, "transport" | "effects" | "ages"> {
   /** Opens streams to other nodes. */

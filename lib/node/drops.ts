@@ -8,7 +8,7 @@ import type { Log, LogLevel, Timers } from "../runtime/runtime.ts";
 /** The totals are logged this long after the first drop since the last time. */
 const TOTALS_INTERVAL_MS = 10_000;
 
-/** Input that comes too late or too early is normal between nodes; all other reasons are faults. */
+/** Input that arrives too late or too early is normal between nodes. All other reasons indicate a fault. */
 const EVERYDAY: ReadonlySet<DropReason> = new Set(["unexpected", "wrong_session"]);
 
 /** One piece of input that was dropped. */
@@ -22,8 +22,8 @@ export interface Drop {
 }
 
 /**
- * Counts drops and logs each. The log limits its rate; the totals, logged from time to time while
- * there are drops and once at the end, include what it leaves out.
+ * Counts and logs drops. The log is rate-limited, so the totals are also logged periodically while there are
+ * drops, and once at the end.
  */
 export class Drops {
   readonly #log: Log;

@@ -101,7 +101,9 @@ class Merged<T> {
     }
   }
 
-  /** One handler for each item: a source that is silent for long must not gather any. */
+  /**
+   * Requests at most one item from each source, so that a long-silent source does not accumulate handlers.
+   */
   #ask(): void {
     this.#sources.forEach((source, index) => {
       if (this.#slots[index] !== "idle") return;

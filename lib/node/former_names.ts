@@ -1,6 +1,6 @@
 /**
- * Removes the former name of a machine that was renamed from the cluster: under it the machine would
- * be listed as failed for a day.
+ * Removes the former name of a renamed machine from the cluster. Otherwise that name would be listed as
+ * failed for a day.
  * @module
  */
 import { splitHostPort } from "../base/address.ts";
@@ -13,7 +13,6 @@ import { TimerSet } from "../runtime/timer_set.ts";
 /** How long after a renaming the former name is declared left: as long as failed members are kept. */
 const RENAMED_KEEP_MS = 24 * 3_600_000;
 
-/** Options of `FormerNames`. */
 export interface FormerNamesOptions {
   readonly names: readonly FormerName[];
   readonly membership: Pick<Membership, "formerNameLeft">;
@@ -22,7 +21,7 @@ export interface FormerNamesOptions {
   readonly timers: Timers;
 }
 
-/** Declares members left that this node was before. */
+/** Declares that the members with this node's former names have left. */
 export class FormerNames {
   readonly #options: FormerNamesOptions;
   readonly #timers: TimerSet;
@@ -39,7 +38,7 @@ export class FormerNames {
     for (const { name, address, renamedWallMs } of this.#options.names) {
       if (name !== event.member.name || nowMs - renamedWallMs > RENAMED_KEEP_MS) continue;
       const { hostname: host, port } = splitHostPort(address);
-      // The machine is in the middle of a change when it emits an event.
+      // Defer the call: the membership machine emits events in the middle of a state change.
       this.#timers.after(0, () => this.#options.membership.formerNameLeft(name, { host, port }));
     }
   }

@@ -1,15 +1,14 @@
 /**
- * Changes of this node's encryption keys by an operator: install, use, remove, list.
+ * An operator's changes to this node's encryption keys: install, use, remove and list. An operation reaches a
+ * node once, but possibly late and out of order. Two rules therefore apply:
+ * - Operations are idempotent. Installing, using or removing a key succeeds if that is already done.
+ * - Only the newest operation on a key counts, and only the newest choice of the primary key. For example, an
+ *   installation that arrives after a newer removal fails, and changes nothing. Failed operations count too.
  *
- * An operation reaches a node once, but possibly late and in another order than it was issued in. So
- * two rules hold. An operation is idempotent: to install, use or remove a key that is installed, used
- * or removed already is a success. And of the operations on one key, and of those that choose the
- * primary key, only the newest counts, by the ids of their batches: an installation that comes after a
- * later removal fails and changes nothing. Failed operations count as well.
- *
- * An id sorts after those of all operations that its origin knows, so no clock decides which one is the
- * newest. An operation whose batch has expired no longer counts: older ones have expired too and cannot
- * come again. After a restart this state is rebuilt from the batches that history still holds.
+ * Operations are ordered by the ids of their batches. An id sorts after the ids of all operations that its
+ * origin knows, so the order does not depend on clocks. An operation is forgotten when its batch expires,
+ * since all older ones have then expired too. After a restart, this state is rebuilt from the batches in the
+ * history.
  * @module
  */
 import type { Batch } from "../model/batch.ts";
@@ -24,10 +23,12 @@ import { KEYRING_MAX_KEYS } from "../base/limits.ts";
 import type { Log } from "../runtime/runtime.ts";
 import { formatKeyringFile, Keyring } from "../cluster/wire/keyring.ts";
 
-/** Keys whose newest operation is remembered; far more than are changed until operations expire. */
+/**
+ * The number of keys whose newest operation is remembered. It is far more than are changed before operations
+ * expire.
+ */
 const REMEMBERED_MAX = 1_000;
 
-/** Options of `KeyChanges`. */
 export interface KeyChangesOptions {
   /** The keys of this node; absent if the cluster does not encrypt. */
   readonly keyring: Keyring | undefined;
@@ -56,7 +57,7 @@ export class KeyChanges {
     this.#options = options;
   }
 
-  /** Why none may be issued here; `undefined` if they may. */
+  /** Returns why no key operation may be issued here; `undefined` if they may. */
   refusal(): string | undefined {
     if (this.#options.keyring !== undefined) return undefined;
     return "this cluster does not encrypt, so it has no keys: start its nodes with -keyring-file";
@@ -70,7 +71,10 @@ export class KeyChanges {
     }
   }
 
-  /** The highest id of an operation that this node knows, also of an expired one; that of a new one must be higher. */
+  /**
+   * The highest id of all operations that this node knows, including expired ones. A new operation must have
+   * a higher id.
+   */
   get latest(): BatchId | undefined {
     return this.#latest;
   }
@@ -90,13 +94,13 @@ export class KeyChanges {
     return report;
   }
 
-  /** Replaces the keys by those that `read` returns, after all earlier operations. Rejects as it raises. */
+  /** Replaces the keys with the result of `read`, after all earlier operations. Rejects if `read` throws. */
   reload(read: () => Keyring | undefined): Promise<void> {
     const reloaded = this.#last.then(() => {
       const { keyring, file } = this.#options;
       if (keyring === undefined || file === undefined) return;
       const changed = read() ?? keyring;
-      if (namesOf(changed) !== namesOf(keyring)) this.#replace(keyring, changed);
+      if (listKeyNames(changed) !== listKeyNames(keyring)) this.#replace(keyring, changed);
     });
     this.#last = reloaded.catch(() => {});
     return reloaded;
@@ -128,7 +132,7 @@ export class KeyChanges {
     }
     const changed = new Keyring({ keys: keyring.keys() });
     change(changed, operation);
-    if (namesOf(changed) !== namesOf(keyring)) await this.#keep(keyring, changed);
+    if (listKeyNames(changed) !== listKeyNames(keyring)) await this.#keep(keyring, changed);
     return passed;
   }
 
@@ -147,12 +151,12 @@ export class KeyChanges {
     keyring.replace(changed.keys());
     this.#options.log.write("info", "keys_changed", "the cluster's keys were changed here", {
       encryptsWith: fingerprintOf(keyring.primary()),
-      keys: namesOf(keyring),
+      keys: listKeyNames(keyring),
     });
     this.#options.onChange?.();
   }
 
-  /** Whether a newer operation than that of `id` is known; if not, that one becomes the newest. */
+  /** Whether a newer operation than `id` is known. If not, records `id` as the newest. */
   #isSuperseded(operation: KeyOperation, id: BatchId): boolean {
     if (operation.type === "list") return false;
     if (id > (this.#latest ?? "")) this.#latest = id;
@@ -168,7 +172,7 @@ export class KeyChanges {
   }
 }
 
-function namesOf(keyring: Keyring): string {
+function listKeyNames(keyring: Keyring): string {
   return keyring.keys().map(fingerprintOf).join(",");
 }
 

@@ -45,9 +45,12 @@ export type MemberMeta =
 export class MembershipPeers implements PeerView {
   readonly #members: Members;
   readonly #decoded = new WeakMap<Uint8Array, MemberMeta>();
-  /** Dissemination reads several for each message. A member that changes is a new object. */
+  /**
+   * A cache, since dissemination reads several peers for each message. A member that changes becomes a new
+   * object.
+   */
   readonly #peers = new WeakMap<Member, Peer>();
-  /** Dissemination reads all members three times for each batch. */
+  /** A cache, since dissemination reads all members three times for each batch. */
   #others: { readonly of?: readonly Member[]; readonly peers: readonly Peer[] } = { peers: [] };
 
   constructor(members: Members) {
@@ -96,7 +99,7 @@ export class MembershipPeers implements PeerView {
       address,
       state,
       ...this.meta(member),
-      // No message gets to a member that is `indirect`, and one in packets fails soonest.
+      // An `indirect` member cannot receive any message. Sending by UDP makes the attempt fail soonest.
       ...(degraded && { degraded: degraded === "indirect" ? "udp" as const : degraded }),
       ...(state === "dead" && { deadSinceMs: member.stateSinceMs }),
       ...(incarnation === 0 ? { unheard: true as const } : {}),
@@ -121,7 +124,10 @@ class Verification {
   }
 }
 
-/** A member of a version that this node cannot exchange batches with counts as one that takes none. */
+/**
+ * Decodes a member's metadata. A member with an incompatible protocol version counts as one that accepts no
+ * batches.
+ */
 function memberMeta(bytes: Uint8Array): MemberMeta {
   const { runsGossipcheck, tags, presence } = decodeMeta(bytes);
   if (!runsGossipcheck) return { runsGossipcheck, tags };

@@ -1,5 +1,13 @@
 /**
- * A node among the others: membership and dissemination on their sockets.
+ * One node of the cluster: connects membership and dissemination to their sockets.
+ *
+ * Invariants:
+ * - Nothing is sent before `run` or after `close`.
+ * - Invalid input from a socket is dropped and counted, and closes at most its own connection.
+ * - Connections, buffered bytes and decompression are limited, and idle connections cannot lock other nodes
+ *   out (`stream_server.ts`).
+ * - Each outgoing message on TCP has its own connection and deadline, so a slow peer delays no other.
+ * - A change of keys is written to the keyring file before it takes effect (`key_changes.ts`).
  * @module
  */
 import type { Peer } from "../batches/types.ts";
@@ -58,7 +66,6 @@ export interface NodeStores {
   readonly known?: Pick<KnownMembers, "addresses" | "former" | "lastAlive" | "notice">;
 }
 
-/** Options of a `Node`. */
 export interface NodeOptions {
   /** Unique in the cluster. */
   readonly name: string;
@@ -228,8 +235,8 @@ export class Node {
   }
 
   /**
-   * The configured peers that this node has not reached, as long as it has never had another member:
-   * there may be a cluster that it has not joined.
+   * The configured peers that this node has not reached, if it has never had another member. They may be in a
+   * cluster that it has not joined.
    */
   unjoinedPeers(): PeerEntry[] {
     const [, other] = this.membership.members();
@@ -242,7 +249,7 @@ export class Node {
     return isJoined ? undefined : this.#joinFailure;
   }
 
-  /** Whether a member has said something outdated of this node, as of an earlier session of it. */
+  /** Whether this node has refuted an outdated claim about itself, for example about an earlier session. */
   get hasRefuted(): boolean {
     return this.#hasRefuted;
   }
@@ -262,7 +269,10 @@ export class Node {
     this.#finder.find(...peers);
   }
 
-  /** Raises `UsageError` if tags cannot be published, or with `keepsFacts` only in place of the facts. */
+  /**
+   * Raises `UsageError` if the tags do not fit into the metadata. With `keepsFacts`, it also raises if they
+   * would displace the facts.
+   */
   checkTags(tags: ReadonlyMap<string, string>, { keepsFacts = false } = {}): void {
     const { presence } = decodeMeta(encodeMeta(tags, this.#presence));
     if (!keepsFacts || presence?.facts || !this.peers.self.facts) return;
@@ -439,7 +449,7 @@ export class Node {
 
   #onMemberEvent(event: SwimEvent): void {
     if (event.type === "user_message") return this.#onUserPacket(event);
-    // No ack over UDP gets back to a node that is unreachable: that says nothing of the member.
+    // If this node itself is unreachable, it receives no UDP acks, so a degraded member is not worth logging.
     if (event.type !== "member_degraded" || this.membership.ownReachability !== "unreachable") {
       logMemberEvent(event, { log: this.#options.runtime.log, self: this.#options.name });
     }

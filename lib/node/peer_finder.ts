@@ -16,7 +16,6 @@ const LONGEST_PAUSE_MS = 60_000;
 /** The pause between two readings of a list. */
 const LIST_INTERVAL_MS = { file: 5_000, srv: 30_000 } as const;
 
-/** Options of `PeerFinder`. */
 export interface PeerFinderOptions {
   /** Resolves names. */
   readonly network: Pick<Network, "resolve">;
@@ -49,16 +48,16 @@ interface Sought {
 /** A list and what is known of it. */
 interface Watched {
   readonly list: PeerList;
-  /** What it held when it was last read; absent if it never was. */
+  /** Its peers at the last successful read; absent if there was none. */
   peers?: readonly HostPort[];
   /** Why the last reading failed: the same reason is logged once. */
   failure?: string;
 }
 
 /**
- * Resolves peers in the background. A name is looked up again, with back-off and jitter, until it was
- * reached, and again when all members are lost: the peer may have moved. Lists are read at an
- * interval; one that cannot be read keeps its peers.
+ * Resolves peers in the background. A name is looked up repeatedly, with back-off and jitter, until the peer
+ * is reached. It is looked up again when all members are lost, since the peer may have moved. Lists are
+ * reread at an interval, and a list that cannot be read keeps its previous peers.
  */
 export class PeerFinder {
   readonly #options: PeerFinderOptions;
@@ -186,7 +185,7 @@ export class PeerFinder {
     const lost = before.filter((one) => !isIn(addresses)(one));
     sought.addresses = addresses;
     if (lost.length > 0) this.#options.forget(lost);
-    // The membership itself contacts the addresses again that it knows.
+    // Join only if there is a new address. The membership itself retries the addresses that it knows.
     if (!addresses.every(isIn(before))) this.#options.join(addresses);
   }
 

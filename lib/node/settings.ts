@@ -26,7 +26,7 @@ export interface NodeSettings {
   readonly ephemeral?: boolean;
   /** Period of anti-entropy. */
   readonly advertiseIntervalMs: number;
-  /** The cluster's key in base64; absent if there is none or a file holds the keys. */
+  /** The cluster's key in base64; absent if there is no key, or if the keys are in a file. */
   readonly encryptionKey?: string;
   /** The file of the cluster's keys; absent if there is none. */
   readonly keyringFile?: string;
@@ -36,13 +36,13 @@ export interface NodeSettings {
   readonly label: string;
 }
 
-/** What of the machine a node needs. */
+/** The runtime interfaces that a node needs. */
 export interface NodeRuntime extends Runtime {
   /** Sockets and names. */
   readonly network: Network;
   /**
-   * The text of a file that holds a secret; undefined if there is none. Raises `UsageError` if others
-   * than its owner can read or write it.
+   * Reads a secret file; undefined if it does not exist. Raises `UsageError` if anyone but its owner can read
+   * or write it.
    */
   readonly readSecretFile: (path: string) => string | undefined;
   /**

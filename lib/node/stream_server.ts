@@ -23,7 +23,6 @@ import { readMessage } from "./stream_io.ts";
 /** A connection that has sent less than this is not ended when unfinished messages take too much memory. */
 const SMALL_BYTES = 64 * 1024;
 
-/** Options of a `StreamServer`. */
 export interface StreamServerOptions {
   /** Where other nodes connect. Closed by `close`. */
   readonly listener: StreamListener;
@@ -53,7 +52,7 @@ export class StreamServer {
   readonly #pause: EvictionPause;
   #unfinishedBytes = 0;
   readonly #decompression = { leftBytes: DECOMPRESSED_MAX_BYTES };
-  /** Ends the timer that allows to decompress again, if it runs. */
+  /** Cancels the timer that refills the decompression budget. */
   #cancelRefill: (() => void) | undefined;
 
   /** Accepts nothing until `run`. */

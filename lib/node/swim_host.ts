@@ -21,7 +21,6 @@ export interface SwimInput {
   exchangeFailed(exchange: Exchange, reason: string): void;
 }
 
-/** Options of a `SwimHost`. */
 export interface SwimHostOptions {
   /** Sends packets. */
   readonly socket: DatagramSocket;

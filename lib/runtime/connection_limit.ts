@@ -132,9 +132,8 @@ function first<T>(items: Iterable<T>, matches: (item: T) => boolean): T | undefi
 }
 
 /**
- * The pause of a server after it has evicted or refused some connections. It limits the processor time
- * that a flood of connections costs, and gives each accepted connection time to send data before it
- * can be evicted.
+ * Pauses a server after it has evicted or refused several connections. This limits the CPU time that a flood
+ * of connections costs, and gives each accepted connection time to send data before it can be evicted.
  */
 export class EvictionPause {
   readonly #timers: Timers;

@@ -1,6 +1,6 @@
 /**
- * Divides the files that a daemon may have open among its connections and its own work, so that
- * strangers who connect never take the descriptors that actions, checks, the journal and `gcheck` need.
+ * Divides a daemon's file descriptors between its connections and its own work, so that unauthenticated
+ * connections can never use up the descriptors that actions, checks, the journal and `gcheck` need.
  * @module
  */
 import {
@@ -10,10 +10,13 @@ import {
   STREAMS_MAX_PER_HOST,
 } from "../base/limits.ts";
 
-/** Files of a check that runs, with its action and the helpers of both: more than were counted. */
+/**
+ * The descriptors that are reserved for one running check, with its action and their helpers. This is more
+ * than was measured.
+ */
 const FILES_PER_CHECK = 16;
 
-/** Maximum numbers of what takes open files. */
+/** The maximum number of each kind of user of file descriptors. */
 export interface FileShares {
   /** Connections from other nodes. */
   readonly streams: number;
@@ -28,8 +31,8 @@ export interface FileShares {
 }
 
 /**
- * Gives a quarter of `openFilesMax` each to connections from other nodes, to those to other nodes, and
- * to clients that are not authenticated. The last quarter is for everything else.
+ * Gives a quarter of `openFilesMax` each to incoming node connections, outgoing node connections and
+ * unauthenticated clients. The last quarter is for everything else.
  *
  * @example
  *

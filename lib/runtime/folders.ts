@@ -1,5 +1,5 @@
 /**
- * The interfaces to folders, and to the files that hold the pieces of contents.
+ * The interfaces to folders, and to the files that store the pieces of contents.
  * @module
  */
 import type { FileStatus } from "./host.ts";
@@ -29,7 +29,7 @@ export interface FolderReader {
   realPath(path: string): string | undefined;
 }
 
-/** Keeps a text for each folder between runs. Any text may be lost, so the methods never raise. */
+/** Caches a string for each folder between runs. Any entry may be lost, so the methods never raise. */
 export interface FolderCache {
   read(folder: string): string | undefined;
   write(folder: string, text: string): void;
@@ -50,8 +50,9 @@ export interface OpenStatus extends FileStatus {
 }
 
 /**
- * An open file, link or directory. The methods of a directory take one name, and follow no link: whatever
- * another process renames or links meanwhile, they change only this directory. All raise `HostError`.
+ * An open file, link or directory. The methods of a directory take a single name, and follow no link. They
+ * therefore change only this directory, even if another process renames or links something concurrently. All
+ * methods raise `HostError`.
  */
 export interface OpenEntry extends Disposable {
   /** As it is now. */
@@ -65,7 +66,7 @@ export interface OpenEntry extends Disposable {
   createFile(name: string): OpenEntry;
   createLink(name: string, target: string): void;
   rename(name: string, to: OpenEntry, toName: string): void;
-  /** Gives a file a further name. Returns false if the file systems do not allow that. */
+  /** Creates a hard link. Returns false if the file systems do not allow that. */
   addName(name: string, to: OpenEntry, toName: string): boolean;
   /** Removes a file, a link, or with `isDirectory` an empty directory, unless it is gone. */
   remove(name: string, isDirectory: boolean): void;
@@ -109,7 +110,7 @@ export interface WriterSystem {
   run(command: string): Promise<StepEnd>;
 }
 
-/** Runs the work on folders where it cannot hold up the event loop. */
+/** Runs the work on folders in a thread, where it cannot block the event loop. */
 export interface FolderThread {
   /**
    * Runs a job of `lib/content/folders/jobs.ts` after the others with the same key. If the signal aborts,

@@ -3,7 +3,7 @@
  * @module
  */
 
-/** Both methods block, are only for the start, and raise `UsageError`. */
+/** Both methods block, so they are only for startup. They raise `UsageError`. */
 export interface GroupFiles {
   /** The id of a group, by its name or its id. */
   idOf(group: string): number;

@@ -28,7 +28,7 @@ export interface FileStatus {
   readonly sizeBytes: number;
   /** When its content was last changed, in Unix milliseconds. */
   readonly modifiedMs?: number;
-  /** Set if that change has also set the time of the last access, as `touch` does and a write does not. */
+  /** Set if the last modification has also set the access time, which `touch` does and a write does not. */
   readonly isTouched?: boolean;
   /** Its device and inode, which are the same under all its names. */
   readonly identity?: string;
@@ -61,7 +61,7 @@ export interface OpenFile {
   close(): void;
 }
 
-/** One running process; a zombie is none. */
+/** A running process. Zombies are not included. */
 export interface ProcessEntry {
   readonly pid: number;
   /** 0 if the parent is outside this PID namespace, or if the process has none. */
@@ -108,13 +108,12 @@ export type OutputStream = "stdout" | "stderr";
 /** Size of `lastOutput` in the result of a command. */
 export const LAST_OUTPUT_BYTES = 48 * 1024;
 
-/** Options of a shell command. */
 export interface ShellOptions {
-  /** Unique on this host: all that the command starts is found by it. */
+  /** Unique on this host. It identifies all processes that the command starts. */
   readonly id: string;
   /** Added to the environment that the host gives to all actions. */
   readonly environment: Readonly<Record<string, string>>;
-  /** After this time all that the command started is ended. */
+  /** After this time, all processes that the command has started are ended. */
   readonly timeoutMs: number;
   /** Further output (stdout and stderr together, in order of arrival) is read and dropped. */
   readonly outputLimitBytes: number;
@@ -126,7 +125,7 @@ export interface ShellOptions {
   readonly inputs?: Readonly<Partial<Record<6 | 7, Uint8Array>>>;
   /** Gets all output as it arrives, also beyond the limit. A chunk is valid only during the call. */
   readonly onOutput?: (chunk: Uint8Array, stream: OutputStream) => void;
-  /** If it aborts, all that the command started is ended. */
+  /** If it aborts, all processes that the command has started are ended. */
   readonly signal?: AbortSignal;
 }
 
@@ -147,7 +146,7 @@ export interface ShellResult {
   readonly droppedBytes: number;
   /** With `keepsLastOutput`, if output was dropped: its last `LAST_OUTPUT_BYTES`. */
   readonly lastOutput?: string;
-  /** With `separateErrors`: the same of stderr, which `output` then lacks. */
+  /** With `separateErrors`: the corresponding values for stderr, which is then not part of `output`. */
   readonly errors?: Pick<ShellResult, "output" | "droppedBytes">;
 }
 
@@ -162,8 +161,8 @@ export interface HostCall {
   /** If it aborts, the call rejects with `HostError`, and what it started is ended. */
   readonly signal?: AbortSignal;
   /**
-   * Called, perhaps several times, if the call waits for a file system that does not answer, or for
-   * an answer that it shares with other checks: they may run meanwhile.
+   * Called, perhaps several times, if the call waits for an unresponsive file system, or for an answer that
+   * it shares with other checks. Other checks may then run in its slot.
    */
   stalled?(): void;
   /** The timeout of the check: no computation continues for longer. */
@@ -172,7 +171,7 @@ export interface HostCall {
 
 /** How a check looks at a file. */
 export interface FileStatusCall extends HostCall {
-  /** If `false`, a symbolic link at the end of the path is looked at itself. Default `true`. */
+  /** If `false`, a symbolic link at the end of the path is not followed. Default `true`. */
   readonly follow?: boolean;
 }
 
@@ -261,9 +260,8 @@ export interface Host {
    */
   kernelText(path: string, call?: HostCall): Promise<string | undefined>;
   /**
-   * Runs a script of `/bin/sh` that looks at the host and changes nothing, in the C locale. Checks
-   * that ask for the same at once share the answer. Rejects with `HostError` if the shell cannot be
-   * started or takes over 20 s.
+   * Runs a `/bin/sh` script that inspects the host and changes nothing, in the C locale. Concurrent identical
+   * calls share one result. Rejects with `HostError` if the shell cannot be started, or takes over 20 s.
    */
   inspect(script: string, call?: InspectionCall): Promise<Inspection>;
   /**
@@ -272,8 +270,9 @@ export interface Host {
    */
   runShell(command: string, options: ShellOptions): Promise<ShellResult>;
   /**
-   * Gives the writer a `WriterOrder`, and waits for its answer. It ends, and has an output, as a shell
-   * command does; its shell steps run by `runShell`. Rejects with `HostError` if it cannot be started.
+   * Sends a `WriterOrder` to the writer, and waits for its answer. The result has an end and an output, like
+   * that of a shell command. The order's shell steps are run by `runShell`. Rejects with `HostError` if the
+   * writer cannot be started.
    */
   runWriter(order: object, options: ShellOptions): Promise<OrderResult>;
   /**
@@ -309,15 +308,15 @@ export interface SecretFiles {
   readonly former?: ReadonlyMap<string, readonly string[]>;
   /** Further values to redact: those that managed files have, and previous and staged ones. */
   readonly others?: readonly NamedValue[];
-  /** A keyed hash for texts that have secrets, which is the same after a restart. Only a daemon has one. */
+  /** A keyed hash for strings that contain secrets. It is stable across restarts. Only a daemon has it. */
   readonly digest?: (text: string) => string;
   /** Why files may be missing. */
   readonly problem?: string | undefined;
 }
 
 /**
- * Reads the files of all secrets. It waits for those of `names`; any other one that hangs is an error
- * in the result. A staged value counts if its version is among `versions`. Never rejects.
+ * Reads the files of all secrets. It waits for the secrets in `names`. Any other file that hangs becomes an
+ * error in the result. A staged value is used if its version is in `versions`. Never rejects.
  */
 export type ReadSecrets = (
   names: readonly string[],
@@ -336,19 +335,19 @@ export interface DetachedStart {
 
 /** How to wait for a detached action. */
 export interface DetachedWait {
-  /** After this time since its start all that the action started is ended. */
+  /** This long after the action's start, all its processes are ended. */
   readonly timeoutMs: number;
   /** Further output is dropped; at most 64 KiB. */
   readonly outputLimitBytes: number;
-  /** If it aborts, all that the action started is ended. */
+  /** If it aborts, all processes of the action are ended. */
   readonly signal?: AbortSignal;
   /** If it aborts, the wait ends and the action goes on. */
   readonly leave: AbortSignal;
 }
 
 /**
- * How a detached action ended. `not_started`: its shell never got so far, and will not start it.
- * `interrupted`: it is gone and has not recorded how it ended, as after a reboot.
+ * How a detached action has ended. With `not_started`, its shell has not started the command, and never will.
+ * With `interrupted`, it is gone without a record of its end, for example after a reboot.
  */
 export type DetachedResult =
   | { readonly type: "not_started" }

@@ -5,7 +5,6 @@
  */
 import type { ByteStream } from "./runtime.ts";
 
-/** Options of an `HttpEngine`. */
 export interface HttpEngineOptions {
   /** A path in a private folder that it may use for a socket. Default: a temporary folder. */
   readonly socketPath: string | undefined;

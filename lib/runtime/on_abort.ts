@@ -1,6 +1,6 @@
 /**
- * Helpers for abort signals on which thousands of checks may wait. `addEventListener` compares each new
- * listener with all others, so they share one listener.
+ * Helpers for abort signals on which thousands of checks may wait. The checks share one listener, because
+ * `addEventListener` compares each new listener with all existing ones.
  * @module
  */
 import type { Timers } from "./runtime.ts";
@@ -34,7 +34,10 @@ export async function pause(delayMs: number, timers: Timers, signal: AbortSignal
   removeListener();
 }
 
-/** Waits for a promise, at most `timeoutMs`. Resolves with whether it was in time; rejects if it does. */
+/**
+ * Waits for a promise for at most `timeoutMs`. Resolves with whether it was in time. Rejects if the promise
+ * rejects.
+ */
 export async function within(
   promise: PromiseLike<unknown>,
   timeoutMs: number,

@@ -1,9 +1,9 @@
 /**
- * The files of the page, as the HTTP server gets them.
+ * The files of the web UI, as the HTTP server receives them.
  * @module
  */
 
-/** The media type of each file of the page, by its name. */
+/** The media type of each file of the web UI, by its name. */
 export const PAGE_TYPES = {
   "index.html": "text/html; charset=utf-8",
   "page.js": "text/javascript; charset=utf-8",

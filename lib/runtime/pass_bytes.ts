@@ -1,5 +1,5 @@
 /**
- * Copies one connection to another, no faster than that one takes the bytes.
+ * Copies one connection to another, with backpressure.
  * @module
  */
 import type { ByteStream } from "./runtime.ts";

@@ -27,8 +27,9 @@ export interface WriteOptions {
 }
 
 /**
- * One collection of records. Its owner bounds its size, and reads the values that earlier releases
- * wrote. Changes are written in the order of the calls, and are visible at the latest when they resolve.
+ * One collection of records. The module that owns it must limit its size, and must be able to read the values
+ * that earlier releases wrote. Changes are written in the order of the calls, and are visible no later than
+ * when they resolve.
  */
 export interface Records {
   /** Lists records in the order of their keys. Raises `StoreError`. */
@@ -46,9 +47,9 @@ export interface Records {
   deleteRange(range: KeyRange): Promise<StoreError | undefined>;
 }
 
-/** The changes that have not ended. They belong to the host, whatever its name and its cluster. */
+/** The changes that are still open. They belong to the host, regardless of its name and its cluster. */
 export const CHANGE_RECORDS = "run.service_changes";
-/** The actions and restarts that are owed. They belong to the host too. */
+/** The actions and restarts that are still pending. They belong to the host too. */
 export const OWED_RECORDS = "run.owed_actions";
 
 /** Opens the collection with a name. */

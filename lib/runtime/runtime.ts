@@ -1,7 +1,14 @@
 /**
- * Interfaces to the operating system: clocks, randomness, timers, network, store, log. Types only:
- * `lib/deno/` implements them on Deno, `tests/support/` in virtual time, and all other code receives
- * them as parameters. `host.ts` has those of checks and actions.
+ * Interfaces to the operating system: clocks, randomness, timers, network, store and log. `host.ts` has the
+ * interfaces for checks and actions.
+ *
+ * Invariants:
+ * - Other code receives these interfaces as parameters. `lib/deno/` implements them on Deno, and
+ *   `tests/support/` in virtual time.
+ * - This folder does no I/O of its own.
+ * - Timeouts and intervals use `Clock.nowMs`, which is monotonic. `Clock.wallMs` may jump in either
+ *   direction.
+ * - Each method raises or rejects only with the errors that its comment names.
  * @module
  */
 import type { Address } from "../base/address.ts";
@@ -133,12 +140,13 @@ export interface Store {
    */
   transaction<T>(body: () => T): T;
   /**
-   * Runs writes in one transaction or, if that fails, each in its own. Resolves with the error of
-   * each write, once all others are durable. Never waits for the disk before it returns. Commits are carried out and answered in the order of
-   * the calls; all that are there while the disk writes become durable together. A `lazy` one does
-   * not wait for the disk: it survives a crash of the process, and becomes durable with the next
-   * commit that is not lazy. Those of `writes` that are `essential` may use the space that the store
-   * reserves for a full disk.
+   * Runs writes in one transaction or, if that fails, each in its own. Resolves with the error of each write,
+   * once all successful writes are durable. It never blocks on the disk.
+   * - Commits are applied and resolved in the order of the calls. Commits that arrive during a flush become
+   *   durable together.
+   * - A `lazy` commit does not wait for the disk. It survives a crash of the process, and becomes durable
+   *   with the next commit that is not lazy.
+   * - The `essential` writes may use the space that the store reserves for a full disk.
    */
   commit(
     writes: readonly (() => void)[],
@@ -148,7 +156,6 @@ export interface Store {
   close(): Promise<void>;
 }
 
-/** Options of `Store.commit`. */
 export interface CommitOptions {
   readonly lazy?: boolean;
   /** Default: none. */
@@ -185,7 +192,7 @@ export interface NodeDirectories {
   list(): readonly NodeDirectory[];
   /** Renames a directory to that of the node `name`, which must not exist. */
   rename(directory: NodeDirectory, name: string): void;
-  /** Moves the old files that the writers of one node have kept to another node. */
+  /** Moves the files that one node has saved for rollbacks to another node. */
   moveKeptFiles(names: { readonly from: string; readonly to: string }): void;
   /** Replaces the identity file of the node `name`, whole or not at all. */
   writeIdentity(name: string, text: string): void;

@@ -1,7 +1,7 @@
 /**
- * Interfaces to the network services that checks look at, on this host and others. Types only:
- * `lib/deno/net/services.ts` implements them. What rejects with `ServiceError` is the fault of the
- * service; `HostError` says that this host cannot tell.
+ * Interfaces to the network services that checks probe, on this host and on others.
+ * `lib/deno/net/services.ts` implements them. A `ServiceError` means that the service is at fault. A
+ * `HostError` means that this host cannot determine the result.
  * @module
  */
 import type { HostPort } from "../base/address.ts";
@@ -11,7 +11,7 @@ import type { Clock } from "./runtime.ts";
 export interface ServiceCall {
   /** After this time the call fails, and its connection is closed. */
   readonly timeoutMs: number;
-  /** The time that a message names, if earlier calls have used a part of it. */
+  /** The timeout to report in a message, if earlier calls have already used a part of it. */
   readonly totalMs?: number;
   /** If it aborts, the call rejects with `HostError`, and its connection is closed. */
   readonly signal: AbortSignal;
@@ -35,7 +35,10 @@ export interface ServiceOptions extends ServiceCall {
   readonly tls?: ServiceTls | undefined;
   /** An HTTP proxy that connects to the service (`CONNECT`). */
   readonly proxy?: Proxy | undefined;
-  /** Speaks before TLS begins, as for STARTTLS. If it resolves with `plain`, there is no TLS. */
+  /**
+   * Runs the plaintext exchange before TLS begins, as for STARTTLS. If it resolves with `plain`, TLS is not
+   * started.
+   */
   readonly prepare?: (stream: ServiceStream) => Promise<"plain" | undefined>;
 }
 

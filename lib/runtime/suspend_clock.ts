@@ -1,22 +1,26 @@
 /**
- * How long ago batches were issued, on a machine that may be suspended and in a process that may be
- * stopped for a while. The operating system's monotonic clock stands still while a machine is
- * suspended, and what came before a pause is read only after it: an old batch would pass for a new one.
+ * Measures the age of batches on a machine that may be suspended, in a process that may be stopped for a
+ * while. The operating system's monotonic clock stands still during a suspend, and messages that arrived
+ * before a pause are read only after it. Without a correction, an old batch would look new.
  * @module
  */
 import { CLOCK_STEP_MIN_MS } from "../base/limits.ts";
 import type { Clock } from "./runtime.ts";
 
-/** A process that says less often that it runs was paused: stopped by a signal, frozen or suspended. */
+/**
+ * If `awake` is not called for this long, the process was paused: stopped by a signal, frozen or suspended.
+ */
 const PAUSE_MIN_MS = 2_000;
 /** For how long after a pause messages from before it may still come. */
 const BACKLOG_MS = 10_000;
 
 /**
- * Compares the wall clock with the monotonic one: if it is ahead by more than `CLOCK_STEP_MIN_MS` since
- * the last reading, the machine was suspended. This also finds a virtual machine that was paused. A
- * clock that an operator sets ahead looks the same, and a batch then expires early on this node. A
- * wall clock that is set back changes nothing.
+ * A monotonic clock that includes suspends. If the wall clock has gained more than `CLOCK_STEP_MIN_MS` on the
+ * monotonic clock since the last reading, the machine counts as suspended for that time. This also detects a
+ * paused virtual machine.
+ *
+ * Setting the wall clock ahead looks the same, and makes batches expire early on this node. Setting it back
+ * has no effect.
  */
 export class SuspendClock implements Clock {
   readonly #clock: Clock;
@@ -50,7 +54,7 @@ export class SuspendClock implements Clock {
   awake(): void {
     const nowMs = this.nowMs();
     const ms = nowMs - (this.#awakeMs ?? nowMs);
-    // What waited during the last pause may have waited during this one too.
+    // Add the previous pause: a message that waited during it may have waited during this pause too.
     if (ms >= PAUSE_MIN_MS) this.#pause = { ms: this.#lastPauseMs(nowMs - ms) + ms, endMs: nowMs };
     this.#awakeMs = nowMs;
   }

@@ -26,7 +26,7 @@ export interface PartialDownload extends ScratchFile {
 export interface DownloadCache {
   /** Absent if the user has no home directory. */
   readonly directory: string | undefined;
-  /** Finds no file that was downloaded only from other URLs. */
+  /** Finds a file by its checksum. A file that was downloaded only from other URLs is not returned. */
   find(sha256: string, url: string): SizedFile | undefined;
   /** Raises `HostError`, as does `createScratch`. */
   createDownload(): PartialDownload;

@@ -1,12 +1,13 @@
 /**
- * The messages between a daemon and its writer, the process that changes files. Each is one line of JSON.
- * After an upgrade the writer is newer than the daemon, so a field keeps its meaning.
+ * The messages between a daemon and its writer, the process that changes files. Each message is one line of
+ * JSON. After an upgrade the writer may be newer than the daemon, so the meaning of a field must never
+ * change.
  * @module
  */
 
 /** A file that `validate` has refused. */
 export interface FileRefusal {
-  /** Says so, with the exit status. It quotes nothing. */
+  /** The refusal, with the exit code. It quotes nothing from the file. */
   readonly reason: string;
   /** What the command wrote, which may quote any line of the file. Empty for a secret file. */
   readonly output: string;
@@ -16,13 +17,13 @@ export interface FileRefusal {
 export interface WrittenFile {
   /** As `stampOf` returns it. */
   readonly stamp: string | undefined;
-  /** The SHA-256 of a file of one piece; for a larger file, that of the digests of its pieces. */
+  /** For a file of one piece, its SHA-256. For a larger file, the SHA-256 of the digests of its pieces. */
   readonly digest: string;
 }
 
-/** The old files that an order could not put back after its action had failed. */
+/** The old files that an order could not restore after its action had failed. */
 export interface UnrestoredFiles {
-  /** Later orders restore and discard them as those of the change with this id. */
+  /** The id of a change, by which later orders can restore or discard these files. */
   readonly id: string;
   /** Whether systemd may have read a changed unit. */
   readonly changesUnits: boolean;
@@ -36,12 +37,15 @@ export interface WriterAnswer {
   readonly error?: string;
   readonly refusal?: FileRefusal;
   readonly written: readonly WrittenFile[];
-  /** After `compare`: the paths that are neither as the change has found them nor as it has left them. */
+  /** After `compare`: the paths that another program has edited since the change began. */
   readonly edited?: readonly string[];
   /** After a failed `restore`: the paths whose old file is gone. */
   readonly lost?: readonly string[];
   readonly unrestored?: UnrestoredFiles;
-  /** An order that only saves time later. The daemon sends it after a delay, and ignores its answer. */
+  /**
+   * An optional order that only speeds up later work. The daemon sends it after a delay, and ignores its
+   * answer.
+   */
   readonly followUp?: { readonly order: object; readonly delayMs: number };
 }
 

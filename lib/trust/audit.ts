@@ -49,7 +49,9 @@ export interface AuditedToken extends Pick<AuditedBatch, "origin" | "signer"> {
   readonly role?: string;
 }
 
-/** A `gcheck secret set` or `secret remove` that this node has accepted, in the target or not. */
+/**
+ * A `gcheck secret set` or `secret remove` that this node has accepted, whether or not it is in the target.
+ */
 export interface AuditedSecret extends Pick<AuditedBatch, "origin" | "signer"> {
   readonly change: "set" | "removed";
   /** Its name. */
@@ -80,7 +82,7 @@ export interface AuditedForgetting extends Pick<AuditedBatch, "origin" | "signer
   readonly user: string;
 }
 
-/** A request of a named token to this daemon for a change that is no batch; it may still fail. */
+/** A request by a named token for a change other than a batch. The request may still fail. */
 export interface AuditedRequest {
   readonly token: string;
   /** Its type, such as `cancel` or `put_entry`. */
@@ -108,7 +110,7 @@ export interface AuditedFetchEnd {
   readonly sha256?: string;
 }
 
-/** Records the steps of one fetch. Only `starting` raises if it cannot: `HostError`. */
+/** Records the steps of one fetch. If a record cannot be written, only `starting` raises `HostError`. */
 export interface FetchAudit {
   /** On the origin. */
   requested(): void;
@@ -125,7 +127,7 @@ export type AuditRecord =
     readonly event: "batch_accepted";
     /** Whether it runs here at once; a held one may run later. */
     readonly runs_here: boolean;
-    /** The names of its checks, if it holds checks. */
+    /** The names of its checks, if it has checks. */
     readonly checks?: readonly string[];
     /** Whether it is a dry run, which starts no action. */
     readonly dry_run?: boolean;
@@ -139,7 +141,7 @@ export type AuditRecord =
     readonly reason: string;
   }
   | {
-    /** More batches were refused, too many in a minute for a record each. */
+    /** Further batches were refused, too many in one minute to record each of them. */
     readonly event: "batches_refused";
     /** Their number. */
     readonly count: number;

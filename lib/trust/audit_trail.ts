@@ -1,5 +1,5 @@
 /**
- * Writes a node's audit log, and keeps what could not be recorded from running.
+ * Writes a node's audit log, and prevents anything from running that could not be recorded.
  * @module
  */
 import type { Batch } from "../model/batch.ts";
@@ -28,18 +28,20 @@ import type {
 
 /** Window over which refusals are counted. */
 const WINDOW_MS = 60_000;
-/** Batches that could not be recorded and are recorded again before they run; far more than wait at once. */
+/**
+ * Maximum number of batches whose record has failed, and is retried before they run. It is far more than wait
+ * at once.
+ */
 const UNRECORDED_MAX = 1_000;
 
 /** What is recorded of a batch that was accepted. */
 export interface AcceptedBatch {
   /** Whether it runs here at once. */
   readonly runsHere: boolean;
-  /** What it holds. */
+  /** What it contains. */
   readonly summary: BodySummary;
 }
 
-/** Options of an `AuditTrail`. */
 export interface AuditTrailOptions {
   /** Where records are written; undefined if none are kept. */
   readonly file: Pick<AuditLog, "record" | "reopen" | "close"> | undefined;
@@ -95,7 +97,7 @@ export class AuditTrail {
   /** The audit log of a fetch. Its refusals are counted with those of batches. */
   ofFetch(order: Batch, path: string): FetchAudit {
     const fetch = { ...this.#of(order), user: order.sender?.user, path };
-    // The signature of a refused order may be false.
+    // Omit the signer: the signature of a refused order may be forged.
     const { signer: _, ...unverified } = fetch;
     return {
       requested: () => this.#try({ event: "fetch_requested", ...fetch }),

@@ -5,7 +5,7 @@
  */
 import { PUBLIC_KEY_BYTES, SIGNATURE_BYTES, type SigningKey } from "./signing.ts";
 
-/** A signature and the key that it claims to be of. */
+/** A signature, and the public key that it claims to come from. */
 export interface BatchSignature {
   /** The signer's 32-byte public key. */
   readonly publicKey: Uint8Array;

@@ -1,6 +1,6 @@
 /**
- * The token that `gcheck` must know. Loopback proves nothing about a client, because every user of the
- * machine reaches it.
+ * The token that `gcheck` must present. A connection over loopback proves nothing about a client, because
+ * every user of the machine can make one.
  * @module
  */
 import { UsageError } from "../base/errors.ts";
@@ -9,11 +9,13 @@ import { inSecretPath } from "../base/secret_paths.ts";
 import type { Random } from "../runtime/runtime.ts";
 import { newTokenText, parseToken } from "./token.ts";
 
-/** Files that hold secrets. All methods raise `UsageError` that names the file and never its content. */
+/**
+ * Files that contain secrets. All methods raise a `UsageError` that names the file, and never quotes its
+ * content.
+ */
 export interface TokenFiles {
   /**
-   * The text of a file that holds a secret; undefined if there is none. Raises if others than its owner
-   * can read or write it.
+   * Reads a secret file; undefined if it does not exist. Raises if anyone but its owner can read or write it.
    */
   readonly read: (path: string) => string | undefined;
   /** Creates a file, whole or not at all, for its owner alone. Raises if it exists. */
@@ -43,8 +45,8 @@ export interface ClientToken {
 }
 
 /**
- * A daemon's token; undefined if it has none, so that every user of the machine can command it. Raises
- * `UsageError`.
+ * Returns a daemon's token. Returns undefined if it has none, in which case every user of the machine can
+ * control the daemon. Raises `UsageError`.
  */
 export function clientToken(options: ClientTokenOptions): ClientToken | undefined {
   const { named, own, files, random } = options;

@@ -15,7 +15,6 @@ import { type AllowedSigner, fingerprint, parseAllowedSigners } from "./allowed_
 import { readBatchSignature } from "./batch_signature.ts";
 import { verifySignature } from "./signing.ts";
 
-/** What a `TrustGate` is made of. */
 export interface TrustGateOptions {
   /** The file of `-trusted-keys`; undefined if every batch is accepted. */
   readonly file: string | undefined;
@@ -28,7 +27,7 @@ export interface TrustGateOptions {
 /** Content with its signature, which is empty if it is not signed. */
 export type Signed = Pick<Batch, "content" | "signature">;
 
-/** The judgement on a batch. */
+/** The decision about a batch. */
 export interface Admission {
   /** Why it is refused; absent if it is accepted. */
   readonly refusal?: Refusal;
@@ -69,7 +68,9 @@ export class TrustGate {
     return untimely === undefined ? verdict : { ...verdict, ...told(untimely) };
   }
 
-  /** Whether a trusted key has signed a batch or a replicated entry, at whatever time. */
+  /**
+   * Whether a trusted key has signed a batch or a replicated entry. The time of the signature is not checked.
+   */
   judgeSignature(batch: Signed): Admission {
     const signers = this.#signers;
     if (signers === undefined) return {};
@@ -90,7 +91,7 @@ export class TrustGate {
     if (!verifySignature(batch.content, read)) {
       const claimed = JSON.stringify(signer.name);
       const reason = `invalid signature for key ${claimed}`;
-      // The origin did not send this.
+      // A forged batch was not sent by the origin that it names, so the origin is not notified.
       return { refusal: { reason } };
     }
     return { signer: signer.name };
@@ -103,7 +104,10 @@ export class TrustGate {
       this.#signers?.find(({ publicKey }) => equals(publicKey, read.publicKey))?.name;
   }
 
-  /** A signature is valid for a time by this node's clock, so that it cannot be replayed later. */
+  /**
+   * Returns why a signature is not currently valid by this node's clock. The time limit prevents later
+   * replays.
+   */
   #untimely({ issuedAtMs, expiresAtMs }: Batch): string | undefined {
     const nowMs = this.#options.clock.wallMs();
     const aheadMs = issuedAtMs - nowMs;

@@ -79,8 +79,8 @@ export interface NetworkFlags {
 }
 
 /**
- * Why actions of batches from other nodes do not run here; undefined if they do. Anybody who reaches
- * a port without a cluster key could run any command on this machine.
+ * Returns why the actions of batches from other nodes do not run here; undefined if they do. Without this
+ * rule, anybody who can reach a port without a cluster key could run any command on this machine.
  */
 export function networkActionsRefusal(flags: NetworkFlags): string | undefined {
   const { bound, onlyEncrypted, insecure } = flags;

@@ -8,7 +8,10 @@ import { UsageError } from "../base/errors.ts";
 /** The start of a line that allows a command with one setup: its environment, directory and user. */
 const WITH_SETUP = /^with:[0-9a-f]{64} /;
 
-/** A command before its comment. In one with escapes or substitutions, a `#` may be no comment. */
+/**
+ * Matches a command up to its trailing comment. It does not match a command with escapes or substitutions, in
+ * which a `#` may not start a comment.
+ */
 const BEFORE_COMMENT = /^(?:[^'"\\`$#(]|\$\w|'[^']*'|"(?:[^"\\`$]|\$\w)*")+(?=[ \t]#)/;
 
 /** The restrictions; absent fields do not restrict. */
@@ -100,7 +103,8 @@ export class Policy {
     command: string,
     setup: string | undefined,
   ): string | undefined {
-    // It would match a line with a setup, and run without that setup.
+    // Refuse a command that itself begins with `with:`. It would match a line that has a setup, and run
+    // without that setup.
     if (WITH_SETUP.test(command)) return missing;
     if (setup !== undefined && lines.has(`with:${setup} ${command}`)) return undefined;
     if (setup === undefined || !this.#options.exactCommands) {
@@ -112,10 +116,10 @@ export class Policy {
 }
 
 /**
- * Reads the file of `-allow-actions` or `-allow-commands`: one command a line, which must be equal to
- * that of a check; empty lines and lines that start with `#` are ignored, and a line with a
- * comment at its end allows its command without it too. Raises `UsageError` for a
- * file with NUL bytes, which no command can hold.
+ * Parses the file of `-allow-actions` or `-allow-commands`. It has one command on each line, which must match
+ * a check's command exactly. Empty lines and lines that start with `#` are ignored. A line with a trailing
+ * comment allows its command both with and without the comment. Raises `UsageError` if the file has NUL
+ * bytes, which no command can contain.
  */
 export function parseAllowedCommands(text: string, options: { source: string }): Set<string> {
   const commands = new Set<string>();

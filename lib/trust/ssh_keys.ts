@@ -22,10 +22,10 @@ export function isSshPublicKey(text: string): boolean {
 }
 
 /**
- * Reads a key of OpenSSH: only its public half from a public key, or from a private one with a
- * passphrase. Of several public keys, as `ssh-add -L` prints them, it takes the first with Ed25519.
- * Undefined if the text is no key of OpenSSH. Raises `UsageError` that names `source` and never its
- * content.
+ * Parses an OpenSSH key. From a public key, or from a private key with a passphrase, only the public half is
+ * read. If there are several public keys, as in the output of `ssh-add -L`, the first Ed25519 key is used.
+ * Returns undefined if the text is not an OpenSSH key. Raises a `UsageError` that names `source`, and never
+ * quotes its content.
  */
 export function parseSshKey(
   text: string,

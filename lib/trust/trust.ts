@@ -1,6 +1,15 @@
 /**
  * Authorization on one node: trusted keys, policy, audit log and the token of clients. It is opened before
  * the node accepts anything.
+ *
+ * Invariants:
+ * - With trusted keys, a batch is accepted only if one of them has signed it, and the signature is currently
+ *   valid. A refused batch is neither run nor forwarded.
+ * - If the node keeps an audit log, a batch that cannot be recorded there does not run.
+ * - A node that is reachable from the network without a cluster key runs no actions from other nodes, unless
+ *   `-insecure` is given.
+ * - If the trusted keys cannot be reloaded, the previous keys stay in effect.
+ * - Errors about a key or token file name the file, and never quote its content.
  * @module
  */
 import type { Batch } from "../model/batch.ts";
@@ -66,18 +75,18 @@ export interface TrustRuntime {
   /** Says who may do what. */
   readonly log: Log;
   /**
-   * The text of a file that says what may run here or who may order it. Raises `UsageError` if others
-   * than its owner can write it, and if there is none.
+   * Reads a file that says what may run here, or whose signatures are trusted. Raises `UsageError` if it does
+   * not exist, or if anyone but its owner can write it.
    */
   readonly readRulesFile: (path: string) => string;
   /**
-   * Resolves when the file system has answered for a file, which may be never. Never rejects, and
-   * holds up nothing else.
+   * Resolves when the file system responds for a file, which may never happen. It never rejects, and blocks
+   * nothing else.
    */
   readonly untilAnswered: (path: string) => Promise<void>;
   /**
-   * The text of a file that holds a secret; undefined if there is none. Raises `UsageError` if others
-   * than its owner can read or write it.
+   * Reads a secret file; undefined if it does not exist. Raises `UsageError` if anyone but its owner can read
+   * or write it.
    */
   readonly readSecretFile: (path: string) => string | undefined;
   /** Makes a secret's file, whole or not at all, for its owner alone. Raises `UsageError` if it exists. */
@@ -90,7 +99,6 @@ export interface TrustRuntime {
   readonly openAppendFile: (path: string) => AppendFile;
 }
 
-/** Options of `Trust`. */
 export interface TrustOptions {
   /** This node. */
   readonly name: string;
@@ -120,7 +128,7 @@ export class Trust {
 
   /** The policy for batches. */
   readonly policy: Policy;
-  /** The token of clients; undefined if every user of the machine can command this node. */
+  /** The token of clients; undefined if every user of the machine can control this node. */
   readonly token: ClientToken | undefined;
 
   /**
@@ -157,7 +165,7 @@ export class Trust {
     });
   }
 
-  /** Whether other nodes may change this one: strangers cannot reach it, or `-insecure` is given. */
+  /** Whether other nodes may change this node: either outsiders cannot reach it, or `-insecure` is given. */
   get trustsPeers(): boolean {
     return this.#networkActionsRefusal === undefined;
   }
@@ -226,8 +234,9 @@ export class Trust {
   }
 
   /**
-   * Whether this node gives its secrets to members that ask. Tags are not signed, so whoever has the
-   * cluster key can join a target. Without trusted keys and a policy, they could run any command anyway.
+   * Whether this node passes its secrets on to members that ask for them. Tags are not signed, so anyone with
+   * the cluster key can join a target. That is acceptable only on a node without trusted keys and without a
+   * policy, where they could run any command anyway.
    */
   get handsOnSecrets(): boolean {
     return this.#gate.size === undefined && !this.policy.isRestrictive;
@@ -238,7 +247,10 @@ export class Trust {
     this.#trail.secretChanged(change);
   }
 
-  /** Records that a value is about to be stored or given. Raises `HostError`; it must not be then. */
+  /**
+   * Records that a value is about to be stored or sent. Raises `HostError`, in which case the caller must not
+   * go ahead.
+   */
   secretMoving(move: AuditedSecretMove): void {
     this.#trail.secretMoving(move);
   }
@@ -263,7 +275,10 @@ export class Trust {
     return this.policy.tagsRefusal() ?? (isOwn ? undefined : this.#networkActionsRefusal);
   }
 
-  /** Why a file may not be fetched, if `line` names that as a command; `isOwn` as for `contextOf`. */
+  /**
+   * Returns why a file may not be fetched. `line` is the fetch as a command for the policy. See `contextOf`
+   * for `isOwn`.
+   */
   fetchRefusal(line: string, isOwn: boolean): string | undefined {
     return this.policy.fetchRefusal(line) ?? (isOwn ? undefined : this.#networkActionsRefusal);
   }
@@ -278,7 +293,7 @@ export class Trust {
     this.#trail.tagsChanging(batch, tags);
   }
 
-  /** Records that a named token asks for a change that is no batch. */
+  /** Records that a named token has requested a change other than a batch. */
   changeRequested(request: AuditedRequest): void {
     this.#trail.changeRequested(request);
   }
@@ -367,7 +382,10 @@ export class Trust {
     this.#trail.close();
   }
 
-  /** Without a token, clients of other machines are refused unless the operator allows it. */
+  /**
+   * Raises `UsageError` if other machines can reach the client port and there is no token, unless `-insecure`
+   * is given.
+   */
   #mustNotBeOpen(): void {
     const { clients, settings } = this.#options;
     if (clients === undefined || this.token !== undefined || settings.insecure) return;

@@ -19,11 +19,11 @@ import { runHelper } from "./helper.ts";
 const OUTPUT_MAX_BYTES = 16 * 1024 * 1024;
 /** Names in one call of `getent`. */
 const KEYS_MAX = 500;
-/** A file is cached from this age on: until then, a change may leave its mtime as it is. */
+/** A file is cached only from this age on. Before that, another change could leave its mtime the same. */
 const SETTLED_MS = 1_000;
 /** Exit status of the shell if a program is missing. */
 const NOT_INSTALLED = 127;
-/** Sources of nsswitch.conf without which the files are a good answer. */
+/** Sources in nsswitch.conf that can be ignored if they cannot be asked, because the local files suffice. */
 const LOCAL_SOURCE = /^(?:files|compat|systemd|\[.*)$/;
 
 /** The name or the id of a user or group. */
@@ -86,7 +86,7 @@ class AccountFinder<T extends Account> {
     const [first, second = ""] = sources;
     const filesDecide = (first === "files" || first === "compat") && !second.startsWith("[");
     if (local !== undefined && filesDecide) return local;
-    // getent would take such a name for an option or an id.
+    // getent would treat such a name as an option or an id.
     if (typeof key === "string" && /^-|^\s*\+?\d+$/.test(key)) return local;
     const answer = this.#mayAsk() ? await this.#getent.ask(key, call) : "no getent";
     if (answer !== "no getent") return answer;
@@ -100,9 +100,9 @@ class AccountFinder<T extends Account> {
 }
 
 /**
- * Returns a function that gives the parsed text of a file; a missing file is empty. It blocks, since
- * /etc is on a file system that answers, and rejects with `HostError`. Checks that ask at the same time
- * share one `stat`.
+ * Returns a function that reads and parses a file, with a cache. A missing file counts as empty. The function
+ * rejects with `HostError`. It uses blocking calls, since /etc is on a file system that responds. Concurrent
+ * checks share one `stat`.
  */
 function cachedFile<T>(path: string, parse: (text: string) => T): () => Promise<T> {
   let cached: { readonly value: T; readonly state: string } | undefined;
@@ -139,9 +139,9 @@ function byKey<T extends Account>(accounts: readonly T[]): ReadonlyMap<Key, T> {
 type Answer<T> = T | undefined | "no getent";
 
 /**
- * The account of each key. getent prints a line for each key that it finds, but a directory may spell
- * the name otherwise (`worker` for `Worker@corp.example`). If it is not clear which key a line
- * answers, each half of the keys is asked again.
+ * Looks up the account of each key. getent prints a line for each key that it finds, but a directory service
+ * may spell the name differently (`worker` for `Worker@corp.example`). If the lines cannot be matched to the
+ * keys, the keys are split in half and each half is looked up again.
  */
 async function getent<T extends Account>(
   database: Database<T>,

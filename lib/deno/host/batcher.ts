@@ -1,11 +1,10 @@
 /**
- * Collects the requests of many checks into batches: to examine the host once costs as much for a
- * thousand checks as for one.
+ * Collects the requests of many checks into batches. Examining the host once costs the same for a thousand
+ * checks as for one.
  * @module
  */
 import type { HostCall } from "../../runtime/host.ts";
 
-/** Options of a `Batcher`. */
 export interface BatcherOptions<Request, Answer> {
   /** Answers distinct requests, in their order. If it rejects, all of them do. */
   readonly answer: (requests: readonly Request[]) => Promise<readonly Answer[]>;

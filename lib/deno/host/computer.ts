@@ -1,6 +1,6 @@
 /**
- * Runs the computations of checks so that the event loop keeps turning: cheap ones in time slices,
- * costly ones in worker threads.
+ * Runs the computations of checks without blocking the event loop: cheap ones in time slices, and costly ones
+ * in worker threads.
  * @module
  */
 import { HostError, TransientError } from "../../base/errors.ts";
@@ -9,11 +9,16 @@ import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
 import { startTimer } from "../runtime.ts";
 import { WorkerQueue } from "./worker_queue.ts";
 
-/** After this time, paced work waits for a turn of the event loop. A request takes several turns. */
+/**
+ * The length of a time slice, after which paced work yields to the event loop. Serving a request takes
+ * several turns of the loop.
+ */
 const SLICE_MS = 4;
 /** Maximum cost of a computation in the event loop: 15 ms in the worst case, mostly far less. */
 const INLINE_MAX_STEPS = 300_000;
-/** A computation that takes longer starts again in the second worker, so that it delays no quick one. */
+/**
+ * A computation that takes longer is restarted in the second worker, so that it does not delay quick ones.
+ */
 const QUICK_MAX_MS = 1_000;
 
 /** Implements `Host.compute` and `Host.pace`. A worker starts when it is needed, and ends when idle. */
@@ -24,7 +29,7 @@ export class Computer {
   readonly #waiting = new Set<() => void>();
   /** Absent if no work was paced since the last turn of the event loop. */
   #sliceEndMs: number | undefined;
-  /** The end of the last work of `inTurn`. */
+  /** Resolves when the most recent work of `inTurn` has ended. */
   #last: Promise<unknown> = Promise.resolve();
 
   /** Runs a computation that costs at most `steps`. Rejects with `HostError`. */
@@ -57,8 +62,8 @@ export class Computer {
   }
 
   /**
-   * Paces work after the earlier work of this method has ended. `pace` alone would let many callers
-   * through at once if each spends its time after an `await`.
+   * Like `pace`, but first waits for the earlier calls of this method. `pace` alone would let many callers
+   * through at once if they spend their time after an `await`.
    */
   inTurn<T>(work: () => T | Promise<T>): Promise<T> {
     const result = this.#last.then(() => this.pace(work));

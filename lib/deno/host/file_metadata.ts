@@ -16,8 +16,9 @@ const PRINTED_PATH_MAX_BYTES = 64 * 1024;
 const MISSING = 13;
 
 /**
- * Ends a script that found no file. A path does not exist only if its nearest existing parent can be
- * searched; if not, it is unknown. For a dangling link, its target counts.
+ * The end of a script that has not found its file. It reports the path as missing only if the nearest
+ * existing parent can be searched. Otherwise the answer is unknown. For a dangling link, it checks the
+ * target.
  */
 const MISSING_SCRIPT = `
   path=$GOSSIPCHECK_PATH
@@ -63,7 +64,10 @@ const REAL_PATH_SCRIPT = `
   ${MISSING_SCRIPT}
 `;
 
-/** Files under /proc and /sys that have no end, whose reading takes data away, or are memory. */
+/**
+ * Files under /proc and /sys that must not be read: they never end, reading consumes their data, or they are
+ * memory.
+ */
 const NO_TEXT =
   /^\/proc\/(kmsg|kcore|kpage\w+|(\d+|self|thread-self)(\/task\/\d+)?\/(mem|pagemap))$|\/trace_pipe(_raw)?$/;
 
@@ -72,7 +76,7 @@ export function isGuardedPath(path: string): boolean {
   return /^\/(proc|sys|dev)(\/|$)/.test(path);
 }
 
-/** Whether a real path is that of a regular file that cannot be a text. */
+/** Whether a real path is one of the kernel's files that look regular, but cannot be read as text. */
 export function isNoText(path: string): boolean {
   return NO_TEXT.test(path);
 }

@@ -26,7 +26,7 @@ export function fileStatusOf(
   const bits = mode ?? 0;
   const isTouched = mtime && atime?.getTime() === mtime.getTime() &&
     birthtime?.getTime() !== mtime.getTime();
-  // Without spreading, which takes longer than the system call for each file of a large folder.
+  // Avoid spread syntax here: for each file of a large folder, it would take longer than the system call.
   const status: { -readonly [K in keyof FileStatus]: FileStatus[K] } = {
     type: typeOfMode(bits),
     mode: bits & 0o7777,

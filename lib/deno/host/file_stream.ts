@@ -16,8 +16,8 @@ const READERS_MAX = 64;
 /** The first byte that `READ_SCRIPT` prints. */
 const [OPENED, NO_PROGRAM] = [".", "!"];
 /**
- * Prints one byte when the file is open, then passes it to the command in its arguments. The kernel
- * knows what was opened.
+ * Prints one byte once the file is open, and then passes the file to the command in its arguments. It asks
+ * the kernel which file was actually opened.
  */
 const READ_SCRIPT = `
   command -v "$1" >/dev/null || { printf ${NO_PROGRAM}; exit; }

@@ -1,6 +1,6 @@
 /**
- * Examines and opens the files of this host for checks. Chooses for each call between Deno's threads
- * and a helper process, and puts it under the stall guard.
+ * Examines and opens the files of this host for checks. Each call runs under the stall guard, either in
+ * Deno's threads or in a helper process.
  * @module
  */
 import { resolve } from "@std/path";
@@ -33,7 +33,7 @@ import { type FileCall, StallGuard } from "./stall_guard.ts";
 export const SMALL_FILE_MAX_BYTES: number = 64 * 1024;
 /** Files from this size on are read directly if they are local, which takes half the time. */
 const LARGE_FILE_BYTES = 8 * 1024 * 1024;
-/** The coarsest step of the times of files. */
+/** The coarsest resolution of file timestamps. */
 const FILE_TIME_STEP_MS = 2_000;
 
 /** Prints the file of each request; the frame is empty if it cannot be read. */
@@ -51,7 +51,7 @@ export class HostFiles {
     ...PRINT_FILES,
     requestsMax: 100,
     outputLimitBytes: 200 * SMALL_FILE_MAX_BYTES,
-    // One file that hangs holds up the others; each is then read by a process of its own.
+    // A file that hangs blocks the whole batch. After this timeout, each file is read by its own process.
     timeoutMs: 2_000,
   });
 
@@ -63,8 +63,8 @@ export class HostFiles {
   }
 
   /**
-   * A text that changes whenever a file does; `undefined` if there is no such file, and while a
-   * further change could still get the same time.
+   * Returns a string that changes whenever the file changes. Returns `undefined` if the file does not exist,
+   * or was changed so recently that another change could get the same timestamp.
    */
   async version(path: string, call: HostCall): Promise<string | undefined> {
     const status = await this.#look(path, call, { direct: () => Deno.stat(path) });
@@ -107,8 +107,8 @@ export class HostFiles {
   }
 
   /**
-   * Implements `Host.openFile`. A helper process reads most files: Deno opens a file (2.6.8), or
-   * resolves its links (2.9.6), in the event loop, which a file system that hangs would stop.
+   * Implements `Host.openFile`. Most files are read by a helper process. Deno opens a file (2.6.8) or
+   * resolves its links (2.9.6) in the event loop, so a hanging file system would block the whole program.
    */
   async open(path: string, call: OpenCall): Promise<OpenFile | undefined> {
     const real = await this.realPath(path, call);
@@ -119,7 +119,8 @@ export class HostFiles {
       throw new HostError(`${path} is memory or a stream of the kernel; expected a regular file`);
     }
     const isGuarded = isGuardedPath(real);
-    // The real path of /proc/self is that of a helper that has ended.
+    // Use the original path: /proc/self has been resolved to the directory of a helper that has already
+    // ended.
     const target = isGuarded ? path : real;
     const status = await this.status(target, call);
     if (status === undefined) return undefined;

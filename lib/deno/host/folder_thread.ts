@@ -1,6 +1,6 @@
 /**
- * Both ends of the worker threads that compare folders. Their calls block, so a file system
- * that hangs holds only one of them.
+ * Both ends of the worker threads that compare folders. The threads use blocking calls, so a hanging file
+ * system blocks only one thread.
  * @module
  */
 import { errorText, HostError } from "../../base/errors.ts";
@@ -19,7 +19,7 @@ const IDLE_MS = 5_000;
 
 interface JobMessage {
   readonly job: unknown;
-  /** Its one number is 1 when the job is to end. */
+  /** A shared flag, which is set to 1 to cancel the job. */
   readonly stop: Int32Array;
   readonly locked: readonly FileIdentity[];
   readonly cache: string | undefined;
@@ -29,7 +29,7 @@ type JobReply = { readonly result: unknown } | { readonly failure: string };
 
 /** Runs jobs in worker threads. */
 export class DenoFolderThread implements FolderThread {
-  /** By key: resolves when the job has ended, also if its caller has given up. */
+  /** For each key, resolves when its job has ended, even if the caller has given up. */
   readonly #running = new Map<string, Promise<unknown>>();
   #idle: { readonly worker: Worker; readonly cancelEnd: () => void } | undefined;
 

@@ -1,14 +1,14 @@
 /**
- * Tells a command that was typed from one of a script: an interactive shell gives each command a
- * process group of its own, and the commands of a script stay in that of the script.
+ * Distinguishes a command that a user has typed from a command in a script. An interactive shell gives each
+ * command its own process group, whereas the commands of a script stay in the script's group.
  * @module
  */
 import { runHelperSync } from "./helper.ts";
 
 /**
- * The fields after the name in `/proc/PID/stat` are the state, the parent, the group, the session, the
- * terminal and its foreground group. sudo stands for its command, which it may put in the foreground
- * of a terminal of its own.
+ * In `/proc/PID/stat`, the fields after the name are the state, the parent, the group, the session, the
+ * terminal and its foreground group. If the parent is sudo, the script examines sudo instead, because sudo
+ * may run its command in the foreground of a separate terminal.
  */
 const SCRIPT = `
   pid=$1

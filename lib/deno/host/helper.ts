@@ -1,7 +1,7 @@
 /**
- * Runs helper scripts of `/bin/sh`, which do what Deno's own permissions do not allow, and what may
- * have to be killed. Needs `--allow-run=/bin/sh`; with `/usr/bin/setsid` or `/bin/setsid` they start
- * faster.
+ * Runs helper scripts with `/bin/sh`. Helpers do the work that Deno's permissions do not allow, and work that
+ * may have to be killed. Needs `--allow-run=/bin/sh`. Helpers start faster if `/usr/bin/setsid` or
+ * `/bin/setsid` is allowed too.
  * @module
  */
 import { HostError, TransientError } from "../../base/errors.ts";
@@ -20,8 +20,8 @@ const BEFORE_SCRIPT = [
   ...SETSID.map((setsid) => `${setsid} ${SHELL_PATH} -c `),
 ];
 /**
- * Defines `end_group SIGNAL PID`, which signals the group of a shell that leads a session or, while
- * it has none of its own yet, the shell alone.
+ * Defines `end_group SIGNAL PID`, which signals the process group of a shell that leads a session. If the
+ * shell has no group of its own yet, it signals only the shell.
  */
 export const END_GROUP =
   'end_group() { { kill -s "$1" -- "-$2" || kill -s "$1" "$2"; } 2>/dev/null; }';
@@ -34,12 +34,12 @@ const HELPER_TIMEOUT_MS = 20_000;
 /** Helpers do not start in the directory of the daemon, which may be on a file system that hangs. */
 const IN_ROOT = { cwd: "/" } as const;
 /**
- * The whole environment of a helper except for its script and variables. That of this program may hold
- * `LD_*` variables, with which Deno starts nothing. It is read while the module loads, before the
- * program gives up the permission for it.
+ * The complete environment of a helper, apart from its script and variables. This program's own environment
+ * may contain `LD_*` variables, with which Deno refuses to start a process. `PATH` is read while the module
+ * loads, before the program gives up that permission.
  */
 const ENVIRONMENT = { PATH: helperPath(), LC_ALL: "C" };
-/** Exit status of a helper that lacks a program, whose name it has printed. */
+/** The exit code of a helper that lacks a program. The helper prints the name of that program. */
 const NO_PROGRAM = 125;
 
 /**
@@ -62,7 +62,6 @@ export interface HelperOutput {
   readonly code: number;
 }
 
-/** Options of a helper script. */
 export interface HelperOptions {
   /** `$1`, `$2`, …; every user of the host can see them. */
   readonly args?: readonly string[];
@@ -70,7 +69,10 @@ export interface HelperOptions {
   readonly variables?: Readonly<Record<string, string>>;
   /** Its stdin. Default: none. */
   readonly input?: Uint8Array;
-  /** The programs that it needs: if one is missing, it does not run, and the error names that one. */
+  /**
+   * The programs that the script needs. If one is missing, the script does not run, and the error names the
+   * program.
+   */
   readonly programs?: readonly string[];
   /** Default: 20 s. */
   readonly timeoutMs?: number;
@@ -81,9 +83,9 @@ export interface HelperOptions {
 }
 
 /**
- * Runs a helper script and resolves with its output. Rejects with `HostError` if it cannot be
- * started, lacks a program, times out, is aborted or writes more than `outputLimitBytes`; if it was aborted,
- * only when it has ended.
+ * Runs a helper script, and resolves with its output. Rejects with `HostError` if the script cannot be
+ * started, lacks a program, times out, is aborted or writes more than `outputLimitBytes`. After an abort, it
+ * rejects only once the script has ended.
  */
 export async function runHelper(script: string, options: HelperOptions): Promise<HelperOutput> {
   const { signal, outputLimitBytes, programs = [], timeoutMs = HELPER_TIMEOUT_MS } = options;
@@ -132,14 +134,14 @@ export function spawnHelper(
     env,
     stdin: input ? "piped" : "null",
   });
-  // A script that does not read all of it says so by its output or status.
+  // Ignore write errors. If the script does not read all its input, its output or exit code shows that.
   if (input) ReadableStream.from([input]).pipeTo(child.stdin).catch(() => {});
   return child;
 }
 
 /**
- * Runs a helper script and returns its output; `undefined` if it fails or no shell can be started.
- * Blocks until it has ended, without a timeout: only for the start.
+ * Runs a helper script and returns its output; `undefined` if it fails or no shell can be started. It blocks
+ * without a timeout, so use it only during startup.
  */
 export function runHelperSync(script: string, args: readonly string[]): string | undefined {
   const stdio = { stdin: "null", stdout: "piped", stderr: "null" } as const;
@@ -155,8 +157,8 @@ export function runHelperSync(script: string, args: readonly string[]): string |
 }
 
 /**
- * The texts of small files under /proc and /sys, in this order; empty for a file that cannot be read,
- * and for all if no shell can be started. Blocks until the shell has ended: only for the start.
+ * Reads small files under /proc and /sys, and returns their texts in order. The text is empty if a file
+ * cannot be read, or if no shell can be started. It blocks, so use it only during startup.
  */
 export function readThroughShellSync(paths: readonly string[]): string[] {
   // A null character follows each text.
@@ -175,8 +177,8 @@ export function isHelper(commandLine: string): boolean {
 }
 
 /**
- * Whether a command line is that of a shell that `spawnShell` or `spawnSession` started and whose
- * script and further arguments begin with `start`; also while it still becomes that shell.
+ * Whether a command line belongs to a shell from `spawnShell` or `spawnSession` whose script and arguments
+ * begin with `start`. It also matches while setsid(1) has not executed the shell yet.
  */
 export function isShellOf(commandLine: string, start: string): boolean {
   return BEFORE_SCRIPT.some((before) =>
@@ -188,9 +190,9 @@ export function isShellOf(commandLine: string, start: string): boolean {
 export type SpawnOptions = Deno.CommandOptions & { readonly env: Record<string, string> };
 
 /**
- * Starts the shell in a session of its own, as `spawnShell` does otherwise. Deno's `detached` would
- * copy the page tables of the daemon and block it meanwhile, many times as long as a start without
- * it: so setsid(1) makes the session where there is one that may be run.
+ * Like `spawnShell`, but starts the shell in its own session. It uses setsid(1) if that exists and may be
+ * run. Deno's `detached` would copy the page tables of the daemon, which blocks the daemon many times longer
+ * than an ordinary start.
  */
 export function spawnSession(args: string[], options: SpawnOptions): Deno.ChildProcess {
   const setsid = mayStart(SHELL_PATH) ? SETSID.find(mayStart) : undefined;
@@ -229,7 +231,10 @@ function spawn(program: string, options: SpawnOptions): Deno.ChildProcess {
   }
 }
 
-/** The working directory. Changes to `/` if it was deleted: Deno starts nothing in such a directory. */
+/**
+ * Returns the working directory. If it was deleted, changes to `/`, because Deno cannot start a process in a
+ * deleted directory.
+ */
 export function workingDirectory(): string {
   try {
     return Deno.cwd();

@@ -1,7 +1,15 @@
 /**
- * Files, processes and the shell of this host on Deno, for checks and actions. Needs `--allow-read`
- * (a check may name any path) and `--allow-run=/bin/sh`; a method that lacks its permission rejects
- * with a `HostError` that names the permission.
+ * Files, processes and the shell of this host on Deno, for checks and actions. Needs `--allow-read` (a check
+ * may name any path) and `--allow-run=/bin/sh`.
+ *
+ * Invariants:
+ * - A hanging file system delays only the checks that use it, and never blocks the event loop
+ *   (`stall_guard.ts`).
+ * - Costly computations run in worker threads, and cheap ones in time slices (`computer.ts`).
+ * - Batched requests are not cached: each answer is newer than its request (`batcher.ts`).
+ * - This process never opens a file on which it has a lock, since closing it would release the lock
+ *   (`locked_files.ts`).
+ * - A method that lacks a Deno permission rejects with a `HostError` that names the permission.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
@@ -176,7 +184,7 @@ export class DenoHost implements Host {
     return this.#computer.pace(work);
   }
 
-  /** Hands an answer to the checks that share it one by one, since thousands may go on to parse it. */
+  /** Delivers a shared answer to the checks one at a time, since thousands of them may go on to parse it. */
   async #shared<T>(answer: Promise<T>): Promise<T> {
     const value = await answer;
     return await this.#computer.inTurn(() => value);

@@ -17,7 +17,7 @@ export interface AcquireOptions {
   /** If it aborts, the caller no longer waits. */
   readonly signal: AbortSignal;
   /**
-   * Also gives up if the operation on this key has stalled, or if stalled ones hold all permits.
+   * Also give up if the operation on this key has stalled, or if stalled operations have taken all permits.
    */
   readonly unlessStalled?: boolean;
   /** Ends the operation, if it has stalled and others need its permit. */
@@ -35,8 +35,8 @@ interface Waiter extends AcquireOptions {
 }
 
 /**
- * Each running operation holds a permit. Callers get permits in their order, except that a path close to
- * one that has stalled comes last: it may be on the same file system.
+ * Each running operation has a permit. Callers get permits in order of arrival. The exception is a path near
+ * a stalled path, which goes last because it may be on the same file system.
  */
 export class KeyedLimiter {
   readonly #limits: Limits;
@@ -126,7 +126,9 @@ export class KeyedLimiter {
     waiter.decide(true);
   }
 
-  /** Its permit is free when the operation has ended, which takes longer than this call. */
+  /**
+   * Ends the oldest stalled operation. Its permit becomes free later, when the operation has actually ended.
+   */
   #evictOldest(): void {
     for (const permit of this.#permits.values()) {
       if (!permit.stalled || permit.evict === undefined) continue;

@@ -9,7 +9,7 @@ import { readThroughShellSync } from "./helper.ts";
 const MACHINE_ID_FILES = ["/etc/machine-id", "/var/lib/dbus/machine-id"];
 const BOOT_ID_FILE = "/proc/sys/kernel/random/boot_id";
 const HARDWARE_ID_FILE = "/sys/class/dmi/id/product_uuid";
-/** A machine id, or a UUID. Placeholders such as "uninitialized" and "Not Settable" are none. */
+/** Matches a machine id or a UUID, but not placeholders such as "uninitialized" and "Not Settable". */
 const ID = /^(?=.*[1-9a-e])[0-9a-f-]{32,36}$/;
 
 /** Reads the ids of this machine. Those that cannot be read are absent. */

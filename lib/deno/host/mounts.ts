@@ -6,9 +6,8 @@ import { mountHolding, optionsInForce, parseMounts } from "../../base/mount_tabl
 import { readThroughShellSync } from "./helper.ts";
 
 /**
- * Whether a file is on a read-only mount other than the root directory's, which is how an
- * orchestrator mounts secrets. `false` if procfs or the shell cannot be used. Blocks: only for the
- * start and for a reload.
+ * Whether a file is on a read-only mount other than `/`, which is how orchestrators mount secrets. Returns
+ * `false` if procfs or the shell cannot be used. It blocks, so use it only during startup or a reload.
  */
 export function isOnReadOnlyMount(path: string): boolean {
   const [mountInfo = ""] = readThroughShellSync(["/proc/self/mountinfo"]);

@@ -9,9 +9,9 @@ export type ProcessLinks = Readonly<
 >;
 
 /**
- * Parses the output of `ls -ln` for `/proc/PID/exe`, `cwd` and `fd/0` to `fd/2`. A line feed in the
- * path of a process makes its links, and those of the process that its next line names,
- * `ambiguous`: they have to be read one by one.
+ * Parses the output of `ls -ln` for `/proc/PID/exe`, `cwd` and `fd/0` to `fd/2`. If a link target contains a
+ * line feed, that process is listed as `ambiguous`, and so is the process that the following line names.
+ * Their links must be read individually.
  */
 export function parseLinks(
   text: string,

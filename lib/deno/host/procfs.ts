@@ -10,7 +10,7 @@ export interface ProcessStat {
   readonly sessionId: number;
   readonly hasTerminal: boolean;
   readonly isKernelThread: boolean;
-  /** Whether it has ended, and only its parent has not noticed yet. */
+  /** Whether it has exited, but its parent has not reaped it yet. */
   readonly isZombie: boolean;
 }
 
@@ -47,9 +47,9 @@ export function parseStatus(text: string): { uid?: number; inContainer?: boolean
 }
 
 /**
- * Whether procfs hides processes of other users. Process 1 always exists, so it is hidden if it
- * cannot be read. If this program's own user runs process 1, which is readable in any case, the
- * mount option `hidepid` decides; root sees all processes whatever it says.
+ * Whether procfs hides the processes of other users. Process 1 always exists, so if it cannot be read,
+ * processes are hidden. If process 1 belongs to this program's user, it is always readable, and the mount
+ * option `hidepid` decides instead. Root sees all processes regardless of that option.
  */
 export function hidesOthers(
   { mounts, ownStatus, initStatus }: {

@@ -1,6 +1,6 @@
 /**
- * Notifies systemd of the daemon's state, as sd_notify(3) describes. It uses the C library: a Unix
- * datagram socket of Deno needs a file of its own, and the permission to write for each message.
+ * Notifies systemd of the daemon's state, as sd_notify(3) describes. It uses the C library, because a Unix
+ * datagram socket in Deno needs its own file, and write permission for each message.
  * @module
  */
 import { openCLibrary } from "../startup/c_library.ts";
@@ -21,7 +21,7 @@ const PINGS_PER_PERIOD = 4;
 
 /** The service manager that started this program. */
 export interface ServiceManager {
-  /** Reports that the daemon serves, and from then on that its event loop runs. */
+  /** Reports that the daemon is ready, and starts the watchdog pings, which show that its event loop runs. */
   ready(): void;
   /** Reports that the daemon has begun to stop. */
   stopping(): void;

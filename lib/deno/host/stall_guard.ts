@@ -1,8 +1,10 @@
 /**
- * File system calls with a stall timeout, so that a file system that hangs costs only the checks that
- * name it. Deno makes asynchronous calls in 32 threads for the whole process, and cannot cancel one.
- * So the guard uses few of these threads, and one for a path at a time. A call that stalls, or that
- * gets no thread, is made by a helper process, which can be killed.
+ * Makes file system calls with a stall timeout, so that a hanging file system affects only the checks that
+ * use it.
+ *
+ * Deno runs asynchronous calls in 32 threads for the whole process, and cannot cancel a call. The guard
+ * therefore uses only a few of these threads, and at most one for each path. A call that stalls, or that gets
+ * no thread, is made by a helper process instead, which can be killed.
  * @module
  */
 import { BoundedMap } from "../../base/bounded_map.ts";
@@ -11,22 +13,28 @@ import type { HostCall } from "../../runtime/host.ts";
 import type { Timers } from "../../runtime/runtime.ts";
 import { KeyedLimiter } from "./keyed_limiter.ts";
 
-/** Threads that calls may hold. */
+/** The number of threads that calls may occupy. */
 const THREADS = { active: 8, total: 8 };
 /** Helper processes; those that have stalled do not count as active. */
 const HELPERS = { active: 8, total: 64 };
 /**
- * One timer serves all calls. Time is counted in its ticks, so that a busy process does not take its
- * own delay for that of a file system.
+ * One timer serves all calls. Time is counted in its ticks, so that a busy process does not mistake its own
+ * delay for a slow file system.
  */
 const TICK_MS = 50;
 /** Time after which a call has stalled. */
 const STALL_MS = 1_000;
-/** The stall time while other calls are stalled: a batch may name many paths of one file system. */
+/**
+ * The shorter stall time that applies while other calls are stalled, since a batch may use many paths on the
+ * same file system.
+ */
 const NEXT_STALL_MS = 100;
 /** Time after which a call fails. */
 const TIMEOUT_MS = 10_000;
-/** The timeout of a path that has timed out within `TIMEOUT_MS`: many checks may name it. */
+/**
+ * The shorter timeout for a path that has timed out within the last `TIMEOUT_MS`, since many checks may use
+ * it.
+ */
 const NEXT_TIMEOUT_MS = 2_000;
 
 /** One call of the file system. */
@@ -82,7 +90,7 @@ export class StallGuard {
       const timeoutMs = this.#timedOut.has(path) ? NEXT_TIMEOUT_MS : TIMEOUT_MS;
       let ended: AbortController | undefined;
       const end = () => {
-        // With a reason, the platform makes no error with a stack trace.
+        // Passing a reason avoids the cost of creating an error with a stack trace.
         ended?.abort("the call has ended");
         return stopWatching();
       };
@@ -130,7 +138,10 @@ export class StallGuard {
     await this.#stalls(helped, this.#helpers, path);
   }
 
-  /** Resolves true if an operation stalls, false if it ends before. Its end releases its place. */
+  /**
+   * Resolves with true if an operation stalls, and with false if it ends first. Its permit is released when
+   * it ends.
+   */
   #stalls(
     operation: Promise<unknown>,
     limiter: KeyedLimiter | undefined,
@@ -162,7 +173,10 @@ export class StallGuard {
     this.#timedOut.set(path, this.#timers.after(TIMEOUT_MS, () => this.#timedOut.delete(path)));
   }
 
-  /** Calls back at each tick. The returned function ends that, and returns false if it had ended. */
+  /**
+   * Calls back at each tick. The returned function stops the calls, and returns false if they were already
+   * stopped.
+   */
   #watch(callback: (waitedMs: number) => void): () => boolean {
     let waitedMs = 0;
     const onTick = () => callback(waitedMs += TICK_MS);

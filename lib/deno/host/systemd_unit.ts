@@ -34,7 +34,10 @@ export function hostname(): Promise<string> {
   return run("uname", "-n");
 }
 
-/** The command that makes SELinux allow executable memory; undefined if it does, or is off. */
+/**
+ * Returns the command that makes SELinux allow executable memory; undefined if that is allowed, or SELinux is
+ * off.
+ */
 export async function findExecmemRemedy(): Promise<string | undefined> {
   for (const [name, wanted] of [["allow_execmem", "1"], ["deny_execmem", "0"]] as const) {
     const value = await run("cat", `/sys/fs/selinux/booleans/${name}`).catch(() => wanted);

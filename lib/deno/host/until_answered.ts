@@ -5,8 +5,8 @@
 import { HostFiles } from "./files.ts";
 
 /**
- * Resolves when the file at `path` can be opened without delay, which on a hung file system is never.
- * Until then it holds one thread or helper process. Never rejects: a read says what is wrong.
+ * Resolves when the file at `path` can be opened without delay. On a hung file system it never resolves, and
+ * occupies one thread or helper process. It never rejects: the later read reports any error.
  */
 export async function untilAnswered(path: string): Promise<void> {
   const files = new HostFiles({ sharesHelpers: false });
@@ -15,7 +15,7 @@ export async function untilAnswered(path: string): Promise<void> {
     try {
       return (await files.open(path, { stalled: () => hasStalled = true }))?.close();
     } catch {
-      // An error without a stall is an answer.
+      // An error without a stall also shows that the file system responds.
     }
   }
 }

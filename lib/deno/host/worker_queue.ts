@@ -9,7 +9,7 @@ import type { WorkerReply, WorkerRequest } from "./worker_thread.ts";
 
 /** A worker takes 15 MB or more, so it ends after this time without work. */
 const IDLE_MS = 2_000;
-/** More file descriptors than the start of a worker takes. */
+/** An upper bound on the file descriptors that starting a worker needs. */
 const START_DESCRIPTORS = 16;
 
 interface Job extends PromiseWithResolvers<WorkerReply> {
@@ -58,7 +58,7 @@ export class WorkerQueue {
       this.#worker ??= this.#start();
       this.#worker.postMessage(job.request);
     } catch (error) {
-      // Not at once: with many jobs that would overflow the stack.
+      // Defer the failure: with many queued jobs, failing them recursively would overflow the stack.
       queueMicrotask(() => this.#fail(errorText(error)));
     }
   }
@@ -98,7 +98,7 @@ export function startWorker(name: "worker" | "folder_worker"): Worker {
   return new Worker(workerUrl(name), { type: "module", name });
 }
 
-/** Raises the error of Deno if they are lacking: the start of a worker would abort the process. */
+/** Raises Deno's error if too few descriptors are free. Starting a worker would then abort the process. */
 function mustHaveFreeDescriptors(): void {
   const files: Deno.FsFile[] = [];
   try {

@@ -1,5 +1,5 @@
 /**
- * The deadline of a call of a network service, which also passes when the check ends.
+ * The deadline of a call to a network service. It also expires when the check ends.
  * @module
  */
 import { HostError, ServiceError } from "../../base/errors.ts";
@@ -39,10 +39,7 @@ export class CallEnd {
     this.#clear();
   }
 
-  /**
-   * The result of a promise, or the error of this end if that comes first; `discard` then gets the
-   * late result.
-   */
+  /** Races a promise against the deadline. If the deadline wins, `discard` receives the late result. */
   async race<T>(promise: Promise<T>, discard: (late: T) => void = () => {}): Promise<T> {
     const ended = Promise.withResolvers<never>();
     ended.promise.catch(() => {});

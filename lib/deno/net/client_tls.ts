@@ -8,7 +8,10 @@ import type { Network } from "../../runtime/runtime.ts";
 import { startTimer } from "../runtime.ts";
 import { DenoByteStream, type DenoNetwork } from "./network.ts";
 
-/** The errors of the TLS library, which are names from its source, and what to do about them. */
+/**
+ * Maps the errors of the TLS library, which are identifiers from its source code, to explanations with
+ * advice.
+ */
 const FAILURES: readonly (readonly [RegExp, string])[] = [
   [
     /UnknownIssuer|BadSignature/,
@@ -26,7 +29,6 @@ const FAILURES: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** Options of `tlsNetwork`. */
 export interface TlsClientOptions {
   /** The name or the address that the certificate must be for. */
   readonly serverName: string;

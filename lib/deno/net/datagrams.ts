@@ -1,6 +1,6 @@
 /**
- * Asks services by UDP. A datagram may be lost, and one that was not asked for may come: the request
- * is sent again, and only an answer from the address that was asked counts.
+ * Queries services over UDP. Datagrams may be lost or unsolicited, so the request is retransmitted, and only
+ * an answer from the queried address counts.
  * @module
  */
 import { sameAddress } from "../../base/address.ts";
@@ -15,7 +15,7 @@ export interface Asking {
   request(): Uint8Array;
   /** Whether a datagram is the answer. */
   isAnswer(bytes: Uint8Array): boolean;
-  /** Ends the asking. */
+  /** Cancels the request. */
   readonly signal: AbortSignal;
 }
 

@@ -5,7 +5,7 @@
  */
 import { startTimer } from "../runtime.ts";
 
-/** How long one address is alone (RFC 8305, section 5). */
+/** The delay before the next address is tried too (RFC 8305, section 5). */
 const ATTEMPT_DELAY_MS = 250;
 
 /** How to connect to one address. */

@@ -1,6 +1,6 @@
 /**
- * `Deno.serve` on a Unix socket that only the daemon's user can reach. It can neither limit its
- * connections nor close one, so it is not given the public address.
+ * Runs `Deno.serve` on a Unix socket that only the daemon's user can reach. `Deno.serve` can neither limit
+ * its connections nor close a single one, so it does not listen on the public address.
  * @module
  */
 import { dirname, join } from "@std/path";

@@ -10,8 +10,8 @@ import type { CallEnd } from "./call_end.ts";
 import { sendAll } from "./service_socket.ts";
 
 /**
- * Makes an open connection to a proxy one to a service. Closes it and rejects if the proxy refuses, or
- * if the call ends before it answers.
+ * Turns an open connection to a proxy into a tunnel to a service. If the proxy refuses, or the call ends
+ * before it answers, closes the connection and rejects.
  */
 export async function openTunnel(
   connection: Deno.TcpConn,

@@ -1,6 +1,6 @@
 /**
- * Resolves names for checks, a few at a time: each lookup holds one of the 32 threads that Deno has
- * for all blocking calls, for as long as no name server answers.
+ * Resolves names for checks, a few at a time. Deno has 32 threads for all blocking calls, and a lookup
+ * occupies one of them until a name server answers.
  * @module
  */
 import { isIP } from "node:net";
@@ -13,7 +13,7 @@ const LOOKUPS = { active: 8, total: 8 };
 /** What the C library says if no name server has answered, or none could. */
 const UNDECIDED = /temporary failure|try again|non-recoverable|system error/i;
 
-/** One lookup, for all who ask for the name meanwhile. */
+/** One lookup, which all concurrent callers for the name share. */
 interface Lookup {
   readonly found: Promise<readonly string[]>;
   /** Aborted if nobody waits for it any more. */
@@ -81,9 +81,9 @@ export class NameLookups {
 }
 
 /**
- * Whether a name that could not be resolved does not exist. Deno 2.6 reports ENOTFOUND also if no
- * name server answers; only the error of a connection has the text of the C library. Later versions
- * tell the two apart, and refuse port 0.
+ * Whether a failed lookup means that the name does not exist. Deno 2.6 also reports ENOTFOUND if no name
+ * server answers, and only the error of a connection attempt has the C library's message. Later versions
+ * distinguish the two cases, and refuse port 0.
  */
 async function isUnknown(hostname: string, { cause }: AddressError): Promise<boolean> {
   if (!(cause instanceof Error && "code" in cause && cause.code === "ENOTFOUND")) return false;

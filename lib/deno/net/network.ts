@@ -25,12 +25,12 @@ import { sendAll } from "./service_socket.ts";
 /** How an IPv6 socket names an IPv4 peer (RFC 4291, section 2.5.5.2). */
 const MAPPED_PREFIX = "::ffff:";
 
-/** Names of interfaces behind which only containers and virtual machines of this host are. */
+/** Names of interfaces that lead only to containers and virtual machines on this host. */
 const BRIDGES = /^(?:docker|br-|veth|virbr|vnet|lxcbr|lxdbr|incusbr|cni|flannel|podman|cali|vmnet)/;
 
 /**
- * Lookups at once: each holds one of the 32 threads that Deno has for all blocking calls, for as
- * long as no name server answers.
+ * Maximum number of concurrent lookups. Each occupies one of Deno's 32 threads for blocking calls until a
+ * name server answers.
  */
 const LOOKUPS = { active: 8, total: 8 };
 
@@ -75,7 +75,7 @@ export class DenoNetwork implements Network {
     to: Address,
     options: { timeoutMs: number; signal?: AbortSignal },
   ): Promise<Deno.TcpConn> {
-    // The rest of a deadline that has passed is negative.
+    // The remaining time is negative if the deadline has already passed.
     const timeoutMs = Math.max(0, Math.ceil(options.timeoutMs));
     // Not `AbortSignal.timeout`, whose timer would wake the program long after the connection is open.
     const late = new AbortController();
@@ -154,7 +154,9 @@ export class DenoNetwork implements Network {
     ];
   }
 
-  /** The interfaces; those of the last call while they cannot be read, as without a free descriptor. */
+  /**
+   * Lists the interfaces. If that fails, for example without a free descriptor, returns the previous result.
+   */
   #readInterfaces(): readonly Deno.NetworkInterfaceInfo[] {
     try {
       return this.#interfaces = Deno.networkInterfaces();

@@ -22,13 +22,16 @@ const INT_BYTES = 4;
  * then doubles it.
  */
 const WANTED_BYTES = 2 * 1024 * 1024;
-/** Deno does not name the descriptor of a socket. A daemon that has just started has about 30. */
+/**
+ * Deno does not expose the descriptor of a socket, so this many are probed. A daemon that has just started
+ * has about 30.
+ */
 const DESCRIPTORS_MAX = 256;
 
 /**
- * Returns a function that enlarges the buffers of the UDP sockets that are open then, and does nothing
- * if the C library cannot be opened. To be called at the start, before the permission for the library is
- * given up.
+ * Returns a function that enlarges the buffers of all UDP sockets that are open when it is called. That
+ * function does nothing if the C library cannot be opened. Call this during startup, before the permission
+ * for the library is revoked.
  */
 export function receiveBufferEnlarger(): () => void {
   const calls = openCLibrary(SYMBOLS);

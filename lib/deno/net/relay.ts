@@ -1,8 +1,7 @@
 /**
- * A detour over loopback for encrypted connections. If a service never answers the start of a TLS
- * handshake, Deno keeps the connection open after it was closed (2.6.8 and 2.9.6): each check of such
- * a service would cost a descriptor. The TLS client therefore talks to a relay, which can close both
- * connections whatever their state is.
+ * A loopback relay for TLS connections. If a service never answers the TLS handshake, Deno (2.6.8 and 2.9.6)
+ * keeps the connection open even after it is closed, so each check of that service would leak a descriptor.
+ * The TLS client therefore connects to a relay, which can close both of its connections in any state.
  * @module
  */
 import { sendAll } from "./service_socket.ts";

@@ -148,7 +148,7 @@ class DenoServiceStream implements ServiceStream {
     this.#socket.close();
   }
 
-  /** Leaves the socket and the deadline to another stream. */
+  /** Hands the socket and the deadline over to another stream. */
   release(): void {
     this.#closed = true;
   }
@@ -168,7 +168,7 @@ function connectError(error: unknown, end: CallEnd): unknown {
   if (error instanceof Deno.errors.NotCapable) {
     return new HostError(`${end.subject}: cannot connect: grant --allow-net`, { cause: error });
   }
-  // Only the zone of an address is left to be looked up.
+  // The name is already resolved, so this error can only be about the zone of an IPv6 address.
   if (plainMessage(error).startsWith("failed to lookup address")) {
     return new HostError(`${end.subject}: this host has no interface of that name`, {
       cause: error,

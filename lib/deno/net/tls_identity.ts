@@ -22,7 +22,8 @@ export function readTlsIdentity({ certFile, keyFile }: TlsFiles): TlsIdentity {
     throw new UsageError(`${keyFile} is not a private key in PEM without a passphrase`);
   }
   try {
-    // Of the ways to load a key, this one throws on a bad one; others abort Deno 2.6.
+    // Load the key through a listener, which throws if the key is bad. Other ways of loading it abort Deno
+    // 2.6.
     Deno.listenTls({ hostname: "127.0.0.1", port: 0, cert, key }).close();
   } catch (cause) {
     throw new UsageError(

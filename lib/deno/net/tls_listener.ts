@@ -1,7 +1,7 @@
 /**
- * Listens with TLS. If a client never completes its handshake, Deno keeps the connection open after it
- * was closed (2.6.8 and 2.9.6), so strangers could take all descriptors. Each connection is therefore
- * accepted as plain TCP, which can always be closed, and reaches TLS by a detour over loopback.
+ * Listens with TLS. If a client never completes its handshake, Deno (2.6.8 and 2.9.6) keeps the connection
+ * open even after it is closed, so an attacker could use up all descriptors. Each connection is therefore
+ * accepted as plain TCP, which can always be closed, and is then forwarded over loopback to a TLS listener.
  * @module
  */
 import { StreamError } from "../../base/errors.ts";
@@ -54,7 +54,7 @@ export class DenoTlsListener implements TlsListener {
   }
 }
 
-/** The plain text of a client's connection. */
+/** Returns the decrypted stream of a client's connection. */
 async function decrypted(client: ByteStream, identity: TlsIdentity): Promise<ByteStream> {
   const [near, far] = await tlsPair(identity);
   const [encrypted, plain] = [new DenoByteStream(near), new DenoByteStream(far)];

@@ -1,6 +1,6 @@
 /**
- * Encrypts connections to services. `Deno.startTls` presents no certificate of a client and accepts no
- * untrusted server; for these there is `node:tls`.
+ * Encrypts connections to services. `Deno.startTls` cannot present a client certificate or accept an
+ * untrusted server, so `node:tls` is used in those cases.
  * @module
  */
 import { once } from "node:events";
@@ -23,7 +23,7 @@ const CA_FILES = [
   "/etc/ssl/cert.pem",
 ];
 
-/** The DNS names that the TLS library takes: no label is empty, and the last one is no number. */
+/** The DNS names that the TLS library accepts: no label is empty, and the last label is not a number. */
 const SERVER_NAME = /^(?:(?!-)[\w-]{1,63}(?<!-)\.)*(?!-|\d+\.?$)[\w-]{1,63}(?<!-)\.?$/;
 
 /** The CA certificates of the operating system in PEM; without any, those of Mozilla. */

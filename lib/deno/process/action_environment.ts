@@ -1,6 +1,6 @@
 /**
- * What actions get of the daemon's environment: few variables, so that an action finds the same on
- * every node, whoever started the daemon. Needs `--allow-env`, for the start only.
+ * The environment of actions. They get only a few of the daemon's variables, so that an action behaves the
+ * same on every node, regardless of who started the daemon. Needs `--allow-env` during startup.
  * @module
  */
 import { errorText, UsageError } from "../../base/errors.ts";
@@ -10,12 +10,12 @@ import { VERSION } from "../../base/version.ts";
 const PASSED = ["PATH", "HOME", "LANG"];
 /** `PATH` if the daemon has none: what Debian gives to root. */
 const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-/** Variables of the dynamic linker, with which Deno starts no program. */
+/** Variables of the dynamic linker. Deno refuses to start a program with them. */
 const OF_LINKER = /^(LD|DYLD)_/;
 
-/** The environment of actions, and what it leaves out that an administrator may miss. */
+/** The environment of actions, and the variables that it omits although an administrator may expect them. */
 export interface ActionEnvironment {
-  /** Whole but for the `GOSSIPCHECK_` variables of each action. */
+  /** The complete environment, except for the `GOSSIPCHECK_` variables of each action. */
   readonly variables: Readonly<Record<string, string>>;
   /** The names of the linker's variables in the daemon's environment. */
   readonly ofLinker: readonly string[];

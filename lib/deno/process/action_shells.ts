@@ -1,6 +1,7 @@
 /**
- * The shells of actions. Each starts without its command, and reads it from its stdin: so no process
- * list shows the command, and a daemon can start the shell of the next action ahead of it.
+ * The shells of actions. A shell starts without its command, and reads the command from its stdin. The
+ * command therefore appears in no process list, and a daemon can start the shell for the next action in
+ * advance.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
@@ -11,11 +12,12 @@ import { isHelper, isShellOf, spawnSession, workingDirectory } from "../host/hel
 import { markScript } from "./marked_processes.ts";
 
 /**
- * The drain of an action: a subshell that holds the pipe of the output open for reading (descriptor 4),
- * and reads lines from the daemon (3). An empty line ends it; any other one it writes to the pipe. If
- * the daemon closes its end, or dies, the drain copies the pipe to nowhere until the last process that
- * can write to it has ended: what the action has left in the background gets no SIGPIPE, whenever it
- * writes, and costs the daemon no descriptor.
+ * The _drain_ of an action: a subshell that keeps the output pipe open for reading (descriptor 4), and reads
+ * lines from the daemon (descriptor 3). An empty line ends the drain. Any other line is written to the pipe.
+ *
+ * If the daemon closes its end or dies, the drain discards the output until the last process that can write
+ * to the pipe has ended. Background processes of the action therefore never get SIGPIPE, and cost the daemon
+ * no descriptor.
  */
 function drainScript(hasErrorPipe: boolean): string {
   const [open, write, copy] = hasErrorPipe
@@ -27,11 +29,13 @@ function drainScript(hasErrorPipe: boolean): string {
 }
 
 /**
- * Waits for the line of `ActionShells.start` and runs that action; ends if the line does not come whole. Its
- * stdout and stderr are one pipe, so that the order of the output is kept. The drain is no child of the
- * shell, so that `wait` does not wait for it. Without Linux procfs there is none. It starts with
- * `LC_ALL=C`, since a locale for setsid(1) is a fifth of the start. At first `$1` is `=` and the
- * value of `LC_ALL` for the action, or empty, and `$2` is a line feed.
+ * The script of an action's shell. It waits for the line from `ActionShells.start`, and runs that action. It
+ * exits if the line is incomplete. Stdout and stderr share one pipe, which preserves the order of the output.
+ * The drain is not a child of the shell, so that `wait` does not wait for it. Without Linux procfs there is
+ * no drain.
+ *
+ * The shell starts with `LC_ALL=C`, since loading a locale for setsid(1) takes 20% of the startup time.
+ * Initially, `$1` is `=` followed by the action's value of `LC_ALL`, or is empty, and `$2` is a line feed.
  */
 function shellScript(hasErrorPipe: boolean): string {
   return `exec ${hasErrorPipe ? "" : "2>&1 "}3<&0 </dev/null; ` +
@@ -42,8 +46,8 @@ function shellScript(hasErrorPipe: boolean): string {
 }
 
 /**
- * Copies the next bytes from the daemon into a temporary file that has no name, so that nothing is
- * left of it, and opens it for reading. Ends the shell if the file is not whole.
+ * Copies the next bytes from the daemon into an unlinked temporary file, which leaves nothing behind, and
+ * opens it for reading. Exits the shell if the file is incomplete.
  */
 function inputScript(descriptor: string, length: number): string {
   const file = `/proc/self/fd/${descriptor}`;
@@ -63,9 +67,9 @@ export const WRITER_SHELL: readonly string[] = [
   'eval "$GOSSIPCHECK_START"; unset GOSSIPCHECK_START; "$@"; exit',
   "gossipcheck-writer",
 ];
-/** The variables that all actions have, with other values: a shell gets them with its command. */
+/** The variables whose values differ for each action. A shell receives them together with its command. */
 const OWN_VARIABLE = /^GOSSIPCHECK_\w+$/;
-/** Deno starts no program with a variable of the dynamic linker, so the shell sets them itself. */
+/** Deno refuses to start a program with a variable of the dynamic linker, so the shell sets these itself. */
 const OF_LINKER = /^(LD|DYLD)_\w*$/;
 
 /** The spare shell starts this long after an action, so that it does not delay the report. */
@@ -84,17 +88,16 @@ export interface ActionShell {
   readonly input: WritableStreamDefaultWriter<Uint8Array>;
 }
 
-/** Options of `ActionShells`. */
 export interface ActionShellsOptions {
   /** The environment of all actions. */
   readonly environment: Environment;
-  /** For a spare shell; without them there is none. */
+  /** Timers for the spare shell. If they are absent, no spare shell is kept. */
   readonly spareTimers?: Timers | undefined;
 }
 
 /** Options of one action. */
 export interface ActionStart {
-  /** Of all its processes; see `marked_processes.ts`. */
+  /** The mark of all the action's processes; see `marked_processes.ts`. */
   readonly mark: string;
   /** Added to the environment of all actions. */
   readonly environment: Environment;
@@ -104,8 +107,8 @@ export interface ActionStart {
 }
 
 /**
- * Starts actions. Repairs come in series: after an action it keeps one spare shell for a minute, with
- * which the next one starts without a fork of this program and without the start of two others.
+ * Starts actions. Repairs often come in series, so after an action one spare shell is kept for a minute. The
+ * next action then starts without forking this program, and without starting two other programs.
  */
 export class ActionShells {
   readonly #options: ActionShellsOptions;
@@ -188,9 +191,9 @@ export class ActionShells {
   }
 }
 
-/** A text as one word on one line, for `ACTION_SCRIPT`. Raises `HostError`. */
+/** Quotes a string as one shell word on one line, for `ACTION_SCRIPT`. Raises `HostError`. */
 function quoted(text: string): string {
-  // The shell would leave it out, and so run another command.
+  // The shell would drop a NUL character, and so run a different command.
   if (text.includes("\0")) {
     throw new HostError("a command or its variables contain a NUL character");
   }
@@ -198,8 +201,9 @@ function quoted(text: string): string {
 }
 
 /**
- * Whether a command line is that of a shell that a gossipcheck program started (this one or
- * another), or of a subshell of it. Its arguments may contain the text that a check searches for.
+ * Whether a command line belongs to a shell, or one of its subshells, that any gossipcheck program has
+ * started. Process checks need this, because the arguments of such a shell may contain the text that they
+ * search for.
  */
 export function isOwnShell(commandLine: string): boolean {
   if (isShellOf(commandLine, `${WRITER_SHELL.join(" ")} `)) return true;

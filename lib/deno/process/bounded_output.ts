@@ -5,18 +5,18 @@
 import { concat, indexOfNeedle } from "@std/bytes";
 
 /**
- * Size of the buffer until a read fills it, and from then on. Most processes write little, and the
- * 64 KiB that Deno would allocate for each read stay until the next full garbage collection.
+ * The size of the read buffer: small until a read fills it, and large from then on. Most processes write
+ * little, and the 64 KiB that Deno would allocate for each read is not freed until the next full garbage
+ * collection.
  */
 const FIRST_READ_BYTES = 1024;
 const LATER_READ_BYTES = 64 * 1024;
 
-/** Options of a `BoundedOutput`. */
 export interface BoundedOutputOptions {
   /** Number of bytes that are kept. */
   readonly limitBytes: number;
   /**
-   * Bytes that end the output if they occur in it, wherever a chunk ends. They and all after them
+   * A byte sequence that ends the output, even if it is split across chunks. The mark and everything after it
    * are neither kept nor counted.
    */
   readonly endMark?: Uint8Array<ArrayBuffer>;
@@ -114,7 +114,10 @@ export class BoundedOutput {
   }
 }
 
-/** Where the end of `bytes` is the beginning of `mark`; the length of `bytes` if it is not. */
+/**
+ * Returns the index at which a suffix of `bytes` is a prefix of `mark`, or the length of `bytes` if there is
+ * none.
+ */
 function startOfCutMark(bytes: Uint8Array, mark: Uint8Array): number {
   let start = Math.max(0, bytes.length - mark.length + 1);
   while (!bytes.subarray(start).every((byte, index) => byte === mark[index])) start++;

@@ -1,7 +1,7 @@
 /**
- * Detached actions: shell commands that outlive the daemon, such as one that restarts or upgrades
- * it. Each has a folder in the state directory, where its own shell records that it runs and how it
- * ended, so that this session of the daemon or the next one finds it.
+ * Detached actions are shell commands that outlive the daemon, such as a command that restarts or upgrades
+ * it. Each has a folder in the state directory, where its shell records that it runs and how it ended. The
+ * current or the next session of the daemon finds the action there.
  * @module
  */
 import { join } from "@std/path";
@@ -20,11 +20,11 @@ import { endMarked, markOf, markScript } from "./marked_processes.ts";
 import { ACTION_NAME } from "./action_shells.ts";
 import { startTimer } from "../runtime.ts";
 
-/** Pause between two looks at the record of an action. */
+/** The interval at which the record of an action is polled. */
 const POLL_MS = 250;
-/** Polls between two looks at the process table, each of which starts a helper. */
+/** The number of polls between two inspections of the process table, each of which starts a helper. */
 const POLLS_PER_INSPECTION = 20;
-/** How long the shell of an action may take to record itself; then it must not start any more. */
+/** How long the shell of an action may take to record itself. After that, it must not start the command. */
 const RECORD_MS = 60_000;
 /** The same for an action of an earlier session, which has probably ended before it started the shell. */
 const EARLIER_RECORD_MS = 5_000;
@@ -41,16 +41,22 @@ const SHELL_NAME = "gossipcheck-detached";
 /** Id of a detached action: a batch's id and a number. It is the name of its folder. */
 const ID = /^[0-9A-Z]{26}-\d{1,4}$/;
 
-/** Limit of the file of the output, in the 512-byte blocks of `ulimit -f`: more than is kept of it. */
+/**
+ * The limit of the output file, in the 512-byte blocks of `ulimit -f`. It is larger than the part that is
+ * kept.
+ */
 const OUTPUT_MAX_BLOCKS = 256;
 
 /**
- * Runs a detached action; `$1` is this script, `$2` the folder, `$3` runs the command, `$4` the mark of
- * all that it starts. Under systemd it first moves into a scope of its own, since the end of a service kills all in its control group.
- * It records itself before it starts the command, in a file that is created once: so it starts
- * nothing if the daemon has given it up. Its directory is the folder, which may get another path
- * meanwhile (a renamed machine), and the command's that of the daemon. SIGTERM ends the command, and the shell still records how.
- * What the command leaves in the background lives on, and delays the record by 2 s at most.
+ * Runs a detached action. `$1` is this script, `$2` the folder, `$3` the script that runs the command, and
+ * `$4` the mark of all its processes.
+ * - Under systemd, it first moves into its own scope, since stopping a service kills its whole control group.
+ * - It records itself before it starts the command, in a file that can be created only once. It therefore
+ *   starts nothing if the daemon has already given up on it.
+ * - Its working directory is the folder, whose path changes if the machine is renamed. The command runs in
+ *   the daemon's working directory.
+ * - SIGTERM ends the command, and the shell still records how it ended.
+ * - Background processes of the command keep running, and delay the record by at most 2 s.
  */
 const SCRIPT = `
 mark=$4
@@ -106,7 +112,7 @@ interface RecordedProcess {
   /** Start time in clock ticks since the boot: with the pid and the boot id it is unique. */
   readonly start: string;
   readonly boot: string;
-  /** Of all that the action started. */
+  /** The mark of all processes that the action has started. */
   readonly mark: string;
   /** When it was recorded by the clock of the file system, in Unix milliseconds. */
   readonly recordedMs: number;
@@ -163,15 +169,15 @@ export class DenoDetachedActions implements DetachedActions {
       stdin: "null",
       stdout: "null",
     });
-    // It may outlive this process; until then its end is noted, so that it leaves no zombie.
+    // The child may outlive this process. Until then, await its status so that it leaves no zombie.
     child.unref();
     child.status.catch(() => {});
     this.#started.add(id);
   }
 
   /**
-   * Waits until an action has ended, also if an earlier session of the daemon started it. Resolves
-   * with `undefined` if `leave` aborts before: the action then goes on. Never rejects.
+   * Waits until an action has ended, even if an earlier session of the daemon started it. If `leave` aborts
+   * first, resolves with `undefined`, and the action keeps running. Never rejects.
    */
   async wait(id: string, options: DetachedWait): Promise<DetachedResult | undefined> {
     const folder = this.#folder(id);
@@ -183,7 +189,8 @@ export class DenoDetachedActions implements DetachedActions {
       if (looked !== undefined) return looked;
       if (options.leave.aborted) return undefined;
       const process = await recordedProcess(folder);
-      // How long it ran before this call is known to a second, and exactly from now on.
+      // The running time before this call is known only to within a second. From now on it is measured
+      // exactly.
       ranMs ??= process && ranForMs(process) - (performance.now() - sinceMs);
       const nowRanMs = ranMs === undefined ? 0 : ranMs + performance.now() - sinceMs;
       const end = endAsked(nowRanMs, options);
@@ -294,7 +301,7 @@ async function readAnswer(folder: string): Promise<WriterAnswer | undefined> {
   }
 }
 
-/** From the record of the start to that of the end, unless the clock was set between the two. */
+/** The time between the start record and the end record, corrected if the clock was set in between. */
 function durationOf(process: RecordedProcess, endedMs: number): number {
   const shownMs = Math.round(endedMs - process.recordedMs);
   const mostMs = Math.round(ranForMs(process)) + 1_000;
@@ -311,7 +318,10 @@ async function recordedProcess(folder: string): Promise<RecordedProcess | undefi
   return { pid, group, start, boot, mark, recordedMs: found.modifiedMs };
 }
 
-/** Takes the place of the shell's record, so that it starts nothing. False if it is recorded by now. */
+/**
+ * Creates the record in the shell's place, so that the shell will not start the command. Returns false if the
+ * shell has recorded itself first.
+ */
 async function claim(folder: string): Promise<boolean> {
   try {
     await Deno.writeTextFile(join(folder, "process"), "given up\n", {
@@ -330,7 +340,7 @@ async function runs({ pid, start, boot }: RecordedProcess): Promise<boolean> {
     const args = [pid, start, boot];
     return (await runHelper(INSPECT_SCRIPT, { args, outputLimitBytes: 1024 })).code === 0;
   } catch {
-    // No helper can be started now: it is asked again.
+    // No helper can be started now. Assume that the process still runs, and check again later.
     return true;
   }
 }

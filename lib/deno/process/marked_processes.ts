@@ -1,12 +1,13 @@
 /**
- * Marks all processes that an action starts, and ends them. The mark is the soft limit of file
- * locks (`RLIMIT_LOCKS`), which Linux keeps for each process and has not applied since 2.4: every
- * child inherits it, also in another session, under another user and with another environment, and
- * every process can read it under /proc. Setting it costs two system calls; to join a control group
- * takes milliseconds and needs privileges.
+ * Marks all processes that an action starts, so that they can be ended.
  *
- * PAM resets the limits in `su`, `runuser` and `sudo`. What they start is found as a descendant of a
- * marked process, or by the mark in its environment.
+ * The mark is the soft limit on file locks (`RLIMIT_LOCKS`), which Linux stores for each process but has not
+ * enforced since 2.4. Every child inherits it, even in another session, under another user or with another
+ * environment, and every process can read it in /proc. Setting it costs two system calls, whereas joining a
+ * control group takes milliseconds and needs privileges.
+ *
+ * PAM resets the limits in `su`, `runuser` and `sudo`. Their processes are found as descendants of a marked
+ * process, or by the mark in their environment.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -19,7 +20,7 @@ const MARK_DIGITS = 13;
 const LIST_MAX_BYTES = 64 * 1024;
 /** Processes that a result names. */
 const NAMED_MAX = 5;
-/** Said if no helper could look at the processes. */
+/** Reported if no helper could list the processes. */
 const UNKNOWN = "perhaps some of its processes";
 
 /**
@@ -32,16 +33,18 @@ export function markScript(variable: string): string {
 }
 
 /**
- * Ends all processes with the mark `$1`, or with one of several (`1|2`), and the process group `$2`,
- * which has no mark if its shell has not come so far: SIGTERM, up to 2 s later SIGKILL, again and
- * again until a look at all processes finds none, for up to 5 s. Prints those that still run. A
- * process group is signalled as a whole, so that no fork escapes; it holds nothing else, since the
- * shell of an action leads a session. If an action has started this very daemon, what has its mark
- * is not ended.
+ * Ends all processes that have the mark `$1`, or one of several marks (`1|2`). It also ends the process group
+ * `$2`, whose shell may not have set its mark yet. It sends SIGTERM, and SIGKILL up to 2 s later, and repeats
+ * that for up to 5 s until no process is left. It prints the processes that still run.
  *
- * `adopt` adds the processes that have lost the mark to `limits`, in the form of its lines. They are
- * remembered in `adopted`, since their parents may end first. Reading an environment blocks if its
- * process waits for a file system. A line of `stat` with few fields is a part of a process's name.
+ * A process group is signaled as a whole, so that no fork escapes. The group contains nothing else, since the
+ * shell of an action leads a session. If an action has started this daemon itself, the processes with that
+ * action's mark are not ended.
+ *
+ * `adopt` adds the processes that have lost the mark to `limits`, in the same line format. They are
+ * remembered in `adopted`, since their parents may end first. Reading the environment of a process blocks if
+ * that process waits for a file system. A line of `stat` with few fields is part of a process name that
+ * contains a line feed.
  */
 const END_SCRIPT = `
 ${END_GROUP}
@@ -136,9 +139,9 @@ export function markOf(id: string): string {
 }
 
 /**
- * Ends all processes with a mark, and the process group of the action's shell. Resolves with what
- * still runs, such as `rsync (pid 4711)`: a program that another user runs, or that waits for a disk
- * in the kernel; `undefined` if nothing does. Never rejects.
+ * Ends all processes with a mark, and the process group of the action's shell. Resolves with the processes
+ * that still run, such as `rsync (pid 4711)`, or with `undefined` if there are none. A process survives if it
+ * belongs to another user, or waits for a disk in the kernel. Never rejects.
  */
 export async function endMarked(
   { mark, group }: { readonly mark: string; readonly group: string },
@@ -153,8 +156,8 @@ export async function endMarked(
 }
 
 /**
- * Ends what is left of actions that an earlier session of the daemon has started, by their ids.
- * Blocks until it has ended: only for the start. Returns what still runs, by id.
+ * Ends the remaining processes of actions that an earlier session of the daemon has started. Returns the
+ * processes that still run, by action id. It blocks, so use it only during startup.
  */
 export function endActionsSync(ids: readonly string[]): ReadonlyMap<string, string> {
   const marks = ids.map(markOf);
@@ -165,7 +168,7 @@ export function endActionsSync(ids: readonly string[]): ReadonlyMap<string, stri
   }));
 }
 
-/** The processes of a list, of all marks or of one. */
+/** Describes the surviving processes in the output of `END_SCRIPT`: all of them, or those with one mark. */
 function survivorsOf(list: string, mark?: string): string | undefined {
   const names = list.split("\n").flatMap((line) => {
     const [, pid, its, name] = /^(\d+) (\d+) (.*)$/.exec(line) ?? [];

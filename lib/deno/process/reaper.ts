@@ -1,8 +1,8 @@
 /**
- * Reaps orphans if this program is process 1 of a container: the kernel makes process 1 the parent
- * of each process whose parent has ended, as of those that an action left in the background, and a
- * process that has ended stays a zombie until its parent waits for it. The runtime waits only for
- * its own children, so this calls waitpid(2) of the C library.
+ * Reaps orphans if this program is process 1 of a container. The kernel makes process 1 the parent of every
+ * orphan, such as the background processes of an action, and an orphan that has exited stays a zombie until
+ * process 1 waits for it. The runtime waits only for its own children, so this module calls waitpid(2) from
+ * the C library.
  * @module
  */
 import { openCLibrary } from "../startup/c_library.ts";
@@ -34,8 +34,8 @@ export interface WaitCalls {
 }
 
 /**
- * Opens the C library, and gives up the permission to open any: to be called at the start, before
- * any input. `undefined` if this program is not process 1, or if no library can be opened.
+ * Opens the C library, and revokes the permission to open libraries. Call it during startup, before reading
+ * any input. Returns `undefined` if this program is not process 1, or if the library cannot be opened.
  */
 export function openWaitCalls(): WaitCalls | undefined {
   try {
@@ -57,7 +57,9 @@ function openLibrary(): WaitCalls | undefined {
   };
 }
 
-/** Reaps all orphans that have ended, up to the first child of this program itself. */
+/**
+ * Reaps the orphans that have exited. Stops at the first exited process that this program has started itself.
+ */
 export function reapOrphans({ endedChild, wait }: WaitCalls): number {
   let reaped = 0;
   // A child of this program is left to the runtime, which is about to wait for it.

@@ -1,5 +1,12 @@
 /**
  * Runs the commands of actions with `/bin/sh`. Needs `--allow-run=/bin/sh`.
+ *
+ * Invariants:
+ * - An action runs in its own session, and every process that it starts has its mark.
+ * - A timeout or an abort ends all these processes. Any that survive are named in the result.
+ * - After a normal exit, background processes keep running, and never get SIGPIPE from their output.
+ * - The command appears in no process list.
+ * - Output is read continuously, so an action never blocks on it, but only a limited amount is kept.
  * @module
  */
 import { concat } from "@std/bytes";
@@ -19,16 +26,19 @@ const KILL_GRACE_MS = 1_000;
  * and no drain says where the shell's output ends.
  */
 const LAST_OUTPUT_MS = 250;
-/** Wait for the end of the output after that of the shell: without background processes they coincide. */
+/**
+ * How long to wait for the end of the output after the shell has exited. Without background processes, both
+ * happen together.
+ */
 const SAME_TIME_MS = 1;
 /** Maximum wait for the drain to mark the end of the shell's output. */
 const END_MARK_MS = 10_000;
 
 /**
- * Runs a command with one of the `shells`, in its own session and waits until the shell ends. Processes that it left
- * in the background continue, whatever they write: what they write after the end of the shell goes
- * nowhere. After `timeoutMs`, or if `signal` aborts, all that the command started gets SIGTERM, and
- * what runs 2 s later SIGKILL. Rejects with `HostError` if the shell cannot be started.
+ * Runs a command with one of the `shells`, in its own session, and waits until the shell exits. Background
+ * processes keep running, and their later output is discarded. After `timeoutMs`, or if `signal` aborts, all
+ * processes of the command get SIGTERM, and 2 s later SIGKILL. Rejects with `HostError` if the shell cannot
+ * be started.
  */
 export async function runAction(
   command: string,
@@ -111,9 +121,8 @@ class LastBytes {
 }
 
 /**
- * Reads all that the shell wrote before its end. If the pipe is still open, the drain writes a mark
- * behind that output. So it neither cuts the last output nor waits for what the shell left in the
- * background.
+ * Reads everything that the shell wrote before it exited. If the pipe is still open, the drain writes an end
+ * mark after that output. The last output is therefore not lost, and background processes are not waited for.
  */
 async function readToMark(
   drain: WritableStreamDefaultWriter<Uint8Array>,

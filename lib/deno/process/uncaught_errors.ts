@@ -1,17 +1,23 @@
 /**
  * Handles the errors that no code has caught: exceptions in callbacks, and unhandled rejections.
  *
- * Such an error may have cut a step of a protocol short, so the daemon's state cannot be trusted, and
- * it must end. It survives only an error that stayed within one of `LIBRARIES`, which hold none of that
- * state. The stack trace shows that; `AsyncLocalStorage` cannot, since Deno leaves the context before
- * it reports the error.
+ * Such an error may have interrupted a step of a protocol, so the daemon's state cannot be trusted, and the
+ * daemon must exit. It survives only an error that stayed within one of `LIBRARIES`, which have none of that
+ * state. This is decided from the stack trace. `AsyncLocalStorage` cannot be used, since Deno leaves the
+ * context before it reports the error.
  * @module
  */
 
-/** Frames that a stack trace keeps. With V8's 10, those of a library can hide its caller. */
+/**
+ * The number of frames in a stack trace. With V8's default of 10, the frames of a library can hide its
+ * caller.
+ */
 const STACK_FRAMES = 64;
 
-/** The libraries with timers or event handlers of their own, by a frame in a bundle or the sources. */
+/**
+ * The libraries that have their own timers or event handlers. Each pattern matches their frames, in a bundle
+ * or in the sources.
+ */
 const LIBRARIES: readonly RegExp[] = [
   // The HTTP server.
   /\/server\.js:|\/lib\/http\/[\w/]+\.ts:|\/(hono|prom-client)\/\d+\.\d+\.\d+\//,

@@ -1,9 +1,10 @@
 /**
- * The writers of a daemon: the processes that change files.
+ * Manages the writers of a daemon, which are the processes that change files.
  *
- * A writer takes one order at a time, and ends when it has been idle for a while or its daemon is gone.
- * Usually there is one. If it stalls, a waiting order starts another, so a disk that hangs or a long
- * action delays no other order. A writer whose order times out is killed with all that it has started.
+ * A writer runs one order at a time, and exits when it has been idle for a while or its daemon is gone.
+ * Usually there is only one. If it stalls, a waiting order starts another writer, so a hanging disk or a long
+ * action does not delay other orders. If an order times out, its writer is killed with all the processes that
+ * it has started.
  * @module
  */
 import { concat } from "@std/bytes";
@@ -30,13 +31,12 @@ const FOLLOW_UP_TIMEOUT_MS = 600_000;
 const IDLE_MS = 5_000;
 /** Maximum wait for the end of a writer that was killed. */
 const KILL_GRACE_MS = 1_000;
-/** Of the stderr of a writer, which says why it could not start. */
+/** How much of a writer's stderr is kept, which explains why it could not start. */
 const ERRORS_MAX_BYTES = 2_000;
-/** The status of a step whose shell a signal has ended, as a shell reports SIGTERM. */
+/** The exit code for a step whose shell was ended by a signal. It is what a shell reports for SIGTERM. */
 const SIGNALED_STATUS = 143;
 const KILLED = "the helper process gcheck-writer was killed: repeat the change\n";
 
-/** Options of `Writers`. */
 export interface WritersOptions {
   /** Starts a writer that reads lines of JSON. */
   readonly command: readonly string[];
@@ -83,7 +83,7 @@ export class Writers {
     startTimer(delayMs, () => void this.run(order, options).catch(() => {}));
   }
 
-  /** Takes the one that was used last, so that the others end. */
+  /** Takes the most recently used writer, so that the others reach their idle timeout. */
   #takeIdle(): WriterChild | undefined {
     for (const [writer, cancelEnd] of [...this.#idle].reverse()) {
       cancelEnd();
@@ -216,7 +216,7 @@ class OrderRun {
   #droppedBytes = 0;
   /** The last shell step. */
   #step: Promise<StepEnd> | undefined;
-  /** The end of a step that a signal has ended. The writer knows only an exit status. */
+  /** How a step ended if a signal has ended it. The writer itself knows only an exit code. */
   #signaled: ShellResult["end"] | undefined;
 
   constructor(writer: WriterChild, options: OrderOptions) {
@@ -254,7 +254,8 @@ class OrderRun {
 
   async #converse(): Promise<Pick<OrderResult, "end" | "answer">> {
     const { order, environment } = this.#options;
-    // An order that waited in the pipe would have no mark yet, and so survive its cancellation.
+    // Wait for the start: an order that is still in the pipe has no mark yet, and would survive its
+    // cancellation.
     await this.#writer.started;
     this.#writer.send({ order, environment, mark: this.#mark });
     for (let message; (message = await this.#writer.receive()) !== undefined;) {
@@ -281,7 +282,8 @@ class OrderRun {
   async #runStep(command: string): Promise<StepEnd> {
     const { id, environment, signal, runShell } = this.#options;
     if (!this.#writer.isUsable) return { status: 1, isStopped: true };
-    // The step has the order's mark, so the order's timeout ends it. Its own closes its pipes.
+    // The step has the mark of its order, so the order's timeout ends it. The step's own timeout closes its
+    // pipes.
     const { end } = await runShell(command, {
       id,
       environment,
@@ -298,7 +300,7 @@ class OrderRun {
 
   async #kill(type: "timed_out" | "aborted"): Promise<Pick<OrderResult, "end">> {
     const survivors = await this.#writer.kill(this.#mark);
-    // A step that is still being ended would also end the next command with this id.
+    // Wait for the step: while it is being killed, it would also kill the next command with this id.
     await this.#step;
     return { end: { type, ...survivors !== undefined && { survivors } } };
   }

@@ -1,9 +1,9 @@
 /**
- * Reads the files of a bundle: scripts, code caches and the page.
+ * Reads the files of a bundle: scripts, code caches and the web UI.
  *
- * Those of the executable seem to be in a folder below `$TMPDIR`, and Deno refuses to read any path in
- * /dev, /proc or /sys. The executable then imports them as modules, which takes more memory, and leaves
- * them in a global variable; see `scripts/build/compile.ts`.
+ * In the executable, these files appear to be in a folder below `$TMPDIR`, and Deno refuses to read any path
+ * in /dev, /proc or /sys. If `$TMPDIR` is there, the executable imports the files as modules instead, which
+ * takes more memory, and stores them in a global variable. See `scripts/build/compile.ts`.
  * @module
  */
 

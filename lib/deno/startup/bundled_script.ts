@@ -1,9 +1,11 @@
 /**
- * Runs a program from its bundle: one script, with V8's code cache beside it. The cache holds the
- * bytecode of functions that the program ran when the bundle was made, so it neither parses nor
- * compiles them again: `gcheck check` takes a third less processor time with it, and so does the start
- * of a daemon. V8 ignores a cache that another version of it made, or other flags. Large libraries that
- * few commands need are scripts of their own, which run when the program first uses one of their exports.
+ * Runs a program from its bundle: one script, with V8's code cache beside it. The cache contains the bytecode
+ * of the functions that ran while the bundle was built, so they need not be parsed and compiled again. That
+ * saves about 33% of the CPU time of `gcheck check`, and of a daemon's startup. V8 ignores a cache from a
+ * different V8 version or with different flags.
+ *
+ * Large libraries that few commands need are separate scripts, which run when the program first uses one of
+ * their exports.
  * @module
  */
 import process from "node:process";
@@ -11,8 +13,8 @@ import vm from "node:vm";
 import { readBundledFile } from "./bundled_files.ts";
 
 /**
- * The timers that the sources have. Deno 2.6 takes a script for code of Node and would give it the
- * timers of Node, which are slower and return other values.
+ * The web timers that the sources expect. Deno 2.6 treats a script as Node code, and would give it Node's
+ * timers, which are slower and return different values.
  */
 const TIMERS = { setTimeout, clearTimeout, setInterval, clearInterval };
 
@@ -108,7 +110,10 @@ function run(script: vm.Script, require: (path: string) => unknown): BundledScri
   return module.exports;
 }
 
-/** The executable holds its files compressed, since each process has all of them in its own memory. */
+/**
+ * Reads a file of the bundle. The executable stores its files compressed, since each process has all of them
+ * in its own memory.
+ */
 function read(url: URL): Bytes {
   if (!Deno.build.standalone) return readBundledFile(url);
   const compressed = readBundledFile(new URL(`${url}.gz`));

@@ -22,7 +22,7 @@ export function openCLibrary<Symbols extends Deno.ForeignLibraryInterface>(
     try {
       return Deno.dlopen(path, symbols).symbols;
     } catch {
-      // Not here: the next one.
+      // Not at this path: try the next one.
     }
   }
   return undefined;

@@ -25,7 +25,8 @@ export const CONFIG_MACHINE = {
   },
   read: (path: string): string => readRulesFile(path),
   mustBeSecret(path: string): void {
-    // Root can let the group of a daemon without privileges read a file, which it then cannot change.
+    // Allow a file of root that is readable by a group. An unprivileged daemon can then read it, but not
+    // change it.
     const { uid, gid } = Deno.statSync(path);
     readSecretFile(path, { groupReads: uid === 0 && gid !== 0 });
   },

@@ -15,8 +15,8 @@ const RLIMIT_NOFILE = 7;
 /** Linux sets this soft limit by default. */
 const DEFAULT_SOFT_LIMIT = 1_024;
 /**
- * More than a daemon ever opens. Actions inherit the limit, and some programs close every descriptor
- * below it when they start, which takes minutes if the hard limit is a thousand million.
+ * More than a daemon ever opens. Actions inherit the limit, and some programs close every descriptor below it
+ * when they start. That takes minutes if the limit is a billion.
  */
 const WANTED = 65_536;
 

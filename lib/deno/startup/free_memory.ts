@@ -1,6 +1,6 @@
 /**
- * Returns memory that is no longer used to the operating system. The allocator of glibc keeps all that
- * was freed below a block in use: 2 MB after the start of a daemon, and much more after large batches.
+ * Returns unused memory to the operating system. The allocator of glibc retains all freed memory below a
+ * block that is still in use: 2 MB after the start of a daemon, and much more after large batches.
  * @module
  */
 import { openCLibrary } from "./c_library.ts";

@@ -1,14 +1,14 @@
 /**
- * Reads the files of the page. A bundle and the executable hold them compressed; a daemon that runs
- * from the sources has Deno bundle the page's script when it starts.
+ * Reads the files of the web UI. A bundle and the executable contain them compressed. A daemon that runs from
+ * the sources has Deno bundle the script of the web UI during startup.
  * @module
  */
 import { PAGE_TYPES, type PageFiles } from "../../runtime/page.ts";
 import { readBundledFile } from "./bundled_files.ts";
 
 /**
- * The files of this program's page. From the sources it starts a process before it returns, so the
- * permissions may be revoked while it is pending. Rejects with `Error`.
+ * Reads the files of the web UI. When run from the sources, it starts its process before it returns, so the
+ * permissions may be revoked while the promise is pending. Rejects with `Error`.
  */
 export function readPage(): Promise<PageFiles> {
   // `scripts/build/bundle.ts` sets it.

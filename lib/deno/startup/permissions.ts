@@ -29,15 +29,15 @@ export function revokePermissions(needs: RemainingNeeds): void {
   if (!needs.files) Deno.permissions.revokeSync({ name: "write" });
 }
 
-/** A permission set of deno.json: for each permission all of it, or a list of what it is for. */
+/** A permission set from deno.json. Each permission is either granted completely, or limited to a list. */
 export type PermissionSet = Readonly<Record<string, boolean | readonly string[]>>;
 
 /** What an entry of a permission's list is, by the permission's name. */
 const ENTRIES: Readonly<Record<string, string>> = { env: "variable", sys: "kind", run: "command" };
 
 /**
- * Revokes what is in the set `granted` and not in `needed`. A permission that is granted as a whole
- * stays so if some of it is needed: Deno cannot narrow it.
+ * Revokes the permissions that are in `granted` but not in `needed`. If a permission is granted completely
+ * and a part of it is needed, it stays complete, because Deno cannot narrow it.
  */
 export function keepPermissions(
   needed: PermissionSet,

@@ -8,9 +8,9 @@ import { statusAt } from "./exists.ts";
 import { fileFault } from "./own_files.ts";
 
 /**
- * An append-only file (`O_APPEND`, mode 0600). `rotate` keeps the `keep` newest older files, as
- * PATH.1 to PATH.N. If the file was deleted, or could not be opened again, nothing is appended before
- * there is a new one: what a deleted file holds is lost.
+ * An append-only file (`O_APPEND`, mode 0600). `rotate` keeps the `keep` newest older files, as PATH.1 to
+ * PATH.N. If the file was deleted or could not be reopened, nothing is appended until a new file is open,
+ * since lines in a deleted file would be lost.
  */
 export class RotatingFile implements AppendFile {
   readonly #path: string;
@@ -41,7 +41,8 @@ export class RotatingFile implements AppendFile {
       before = status();
     }
     return this.#guarded(() => {
-      // After a crash the last line may be incomplete. To end it at the start would fail on a full disk.
+      // After a crash, the last line may be incomplete. It is terminated here and not during startup, where
+      // that could fail on a full disk.
       const isOwnLine = this.#hasAppended || endsLine(this.#file);
       const bytes = this.#encoder.encode(isOwnLine ? line : `\n${line}`);
       let written = 0;
@@ -93,7 +94,10 @@ export class RotatingFile implements AppendFile {
     this.#file.close();
   }
 
-  /** The status of the open file. By its path if it is still there: Deno then resolves no links. */
+  /**
+   * The status of the open file. It is read by path if the file is still there, because Deno then resolves no
+   * links.
+   */
   #status(): Deno.FileInfo {
     const atPath = statusAt(this.#path);
     const opened = this.#opened ??= this.#file.statSync();
@@ -101,7 +105,7 @@ export class RotatingFile implements AppendFile {
   }
 
   #open(): Deno.FsFile {
-    // To open a pipe, or to write to it, may take for ever.
+    // Refuse anything but a regular file: opening a pipe, or writing to it, may block forever.
     const fault = this.#guarded(() => fileFault(this.#path));
     if (fault !== undefined) throw new HostError(`audit log ${fault}`);
     const options = { read: true, append: true, create: true, mode: 0o600 };

@@ -109,9 +109,8 @@ export async function listCheckFiles(path: string): Promise<readonly string[] | 
 }
 
 /**
- * Puts a text after the first bytes of a file, in place of the others; creates the file if there is
- * none. Its owner and mode stay, and so does what it had before if the disk is full. Raises
- * `HostError`.
+ * Replaces everything after the first `keptBytes` of a file with `text`, and creates the file if necessary.
+ * The owner and the mode are preserved, and so is the old content if the disk is full. Raises `HostError`.
  */
 export function extendCheckFile(
   path: string,

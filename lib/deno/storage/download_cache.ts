@@ -15,7 +15,10 @@ const PARTIAL = ".partial";
 /** Ends the name of the list of URLs at which a file was found. */
 const URLS = ".urls";
 
-/** The cache in a directory. If that cannot be the user's own, files go to the temporary folder. */
+/**
+ * Opens the cache in a directory. If the directory cannot be made private to the user, the temporary folder
+ * is used.
+ */
 export function openDownloadCache(directory: string | undefined): DownloadCache {
   const create = () => {
     const own = directory && attempt(() => createOwn(directory)) ? directory : undefined;

@@ -1,6 +1,6 @@
 /**
- * Writes fetched files. Only their owner can read them, whatever their modes were on the members: a
- * file may have been guarded by its directory there.
+ * Writes fetched files. Only their owner can read them, regardless of their modes on the members, because on
+ * a member a file may have been protected by its directory.
  * @module
  */
 import { errorText, HostError, UsageError } from "../../base/errors.ts";
@@ -23,7 +23,7 @@ export function openDownloadFolder(folder: string): DownloadFolder {
     });
   }
   const unfinished = new Set<Download>();
-  // SIGHUP gets no handler, which would undo nohup.
+  // SIGHUP gets no handler, since a handler would defeat nohup.
   const terminate = () => {
     for (const download of unfinished) download.discard();
     Deno.exit(TERMINATED_STATUS);
@@ -112,7 +112,7 @@ function removeQuietly(path: string): void {
   try {
     Deno.removeSync(path);
   } catch {
-    // It is gone, or holds other files.
+    // It is gone, or contains other files.
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Keeps a text for each folder in a private directory. The calls block.
+ * Caches one string for each folder, in a private directory. The calls block.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -18,7 +18,7 @@ export function openFolderCache(directory: string): FolderCache {
     write: (folder, text) =>
       attempt(() => {
         if (!createOwn(directory)) return;
-        // A reader that finds a part of the text discards it.
+        // The write need not be atomic: a reader discards incomplete text.
         Deno.writeTextFileSync(pathOf(folder), text, { mode: 0o600 });
         evict(directory);
       }),
@@ -31,8 +31,9 @@ function isOwn(directory: string): boolean {
 }
 
 /**
- * Creates a directory if need be, and returns whether only this user can write to it. Under sudo, the home
- * directory may be that of another user, who must not get folders of root. Raises the errors of Deno.
+ * Creates a directory if necessary, and returns whether only this user can write to it. Under sudo, the home
+ * directory may belong to another user, and no root-owned folders must be created there. Raises the errors of
+ * Deno.
  */
 export function createOwn(directory: string): boolean {
   const isThere = attempt(() => isOwn(directory));

@@ -45,7 +45,10 @@ export function makeFolderReader(locked: readonly FileIdentity[] = []): FolderRe
   };
 }
 
-/** One literal, which takes half the memory of an object that grows: a listing holds all of them. */
+/**
+ * Builds the status as one object literal, which takes half the memory of an object that grows. A listing
+ * keeps the status of every file.
+ */
 function readStatus(path: string): EntryStatus {
   const { mode, uid, gid, size, mtime, ctime, dev, ino, isSymlink } = Deno.lstatSync(path);
   const status = {

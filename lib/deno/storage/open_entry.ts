@@ -153,7 +153,7 @@ class SystemCalls {
   }
 }
 
-/** A descriptor. That of an existing entry only names it (`O_PATH`), so opening has no effect on a device. */
+/** A file descriptor. An existing entry is opened with `O_PATH`, so opening it has no effect on a device. */
 class Descriptor implements OpenEntry {
   readonly #system: SystemCalls;
   readonly #fd: number;
@@ -320,7 +320,8 @@ class Descriptor implements OpenEntry {
   }
 
   sync(isWhole = false): void {
-    // A directory that its user may change but not read cannot be synced, nor one of some file systems.
+    // Skip the sync if the user may change the directory but not read it. Some file systems cannot sync a
+    // directory either.
     const fd = this.#dataFd ?? this.#reopen([EACCES]);
     if (fd < 0) return;
     this.#dataFd = fd;
@@ -334,7 +335,7 @@ class Descriptor implements OpenEntry {
     if (this.#dataFd !== undefined && this.#dataFd !== this.#fd) c.close(this.#dataFd);
   }
 
-  /** Leads to this very entry, for the calls that take no descriptor of `O_PATH`. */
+  /** A path that refers to exactly this entry, for calls that do not accept an `O_PATH` descriptor. */
   #path(): Bytes {
     return this.#text(`/proc/self/fd/${this.#fd}`);
   }

@@ -1,7 +1,7 @@
 /**
- * Checks the owner and mode of files, as ssh does with StrictModes. All parent directories are checked,
- * since a user who can write to a directory can replace its entries. If no other user can, the file
- * that was checked is also the one that is opened next.
+ * Checks the owner and mode of files, as ssh does with StrictModes. All parent directories are checked too,
+ * since a user who can write to a directory can replace its entries. If no other user can do that, the file
+ * cannot be swapped between the check and the open.
  * @module
  */
 import { join, resolve } from "@std/path";
@@ -21,8 +21,9 @@ const LINKS_MAX = 40;
 export type Fault = string;
 
 /**
- * Why other users can replace the directory `path` or what is in it; `undefined` if they cannot, or if
- * it does not exist. Symbolic links of this user and of root are followed. Raises the errors of Deno.
+ * Returns why other users can replace the directory `path` or its contents. Returns `undefined` if they
+ * cannot, or if it does not exist. Symbolic links of this user and of root are followed. Raises the errors of
+ * Deno.
  */
 export function pathFault(path: string): Fault | undefined {
   const rest = parts(resolve(path));
@@ -44,9 +45,9 @@ export function pathFault(path: string): Fault | undefined {
 }
 
 /**
- * Why a directory, or something in it, is not this user's own; `undefined` if all is, or if it does not
- * exist. Only regular files, directories and sockets are. Nobody else may read the files whose names
- * match `secret`. Raises the errors of Deno.
+ * Returns why a directory, or an entry in it, is not private to this user. Returns `undefined` if everything
+ * is, or if the directory does not exist. Only regular files, directories and sockets are accepted. Files
+ * whose names match `secret` must not be readable by others. Raises the errors of Deno.
  */
 export function directoryFault(path: string, { secret }: { secret: RegExp }): Fault | undefined {
   const info = lookAt(path);
@@ -57,7 +58,8 @@ export function directoryFault(path: string, { secret }: { secret: RegExp }): Fa
   for (const { name } of Deno.readDirSync(path)) {
     const entry = join(path, name);
     const info = lookAt(entry);
-    // A socket holds no state, and a crash can leave it with the mode that the umask gave it.
+    // The mode of a socket is not checked. It contains no state, and a crash can leave it with the mode from
+    // the umask.
     const found = info?.isDirectory || info?.isSocket
       ? ownFault(entry, { info, forbiddenBits: info.isSocket ? 0 : FORBIDDEN_BITS })
       : fileFault(entry, { isSecret: secret.test(name) });
@@ -67,9 +69,9 @@ export function directoryFault(path: string, { secret }: { secret: RegExp }): Fa
 }
 
 /**
- * Why a file is not a regular one that only this user, or root, can write to; `undefined` if it is, or if
- * it does not exist. Nobody else may read a secret one. Links are not followed. Raises the errors of
- * Deno.
+ * Checks that a path is a regular file that only this user or root can write to, and returns what is wrong. A
+ * secret file must not be readable by others either. Returns `undefined` if the file is fine or does not
+ * exist. Links are not followed. Raises the errors of Deno.
  */
 export function fileFault(path: string, { isSecret = false } = {}): Fault | undefined {
   const info = lookAt(path);
@@ -95,7 +97,10 @@ function ownFault(
   return `${path} can be ${can} by others (mode ${octal(info)}); run: chmod ${remedy} ${path}`;
 }
 
-/** A volume of a container is often writable for everybody in it, and is a mount of its own. */
+/**
+ * Returns why others can replace the entries of a directory. A mount point is treated more leniently, because
+ * a container volume is often world-writable.
+ */
 function replaceFault(
   path: string,
   { info, isMount }: { readonly info: Deno.FileInfo; readonly isMount: boolean },
@@ -110,8 +115,8 @@ function replaceFault(
 }
 
 /**
- * Whether something belongs to neither this user nor root. The owner of the root directory can change
- * everything; in a user namespace that is another id than that of root.
+ * Whether a file belongs to a user other than this user and root. The owner of `/` counts as root, since that
+ * user can change everything. In a user namespace, its id is not 0.
  */
 function isOthers({ uid }: Deno.FileInfo): boolean {
   const self = Deno.uid();

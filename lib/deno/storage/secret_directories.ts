@@ -1,7 +1,7 @@
 /**
- * Reads the files of `{{secrets.NAME}}`, as checks read files: under the stall guard, and by helper
- * processes. A file that hangs delays only the checks that name it. The others are needed only to
- * redact them, and are read again only when they have changed.
+ * Reads the files of `{{secrets.NAME}}` in the same way as checks read files: under the stall guard, and
+ * through helper processes. A file that hangs delays only the checks that use it. The files that a check does
+ * not use are needed only for redaction, and are reread only when they have changed.
  * @module
  */
 import { concat } from "@std/bytes";
@@ -13,7 +13,10 @@ import { within } from "../../runtime/on_abort.ts";
 import { HostFiles } from "../host/files.ts";
 import { DenoTimers } from "../runtime.ts";
 
-/** How long a check waits for a file that it does not name; once, until that file answers again. */
+/**
+ * How long a check waits for a secret file that it does not use. After one timeout, the file is not waited
+ * for until it responds again.
+ */
 const UNNAMED_WAIT_MS = 3_000;
 
 /** The absolute paths of `-secrets-dir` and of systemd's credentials, in the order of the search. */
@@ -21,7 +24,7 @@ export function secretDirectories(own: string, credentials: string | undefined):
   return [own, credentials].flatMap((path) => path ? [resolve(path)] : []);
 }
 
-/** Reads the files of the directories; of two with one name the first counts. */
+/** Reads the files of the directories. If two have the same name, the first one wins. */
 export function secretsReader(directories: readonly string[]): ReadSecrets {
   const reader = new SecretsReader(directories);
   return (names) => reader.read(names);
@@ -61,7 +64,7 @@ class SecretsReader {
     return { directories: this.#directories, files, problem };
   }
 
-  /** The result of a call, or its error. Unless it is needed, a path that hangs is not waited for. */
+  /** Returns the result or the error of a call. A path that hangs is waited for only if `isNeeded` is set. */
   async #await<T>(path: string, isNeeded: boolean, call: () => Promise<T>): Promise<T | HostError> {
     const unanswered = () => new HostError(`${path} cannot be read: its file system hangs`);
     const wasHung = this.#hung.has(path);
@@ -75,7 +78,10 @@ class SecretsReader {
     return unanswered();
   }
 
-  /** `undefined` if it is no regular file. It follows links, by which Kubernetes mounts secrets. */
+  /**
+   * Reads a secret; `undefined` if the path is not a regular file. Links are followed, since Kubernetes
+   * mounts secrets through them.
+   */
   async #value(path: string, isNamed: boolean): Promise<string | undefined> {
     const version = await this.#files.version(path, {});
     const known = this.#known.get(path);

@@ -1,8 +1,10 @@
 /**
- * Reads and creates secret files (tokens, keys), and reads files with rules (trusted keys, allowed
- * commands). As ssh does, it refuses a secret file that other users can read or write, and a file
- * with rules that other users can write. On a read-only mount other users may read a secret file:
- * orchestrators mount secrets with mode 0440 or 0444, and guard them by the container.
+ * Reads and creates secret files (tokens, keys), and reads files with rules (trusted keys, allowed commands).
+ * Like ssh, it refuses a secret file that other users can read or write, and a file with rules that other
+ * users can write.
+ *
+ * On a read-only mount, a secret file may be readable by others. Orchestrators mount secrets with mode 0440
+ * or 0444, and rely on the container to protect them.
  * @module
  */
 import { errorText, UsageError } from "../../base/errors.ts";
@@ -35,7 +37,7 @@ interface Requirements {
   readonly maxBytes: number;
   /** Whether root may read a file of another user. */
   readonly rootReadsAll: boolean;
-  /** Whether every user may. */
+  /** Whether any user may read a file that belongs to another user. */
   readonly anyOwner: boolean;
 }
 

@@ -8,7 +8,10 @@ import type { SecretStore } from "../../runtime/secret_store.ts";
 import { exists } from "./exists.ts";
 import { removeIfExists, StagedFile } from "./staged_file.ts";
 
-/** The name of a file while it is written. That of a secret does not begin with a dot. */
+/**
+ * The temporary name of a file while it is written. It cannot collide, since the name of a secret never
+ * begins with a dot.
+ */
 const STAGED = ".new";
 
 /** The store in a folder, which the first write creates. */

@@ -1,11 +1,14 @@
 /**
- * Both ends of the helper process that reads many small files for `gcheck fetch`. It is the daemon's own
- * program, since it needs the C library, which a daemon has given up.
+ * Both ends of the helper process that reads many small files for `gcheck fetch`. The helper is a new
+ * instance of the daemon's executable, since it needs the C library, and a running daemon has revoked that
+ * permission.
  *
- * A user of the host may replace any name of a path by a link meanwhile. So a file is first pinned with
- * `O_PATH`, which does not open it, and is read only if the kernel names it by the expected path.
+ * A user of the host could replace any component of a path with a link during the read. A file is therefore
+ * first pinned with `O_PATH`, which does not open it, and is read only if the kernel reports the expected
+ * path for it.
  *
- * The helper gets the files as JSON. For each it prints the byte 1 and the content, or the byte 0.
+ * The helper receives the list of files as JSON. For each file it prints the byte 1 and the content, or the
+ * byte 0.
  * @module
  */
 import { Buffer } from "node:buffer";
@@ -63,7 +66,7 @@ export async function runSmallFileReader(): Promise<never> {
   Deno.exit(0);
 }
 
-/** Undefined unless the file is as it was listed. */
+/** Reads a file. Returns undefined if it has changed since it was listed. */
 function copyFile(calls: Calls, { path, status }: SmallFile): Uint8Array | undefined {
   try {
     const data = readAtRealPath(calls, path, status.sizeBytes);
@@ -77,7 +80,7 @@ function copyFile(calls: Calls, { path, status }: SmallFile): Uint8Array | undef
   }
 }
 
-/** Undefined unless the path has no link, and the file has this size. */
+/** Reads a file. Returns undefined if its path contains a link, or if it has a different size. */
 function readAtRealPath(calls: Calls, path: string, sizeBytes: number): Uint8Array | undefined {
   const name = Buffer.from(`${path}\0`);
   const pinned = calls.open(name, O_PATH | O_CLOEXEC);

@@ -8,8 +8,8 @@ import { errorText } from "../../base/errors.ts";
 const BLOCK_BYTES = 64 * 1024;
 
 /**
- * A file of `bytes` bytes beside a database. Once it was released, ordinary writes must wait until it
- * has its size again, or they would use up what was released.
+ * A file of `bytes` bytes beside a database. After the reserve is released, ordinary writes must wait until
+ * it is taken again. Otherwise they would use up the released space.
  */
 export class SpaceReserve {
   readonly #path: string;
@@ -46,7 +46,7 @@ export class SpaceReserve {
     try {
       Deno.removeSync(this.#path);
     } catch {
-      // There is nothing to free, or the directory is gone: the next write tells.
+      // There is nothing to free, or the directory is gone. In that case the next write reports the error.
     }
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Writes a file of this program whole or not at all: under a temporary name, which it then replaces.
+ * Writes one of this program's own files atomically: under a temporary name first, followed by a rename.
  * @module
  */
 import { dirname } from "@std/path";
@@ -10,8 +10,8 @@ export interface StagingOptions {
   /** The temporary name, in the same directory. Default: the path with `.new`. */
   readonly stagedPath?: string;
   /**
-   * Whether the file must not exist yet. The temporary name then also excludes a second writer;
-   * otherwise a file of that name is what a crash has left, and is removed.
+   * Whether the file must not exist yet. If so, the temporary name also acts as a lock against a second
+   * writer. If not, an existing temporary file is a leftover from a crash, and is removed.
    */
   readonly isNew?: boolean;
   /** A group that may read the file. Default: only the owner may. */

@@ -16,7 +16,7 @@ import { SqliteStore, type SqliteStoreOptions } from "./store.ts";
 const DATABASE = "state.db";
 /** Matches the names of the database's files. */
 const DATABASE_FILES = /^state\.db/;
-/** File name of the node's identity. It is no part of the database, which a running node locks. */
+/** File name of the node's identity. It is separate from the database, which a running node locks. */
 const IDENTITY = "identity.json";
 /** Maximum size of an identity file. */
 const IDENTITY_MAX_BYTES = 64 * 1024;
@@ -120,7 +120,7 @@ export class DenoNodeDirectories implements NodeDirectories {
     });
   }
 
-  /** Moves the old files that the writers of one node have kept to another node. Raises `StoreError`. */
+  /** Moves the files that one node has saved for rollbacks to another node. Raises `StoreError`. */
   moveKeptFiles(names: { readonly from: string; readonly to: string }): void {
     const locate = (name: string) =>
       join(nodeDirectory({ root: this.#root, name }), WRITES_DIRECTORY);
@@ -149,7 +149,7 @@ export class DenoNodeDirectories implements NodeDirectories {
         if (isDirectory) entries.push(join(directory, name));
       }
     });
-    // The name of a node that is long continues in the next directory.
+    // A long node name continues in a nested directory.
     return entries.sort().flatMap((path) => path.endsWith("%") ? this.#paths(path) : [path]);
   }
 

@@ -1,5 +1,14 @@
 /**
  * The durable store on SQLite (`node:sqlite`): one file, locked by one process.
+ *
+ * Invariants:
+ * - A commit resolves only after it is on disk, unless it is lazy.
+ * - Commits wait for the disk asynchronously, so a slow disk does not block the event loop.
+ * - The write-ahead log is on disk before it is copied to the database, and the database is on disk before
+ *   the log is emptied.
+ * - After a failed flush, no commit is reported as durable any more.
+ * - While the disk is full, only essential writes are made.
+ * - A database with a newer layout is refused, and left unchanged.
  * @module
  */
 import { DatabaseSync, type StatementSync } from "node:sqlite";
@@ -10,8 +19,8 @@ import { WalFiles } from "./wal_files.ts";
 import { startTimer } from "../runtime.ts";
 
 /**
- * From this size on the log is emptied when nothing is committed, or when the disk is full: 1000 pages,
- * as in SQLite.
+ * A log of this size is emptied when the store is idle, or when the disk is full. It is 1000 pages, as in
+ * SQLite.
  */
 const LOG_LARGE_BYTES = 4 * 1024 * 1024;
 /** At this size the log is emptied at once. */
@@ -20,7 +29,7 @@ const LOG_MAX_BYTES = 16 * 1024 * 1024;
 const EMPTY_RETRY_MS = 5_000;
 /** Default of `emptyAfterMs`. */
 const EMPTY_AFTER_MS = 1_000;
-/** After this number of lazy commits the log is flushed, so that its size is looked at. */
+/** After this many lazy commits the log is flushed, so that its size is checked. */
 const LAZY_COMMITS_MAX = 100;
 /** Commits that are still written after the disk has failed; the log is not emptied any more. */
 const WRITES_AFTER_FAILURE_MAX = 1_000;
@@ -40,7 +49,6 @@ const DISK_FULL = /disk is full/;
 /** Offset of `user_version` in a database file (SQLite's "Database File Format", section 1.3). */
 const USER_VERSION_OFFSET = 60;
 
-/** Options of a `SqliteStore`. */
 export interface SqliteStoreOptions {
   /** Path of the database, whose directory must exist; `:memory:` for a database in memory. */
   readonly path: string;
@@ -49,7 +57,7 @@ export interface SqliteStoreOptions {
   /** A database with a higher `user_version` is refused and left unchanged. Default: no maximum. */
   readonly maxLayout?: number;
   /**
-   * Time without a commit after which a large log is emptied: while that is done commits wait, and
+   * A large log is emptied after this time without a commit. While it is emptied, commits wait in memory, and
    * would be lost if the process were killed.
    */
   readonly emptyAfterMs?: number;
@@ -72,18 +80,17 @@ interface Unsynced {
 }
 
 /**
- * A `Store` in a SQLite file, in WAL mode. The file is locked while it is open; the kernel releases
- * the lock of a killed process.
+ * A `Store` in a SQLite file, in WAL mode. The file is locked while it is open. The kernel releases the lock
+ * if the process is killed.
  *
- * From the first commit on SQLite itself waits for no disk (`synchronous=OFF`): a commit writes to
- * the log through the page cache, then the log is flushed by an asynchronous `fdatasync`, which
- * covers all commits before it. The order that keeps a database intact through a crash of the host is
- * kept here (SQLite's "Write-Ahead Logging", section 3): the log is on the disk before any of it is
- * copied to the database, and the database is on the disk before the log is emptied; meanwhile
- * commits wait.
+ * After the first commit, SQLite itself never waits for the disk (`synchronous=OFF`). A commit writes to the
+ * log through the page cache. An asynchronous `fdatasync` then flushes the log, which covers all earlier
+ * commits. This class therefore enforces the order that keeps the database intact if the host crashes
+ * (SQLite's "Write-Ahead Logging", section 3): flush the log, copy it to the database, flush the database,
+ * and only then empty the log. Commits wait during that time.
  *
- * While the disk is full only essential writes are made, in space that was reserved for them. The log
- * may be what has filled the disk, so that space also serves to copy the log to the database.
+ * While the disk is full, only essential writes are made, in space that was reserved for them. The log may be
+ * what has filled the disk, so the reserve is also used to copy the log to the database.
  */
 export class SqliteStore implements Store {
   readonly #path: string;
@@ -97,7 +104,10 @@ export class SqliteStore implements Store {
   #unsynced: Unsynced[] = [];
   #unsyncedLazy = 0;
   #syncing: Promise<void> | undefined;
-  /** Why nothing more becomes durable: the system says only once that it could not write. */
+  /**
+   * The flush error after which nothing counts as durable. It is remembered, because the system reports a
+   * write error only once.
+   */
   #failure: StoreError | undefined;
   #writesAfterFailure = 0;
   #logBytes = 0;
@@ -115,7 +125,7 @@ export class SqliteStore implements Store {
     const isFile = options.path !== ":memory:";
     let database: DatabaseSync | undefined;
     try {
-      // Before SQLite opens it: to close a database copies its log into it.
+      // Check the header before SQLite opens the file, since closing a database would copy its log into it.
       if (isFile) mustBeKnown(layoutInHeader(options.path), options);
       database = new DatabaseSync(options.path);
       database.exec("PRAGMA locking_mode=EXCLUSIVE");
@@ -134,7 +144,7 @@ export class SqliteStore implements Store {
       const isNew = database.prepare("SELECT 1 FROM sqlite_schema").get() === undefined;
       for (const statement of isNew ? options.schema : []) database.exec(statement);
       database.exec("COMMIT");
-      // Shows the layout in the header.
+      // A checkpoint writes the layout version into the header.
       if (isNew) database.exec("PRAGMA wal_checkpoint(TRUNCATE)");
       if (isFile) {
         this.#files = (options.openFiles ?? ((path) => new WalFiles(path)))(options.path);
@@ -200,7 +210,8 @@ export class SqliteStore implements Store {
     while (this.#syncing !== undefined) await this.#syncing;
     this.#cancelIdle();
     this.#statements.clear();
-    // After a failure the log may hold what the database lacks: the next daemon reads both.
+    // After a failure, the log may contain data that the database lacks. Leave both for the next daemon to
+    // read.
     if (!this.#database.isOpen || this.#failure !== undefined) return;
     // Closing empties the log, now in the order that SQLite itself keeps.
     this.#database.exec("PRAGMA synchronous=FULL");
@@ -266,7 +277,7 @@ export class SqliteStore implements Store {
     }
   }
 
-  /** Flushes the log until no commit waits for it; `empties`: then also empties it. */
+  /** Flushes the log until no commit waits for it. With `empties`, it then empties the log. */
   async #sync(empties = false): Promise<void> {
     while (empties || this.#unsynced.length > 0 || this.#unsyncedLazy >= LAZY_COMMITS_MAX) {
       if (empties) this.#held = [];
@@ -278,7 +289,7 @@ export class SqliteStore implements Store {
       this.#logBytes = this.#files?.logBytes() ?? 0;
       empties = this.#mayEmpty(this.#isFull ? LOG_LARGE_BYTES : LOG_MAX_BYTES);
     }
-    // Not in a later microtask: the next commit must find that nothing flushes the log any more.
+    // Clear this synchronously, so that the next commit sees that no flush is running.
     this.#syncing = undefined;
     if (!this.#mayEmpty(LOG_LARGE_BYTES)) return;
     this.#cancelIdle = startTimer(this.#emptyAfterMs, () => this.#syncing ??= this.#sync(true));

@@ -11,12 +11,12 @@ import { statusAt } from "./exists.ts";
 const FLUSH_SCRIPT = 'dd if=/dev/null of="$1" count=0 conv=notrunc,fsync';
 
 /**
- * Flushes a database and its write-ahead log to the disk without blocking the event loop, which
- * covers all that SQLite has written to the same file.
+ * Flushes a database and its write-ahead log without blocking the event loop. A flush covers everything that
+ * SQLite has written to the same file.
  *
- * SQLite's lock of the database is one of fcntl(2): it is released when this process closes any
- * descriptor of that file. Each asynchronous call of a `Deno.FsFile` duplicates the descriptor and
- * closes the copy, so none is made on the database.
+ * SQLite locks the database with fcntl(2), and that lock is released when this process closes any descriptor
+ * of the file. Every asynchronous call on a `Deno.FsFile` duplicates the descriptor and closes the copy, so
+ * no such call is made on the database.
  */
 export class WalFiles {
   readonly #path: string;
@@ -72,8 +72,8 @@ export class WalFiles {
   }
 
   /**
-   * What is written to a file that was removed or replaced is lost with this process. The files are
-   * looked at in the event loop, as SQLite writes to them there: the threads of asynchronous calls
+   * Verifies that the files are still at their paths. Data written to a removed or replaced file is lost when
+   * this process exits. The check blocks the event loop, as SQLite's own writes do, since asynchronous calls
    * cost many times as much.
    */
   #mustBeInPlace(): void {

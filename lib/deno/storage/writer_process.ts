@@ -1,5 +1,5 @@
 /**
- * The process of the writer. It needs the C library, which a daemon has given up.
+ * The process of the writer. It needs the C library, for which a running daemon has revoked its permission.
  * @module
  */
 import { errorText, HostError } from "../../base/errors.ts";
@@ -22,9 +22,11 @@ const SYMBOLS = {
 } as const;
 const PR_SET_NAME = 15;
 const RLIMIT_LOCKS = 10;
-/** Deno starts no program with a variable of the dynamic linker, so the shell sets them itself. */
+/** Deno refuses to start a program with a variable of the dynamic linker, so the shell sets these itself. */
 const OF_LINKER = /^(LD|DYLD)_\w*$/;
-/** A step may hold a secret, and every user can read a command line. */
+/**
+ * The command is passed in the environment: it may contain a secret, and every user can read a command line.
+ */
 const EVALUATE = 'eval "unset GOSSIPCHECK_STEP; $GOSSIPCHECK_STEP"';
 /** The signal that has ended a command may still be on its way to this process. */
 const SIGNAL_DELAY_MS = 200;
@@ -53,7 +55,8 @@ export function serveOrders<Order>(carryOut: CarryOut<Order>): Promise<never> {
       setMark(mark);
       const system = openSystem({ ...environment, GOSSIPCHECK_MARK: mark });
       const answer = await carryOut(order as Order, { ...system, print, run });
-      // An idle writer blocks no unmount, and is not ended with the processes of its last order.
+      // Release everything, so that an idle writer blocks no unmount, and is not killed with the processes of
+      // its last order.
       closeAll();
       setMark(undefined);
       send({ type: "answer", answer });
@@ -145,12 +148,15 @@ async function watchStop(step: () => Promise<StepEnd>): Promise<StepEnd> {
   }
 }
 
-/** An order goes on if its daemon is gone, or the disk for its answer is full. */
+/**
+ * Ignores write errors: an order must continue even if its daemon is gone, or the disk for its answer is
+ * full.
+ */
 function writeQuietly(text: string): void {
   try {
     writeAll(Deno.stdout, text);
   } catch {
-    // Nobody can be told.
+    // There is nowhere to report the error.
   }
 }
 

@@ -1,9 +1,9 @@
 /**
- * Layout 1 (release 07511d8) to 2: a batch holds its content as the bytes that are signed, and
- * bodies and reports begin with their kind.
+ * Layout 1 (release 07511d8) to 2: a batch stores its content as the bytes that are signed, and bodies and
+ * reports begin with their kind.
  *
- * A signature is kept, since it names the signer in results, but it does not hold for the new
- * bytes: a node with trusted keys refuses to start such a batch.
+ * The signature is preserved, since it identifies the signer in results. It is not valid for the new bytes,
+ * so a node with trusted keys refuses to start such a batch.
  * @module
  */
 import { WireError } from "../../base/errors.ts";

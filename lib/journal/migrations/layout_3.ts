@@ -1,6 +1,6 @@
 /**
- * Layout 2 to 3: known members have metadata and a state, and a run holds its whole batch, for
- * detached actions.
+ * Layout 2 to 3: known members have metadata and a state, and a run stores its whole batch, for detached
+ * actions.
  * @module
  */
 import { idToBytes } from "../../model/id.ts";

@@ -1,6 +1,6 @@
 /**
- * Layout 4 to 5: rows age by the node's running time, not by the wall clock. That time starts at 0,
- * so all that is there is kept for its whole period once more.
+ * Layout 4 to 5: rows age by the node's running time, not by the wall clock. The running time starts at 0, so
+ * the retention period of all existing rows starts again.
  * @module
  */
 import type { Store } from "../../runtime/runtime.ts";

@@ -1,6 +1,6 @@
 /**
- * Layout 5 to 6 (release 0.1.0): a target holds its conditions as the text of `-target`, not as a
- * list of tags.
+ * Layout 5 to 6 (release 0.1.0): a target stores its conditions as the text of `-target`, not as a list of
+ * tags.
  * @module
  */
 import { parseExpression } from "../../model/target_expression.ts";

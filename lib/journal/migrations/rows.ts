@@ -36,7 +36,7 @@ export function pack(values: readonly (ValueType | undefined)[]): Uint8Array {
   return encodeMessage(ARRAY, values as ValueType[]);
 }
 
-/** Replaces each value of a column that is not null. Holds one row in memory at a time. */
+/** Replaces each value of a column that is not null. Only one row is in memory at a time. */
 export function rewrite(
   store: Store,
   table: string,
