@@ -9,6 +9,8 @@ import process from "node:process";
 
 const SOURCE = new URL("../", import.meta.url);
 const BASE = posix.join("/", process.env.SITE_BASE ?? "", "/");
+/** The prompt of a command in a `console` block, with or without the name of a host. */
+const PROMPT = /^[\w-]*\$ /;
 
 /** The folders whose pages the sidebar shows below the page that lists them. */
 const CHILDREN = {
@@ -47,7 +49,17 @@ function keepText(markdown) {
   markdown.disable("html_inline");
 }
 
-/** Points links to a README at its index page, and fails on a link to a file that is not served. */
+/** Returns the link to the section that shows a file of `examples/`; see `examples.ts`. */
+function findExample(path) {
+  let folder = posix.dirname(path);
+  while (!existsSync(new URL(`${folder}/index.md`, SOURCE))) folder = posix.dirname(folder);
+  return `/${folder}/index.md#${slugify(posix.relative(folder, path))}`;
+}
+
+/**
+ * Points links to a README at its index page, and links to an example at the page that shows it.
+ * Fails on a link to a file that is not served.
+ */
 function resolveLinks(markdown) {
   const render = markdown.renderer.rules.link_open;
   markdown.renderer.rules.link_open = (...args) => {
@@ -61,6 +73,10 @@ function resolveLinks(markdown) {
     const path = posix.join(posix.dirname(page.relativePath), href);
     if (!existsSync(new URL(`public/${path}`, SOURCE))) {
       throw new Error(`dead link in ${page.relativePath}: ${href}`);
+    }
+    if (path.startsWith("examples/")) {
+      link.attrSet("href", findExample(path));
+      return render(...args);
     }
     // With a target, the browser loads the file itself, and the router does not look for a page.
     link.attrSet("target", "_self");
@@ -79,6 +95,39 @@ function showFileNames(markdown) {
   };
 }
 
+/** Makes the copy button of a `console` block copy only the commands, without prompts and output. */
+const copyCommands = {
+  code(block) {
+    if (this.options.lang !== "console") return;
+    const lines = block.children.filter(({ type }) => type === "element");
+    const texts = this.source.split("\n");
+    if (!texts.some((text) => PROMPT.test(text))) return;
+    const span = (name, children) => (
+      { type: "element", tagName: "span", properties: { class: name }, children }
+    );
+    const plain = (value) => ({ type: "text", value });
+    let isContinued = false;
+    block.children = lines.map((line, index) => {
+      const [prompt = ""] = PROMPT.exec(texts[index]) ?? [];
+      const isCommand = isContinued || prompt !== "";
+      isContinued = isCommand && texts[index].endsWith("\\");
+      if (!isCommand) return span("vp-copy-ignore", [line, plain("\n")]);
+      const command = plain(`${texts[index].slice(prompt.length)}\n`);
+      return span("line command", [span("vp-copy-ignore prompt", [plain(prompt)]), command]);
+    });
+  },
+};
+
+/**
+ * Splits a text into the words of the search index. A name such as `reload_after` is found as a whole,
+ * and by its parts. The sources of these two functions are sent to the browser.
+ */
+const tokenizePage = (text) =>
+  text.split(/[^\p{L}\p{N}_]+/u).flatMap((word) =>
+    word.includes("_") ? [word, ...word.split("_")] : word
+  );
+const tokenizeQuery = (text) => text.split(/[^\p{L}\p{N}_]+/u);
+
 /**
  * Ranks the guide higher, and the release notes, the fields of the output and the pages for
  * contributors lower. Its source is sent to the browser.
@@ -92,6 +141,8 @@ const boostDocument = (id) => {
 /** Makes room for examples of 100 columns, and for tables on a phone. */
 const STYLE = `
   .VPDoc.has-aside .content-container { max-width: 880px !important; }
+  .vp-doc code .command { color: var(--vp-c-text-1); font-weight: 600; }
+  .vp-doc code .command .prompt { color: var(--vp-c-text-3); user-select: none; }
   :root { --vp-layout-max-width: 1600px !important; }
   @media (max-width: 640px) {
     .vp-doc th, .vp-doc td { padding: 6px 8px !important; }
@@ -113,6 +164,7 @@ export default {
   markdown: {
     anchor: { slugify },
     attrs: { disable: true },
+    codeTransformers: [copyCommands],
     config: (markdown) => markdown.use(keepText).use(resolveLinks).use(showFileNames),
   },
   themeConfig: {
@@ -122,6 +174,7 @@ export default {
       { text: "Manual", link: "/docs/" },
       { text: "Check types", link: "/docs/reference/check-types" },
       { text: "Commands", link: "/docs/reference/gcheck" },
+      { text: "Examples", link: "/examples/" },
     ],
     sidebar: buildSidebar(),
     outline: [2, 3],
@@ -129,7 +182,10 @@ export default {
       provider: "local",
       options: {
         detailedView: true,
-        miniSearch: { searchOptions: { combineWith: "AND", boostDocument } },
+        miniSearch: {
+          options: { tokenize: tokenizePage },
+          searchOptions: { combineWith: "AND", tokenize: tokenizeQuery, boostDocument },
+        },
       },
     },
   },
