@@ -176,6 +176,7 @@ Deno.test("a role keeps the settings of its schedule, and a terminal is asked", 
     return [target.nodes, every_ms, max_repairs, alert_after];
   };
   assertStringIncludes(await run("deploy web.json", 2), "the new schedule web needs a target");
+  assertStringIncludes(await run("deploy wbe.json -prune", 2), '"wbe.json": no such file');
   await run("deploy web.json -nodes n1 -max-repairs 7 -var text=a");
   assertEquals([await show("web"), lab.texts("/srv/motd")], [[["n1"], 300_000, 7, 2], [
     undefined,

@@ -48,6 +48,18 @@ for (const [size, keys] of [[1, {}], [3, { every: "2s" }], [2, { drain: "2s" }]]
   });
 }
 
+Deno.test("deploy says once why it waits for a drained canary", async () => {
+  using lab = await startLab(2);
+  const { files, run, world } = lab;
+  files["fleet.json"] = fleetOf({ app: { drain: "2s", "healthy-timeout": "1m" } });
+  files["app.json"] = { conf: managed("/srv/conf", "x"), ...check("answers", { after: "conf" }) };
+  for (const member of world.daemons) member.break("answers");
+  const text = await run("deploy fleet.json", 1);
+  const waits =
+    /^n\d stays drained for up to 1m \(-healthy-timeout\) while check answers fails: /gm;
+  assertEquals(text.match(waits)?.length, 1, text);
+});
+
 Deno.test("a failure that the repair of a rollback ends is not reported", async () => {
   using lab = await startLab(1);
   const { files, run, world: { daemons: [member] } } = lab;

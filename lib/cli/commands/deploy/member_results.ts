@@ -4,6 +4,7 @@
  */
 import { formatDuration } from "../../../base/duration.ts";
 import { UnreachableError } from "../../../base/errors.ts";
+import { printable } from "../../../base/printable.ts";
 import { isDetached } from "../../../checks/repairs/traits.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import { changeMs, guardMs, runMs } from "../../../schedules/timing.ts";
@@ -27,6 +28,8 @@ import { isSilenced } from "./steps.ts";
 
 /** The pause before a daemon or a member is asked again. */
 const RETRY_MS = 1_000;
+/** After its drain period, a member has this long before the wait for it is explained. */
+const EXPLAIN_AFTER_MS = 15_000;
 /** The further runs that must have a failure outside a stage. The first may overlap the end of a repair. */
 const CONFIRMATIONS = 2;
 
@@ -69,7 +72,19 @@ export async function awaitMembers(
     const isRecent = clock.nowMs() - downSinceMs.get(node)! < settings.timeoutMs;
     return checks.some(isDetached) && (isRecent || !!member?.repairing.length);
   };
-  using _line = showProgress(context, () => `waiting for ${foldNames(open).join(", ")}`);
+  using line = showProgress(context, () => `waiting for ${foldNames(open).join(", ")}`);
+  // A drained member has `-healthy-timeout` to pass, so its failure is not final. Say why it takes long.
+  const explainFromMs = clock.nowMs() + (guard?.drainMs ?? 0) + EXPLAIN_AFTER_MS;
+  const explained = new Set<string>();
+  const explainWait = async (written: WrittenVersion, member: MemberStatus) => {
+    if (!guard || clock.nowMs() < explainFromMs || explained.has(member.name)) return;
+    const [failure] = await judgeMember(context, written, member) ?? [];
+    if (failure === undefined) return;
+    explained.add(member.name);
+    const text = `${member.name} stays drained for up to ${formatDuration(guard.timeoutMs)} ` +
+      `(-healthy-timeout) while check ${failure.check} fails: ${failure.reason}`;
+    line.above(() => context.printError(`${printable(text)}\n`));
+  };
   for (let deadlineMs = clock.nowMs() + patienceMs;;) {
     const status = await readStatus(context, schedule, version);
     const { silences = [] } = status;
@@ -86,7 +101,8 @@ export async function awaitMembers(
       if (isSilenced(silences, { node, schedule })) found = [];
       else if (member && isUp(member)) {
         const isDraining = member.drain?.isChanging && member.drain.schedule === schedule;
-        found = isDraining ? undefined : await judgeMember(context, written, member);
+        if (isDraining) await explainWait(written, member);
+        else found = await judgeMember(context, written, member);
       } else if (!changing.includes(node)) found = [];
       else if (!mayReturn(node, member)) {
         found = [{
@@ -208,11 +224,14 @@ export async function requestRun(
 }
 
 /** Shows a line with the elapsed time on a terminal, until it is disposed. */
-export function showProgress(context: CommandContext, describe: () => string): Disposable {
+export function showProgress(
+  context: CommandContext,
+  describe: () => string,
+): Disposable & Pick<RedrawnLines, "above"> {
   const { clock, live, timers, columns, printError: write } = context;
   const startMs = clock.nowMs();
   const lines = () => [`  ${Math.floor((clock.nowMs() - startMs) / 1_000)}s  ${describe()}`];
   const line = new RedrawnLines({ live, timers, columns, write, lines });
   line.start();
-  return { [Symbol.dispose]: () => line.stop() };
+  return { above: (print) => line.above(print), [Symbol.dispose]: () => line.stop() };
 }

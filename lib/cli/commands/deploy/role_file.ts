@@ -50,6 +50,9 @@ export async function readWanted(
     const names = file?.wanted.map(({ draft }) => draft.name);
     return file && { file, ...await readState(context, names!) };
   }
+  if (await isMissing(context, path)) {
+    throw new UsageError(`cannot read ${JSON.stringify(path)}: no such file`);
+  }
   if (prunes) throw new UsageError("flag -prune needs a fleet file: leave it out for a role");
   const name = chooseName(context.settings, path);
   const state = await readState(context, [name]);
@@ -66,6 +69,11 @@ export async function readWanted(
   const draft = await draftOf(own, name);
   const wanted = draft && [{ context: own, place: shownPath(path), draft }];
   return wanted && { file: { wanted, listsAllSchedules: false }, ...state };
+}
+
+/** Whether nothing has this path. The loader of check files reports every other error. */
+async function isMissing({ checkFile }: CommandContext, path: string): Promise<boolean> {
+  return path !== "-" && await checkFile.read(path).then((bytes) => !bytes, () => false);
 }
 
 /** Takes one round trip. */
