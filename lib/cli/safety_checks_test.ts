@@ -22,6 +22,7 @@ Deno.test("a condition that no member can be told by is named with the nearest k
     "facts.role!=db": /no member has a tag or fact "facts.role"/,
     "constructor!=x": /"constructor": "gcheck list-members" and "gcheck facts" show all/,
     "role!=bd": /value "bd" of "role", so none is excluded: the nearest known one is "db"/,
+    "role=db,os=debian,role=web": /no member can have both role=db and role=web.*"or"/,
     "not os=Debian": /value "Debian" of "os".*"debian"/,
   };
   for (const [where, message] of Object.entries(cases)) {
@@ -37,6 +38,8 @@ Deno.test("conditions on what some member has, and other values, are no slips", 
     "role!=cache",
     "zone!=eu-3",
     "role=bd",
+    "role=db or role=web",
+    "role=db,role=db",
   ];
   for (const where of cases) assertEquals(mistypedCondition(where, MEMBERS), undefined, where);
 });

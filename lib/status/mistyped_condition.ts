@@ -24,7 +24,7 @@ export function mistypedCondition(
   members: readonly Pick<MemberInfo, "tags" | "facts">[],
   subject = "flag -target",
 ): string | undefined {
-  const misread = findMisreadFact(where, members);
+  const misread = findMisreadFact(where, members) ?? findContradiction(parseExpression(where));
   if (misread !== undefined) return `${subject}: ${misread}`;
   const known = valuesByName(members);
   for (const [{ name, operator, value }, isNegated] of conditionsOf(parseExpression(where))) {
@@ -67,6 +67,23 @@ export function findMisreadFact(
       return `${name} is compared as a string, not with a network: use ~ or !~ with a regular ` +
         "expression, such as ^10[.]8[.]";
     }
+  }
+  return undefined;
+}
+
+/** Names two conditions that no member can meet together, as in `role=db,role=web`. */
+function findContradiction(expression: TargetExpression): string | undefined {
+  if (expression.type !== "all") return undefined;
+  const required = new Map<string, string>();
+  for (const part of expression.of) {
+    if (part.type !== "condition" || part.operator !== "=") continue;
+    const { name, value } = part;
+    const other = required.get(name) ?? value;
+    if (other !== value) {
+      return `no member can have both ${name}=${other} and ${name}=${value}, and a comma or a list ` +
+        'means "and": to select both groups, put "or" between the conditions';
+    }
+    required.set(name, value);
   }
   return undefined;
 }

@@ -363,8 +363,8 @@ function scalar(expression: Expression, value: FieldValue): string | number | bo
     throw new UsageError(
       `has ${
         shown(expression)
-      }, which only each node knows; a variable can have a secret only as ` +
-        "a whole value",
+      }, which is resolved on each member; a variable can have a secret only as ` +
+        "a whole value, so pass it by itself, or as an item of a list or an object",
     );
   }
   throw new UsageError(

@@ -241,8 +241,6 @@ function checkTarget(
   if (present?.members.length && !hasTarget(present, target)) {
     throw new UsageError(`${why}, so all would lose the secret; nothing was sent`);
   }
-  warn(
-    context,
-    `secret ${name}: ${why}; no member stores its value, so apply again when one has joined`,
-  );
+  const remedy = mistyped ? "" : ", so apply again when one has joined";
+  warn(context, `secret ${name}: ${why}; no member stores its value${remedy}`);
 }
