@@ -2,7 +2,12 @@
 # PostgreSQL on Debian or Ubuntu, with a database and its login. Include it once for each database.
 #   name      of the database and of its owner
 #   password  of that login, as "{{secrets.NAME}}"
-#   clients   networks from which it may log in, beside the host itself
+#   clients   networks from which it may log in, beside the host itself. With clients, also set
+#             postgresql_listen, or else the server accepts no connection from another host.
+# These apply to the whole server, so give every include the same values:
+#   postgresql_listen       its listen_addresses, such as "*" (default: localhost)
+#   postgresql_connections  its max_connections (default: 100)
+#   postgresql_version      its major version (default: that of the distribution)
 defaults:
   clients: []
   postgresql_listen: localhost
@@ -67,6 +72,13 @@ postgresql has accepted its settings:
   stdout: ""
   retry: { attempts: 3 }
   depends_on: postgresql runs
+
+"postgresql_listen lets {{item}} connect to {{vars.name}}":
+  for: "{{vars.clients}}"
+  type: matching
+  content: "{{vars.postgresql_listen}}"
+  matches: { not: localhost }
+  severity: warning
 
 "{{vars.name}} can log in":
   type: command

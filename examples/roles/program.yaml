@@ -4,12 +4,16 @@
 #   url, sha256  the archive, and its checksum
 #   ports        where it listens; a version that does not is rolled back
 #   health       URLs that must answer with 200, likewise
-#   environment  lines NAME=VALUE for its environment, or "{{secrets.NAME}}" with such lines
+#   extract      the file to take from the archive (default: the one named like the program)
+#   arguments    a list of arguments for the program
+#   variables    environment variables by name: { PGUSER: shop, PGPASSWORD: "{{secrets.db}}" }
+#   environment  further lines NAME=VALUE, or "{{secrets.NAME}}" if a secret contains such lines
 defaults:
   extract: "**/{{vars.name}}"
   arguments: []
   ports: []
   health: []
+  variables: {}
   environment: ""
 
 "{{vars.name}} has a user":
@@ -38,7 +42,7 @@ defaults:
 "{{vars.name}} has its environment":
   type: file_equals
   path: /etc/{{vars.name}}.env
-  content: "{{vars.environment}}\n"
+  template: templates/program.env
   mode: "0600"
   repair: true
 

@@ -128,6 +128,11 @@ containerTest(
     done
     release 3 'exec sleep infinity'`);
     await serve(host, "/www");
+    const password = 'it\'s `a` \\ "$word" # é';
+    await host.run(
+      { program: "install", args: ["-D", "-m600", "/dev/stdin", `${SECRETS}/db`] },
+      password,
+    );
     await startMember(host);
     const version = async (number: number) => [{
       name: "pong",
@@ -137,10 +142,16 @@ containerTest(
       ports: [9100],
       health: ["http://127.0.0.1:9100/"],
       environment: "WORD=says",
+      variables: { PGPORT: 5432, PGPASSWORD: "{{secrets.db}}" },
     }];
     const get = () => host.sh("curl -fsS 127.0.0.1:9100");
     await assertSetsUp(host, "program", await version(1));
     assertEquals(await get(), '1 pong says 5% "of" $HOME');
+    const environ = "/proc/$(systemctl show -P MainPID pong)/environ";
+    assertEquals(
+      await host.sh(`tr '\\0' '\\n' <${environ} | grep ^PG | sort`),
+      `PGPASSWORD=${password}\nPGPORT=5432`,
+    );
     for (const [number, status] of [[2, 0], [3, 1]]) {
       const { code, printed } = await run(host, "program", await version(number));
       assertEquals(code, status, printed);
@@ -168,7 +179,7 @@ containerTest("PostgreSQL has two databases with their logins", async (host) => 
   const uses = [
     { name: "shop", password: "{{secrets.shop}}", clients: ["192.0.2.0/24"] },
     { name: "wiki", password: "{{secrets.wiki}}" },
-  ];
+  ].map((each) => ({ ...each, postgresql_listen: "*" }));
   await assertSetsUp(host, "postgresql", uses);
   assertEquals([await query("shop", odd), await query("wiki", odd)], ["shop", ""]);
   assertMatch(await query("shop", odd, "SHOW shared_buffers"), /^(?!128MB)\d+[MG]B$/);
@@ -176,6 +187,9 @@ containerTest("PostgreSQL has two databases with their logins", async (host) => 
   await setPassword("wiki", "second");
   assertEquals((await run(host, "postgresql", uses)).ends.repaired, ["wiki can log in"]);
   assertEquals([await query("wiki", "first"), await query("wiki", "second")], ["", "wiki"]);
+
+  const local = await run(host, "postgresql", [{ ...uses[0], postgresql_listen: "localhost" }]);
+  assertEquals(local.ends.warning, ["postgresql_listen lets 192.0.2.0/24 connect to shop"]);
 
   const withoutMask = await run(host, "postgresql", [{ ...uses[0], clients: ["192.0.2.5"] }]);
   assertEquals(withoutMask.code, 1, withoutMask.printed);
