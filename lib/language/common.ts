@@ -117,7 +117,7 @@ export function expandDependencies(
   return [...new Set(expanded)];
 }
 
-/** Whether a pattern could match a name that still contains `{{…}}` expressions, for any of their values. */
+/** Whether a pattern could match a name with `{{…}}` expressions, for some values of these. */
 export function canMatch(pattern: string, name: string): boolean {
   const other = name.replace(/\{\{[^{}]*\}\}/g, "*").slice(0, CHECK_NAME_MAX_BYTES);
   // `row[to]` says whether some string matches both the first `at` characters of `pattern` and the first `to`

@@ -48,7 +48,11 @@ Deno.test("a file that a flag names wins over the state directory's and is never
 
 Deno.test("a file that holds something else stops the daemon without being quoted", () => {
   const { take } = bench({ "state/token": "hello world" });
-  const error = assertThrows(() => take(undefined, "state/token"), UsageError, "state/token holds");
+  const error = assertThrows(
+    () => take(undefined, "state/token"),
+    UsageError,
+    "state/token contains",
+  );
   assertEquals(error.message.includes("hello"), false);
 });
 
