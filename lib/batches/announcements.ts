@@ -1,13 +1,13 @@
 /**
- * Announcements: the ids of new batches, for members that the push has missed; such a member then asks
- * for the batch (lazy push: Leitão, Pereira and Rodrigues, "Epidemic broadcast trees", 2007). Nobody
- * acknowledges them, and they take no packet of their own unless there is a sign of a miss:
+ * Announces the ids of new batches to members that the push has missed, which then ask for the batch (lazy
+ * push: Leitão, Pereira and Rodrigues, "Epidemic broadcast trees", 2007). Announcements are not acknowledged.
+ * They need their own packets only if there is a sign of a miss:
  *
- * - For ten seconds an id is in a notice, which fills the acks and the gossip of SWIM. Each node pings a
- *   member in every probe interval, so it learns of a batch within that time.
- * - If reports stop coming, the origin announces the batch to members that have not answered.
- * - A node that the push has missed announces the batch to random members: a whole part of the tree,
- *   or of the network, may lack it.
+ * - For ten seconds, an id is in a _notice_, which is piggybacked on the acks and the gossip of SWIM. Each
+ *   node pings a member in every probe interval, so it learns of a batch within that time.
+ * - If reports stop coming, the origin announces the batch to the members that have not answered.
+ * - A node that the push has missed announces the batch to random members, because a whole part of the tree
+ *   or of the network may lack it.
  * @module
  */
 import { equals } from "@std/bytes";
@@ -21,7 +21,7 @@ import type { DigestMessage } from "./messages.ts";
 import { choosePeers } from "./sample.ts";
 import type { CollectedBatch, Results } from "./results.ts";
 
-/** Bounds of the time that a push is given, so that no member fetches a batch that is on its way. */
+/** Bounds of the time allowed for a push, during which no member should fetch a batch that is on its way. */
 const PUSH_MIN_MS = 100;
 const PUSH_MAX_MS = 2_000;
 /** A push takes at most this many round trips, or transfers of the batch at 32 Mbit/s. */
@@ -29,26 +29,28 @@ const PUSH_HOPS = 8;
 const BYTES_PER_MS = 4_000;
 
 /**
- * How long an id is in the notices: about as long as a member may be silent before it is declared
- * failed. A member that comes back later gets all ids (`AntiEntropy.greet`).
+ * How long an id stays in the notices: about as long as a member may be silent before it is declared failed.
+ * A member that comes back later gets all ids (`AntiEntropy.greet`).
  */
 const NOTICE_MS = 10_000;
-/** Ids in one notice, the newest. */
+/** Maximum ids in one notice. The newest are kept. */
 const NOTICE_MAX_IDS = 64;
-/** Ids in one announcement, the newest; with the longest names they fit in a datagram. */
+/** Maximum ids in one announcement, so that it fits in a datagram even with the longest names. */
 const ANNOUNCED_MAX_IDS = 32;
-/** Random members to which a node announces a batch that the push has missed. */
+/** The number of random members to which a node announces a batch that the push has missed. */
 const MISSED_FAN_OUT = 2;
-/** The origin announces a batch to this many members at once: their requests fit its receive buffer. */
+/**
+ * The origin announces a batch to this many members at once, so that their requests fit its receive buffer.
+ */
 const STRAGGLERS_AT_ONCE = 64;
-/** Time until it announces the batch to the next ones. */
+/** The delay before the origin announces the batch to the next group of members. */
 const STRAGGLERS_INTERVAL_MS = 20;
 
 /** The announcements of one node. */
 export class Announcements {
   readonly #context: GossipContext;
   readonly #history: BatchHistory;
-  /** By id, the oldest first: when the notices name it. */
+  /** By id, oldest first: the period in which the notices include it. */
   readonly #noticed = new BoundedMap<BatchId, { fromMs: number; untilMs: number }>({
     max: NOTICE_MAX_IDS,
   });
@@ -56,11 +58,11 @@ export class Announcements {
   #current: readonly BatchId[] = [];
   /** The notice with these ids. Nearly all notices of a cluster have the same bytes. */
   #encoded: Uint8Array | undefined;
-  /** When both have to be computed again. */
+  /** When `#current` and `#encoded` must be computed again. */
   #staleAtMs = Infinity;
-  /** Ids that did not come by a push, until their timer fires. */
+  /** Ids that did not arrive by a push, and wait for the timer that announces them. */
   readonly #missed = new Set<BatchId>();
-  /** The results whose stragglers are, or were, looked for. */
+  /** The batches for which the search for stragglers (members that have not answered) has started. */
   readonly #watched = new WeakSet<CollectedBatch>();
 
   constructor(context: GossipContext, history: BatchHistory, results: Results) {
@@ -71,14 +73,16 @@ export class Announcements {
 
   /** Adds a batch that was just accepted or cancelled to the notices. */
   add(entry: RememberedBatch): void {
-    // A member that fetches a cancelled batch must learn at once that it is not to run it.
+    // A cancellation is announced at once, so that a member that fetches the batch does not run it.
     const fromMs = this.#context.clock.nowMs() + (entry.cancelled ? 0 : this.#pushMs(entry));
     const untilMs = Math.min(fromMs + NOTICE_MS, entry.expiresAtLocalMs);
     this.#noticed.set(entry.batch.id, { fromMs, untilMs });
     this.#staleAtMs = Math.min(this.#staleAtMs, fromMs);
   }
 
-  /** Announces a batch, or its cancellation, that was fetched, unless the push brings it soon. */
+  /**
+   * Announces a batch or a cancellation that this node had to fetch, unless the push still brings it soon.
+   */
   missed(entry: RememberedBatch): void {
     if (this.#missed.size === 0) {
       this.#context.effects.setTimer("announce", this.#pushMs(entry), () => this.#announceMissed());
@@ -145,7 +149,7 @@ export class Announcements {
     this.#announce(batches.slice(0, ANNOUNCED_MAX_IDS), names);
   }
 
-  /** At the origin: looks for stragglers from the first answer of another member on. */
+  /** At the origin: starts to look for stragglers when the first other member has answered. */
   #answered(collected: CollectedBatch, node: string | undefined): void {
     if (this.#watched.has(collected) || collected.held || collected.unsettled === 0) return;
     if (node === undefined || node === this.#context.peers.self.name) return;

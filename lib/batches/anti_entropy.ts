@@ -1,7 +1,7 @@
 /**
- * Anti-entropy: in each round a node sends a random member sums of the ids that it holds. If the
- * member's own ones differ, the two exchange the ids in question, and each asks for the batches that it
- * misses (Demers et al., "Epidemic algorithms for replicated database maintenance", 1987).
+ * Anti-entropy: in each round, a node sends a random member checksums of the ids of its batches. If the
+ * member's checksums differ, the two exchange the ids in question, and each asks for the batches that it
+ * lacks (Demers et al., "Epidemic algorithms for replicated database maintenance", 1987).
  * @module
  */
 import type { NodeReference } from "../base/address.ts";
@@ -21,9 +21,11 @@ const ANSWER_BYTES = 1024 * 1024;
 /** Batches in one answer. */
 const ANSWER_COPIES = 500;
 
-/** A member is not asked again for a batch that was refused for this long: it would send the same bytes. */
+/**
+ * After a refusal, the same member is not asked for the batch for this long: it would send the same bytes.
+ */
 const REFUSED_RETRY_MS = 5 * 60_000;
-/** Refusals that are remembered, the oldest evicted first; an evicted one costs one more transfer. */
+/** Maximum refusals to remember. The oldest is evicted, which costs one more transfer. */
 const MAX_REFUSED = 20_000;
 
 /** Anti-entropy of one node. */
@@ -59,9 +61,9 @@ export class AntiEntropy {
   }
 
   /**
-   * A member is alive (again): a few nodes, at random, compare their batches with its own, so that it
-   * learns at once what it missed and not a round later. A node without batches can only learn: it asks
-   * its first members, and no others.
+   * Called when a member becomes alive. A few random nodes compare their batches with that member, so that it
+   * learns at once what it has missed. A node without batches has nothing to offer, so it does this only with
+   * the first members that it sees.
    */
   greet(member: NodeReference, aliveMembers: number): void {
     const { settings, random } = this.#context;
@@ -97,7 +99,7 @@ export class AntiEntropy {
     ) this.#sendDigest(known, mine);
   }
 
-  /** Asks a member for batches, if there are any, and no other member for a while. */
+  /** Asks a member for batches. No other member is asked for them until `wantTimeoutMs` has passed. */
   ask(member: NodeReference, ids: readonly BatchId[]): void {
     if (ids.length === 0) return;
     const untilMs = this.#context.clock.nowMs() + this.#context.settings.wantTimeoutMs;
@@ -112,7 +114,7 @@ export class AntiEntropy {
     });
   }
 
-  /** Sends the batches that are still whole, in the order of their issue. */
+  /** Sends the requested batches that are still stored whole, in the order of their issue. */
   takeWant(message: WantMessage): void {
     const known = this.#member(message.from);
     if (known === undefined) return;
@@ -141,7 +143,10 @@ export class AntiEntropy {
     this.#askedUntilMs.delete(id);
   }
 
-  /** To be called when a member's copy of a batch was refused. Other members may have a genuine one and are asked. */
+  /**
+   * Call this when a member's copy of a batch was refused. Other members are still asked, because their copy
+   * may be genuine.
+   */
   refused(id: BatchId, from: NodeReference): void {
     const untilMs = this.#context.clock.nowMs() + REFUSED_RETRY_MS;
     this.#refusedUntilMs.set(refusalKey(id, from), untilMs);
@@ -175,7 +180,10 @@ export class AntiEntropy {
     return undefined;
   }
 
-  /** Skipped while one is queued for the member: a request for a digest costs less than the digest. */
+  /**
+   * Sends a digest, unless one is already queued for the member. Otherwise cheap requests could pile up
+   * expensive answers.
+   */
   #sendDigest(to: NodeReference, digest: DigestMessage): void {
     const key = `digest ${digest.compare === 0 ? "answer" : "question"} ${to.name}`;
     this.#context.transport.send({ to, message: encodeGossip(digest), key });

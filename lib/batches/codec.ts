@@ -44,12 +44,15 @@ import type { CarriedMessage, GossipMessage, NodeReport, Notice } from "./messag
 
 /** Copies in one message. */
 const MAX_COPIES = 1_000;
-/** One for each part of a push, one for what is before the first verified member, and one for the end. */
+/**
+ * Maximum `heads`: one for each part of a push, one for the members before the first verified member, and one
+ * for the end.
+ */
 const MAX_HEADS = GOSSIP_GROUP_MAX + 2;
-/** The oldest age of a copy: a hundred thousand years. */
+/** The maximum age of a copy: about a hundred thousand years. */
 const AGE_MAX_MS = 2 ** 52;
 
-/** Each message without its sender, which all have. */
+/** A message without its sender, which is common to all messages. */
 export type Payload = GossipMessage extends infer M ? M extends unknown ? Omit<M, "from"> : never
   : never;
 
@@ -121,9 +124,9 @@ export const PAYLOAD_FIELDS: Variants<Payload, "type"> = {
 };
 
 /**
- * The version of the protocol between nodes that brought each message. The transport sends a message
- * only to members that publish that they read its version, so a new message needs a new version
- * (`NODE_PROTOCOL.max`), and its sender a way to do without it. A field that is appended needs none.
+ * The version of the node protocol that introduced each message. The transport sends a message only to
+ * members that publish support for its version. So a new message needs a new version (`NODE_PROTOCOL.max`),
+ * and its sender needs a fallback for older members. Appending a field needs no new version.
  */
 export const MESSAGE_VERSIONS: Readonly<Record<GossipMessage["type"], number>> = {
   batch: 3,

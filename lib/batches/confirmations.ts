@@ -26,7 +26,7 @@ export class Confirmations {
     this.#parts = parts;
   }
 
-  /** Applies a report, and confirms it the way that it came. */
+  /** Applies a report, and sends the confirmation back along the same route. */
   take(message: ReportMessage, relayed?: RelayedMessage): void {
     const { runs, results } = this.#parts;
     const { report, from } = message;

@@ -22,14 +22,13 @@ import type {
 } from "./types.ts";
 
 /**
- * A message with batches states their ages, and is dropped if it has waited longer than this to be
- * sent: anti-entropy then brings the batches with their current ages.
+ * A message with batches includes their ages, so it is dropped if it has waited longer than this to be sent.
+ * Anti-entropy then delivers the batches with their current ages.
  */
 const AGES_VALID_MS = 30_000;
 /** Delay of a retry after the link has given up; it doubles with each attempt. */
 const FAILED_SEND_DELAY_MS = 200;
 
-/** Options of `Dissemination`. */
 export interface DisseminationOptions {
   readonly settings: GossipSettings;
   /** The membership. */
@@ -37,12 +36,14 @@ export interface DisseminationOptions {
   readonly transport: MessageSender;
   readonly effects: GossipEffects;
   readonly clock: Clock;
-  /** The time by which batches age, and that of the transport's deadlines. Default: `clock`. */
+  /** The clock for the ages of batches and for the transport's deadlines. Default: `clock`. */
   readonly ages?: AgeClock;
   readonly random: Random;
   /** What the journal kept over a restart; absent for a new node. */
   readonly restored?: RestoredState | undefined;
-  /** Why a batch is refused: neither run nor forwarded; `undefined` accepts it. Default: all are accepted. */
+  /**
+   * Returns why a batch is refused, so that it is neither run nor forwarded. By default, all are accepted.
+   */
   readonly admit?: (batch: Batch) => Refusal | undefined;
 }
 
@@ -71,15 +72,15 @@ export function selfReference(peers: PeerView): NodeReference {
   return { name, address };
 }
 
-/** A node with the address that the membership has of it; unchanged if it is no member. */
+/** Returns a node with its current address from the membership; unchanged if it is not a member. */
 export function currentReference(peers: PeerView, node: NodeReference): NodeReference {
   const peer = peers.peer(node.name);
   return peer === undefined ? node : { name: peer.name, address: peer.address };
 }
 
 /**
- * The node that collects the results of an origin: the origin or, if that has failed or left, the
- * alive member at its address, which is the same machine under another name.
+ * Returns the node that collects the results for an origin. That is the origin itself. If the origin has
+ * failed or left, it is the alive member at the same address, which is the same machine under another name.
  */
 export function collectorOf(peers: PeerView, origin: NodeReference): NodeReference {
   if (!isGone(peers.peer(origin.name))) return currentReference(peers, origin);
@@ -134,7 +135,7 @@ export function receiveGossip(
   });
 }
 
-/** What `decode` returns; if it raises `WireError`, drops the input of the member `from`. */
+/** Returns the result of `decode`. If that raises `WireError`, drops the input of the member `from`. */
 export function decodeOrDrop<T>(
   { effects }: GossipContext,
   from: string,

@@ -1,14 +1,14 @@
 /**
- * Digests of the batches that a node holds: their ids or, in far fewer bytes, sums by
- * which two nodes see whether they hold the same. The ids fall into buckets by their hashes, and each
- * bucket has a sum of 32 bits. Only the ids of buckets that differ are then sent.
+ * Digests of the batches that a node stores. A digest is either their ids, or much shorter checksums by which
+ * two nodes can see whether they have the same batches. The ids are hashed into buckets, each with a 32-bit
+ * sum, and only the ids of buckets that differ are sent.
  * @module
  */
 import type { BatchId } from "../model/id.ts";
 import type { Notice } from "./messages.ts";
 import { textHash } from "./hashes.ts";
 
-/** Number of buckets. More: fewer ids to send for each difference, and more bytes in every round. */
+/** Number of buckets. More buckets mean fewer ids for each difference, but more bytes in every round. */
 const BUCKETS = 16;
 /** Bytes of one sum. */
 const SUM_BYTES = 4;
@@ -24,7 +24,7 @@ export interface DigestedBatch {
   readonly cancelled: boolean;
 }
 
-/** The ids of these batches, those that were cancelled apart. */
+/** Splits the ids of these batches into active and cancelled ones. */
 export function idsOf(batches: readonly DigestedBatch[]): Notice {
   const ids = (cancelled: boolean) =>
     batches.filter((each) => each.cancelled === cancelled).map(({ batch }) => batch.id);
@@ -41,7 +41,7 @@ export function isInBuckets(hash: number, buckets: number): boolean {
   return (buckets & 1 << bucketOf(hash)) !== 0;
 }
 
-/** The sums of these batches; a cancelled one counts as another one. */
+/** The checksums of these batches. Cancelling a batch changes its contribution. */
 export function idSums(batches: Iterable<Pick<DigestedBatch, "hash" | "cancelled">>): Uint8Array {
   const sums = new DataView(new ArrayBuffer(ID_SUMS_BYTES));
   for (const { hash, cancelled } of batches) {

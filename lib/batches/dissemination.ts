@@ -1,11 +1,20 @@
 /**
- * The dissemination machine: received messages and local commands in; messages out through the
- * transport, timers, records and events through `GossipEffects`. It does no I/O.
+ * The dissemination state machine, which spreads batches and collects their reports. Its inputs are received
+ * messages and local commands. It sends messages through the transport, and requests timers, records and
+ * events through `GossipEffects`.
  *
- * A node that receives a new batch (`intake.ts`) pushes it on (`push_tree.ts`); nodes that the push
- * missed fetch it (`announcements.ts`, `anti_entropy.ts`). `history.ts` remembers ids so that no batch
- * runs twice. `outbox.ts` delivers reports to the origin's `results.ts`; `rollouts.ts` starts held
- * batches. Each part calls only parts that were created before it.
+ * A node that receives a new batch (`intake.ts`) pushes it on (`push_tree.ts`). Nodes that the push has
+ * missed fetch it (`announcements.ts`, `anti_entropy.ts`). `outbox.ts` delivers reports to the origin's
+ * `results.ts`. A batch with stages or `-limit` is _held_: a member runs it only when the origin sends
+ * `start` (`rollouts.ts`).
+ *
+ * Invariants:
+ * - The machine does no I/O, and treats the bodies and reports of batches as opaque bytes.
+ * - A batch is accepted at most once for each remembered id (`history.ts`). A refused id is not remembered.
+ * - An origin sends a batch only after it is durable there.
+ * - An origin confirms a final report only after it is durable there. The member retries until then.
+ * - A batch expires by its age, never by comparing the wall clocks of two nodes.
+ * - Each part calls only parts that were created before it.
  * @module
  */
 import type { Batch } from "../model/batch.ts";
@@ -44,15 +53,15 @@ import type {
   Submission,
 } from "./types.ts";
 
-/** How much the machine holds, for metrics and for tests of its bounds. */
+/** The sizes of the machine's state, for metrics and for tests of its limits. */
 export interface DisseminationStatus {
   /** Ids that are remembered. */
   readonly ids: number;
   /** Batches that are remembered whole. */
   readonly batches: number;
-  /** The bytes that they take. */
+  /** The bytes that those batches take. */
   readonly batchBytes: number;
-  /** Batches whose results are held as origin. */
+  /** Batches whose results this node keeps as their origin. */
   readonly collections: number;
   /** Batches whose results were evicted since the start. */
   readonly forgottenCollections: number;
@@ -132,9 +141,9 @@ export class Dissemination {
   }
 
   /**
-   * Issues a batch with this node as origin, once it is durable: `batch_accepted` follows if it was
-   * issued, `batch_not_stored` if not. Raises `UsageError`, `RefusedError` if it is refused
-   * or was sent before, and `BusyError` if too much is under way; then nothing was sent.
+   * Issues a batch with this node as its origin. The batch is stored first: `batch_accepted` follows on
+   * success, and `batch_not_stored` on failure. Raises `UsageError`, `RefusedError` if the batch is refused
+   * or was sent before, and `BusyError` if too much is under way. Nothing was sent if it raises.
    */
   submit(submission: Submission): Batch {
     if (this.#context.transport.busy || this.#results.busy || this.#intake.busy) {
@@ -182,8 +191,8 @@ export class Dissemination {
   }
 
   /**
-   * A message that names recent batches, for a packet that goes to a member anyway, at most `maxBytes`
-   * long; `undefined` if there is nothing to say.
+   * Returns a notice of recent batches to piggyback on a packet, at most `maxBytes` long; `undefined` if
+   * there are no recent batches.
    */
   notice(maxBytes: number): Uint8Array | undefined {
     return this.#announcements.notice(maxBytes);
@@ -296,7 +305,9 @@ export class Dissemination {
     return this.#intake.isCancelled(batchId);
   }
 
-  /** The results that this node collected as an origin, newest first, also of expired batches. */
+  /**
+   * The results that this node has collected as an origin, newest first, including those of expired batches.
+   */
   collections(): RestoredCollection[] {
     return this.#results.newestFirst();
   }
@@ -318,7 +329,7 @@ export class Dissemination {
     return this.#results.get(batchId)?.members;
   }
 
-  /** How much the machine holds. */
+  /** The sizes of the machine's state. */
   status(): DisseminationStatus {
     return {
       ids: this.#history.idCount,
@@ -331,7 +342,7 @@ export class Dissemination {
     };
   }
 
-  /** Refuses a batch of this node's own as any other. Raises `RefusedError`. */
+  /** Applies the same refusals to this node's own batch as to any other. Raises `RefusedError`. */
   #mustBeAdmitted(batch: Batch): void {
     const { reason, kind } = this.#intake.knows(batch.id)
       ? { reason: `${batch.id} was sent before; sign the checks again` }

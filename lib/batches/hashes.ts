@@ -24,8 +24,9 @@ export function murmur3(
 }
 
 /**
- * The hash of the UTF-16 units of a text, an unsigned 32-bit number: FNV-1a (Fowler, Noll and Vo) from the
- * seed, and the last step of MurmurHash3. Each node hashes the names of all members for each batch.
+ * The hash of the UTF-16 units of a string, an unsigned 32-bit number: FNV-1a (Fowler, Noll and Vo) from the
+ * seed, and the last step of MurmurHash3. It must be fast: each node hashes the names of all members for each
+ * batch.
  */
 export function textHash(text: string, seed: number): number {
   let hash = seed;

@@ -1,6 +1,6 @@
 /**
- * The ids of all batches that a node has accepted, so that none runs twice, and the newest batches
- * whole, for members that miss them. Both are bounded and evict the oldest.
+ * Remembers the ids of all batches that a node has accepted, so that none runs twice. Also keeps the newest
+ * batches whole, for members that have missed them. Both sets are limited, and evict the oldest.
  * @module
  */
 import { type Batch, type BatchCopy, lifetimeMs } from "../model/batch.ts";
@@ -19,23 +19,23 @@ export interface Coverage {
 
 /** A batch that is remembered whole. */
 export interface RememberedBatch {
-  /** The batch. */
   readonly batch: Batch;
-  /** Of its id, for `idSums`. */
+  /** The hash of its id, for `idSums`. */
   readonly hash: number;
   /** When it was issued, by this node's `AgeClock`. */
   readonly issuedAtLocalMs: number;
   /** When it expires, by the same clock. */
   readonly expiresAtLocalMs: number;
-  /** Whether it was cancelled. */
   cancelled: boolean;
   /** Whether it was started here; false for a held batch that waits for `start`. */
   released: boolean;
-  /** To whom this node has pushed the batch, and its cancellation; absent if no push has come. */
+  /**
+   * The part of the ring to which this node has pushed the batch, and its cancellation. Absent if no push has
+   * arrived.
+   */
   readonly pushes: { batch?: Coverage; cancel?: Coverage };
 }
 
-/** Options of `BatchHistory`. */
 export interface HistoryOptions {
   /** Bound on ids. */
   readonly maxIds: number;
@@ -43,9 +43,9 @@ export interface HistoryOptions {
   readonly maxBatches: number;
   /** Bound on the bytes of whole batches. */
   readonly maxBytes: number;
-  /** For ages. */
+  /** The clock for the ages of batches. */
   readonly clock: Pick<AgeClock, "nowMs">;
-  /** For the ids' hash. */
+  /** The seed of the hash of ids. */
   readonly seed: number;
 }
 
@@ -64,22 +64,22 @@ export class BatchHistory {
     this.#seen = new SeenIds({ maxIds: options.maxIds, seed: options.seed });
   }
 
-  /** How many ids are held. */
+  /** The number of remembered ids. */
   get idCount(): number {
     return this.#seen.size;
   }
-  /** How many batches are held whole. */
+  /** The number of batches that are stored whole. */
   get batchCount(): number {
     return this.#whole.size;
   }
-  /** The bytes that they take. */
+  /** The bytes that those batches take. */
   get batchBytes(): number {
     return this.#bytes;
   }
 
   /**
-   * Whether one more batch would evict one that is younger than `ageMs`: members that the burst missed
-   * could not fetch that one any more.
+   * Whether one more batch would evict a batch that is younger than `ageMs`. Members that the push has missed
+   * could then no longer fetch it.
    */
   isCrowded(ageMs: number): boolean {
     const { maxBatches, maxBytes } = this.#options;
@@ -132,13 +132,13 @@ export class BatchHistory {
     this.#bytes -= batchBytes(entry.batch);
   }
 
-  /** A batch that is held whole and has not expired. */
+  /** Returns a batch if it is stored whole and has not expired. */
   whole(id: BatchId): RememberedBatch | undefined {
     const entry = this.#whole.get(id);
     return entry === undefined || this.#expired(entry) ? undefined : entry;
   }
 
-  /** Selects the batches that are held whole and have not expired. */
+  /** Selects the batches that are stored whole and have not expired. */
   wholeOf(ids: readonly BatchId[]): RememberedBatch[] {
     const nowMs = this.#options.clock.nowMs();
     return ids.map((id) => this.#whole.get(id)).filter((entry) => entry !== undefined)

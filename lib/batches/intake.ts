@@ -36,7 +36,7 @@ import type { RestoredState } from "./types.ts";
 const MAX_CANCELLED_IDS = 10_000;
 /** A batch is remembered for this many rounds of anti-entropy before a new one may evict it. */
 const REMEMBERED_PERIODS = 5;
-/** Held batches whose `start` came before them; more are forgotten, oldest first. */
+/** Maximum `start` messages to remember that arrived before their batch. The oldest is evicted. */
 const MAX_EARLY_STARTS = 1_000;
 
 /** The parts of the machine that an `Intake` uses; none of them uses the intake. */
@@ -56,10 +56,10 @@ export class Intake {
   readonly #context: GossipContext;
   readonly #parts: IntakeParts;
   readonly #history: BatchHistory;
-  /** Cancelled ids, also of batches that have not come. */
+  /** Cancelled ids, including those of batches that have not arrived. */
   readonly #cancelled: SeenIds;
   readonly #rates: OriginRates;
-  /** By id of a batch that has not come, the node that sent `start` for it. */
+  /** For each batch that has not arrived, by id: the node that has sent `start` for it. */
   readonly #earlyStarts = new BoundedMap<BatchId, string>({ max: MAX_EARLY_STARTS });
   /** This node's own batches that are not durable yet. */
   readonly #unstored = new Set<BatchId>();
@@ -89,8 +89,8 @@ export class Intake {
   }
 
   /**
-   * Issues a batch of this node's own once it is durable: nothing is sent before, and if the journal
-   * fails the batch was never issued.
+   * Issues this node's own batch once it is durable. Nothing is sent before that, so if the journal fails,
+   * the batch was never issued.
    */
   acceptOwn({ batch, collection }: IssuedBatch): void {
     const { effects } = this.#context;
@@ -102,7 +102,7 @@ export class Intake {
     effects.persist({ type: "accepted", ...copy, targeted, cancelled, collection }, (reason) => {
       this.#unstored.delete(batch.id);
       if (reason !== undefined) {
-        // If the disk failed late the journal may hold it: a restart must not issue it.
+        // If the disk failed late, the journal may contain the batch. A restart must not issue it.
         effects.persist({ type: "expired", batchId: batch.id });
         effects.persist({ type: "results_forgotten", batchId: batch.id });
         return effects.emit({ type: "batch_not_stored", batchId: batch.id, reason });
@@ -133,9 +133,10 @@ export class Intake {
       const copy = { batch, ageMs: ageMs + waitedMs };
       const isNew = this.#isAcceptable(copy, from, copyBytes);
       const targeted = isNew && this.#accept(copy);
-      // A refused batch stays marked as asked for, or each member that names it would be asked at once.
+      // A refused batch stays marked as requested. Otherwise every member that announces it would be asked at
+      // once.
       if (isNew || this.knows(batch.id)) this.#parts.antiEntropy.came(batch.id);
-      // Also a batch that was fetched before the push came: its part of the tree waits for it.
+      // Push even a batch that was already fetched, because this node's part of the tree is waiting for it.
       if (!asked) this.#push(batch.id, { from: from.name, heads });
       if (!isNew) continue;
       if (asked) this.#missed(batch.id);
@@ -144,7 +145,7 @@ export class Intake {
     }
   }
 
-  /** Handles a digest: the cancelled ids first, so that none of them runs when it comes. */
+  /** Handles a digest. The cancelled ids come first, so that none of those batches runs when it arrives. */
   takeDigest(message: DigestMessage): void {
     for (const id of message.cancelled) {
       if (!this.#history.hasSeen(id)) this.#cancelled.add(id);
@@ -156,7 +157,7 @@ export class Intake {
   /** Handles `cancel`: cancels the batch, and pushes that on along the tree. */
   takeCancel({ batchId, from: { name }, heads }: Omit<CancelMessage, "type">): void {
     const pushes = this.#history.whole(batchId)?.pushes;
-    // Without the batch nothing records to whom it was pushed: only the first copy is pushed on.
+    // Without the batch, there is no record of earlier pushes, so only the first copy is pushed on.
     if (!this.#cancel(batchId) && pushes === undefined) return;
     const from = selfReference(this.#context.peers);
     const covered = push(this.#context, {
@@ -169,7 +170,7 @@ export class Intake {
     if (pushes !== undefined) pushes.cancel = covered;
   }
 
-  /** Whether the batch was cancelled, also if it has not come. */
+  /** Whether the batch was cancelled, even if it has not arrived. */
   isCancelled(batchId: BatchId): boolean {
     return this.#cancelled.size > 0 && this.#cancelled.has(batchId);
   }
@@ -232,10 +233,11 @@ export class Intake {
       });
       return false;
     }
-    // Only batches that are not refused count, or anybody could use up an origin's rate.
+    // Check the refusal before the rate. Otherwise forged batches could use up an origin's rate.
     const refusal = this.#context.admit(batch);
     if (refusal !== undefined) this.#parts.antiEntropy.refused(batch.id, from);
-    // A batch beyond its origin's rate is fetched later: the origin waits for its report.
+    // A batch beyond its origin's rate gets no refusal message. It is fetched later, and the origin waits for
+    // its report.
     const reason = refusal?.reason ?? this.#tooMany(batch, from);
     if (reason === undefined) return true;
     // The id is not remembered: a forged copy must not keep the genuine one out.
@@ -260,8 +262,8 @@ export class Intake {
   }
 
   /**
-   * Remembers a batch; returns whether it is to run here. Nothing waits for the journal: a node that
-   * crashes before the record is durable has run no action, and gets the batch again.
+   * Remembers a batch, and returns whether it runs here. This does not wait for the journal: a node that
+   * crashes before the record is durable has run no action, and receives the batch again.
    */
   #accept(copy: BatchCopy): boolean {
     const { batch } = copy;
@@ -284,7 +286,7 @@ export class Intake {
     this.#context.effects.emit({ type: "batch_accepted", batch, cancelled, targeted });
   }
 
-  /** Pushes a batch that is remembered on along the tree. */
+  /** Pushes a remembered batch further along the tree. */
   #push(batchId: BatchId, source: PushSource): void {
     const entry = this.#history.whole(batchId);
     if (entry === undefined) return;
@@ -319,8 +321,8 @@ export class Intake {
   }
 
   /**
-   * Whether a batch is this node's own. One that it does not know was issued and run before its state
-   * was lost; peers send it back, and it must not run again.
+   * Whether this node issued a batch. If it does not know such a batch, it has lost its state since it ran
+   * the batch. Peers send the batch back, but it must not run again.
    */
   #isOwn(batch: Batch): boolean {
     return batch.origin.name === this.#context.peers.self.name;

@@ -1,5 +1,5 @@
 /**
- * Makes a batch of an operator's submission: its id, its sample of members and its stages.
+ * Creates a batch from an operator's submission: its id, its sample of members and its stages.
  * @module
  */
 import { firstReleaseWith, supports } from "../base/features.ts";
@@ -21,13 +21,12 @@ import { matchesTarget, mustCompile, type Target } from "../model/target.ts";
 
 /** A batch and the members whose reports it waits for. */
 export interface IssuedBatch {
-  /** The batch. */
   readonly batch: Batch;
   /** The members and, if there are any, the stages. */
   readonly collection: Collection;
 }
 
-/** What it takes to make a batch of an order. */
+/** What is needed to create a batch from an order. */
 export type IssueContext = Pick<GossipContext, "peers" | "clock" | "random">;
 
 /** Issues a batch with this node as origin. Raises `UsageError`. */
@@ -62,7 +61,8 @@ export function issueBatch(context: GossipContext, submission: Submission): Issu
       name,
     ) => [name, reason]),
   );
-  // Members that are too old or not alive come after the origin, so that they stop no roll-out.
+  // Members that are too old or not alive come last, so that they cannot stop a roll-out early. In a reboot,
+  // the origin comes just before them.
   const placeOf = (name: string) => {
     if (tooOld.has(name)) return 3;
     if (peers.peer(name)!.state !== "alive") return 2;
@@ -73,10 +73,9 @@ export function issueBatch(context: GossipContext, submission: Submission): Issu
 }
 
 /**
- * The members that the batch waits for, and those that are left out. Alive members come first, in
- * random order if the batch is held, so that the first stage is a fair sample. Members that are
- * suspect or failed come last: they stop no roll-out, and a sample includes them only if there are
- * too few others.
+ * Chooses the members that the batch waits for, and those that are left out. Alive members come first. For a
+ * held batch their order is random, so that the first stage is a fair sample. Suspect and failed members come
+ * last, so that they do not stop a roll-out, and a sample includes them only if there are too few others.
  */
 function chooseMembers(
   { peers, random }: GossipContext,
@@ -202,9 +201,9 @@ function mustNameMembers(peers: PeerView, target: Target): void {
 }
 
 /**
- * The members that the batch is for, this node included: alive, suspect and failed ones by their
- * last known tags, and those that left only if they are named without wildcards. Raises `UsageError`
- * for a bad target.
+ * Lists the members that the batch targets, this node included. Alive, suspect and failed members match by
+ * their last known tags. A member that has left matches only if it is named without wildcards. Raises
+ * `UsageError` for an invalid target.
  */
 export function listTargeted(peers: PeerView, target: Target): Peer[] {
   mustCompile(target);
@@ -216,7 +215,7 @@ export function listTargeted(peers: PeerView, target: Target): Peer[] {
   return [peers.self, ...peers.peers()].filter(fits);
 }
 
-/** Whether a member has a part in batches, if only that it is reported as unsupported. */
+/** Whether a member takes part in batches, even if only to be reported as unsupported. */
 function takesBatches({ runsGossipcheck, unsupported }: Peer): boolean {
   return runsGossipcheck || unsupported !== undefined;
 }

@@ -7,11 +7,11 @@ import type { BatchId } from "../model/id.ts";
 import type { GossipContext } from "./context.ts";
 import type { BatchHistory } from "./history.ts";
 
-/** The reports that the local runner owes. */
+/** The batches for which the local runner has not reported yet. */
 export class LocalRuns {
   readonly #context: GossipContext;
   readonly #history: BatchHistory;
-  /** By id, the origin: a run may outlast its batch in the history. */
+  /** The origin of each running batch, by id. The history may evict a batch while it still runs. */
   readonly #origins = new Map<BatchId, NodeReference>();
 
   constructor(context: GossipContext, history: BatchHistory) {

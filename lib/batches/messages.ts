@@ -1,29 +1,31 @@
 /**
- * Gossip messages: what dissemination sends from node to node. How they travel is the business of
- * `lib/cluster/transport/`.
+ * The gossip messages that dissemination sends from node to node. `lib/cluster/transport/` delivers them.
  * @module
  */
 import type { NodeReference } from "../base/address.ts";
 import type { BatchCopy } from "../model/batch.ts";
 import type { BatchId } from "../model/id.ts";
 
-/** How far a node is with a batch, for the batch's origin. */
+/** A node's progress with a batch, as reported to the batch's origin. */
 export interface NodeReport {
   readonly batchId: BatchId;
   /** The name of the node that reports. */
   readonly node: string;
   /**
-   * `detached` replaces `running`, `provisional` both, and `done` all. `provisional`: the node has
-   * ended its run, and could not store the report.
+   * A later state replaces an earlier one: `running`, `detached`, `provisional`, `done`. `provisional` means
+   * that the run has ended, but the node could not store the report.
    */
   readonly state: "running" | "detached" | "provisional" | "done";
-  /** Whether no check of the node failed or was undecided; false while it runs. Roll-outs count by it. */
+  /**
+   * Whether no check has failed or was undecided; false while the batch runs. Roll-outs count failures by
+   * this.
+   */
   readonly passed: boolean;
   /** The report, encoded (`lib/model/report.ts`); empty while the node runs. */
   readonly report: Uint8Array;
   /** How long the node may be away, from now on, because it runs a `detached` action. */
   readonly awayMs?: number;
-  /** With `detached`: what keeps a change of the batch from starting on the node. */
+  /** With `detached`: what a change of the batch is waiting for on the node. */
   readonly waitsFor?: string;
 }
 
@@ -41,22 +43,22 @@ export interface BatchMessage {
   /** At least one. */
   readonly copies: readonly BatchCopy[];
 }
-/** Anti-entropy: sums of the ids of the batches that the sender holds whole (`digests.ts`). */
+/** Anti-entropy: checksums of the ids of the batches that the sender stores whole (`digests.ts`). */
 export interface SumsMessage {
   readonly type: "sums";
   readonly from: NodeReference;
   /** `ID_SUMS_BYTES` long. */
   readonly sums: Uint8Array;
 }
-/** Ids of batches that the sender holds whole: new ones, or those of some buckets. */
+/** Ids of batches that the sender stores whole: either new batches, or all batches of some buckets. */
 export interface DigestMessage {
   readonly type: "digest";
   readonly from: NodeReference;
-  /** Buckets, as bits, of which the receiver is to answer with its own ids if it holds more. */
+  /** A bit mask of buckets. The receiver answers with its own ids in these buckets if it has more. */
   readonly compare: number;
   /** Newest first. */
   readonly ids: readonly BatchId[];
-  /** Further ones, which were cancelled. */
+  /** The ids of cancelled batches, which are not in `ids`. */
   readonly cancelled: readonly BatchId[];
 }
 /** Anti-entropy: asks for batches. */
@@ -77,7 +79,7 @@ export interface ReportMessage {
   /** Whether it is sent as a `datagram` of the link; `confirm` then is one too. */
   readonly datagram?: boolean;
 }
-/** The origin has a report, and it is durable. */
+/** Confirms that the origin has stored a report durably. */
 export interface ConfirmMessage {
   readonly type: "confirm";
   /** The origin. */
@@ -87,7 +89,7 @@ export interface ConfirmMessage {
   readonly node: string;
   /** The nonce of the report. */
   readonly nonce: Uint8Array;
-  /** Which of its reports. */
+  /** The state of the report that is confirmed. */
   readonly state: NodeReport["state"];
   /** The clock of the origin now, in milliseconds since 1970; absent from older nodes. */
   readonly originMs?: number;
@@ -112,7 +114,7 @@ export interface CarriedMessage {
 export interface RelayMessage {
   readonly type: "relay";
   readonly from: NodeReference;
-  /** Whether the relay sends them together with what others send through it to the same members. */
+  /** Whether the relay combines these messages with those of other senders to the same members. */
   readonly pooled: boolean;
   /** At least one. */
   readonly carried: readonly CarriedMessage[];
@@ -120,7 +122,9 @@ export interface RelayMessage {
 /** Messages that a relay has passed on. */
 export interface RelayedMessage {
   readonly type: "relayed";
-  /** The relay; answers go back through it: all together if they were pooled, else also directly. */
+  /**
+   * The relay. Answers go back through it: pooled if these messages were pooled, and otherwise also directly.
+   */
   readonly from: NodeReference;
   /** As in `RelayMessage`. */
   readonly pooled: boolean;
@@ -135,7 +139,7 @@ export interface BundleMessage {
   /** An encoded `report`, `confirm` or `start` each; at least one. */
   readonly messages: readonly Uint8Array[];
 }
-/** Cancels a batch: what has not started does not start, running actions are ended. Pushed like a batch. */
+/** Cancels a batch: nothing more starts, and running actions are killed. It is pushed like a batch. */
 export interface CancelMessage {
   readonly type: "cancel";
   readonly from: NodeReference;
@@ -144,7 +148,10 @@ export interface CancelMessage {
   readonly batchId: BatchId;
 }
 
-/** A node refuses a batch: the origin is not to wait for its report. Never relayed, so nobody else can forge it. */
+/**
+ * Tells the origin that a node refuses a batch, and will send no report. It is never relayed, so that no
+ * other member can forge it.
+ */
 export interface RefusalMessage {
   readonly type: "refusal";
   /** The node that refuses. */

@@ -7,7 +7,7 @@ import type { Clock } from "../runtime/runtime.ts";
 import type { GossipSettings } from "./settings.ts";
 import type { PeerView } from "./types.ts";
 
-/** Receivers allow this many times the rate that an origin keeps to. */
+/** Receivers allow this multiple of the rate to which an origin limits itself. */
 const ALLOWANCE = 2;
 /** Origins that are not members share one bucket, or each invented name would have its own. */
 const STRANGERS = "";
@@ -18,13 +18,10 @@ interface Bucket {
   atMs: number;
 }
 
-/** Options of `OriginRates`. */
 export interface OriginRatesOptions {
   /** The rate and the burst. */
   readonly settings: GossipSettings;
-  /** The membership. */
   readonly peers: PeerView;
-  /** The clock. */
   readonly clock: Clock;
 }
 
@@ -59,7 +56,7 @@ export class OriginRates {
     this.#own.tokens--;
   }
 
-  /** Counts a batch of another origin. Returns why it is refused, if too many came. */
+  /** Counts a batch of another origin. Returns a reason to refuse it if the origin has sent too many. */
   refusal(origin: string): string | undefined {
     const { peers, settings } = this.#options;
     this.#sweep();
@@ -80,7 +77,7 @@ export class OriginRates {
     return this.#options.clock.nowMs();
   }
 
-  /** A node that was away fetches all batches that are remembered at once. */
+  /** The burst must be large, because a node that was away fetches all remembered batches at once. */
   get #burst(): number {
     const { originBurst, maxBatches } = this.#options.settings;
     return Math.max(ALLOWANCE * originBurst, maxBatches);

@@ -28,11 +28,11 @@ import { reportWay } from "./report_spread.ts";
 import type { Results } from "./results.ts";
 import type { LocalReport, RestoredReport } from "./types.ts";
 
-/** The confirmation of a datagram is awaited for a retransmission timeout and this: a commit, and pools. */
+/** Extra time to wait for the confirmation of a datagram, for the origin's commit and for pooling. */
 const CONFIRM_DELAY_MS = 200;
 /** Delay while the origin is failed, left or unknown; when it is alive again, the report is sent at once. */
 const GONE_RETRY_MS = 600_000;
-/** Reports are spread over this when their origin comes back, and at start. */
+/** Reports are spread over this time when their origin comes back, and when this node starts. */
 const WAKE_SPREAD_MS = 1_000;
 
 /** A report, and where it goes. */
@@ -58,7 +58,7 @@ interface Entry {
 export interface OutboxParts {
   readonly history: BatchHistory;
   readonly relays: Relays;
-  /** Takes the reports whose origin is this node. */
+  /** Receives the reports whose origin is this node. */
   readonly results: Results;
 }
 
@@ -77,7 +77,7 @@ export class Outbox {
     this.#clockRequests = new Requests({ ...deliveryRuntime(context, "request"), clock });
   }
 
-  /** Number of reports that it holds. */
+  /** The number of reports in the outbox. */
   get size(): number {
     return this.#entries.size;
   }
@@ -116,7 +116,7 @@ export class Outbox {
     const report = this.#reportOf(batch.id, { state: "running" });
     const planOf = (nonce: Uint8Array) => this.#planOf({ origin: batch.origin, report, nonce });
     const ask = () => this.#clockRequests.ask(planOf, timeoutMs, done);
-    // Never pooled: it would wait there, and the clock would be known less exactly.
+    // Never pool this request: the wait at the relay would make the clock reading less exact.
     const { delayMs } = reportWay(this.#context, { batch, bytes: Infinity });
     if (delayMs === 0) ask();
     else this.#context.effects.setTimer("request", delayMs, ask);
@@ -147,7 +147,7 @@ export class Outbox {
     }
   }
 
-  /** Gives up reports that have waited too long. */
+  /** Drops the reports that have waited too long. */
   expire(): void {
     const limit = this.#context.clock.nowMs() - this.#context.settings.reportKeepMs;
     for (const entry of this.#entries.values()) {
@@ -215,7 +215,7 @@ export class Outbox {
           message: encodeGossip({ type: "report", from: selfReference(peers), nonce, report }),
           relay: pooledBy ?? relays.relayFor(to, attempt + pooledAttempts),
           pooled,
-          // In a long queue, retries would be added faster than they are sent.
+          // The key prevents duplicates. In a long queue, retries would be added faster than they are sent.
           key: `report ${report.batchId} ${report.state}`,
           done: (ok) => ok || failed(),
         });
@@ -243,7 +243,7 @@ export class Outbox {
       message = encodeGossip({ type: "relay", from, pooled: true, carried });
     }
     if (!transport.sendDatagram(next, message)) return undefined;
-    // If no confirmation comes, the relay may be down: the next attempt draws one again.
+    // If no confirmation comes, the relay may be down, so the next attempt chooses a relay again.
     if (pooledBy !== undefined) addressed.pooledBy = this.#wayOf(addressed).relay;
     return transport.timeoutMs(next) + CONFIRM_DELAY_MS;
   }
@@ -258,7 +258,7 @@ export class Outbox {
     });
   }
 
-  /** Any report but `done` is kept, to be sent again if the origin asks. */
+  /** Handles a confirmation. Any report except `done` is kept, to be sent again if the origin asks. */
   #confirmed(entry: Entry): void {
     const { effects } = this.#context;
     const { batchId, state } = entry.addressed.report;

@@ -1,12 +1,15 @@
 /**
- * The burst: a message is pushed along a tree, so that each member gets it once. The members stand on a
- * ring, in the order of a hash of their names and the message's id: each message has a tree of its
- * own, and none has to be built. A node is responsible for a part of the ring after itself. It cuts
- * this into as many parts as its fan-out, and sends the message to the first member of each, which is
- * then responsible for the rest of that part (El-Ansary, Alima, Brand and Haridi, "Efficient broadcast
- * in structured P2P networks", 2003). Nodes that see other members cut other parts, but no member is
- * in two of them. If the first member of a part does not acknowledge the message, the next one takes
- * over; members that are missed all the same are left to `announcements.ts`.
+ * The burst: pushes a message along a tree, so that each member gets it once.
+ *
+ * The members are arranged on a ring, ordered by a hash of their names and the message's id. So each message
+ * has its own tree, and no tree has to be built. A node is responsible for a range of the ring after itself.
+ * It splits this range into as many parts as its fan-out, and sends the message to the first member of each
+ * part. That member is then responsible for the rest of its part (El-Ansary, Alima, Brand and Haridi,
+ * "Efficient broadcast in structured P2P networks", 2003).
+ *
+ * Nodes with different views of the membership split differently, but no member is in two parts. If the first
+ * member of a part does not acknowledge the message, the next member takes over. `announcements.ts` reaches
+ * the members that are still missed.
  * @module
  */
 import type { BatchId } from "../model/id.ts";
@@ -19,7 +22,7 @@ import type { Peer } from "./types.ts";
 
 /** How a message has come along the tree. */
 export interface PushSource {
-  /** Name of the sender; that of this node if the push begins here. */
+  /** The name of the sender; this node's name if the push begins here. */
   readonly from: string;
   /** The `heads` of the message; empty if the push begins here. */
   readonly heads: readonly number[];
@@ -27,7 +30,7 @@ export interface PushSource {
 
 /** A message to push. */
 export interface BatchPush extends PushSource, Pick<OutgoingMessage, "untilMs"> {
-  /** Of the batch that it is about. */
+  /** The batch that the message is about. */
   readonly batchId: BatchId;
   /** Name of a member besides the sender that has the message. */
   readonly origin?: string;
@@ -56,7 +59,7 @@ export function push(
   const seed = idHash(batchId);
   const self = textHash(peers.self.name, seed);
   const reach = Math.min(RING - 1, ...heads.map((head) => distance(self, head)));
-  // If this node is to take over from the member that sent the first copy, only an ack was lost.
+  // If this copy asks this node to take over from the sender of the first copy, then only an ack was lost.
   if (covered && (reach <= covered.reach || heads.includes(covered.sender))) return covered;
   const coverage = { reach, sender: textHash(from, seed) };
   const within: Placed[] = [];
@@ -86,7 +89,10 @@ export function push(
   return coverage;
 }
 
-/** Numbers are sorted ten times as fast as objects by a function, which delays a push to thousands. */
+/**
+ * Sorts by distance. Sorting plain numbers is ten times as fast as sorting objects, which matters for
+ * thousands of members.
+ */
 function nearestFirst(members: readonly Placed[]): Placed[] {
   const count = members.length;
   const keys = Float64Array.from(members, ({ distance }, index) => distance * count + index);
@@ -94,9 +100,9 @@ function nearestFirst(members: readonly Placed[]): Placed[] {
 }
 
 /**
- * The index of the first member of each part. It is a verified one if the part has any, so that the
- * message gets through however many members are invented; those before the first one are then a part
- * of their own.
+ * Returns the index of the first member of each part. A part starts with a verified member if it has one, so
+ * that fake members cannot stop the message. The members before the first verified member then form an extra
+ * part.
  */
 function partStarts(members: readonly Placed[], gossipGroup: number): number[] {
   const count = Math.min(gossipGroup, members.length);

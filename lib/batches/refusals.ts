@@ -1,12 +1,11 @@
 /**
- * Refusals: a node that refuses a batch sends the origin the reason, so that nobody waits for its
+ * When a node refuses a batch, it sends the reason to the origin, so that the origin does not wait for a
  * report.
  *
- * Anybody who can send to a node can make it refuse a forged batch in the name of any origin. So a
- * refusal is sent only in answer to a copy of the batch, is not longer than that copy, and is sent
- * again only if it was not delivered: a few times, and only a few refusals at a time. A refusal
- * states the signature of the copy that was refused, by which the origin sees whether that was its
- * own batch.
+ * Anybody who can send to a node can make it refuse a forged batch in the name of any origin. To prevent
+ * amplification, a refusal is sent only in answer to a copy of the batch, and is never longer than that copy.
+ * It is retried only if it was not delivered, only a few times, and only a few refusals at once. A refusal
+ * includes the signature of the refused copy, so that the origin can see whether that was its own batch.
  * @module
  */
 import { equals } from "@std/bytes";
@@ -32,15 +31,15 @@ import { matchesTarget } from "../model/target.ts";
 const AGAIN_AFTER_MS = 60_000;
 /** Refusals that are remembered as sent; an evicted one may be sent again for another copy. */
 const MAX_REMEMBERED = 1_000;
-/** Refusals that are not delivered yet, in all; further ones are not sent. */
+/** Maximum undelivered refusals in total. Further refusals are not sent. */
 const MAX_UNDELIVERED = 256;
-/** Refusals to one origin that are not delivered yet. */
+/** Maximum undelivered refusals to one origin. */
 const MAX_UNDELIVERED_PER_ORIGIN = 64;
-/** Refusals that are sent again at a time. */
+/** Maximum refusals that are retried at once. */
 const MAX_RETRYING = 8;
 /** Attempts to deliver a refusal. */
 const MAX_ATTEMPTS = 6;
-/** MessagePack's header of a text of up to 64 KiB takes at most two bytes more than that of "". */
+/** The MessagePack header of a string of up to 64 KiB is at most two bytes longer than the header of "". */
 const TEXT_HEADER_BYTES = 2;
 
 /** A refusal that is not delivered yet. */
@@ -125,7 +124,7 @@ export class BatchRefusals {
       const done = (ok: boolean): void => {
         if (!ok && attempt + 1 < MAX_ATTEMPTS && this.#mayRetry(entry)) return failed();
         this.#undelivered.delete(key);
-        // Another copy is then answered again.
+        // If the delivery has failed, answer the next copy of the batch again.
         if (!ok) this.#sentUntilMs.delete(key);
       };
       const to = peers.peer(origin);

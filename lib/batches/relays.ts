@@ -1,7 +1,7 @@
 /**
- * Relays pass messages on between two members: those that cannot reach each other, and those of large
- * clusters, whose reports would come to the origin one by one. The latter messages are pooled: what
- * goes to the same member within a moment is sent in one message.
+ * Relays forward messages between two members. They are used if two members cannot reach each other, and in
+ * large clusters, where reports would otherwise arrive at the origin one by one. In the second case the
+ * messages are _pooled_: everything for the same member within a short time is sent as one message.
  * @module
  */
 import type { NodeReference } from "../base/address.ts";
@@ -15,10 +15,10 @@ import { choosePeers } from "./sample.ts";
 
 /** How long the first message of a pool waits for others, on average. */
 const POOL_MS = 20;
-/** Pools at once; further messages are sent one by one. */
+/** Maximum number of open pools. Further messages are sent one by one. */
 const POOLS_MAX = 1_000;
 
-/** A `report`, `confirm` or `start`, and its way. */
+/** A `report`, `confirm` or `start`, and its route. */
 export interface RoutedMessage extends Pick<OutgoingMessage, "to" | "message" | "done" | "key"> {
   /** The member that passes it on; `undefined` sends it directly. */
   readonly relay: NodeReference | undefined;
@@ -47,12 +47,17 @@ export class Relays {
     this.#context = context;
   }
 
-  /** The relay of an attempt to reach a member: none at first, and a random one every second time. */
+  /**
+   * Chooses the relay for an attempt to reach a member: none at first, and a random member every second time.
+   */
   relayFor(to: NodeReference, attempt: number): NodeReference | undefined {
     return attempt % 2 === 1 ? choosePeers(this.#context, 1, new Set([to.name]))[0] : undefined;
   }
 
-  /** Sends a message directly or through a relay. One message with a `key` may wait for each way. */
+  /**
+   * Sends a message directly or through a relay. Only one message with the same `key` is queued for each
+   * route.
+   */
   send({ relay, pooled = false, ...outgoing }: RoutedMessage): void {
     const { peers, transport } = this.#context;
     if (relay === undefined) return void transport.send({ ...outgoing, bundle: this.#bundle });
@@ -68,8 +73,8 @@ export class Relays {
   }
 
   /**
-   * Answers a message the way that it came: as a datagram if it was one, and through its relay if it was
-   * `relayed`. The answer to a pooled message is pooled; any other is sent directly too.
+   * Answers a message along the route that it came: as a datagram if it was one, and through its relay if it
+   * was `relayed`. The answer to a pooled message is pooled. Any other answer is also sent directly.
    */
   answer(carried: CarriedMessage, key: string, relayed: RelayedMessage | undefined): void {
     const { peers, transport } = this.#context;
@@ -94,7 +99,7 @@ export class Relays {
       } else {
         const messages = [each.message];
         const message = encodeGossip({ type: "relayed", from: peers.self, pooled, messages });
-        // An unverified member may be invented, and is sent nothing of another node's choice.
+        // An unverified member may be fake, so another node must not make this node send datagrams to it.
         if (each.datagram && !peer.unverified && transport.sendDatagram(peer.name, message)) {
           continue;
         }

@@ -17,27 +17,26 @@ import type { Peer } from "./types.ts";
 
 /** The number of reports that fit into Linux's default receive buffer (208 KiB, 2.3 kB a packet). */
 const AT_ONCE = 64;
-/** What an origin needs for one report: up to two packets, each about 0.1 ms of processor time. */
+/** The time that an origin needs for one report: up to two packets, each about 0.1 ms of CPU time. */
 const REPORT_MS = 0.25;
-/** What an origin needs for a pooled report: half for handling, half for its share of packets. */
+/** The time that an origin needs for a pooled report: half for handling, half for its share of packets. */
 const POOLED_REPORT_MS = 0.06;
 /** Reports are pooled from this number on; fewer reach the origin within a tenth of a second anyway. */
 const POOLED_FROM = 500;
 /** Larger reports are not pooled: only few would fit into a message. */
 const POOLED_MAX_BYTES = 1_024;
 /**
- * No relay gets more than about this share of the reports. More relays: fewer reports in each message;
- * fewer: more work for each.
+ * No relay gets more than about this share of the reports. More relays mean fewer reports in each message,
+ * and fewer relays mean more work for each.
  */
 const LARGEST_SHARE = 1 / 16;
-/** The share of members that a batch is for is estimated from this many. */
+/** The sample size for estimating which share of the members a batch targets. */
 const SAMPLE = 100;
 
-/** How a report is sent first. */
+/** The delay and the route for the first attempt to send a report. */
 export interface ReportWay {
-  /** After this. */
   readonly delayMs: number;
-  /** Through this member, which pools it with others; directly if absent. */
+  /** The member that pools the report with others. If absent, the report is sent directly. */
   readonly relay?: NodeReference;
 }
 
@@ -46,7 +45,7 @@ export function reportWay(
   { peers, random }: Pick<GossipContext, "peers" | "random">,
   { batch: { id, target, held, origin }, bytes }: { readonly batch: Batch; readonly bytes: number },
 ): ReportWay {
-  // The origin starts the members of a held batch in its own time.
+  // No spread is needed for a held batch, because the origin decides when each member starts.
   if (held) return { delayMs: 0 };
   const members = [...peers.peers()].filter(({ state, runsGossipcheck }) =>
     state === "alive" && runsGossipcheck
@@ -73,8 +72,8 @@ function targetedShare(
 }
 
 /**
- * The member whose name has the least hash, which is another one for each batch. Nodes that draw at
- * random from the same members mostly find the same few.
+ * Chooses the member whose name has the lowest hash, which differs for each batch. Nodes that each take a
+ * random sample of the same members mostly arrive at the same few.
  */
 function leastHash(members: readonly Peer[], batchId: string): NodeReference | undefined {
   const seed = idHash(batchId);

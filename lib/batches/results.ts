@@ -1,5 +1,5 @@
 /**
- * Collects results at the origin: every member's progress, its report, and what is durable of it.
+ * Collects results at the origin: every member's progress and report, and which of them are durable.
  * @module
  */
 import type { NodeReport } from "./messages.ts";
@@ -10,14 +10,16 @@ import { type GossipContext, isGone, mayJoinSoon } from "./context.ts";
 import { isSettled } from "./stages.ts";
 import { matchesTarget } from "../model/target.ts";
 
-/** Only unsettled batches younger than this make the node busy: older ones wait for members. */
+/**
+ * Only unsettled batches younger than this make the node busy. Older batches are just waiting for members.
+ */
 const BUSY_WINDOW_MS = 60_000;
 
 /** The results of one batch. */
 export interface CollectedBatch extends RestoredCollection {
   /** Every member's progress. */
   readonly members: Map<string, MemberProgress>;
-  /** Replaced by a pause and a resumption. */
+  /** Replaced when the roll-out is paused or resumed. */
   rollout?: Rollout;
   /** When it was opened, by the monotonic clock. */
   readonly openedAtMs: number;
@@ -31,7 +33,7 @@ export interface CollectedBatch extends RestoredCollection {
   expired: boolean;
   /** Until when members that run a detached action are waited for although they are away. */
   readonly awayUntilMs: Map<string, number>;
-  /** The reports that are not durable yet, by member, and whether their record is with the journal now. */
+  /** The reports that are not durable yet, by member, and whether the journal is writing them now. */
   readonly unsaved: Map<string, { readonly progress: DoneProgress; saving: boolean }>;
 }
 
@@ -62,7 +64,7 @@ export class Results {
     return this.#forgotten;
   }
 
-  /** How many batches' results are held. */
+  /** The number of batches whose results are in memory. */
   get size(): number {
     return this.#all.size;
   }
@@ -85,7 +87,7 @@ export class Results {
   }
 
   /**
-   * Begins to collect a batch's results. The oldest are evicted, those that cannot change first; the
+   * Begins to collect a batch's results. This may evict the oldest results from memory, final ones first. The
    * journal keeps them.
    */
   open(restored: RestoredCollection): CollectedBatch {
@@ -131,9 +133,9 @@ export class Results {
   }
 
   /**
-   * Applies a report; one that was applied before changes nothing, and only the final one replaces a
-   * provisional one. `saved` is called once the report is durable, and not at all if the journal
-   * fails: the node then sends it again. Returns false if the node is not a member.
+   * Applies a report. A repeated report changes nothing, and only a final report replaces a provisional one.
+   * `saved` is called once the report is durable. If the journal fails, it is not called, and the node sends
+   * the report again. Returns false if the node is not a member.
    */
   report(report: NodeReport, saved: () => void): boolean {
     const collected = this.#all.get(report.batchId);
@@ -175,7 +177,7 @@ export class Results {
     });
   }
 
-  /** Sets one member's progress without waiting for the journal: a crash may undo it. */
+  /** Sets one member's progress without waiting for the journal, so a crash may lose it. */
   set(
     collected: CollectedBatch,
     change: { readonly node: string; readonly progress: MemberProgress },
@@ -190,7 +192,7 @@ export class Results {
   ): void {
     const unsaved = collected.unsaved.get(node);
     if (unsaved === undefined) return saved();
-    // A report that comes again while the journal works is confirmed with the first.
+    // A report that arrives again during the write is confirmed together with the first.
     if (unsaved.saving) return;
     unsaved.saving = true;
     const { batchId } = collected;
@@ -198,7 +200,7 @@ export class Results {
     this.#context.effects.persist({ type: "progress", batchId, node, progress }, (failure) => {
       unsaved.saving = false;
       if (failure !== undefined) {
-        // A crash of this node would lose it until the member sends it again.
+        // Show the report as provisional: a crash of this node would lose it until the member sends it again.
         const provisional = { ...progress, provisional: true };
         return collected.members.get(node)?.state === "done"
           ? undefined
@@ -210,7 +212,7 @@ export class Results {
     });
   }
 
-  /** Sets one member's progress, emits the events of it, and lets the next stage start. */
+  /** Sets one member's progress, emits its events, and lets the next stage start. */
   #change(
     collected: CollectedBatch,
     change: { readonly node: string; readonly progress: MemberProgress },
@@ -230,7 +232,7 @@ export class Results {
     }
   }
 
-  /** Sets members that are pending or running to `skipped`, all before anything else happens. */
+  /** Sets pending and running members to `skipped`. All are set before any listener is called. */
   skip(
     collected: CollectedBatch,
     options: { readonly nodes: readonly string[]; readonly reason: SkipReason },
@@ -243,7 +245,10 @@ export class Results {
     this.#setAll(collected, nodes, () => progress);
   }
 
-  /** Waits again for members that were skipped; those that are down are unreached, unless forgotten. */
+  /**
+   * Waits again for members that were skipped. Members that are down become `unreached`, unless they are
+   * forgotten.
+   */
   reopen(collected: CollectedBatch, nodes: readonly string[]): void {
     const { peers } = this.#context;
     this.#setAll(collected, nodes, (node) => {
@@ -272,7 +277,10 @@ export class Results {
     this.#goOn(collected);
   }
 
-  /** To be called after any change of a member: a failed one is not waited for, a new one is. */
+  /**
+   * Call this after any change of a member. The origin stops waiting for a failed member, and starts waiting
+   * for a new one.
+   */
   memberChanged(name: string): void {
     const isForgotten = this.#context.peers.peer(name) === undefined;
     for (const collected of this.#open) {
@@ -282,8 +290,8 @@ export class Results {
   }
 
   /**
-   * Stops waiting for members that a restart made the membership forget, or hold failed until they
-   * join: in the batches issued since then, or in all.
+   * Stops waiting for members that have not rejoined since this node restarted. `batches` selects either the
+   * batches issued since the restart, or all batches.
    */
   giveUpAbsent(options: { readonly batches: "new" | "all" }): void {
     const { peers, madeAtMs } = this.#context;
@@ -307,7 +315,7 @@ export class Results {
     }
   }
 
-  /** Notes that a batch has expired: members that have not said that they run it never will. */
+  /** Records that a batch has expired. Members that have not reported its start will never run it. */
   expire(batchId: BatchId): void {
     const collected = this.#all.get(batchId);
     if (collected === undefined) return;
@@ -321,7 +329,7 @@ export class Results {
     const changed = this.#afterChange(collected, name);
     if (changed !== undefined) return this.set(collected, { node: name, progress: changed });
     if (progress === undefined || isSettled(progress)) return;
-    // Nothing changed but its state as a member, which is shown beside its progress.
+    // The progress is unchanged, but clients show the member's state next to it, so emit an event.
     const { batchId } = collected;
     this.#context.effects.emit({ type: "progress", batchId, node: name, progress });
   }
@@ -347,8 +355,9 @@ export class Results {
   }
 
   /**
-   * Whether to start waiting for a member that became alive: for one that was unreached and, if the
-   * batch is not held, for a new one. The members of a held batch are fixed at issue.
+   * Whether to start waiting for a member that became alive. The origin waits for a member that was
+   * unreachable. It waits for a new member only if the batch is not held, because the members of a held batch
+   * are fixed at issue.
    */
   #mayCome({ held }: CollectedBatch, before: MemberProgress | undefined): boolean {
     if (before?.state === "unreached") return true;

@@ -1,7 +1,7 @@
 /**
- * Roll-outs at the origin: delivers `start` to the members of a held batch, stage by stage, until each
- * answers with a report. A roll-out that stops or is paused skips its other members; to resume it
- * makes them pending again.
+ * Drives roll-outs at the origin: sends `start` to the members of a held batch, stage by stage, until each
+ * answers with a report. A roll-out that stops or is paused skips its remaining members. Resuming it makes
+ * them pending again.
  * @module
  */
 import type { BatchId } from "../model/id.ts";
@@ -40,7 +40,7 @@ interface ActiveRollout {
   cancelDelay?: (() => void) | undefined;
   /** Whether `stage_due` has no answer yet. */
   isAsking?: boolean;
-  /** While its answer is applied, the members that may start. */
+  /** While the answer to `stage_due` is being applied: the members that may start. */
   cleared?: ReadonlySet<string> | undefined;
 }
 
@@ -85,7 +85,7 @@ export class Rollouts {
         this.#context.effects.emit({ type: "rollout_stopped", batchId, failures });
       }
       rollout.stopped = true;
-      // Calls this method again. A member that returns later is skipped here too.
+      // `skip` calls this method again. A member that returns later is skipped here too.
       this.#parts.results.skip(collected, { nodes, reason: "rollout_stopped" });
     }
     const isPaused = collected.rollout?.paused === true;
@@ -170,7 +170,7 @@ export class Rollouts {
       );
     }
     const excused = hasFailed && { excused: names.indexOf(skipped[0]!) };
-    // The operator has waited: the next stage starts without its delay.
+    // The operator has already waited, so the next stage starts without its delay.
     const active = this.#activeOf(collected);
     if (collected.unsettled === 0) active.dueStage = rolloutStanding(members, rollout).stage + 1;
     active.stopped = false;
@@ -179,7 +179,9 @@ export class Rollouts {
     this.#parts.results.reopen(collected, skipped);
   }
 
-  /** Puts members before all others that have not started. Returns false if the open stage has begun. */
+  /**
+   * Moves members in front of all others that have not started. Returns false if the open stage has begun.
+   */
   #bringForward(
     collected: CollectedBatch,
     active: ActiveRollout,
@@ -218,7 +220,7 @@ export class Rollouts {
       .filter((name) => name === self ? !startedSelf : !starts.has(name));
   }
 
-  /** Whether the open stage waits for its delay, which a restart of this node begins again. */
+  /** Whether the open stage is waiting for `-stage-delay`. A restart of this node starts the delay over. */
   #isDelayed(collected: CollectedBatch, rollout: ActiveRollout): boolean {
     if (!collected.rollout?.delayMs) return false;
     const { stage } = rolloutStanding(collected.members, collected.rollout);
@@ -265,7 +267,8 @@ export class Rollouts {
     const { results, relays } = this.#parts;
     const { batchId } = collected;
     const send = (attempt: number, failed: () => void): void => {
-      // The results may have been evicted. A member that runs it is asked once, after a restart.
+      // The results may have been evicted. After a restart, a member that is already running is asked only
+      // once.
       const isAwaited = results.get(batchId) === collected &&
         (attempt === 0 || collected.members.get(name)?.state === "pending");
       if (!isAwaited) return delivery.stop();

@@ -6,8 +6,8 @@ import type { Random } from "../runtime/runtime.ts";
 import type { Peer, PeerView } from "./types.ts";
 
 /**
- * Random alive members that run gossipcheck, without the excluded ones. At least half of them are
- * verified if there are enough, so that a message gets through however many members are invented.
+ * Chooses random alive members that run gossipcheck, except the excluded ones. If possible, at least half of
+ * them are verified, so that fake members cannot stop a message.
  */
 export function choosePeers(
   { peers, random }: { readonly peers: PeerView; readonly random: Random },

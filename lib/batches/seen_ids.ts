@@ -1,23 +1,22 @@
 /**
- * A bounded set of ids that evicts the oldest. A ring holds 16 bytes for each id, and an open hash
- * table indexes it with 4 bytes for each slot (linear probing, at most half full). Both grow by
- * doubling. A million ids take 24 MiB; a `Set` of strings would take over 100.
+ * A bounded set of ids that evicts the oldest. A ring buffer stores 16 bytes for each id, and an open hash
+ * table indexes it with 4 bytes for each slot (linear probing, at most half full). Both grow by doubling. A
+ * million ids take 24 MiB; a `Set` of strings would take over 100.
  * @module
  */
 import type { BatchId } from "../model/id.ts";
 import { ID_BYTES, idFromBytes, idToBytes } from "../model/id.ts";
 import { murmur3 } from "./hashes.ts";
 
-/** Room for ids at first. */
+/** The initial capacity, in ids. */
 const FIRST_CAPACITY = 64;
 /** Words of 4 bytes in an id. */
 const ID_WORDS = ID_BYTES / 4;
 
-/** Options of `SeenIds`. */
 export interface SeenIdsOptions {
-  /** Ids that it holds before it evicts the oldest. */
+  /** The number of ids beyond which the oldest is evicted. */
   readonly maxIds: number;
-  /** Of the hash, 32 bits, so that nobody can choose ids that collide. */
+  /** A 32-bit seed for the hash, so that nobody can choose ids that collide. */
   readonly seed: number;
 }
 
@@ -43,18 +42,17 @@ export class SeenIds {
     this.#table = new Uint32Array(tableSize(this.#capacity));
   }
 
-  /** How many are held. */
   get size(): number {
     return this.#size;
   }
 
-  /** Whether `id` is held. Raises `WireError` on a bad id. */
+  /** Whether the set contains `id`. Raises `WireError` on a bad id. */
   has(id: BatchId): boolean {
     idToBytes(id, { into: this.#keyBytes });
     return this.#table[this.#find(this.#key, 0)] !== 0;
   }
 
-  /** Adds `id`; false if it was held already. Raises `WireError` on a bad id. */
+  /** Adds `id`; false if the set already contains it. Raises `WireError` on a bad id. */
   add(id: BatchId): boolean {
     if (this.has(id)) return false;
     if (this.#size === this.#capacity) {
@@ -68,7 +66,7 @@ export class SeenIds {
     return true;
   }
 
-  /** All of them, oldest first. Not to be changed meanwhile. */
+  /** Yields all ids, oldest first. Do not change the set during the iteration. */
   *ids(): Generator<BatchId> {
     const bytes = new Uint8Array(this.#ring.buffer);
     for (let index = 0; index < this.#size; index++) {
@@ -76,7 +74,7 @@ export class SeenIds {
     }
   }
 
-  /** The slot that holds the key at `words[at…]`, or the free one where it belongs. */
+  /** Returns the slot that contains the key at `words[at…]`, or the free slot where it belongs. */
   #find(words: Uint32Array, at: number): number {
     const mask = this.#table.length - 1;
     let slot = this.#hash(words, at) & mask;
@@ -125,7 +123,7 @@ export class SeenIds {
   }
 
   #grow(): void {
-    // Nothing was evicted before the ring has its full size: the oldest is at its start.
+    // Nothing is evicted before the ring has its full size, so the oldest id is still at its start.
     const old = this.#ring;
     this.#capacity = Math.min(this.#capacity * 2, this.#maxIds);
     this.#ring = new Uint32Array(this.#capacity * ID_WORDS);

@@ -23,11 +23,11 @@ export interface GossipSettings {
   readonly confirmTimeoutMs: number;
   /** The longest delay between two attempts. */
   readonly retryMaxMs: number;
-  /** A report that was not confirmed is given up after this. */
+  /** A report that was not confirmed is dropped after this. */
   readonly reportKeepMs: number;
   /** How often expired batches are looked for. */
   readonly expireIntervalMs: number;
-  /** A batch that one member was asked for is not asked of another for this long. */
+  /** After one member was asked for a batch, no other member is asked for it for this long. */
   readonly wantTimeoutMs: number;
   /** After a restart, a member that the membership does not learn of in this time is `unreached`. */
   readonly unknownMemberMs: number;
@@ -42,9 +42,9 @@ export interface GossipSettings {
   readonly maxBatches: number;
   /** Bound on the bytes of whole batches. */
   readonly maxBatchBytes: number;
-  /** Bound on batches whose results are held as origin. */
+  /** Bound on batches whose results an origin keeps in memory. */
   readonly maxCollections: number;
-  /** Bound on the bytes of results held as origin. */
+  /** Bound on the bytes of those results. */
   readonly maxCollectedBytes: number;
   /** Bound on reports waiting for confirmation. */
   readonly maxReports: number;
@@ -70,7 +70,6 @@ export interface GossipSettings {
   readonly maxQueuedBytes: number;
 }
 
-/** One mebibyte. */
 const MIB = 1024 * 1024;
 
 /** For a network of one site; suits several sites too, where only the first answers take longer. */

@@ -1,6 +1,6 @@
 /**
- * Staged roll-outs: which members may run a batch now. It is computed from the members' progress each
- * time, so that an origin that restarts goes on where it was.
+ * Decides which members of a staged roll-out may run a batch now. This is computed from the members' progress
+ * each time, so that an origin that restarts continues where it was.
  * @module
  */
 import type { MemberProgress, Rollout, RolloutStanding } from "../model/progress.ts";
@@ -83,7 +83,7 @@ export function isResumable(progress: MemberProgress): boolean {
   return progress.state === "skipped" && progress.reason === "rollout_stopped";
 }
 
-/** How far a roll-out is, for people. */
+/** The progress of a roll-out, for display. */
 export function rolloutStanding(
   members: ReadonlyMap<string, MemberProgress>,
   rollout: Rollout,
@@ -110,8 +110,8 @@ export function rolloutStanding(
 }
 
 /**
- * A member's progress as operators see it: a member that is waited for and is not alive is
- * `unreached`, though it may still answer, unless it has said that it may be away.
+ * A member's progress as operators see it. A member that is awaited but not alive is shown as `unreached`,
+ * although it may still answer. The exception is a member that has announced that it may be away.
  */
 export function shownProgress(
   progress: MemberProgress,

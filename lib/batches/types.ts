@@ -22,7 +22,10 @@ export interface Peer extends NodeReference {
   readonly state: NodeState;
   /** Whether it takes batches; other members of a memberlist cluster do not. */
   readonly runsGossipcheck: boolean;
-  /** Why it takes no batches of this node although it runs gossipcheck: its version, in one line. */
+  /**
+   * Why the member accepts no batches from this node although it runs gossipcheck: one line about its
+   * version.
+   */
   readonly unsupported?: string;
   readonly tags: ReadonlyMap<string, string>;
   /** What it has published of its machine; absent if it has published nothing. */
@@ -41,11 +44,11 @@ export interface Peer extends NodeReference {
   readonly session?: string;
   /** Present if only this transport reaches it. */
   readonly degraded?: "udp" | "tcp";
-  /** Whether it is known from before a restart of this node only, and counts as failed until it joins. */
+  /** Whether the member is known only from before this node's restart. It counts as failed until it joins. */
   readonly unheard?: true;
   /** When this node found that it has failed, on the monotonic clock; absent in any other state. */
   readonly deadSinceMs?: number;
-  /** Whether nothing proves yet that it is at its address: it has not answered this node. */
+  /** Whether the member has not answered this node yet, so that its address is unproven. */
   readonly unverified?: boolean;
 }
 
@@ -72,8 +75,8 @@ export interface Refusal {
   /** One line, for the operator of this node. */
   readonly reason: string;
   /**
-   * The same for the origin, without names of files. Absent if no refusal is sent: the batch is
-   * not what the origin issued, or the origin soon sees this node leave.
+   * The reason for the origin, without file names. Absent if no refusal is sent, either because the origin
+   * did not issue this batch, or because the origin will soon see this node leave.
    */
   readonly toOrigin?: string;
   readonly kind?: ErrorKind;
@@ -90,14 +93,16 @@ export interface Submission {
   readonly aliveOnly?: boolean;
   /** The id of the new batch sorts after this one. A signed batch has its id already. */
   readonly after?: BatchId;
-  /** Of a batch that changes hosts. A signed batch has its precedence already. */
+  /** The order of a batch that changes hosts. A signed batch has its precedence already. */
   readonly precedence?: Precedence;
 }
 
 /**
- * How far the local runner is with a batch. `detached`: one of its actions may restart this node.
- * `provisional`: the run has ended, and its report is not stored; `done` follows when it is. The
- * report is encoded, at most `REPORT_BODY_MAX_BYTES` long.
+ * The local runner's progress with a batch.
+ * - `detached`: one of its actions may restart this node.
+ * - `provisional`: the run has ended, but its report is not stored. `done` follows once it is.
+ *
+ * The report is encoded, and at most `REPORT_BODY_MAX_BYTES` long.
  */
 export type LocalReport =
   | { readonly state: "running" }
@@ -105,7 +110,7 @@ export type LocalReport =
     readonly state: "detached";
     /** How long this node may be away from now on. */
     readonly awayMs: number;
-    /** What keeps a change of the batch from starting. */
+    /** What a change of the batch is waiting for. */
     readonly waitsFor?: string;
   }
   | {
@@ -122,21 +127,27 @@ export interface GossipEffects {
    */
   setTimer(purpose: TimerPurpose, delayMs: number, callback: () => void): () => void;
   /**
-   * Writes a record to the journal. Calls `done` once, never from inside this call and in the order of
-   * the calls: with why the record is not durable, or `undefined` if it is.
+   * Writes a record to the journal. Calls `done` once: with `undefined` if the record is durable, or else
+   * with the reason. The callbacks come in the order of the calls, and never from inside this call.
    */
   persist(record: DurableRecord, done?: (failure: string | undefined) => void): void;
-  /** Passes an event to the application, which may call back: the machine's state is settled. */
+  /**
+   * Passes an event to the application. The machine's state is consistent by then, so the application may
+   * call back.
+   */
   emit(event: GossipEvent): void;
 }
 
 /**
- * What must survive a crash. `accepted`: a batch, its id and, at its origin, its collection; `ageMs`
- * is the time since its issue, `targeted` whether it runs here at once, `cancelled` whether it was
- * cancelled before it came. `released`: a held batch runs here. `progress`: a member's part changed,
- * at the origin. `cancelled`, `expired`: the batch was, or did. `results_forgotten`: the origin
- * did not issue the batch after all. `report_settled`: this node's report was confirmed or given up.
- * `rollout`: a roll-out was paused or resumed.
+ * The records that must survive a crash:
+ * - `accepted`: a batch, its id and, at its origin, its collection. `ageMs` is the time since its issue,
+ *   `targeted` whether it runs here at once, and `cancelled` whether it was cancelled before it arrived.
+ * - `released`: a held batch runs here.
+ * - `progress`: at the origin, a member's progress has changed.
+ * - `cancelled`, `expired`: the batch was cancelled, or has expired.
+ * - `results_forgotten`: the origin did not issue the batch after all.
+ * - `report_settled`: this node's report was confirmed or dropped.
+ * - `rollout`: a roll-out was paused or resumed.
  */
 export type DurableRecord =
   | {
@@ -161,9 +172,13 @@ export type DurableRecord =
   };
 
 /**
- * What a timer is for, by which a test finds it. `advertise`: a round of anti-entropy. `expire`: looks
- * for what has expired. `announce`, `stragglers`: see `announcements.ts`. `pool`: sends pooled messages.
- * `stage`: ends the delay before a stage. The others deliver a message again.
+ * The purpose of a timer, by which tests find it:
+ * - `advertise`: a round of anti-entropy.
+ * - `expire`: looks for what has expired.
+ * - `announce`, `stragglers`: see `announcements.ts`.
+ * - `pool`: sends pooled messages.
+ * - `stage`: ends the delay before a stage.
+ * - The others retry a message.
  */
 export type TimerPurpose =
   | "advertise"
@@ -190,9 +205,11 @@ export interface Collection {
 }
 
 /**
- * A new batch is remembered, and passed on; a batch of this node's own is also durable. Comes exactly
- * once for an id. If it is targeted it is to run here and be reported; if it was cancelled, reported
- * as not run. It may not be durable yet: no action may start before the journal has recorded that.
+ * A new batch was accepted and passed on. This event comes exactly once for each id. If the batch targets
+ * this node, the application must run it and report; if it was cancelled, report it as not run.
+ *
+ * This node's own batch is durable by now, but another origin's batch may not be. No action may start before
+ * the journal has recorded that start.
  */
 export interface BatchAccepted {
   readonly type: "batch_accepted";
@@ -216,12 +233,12 @@ export interface BatchReleased {
   readonly cancelled: boolean;
 }
 /**
- * `batch_cancelled`: what has not started must not start, running actions are to be ended; comes at
- * most once for an id. `batch_expired`: its content is forgotten, its id and its results are not.
- * `batch_settled`: at the origin, no member is `pending` or `running`; comes again after late
- * reports. `report_confirmed`: the origin has this node's report. `report_abandoned`: this node gave its
- * report up, because it is too old or too many newer ones wait. `detached_confirmed`: the origin knows
- * that this node may be away.
+ * - `batch_cancelled`: nothing more may start, and running actions must be killed. At most once for each id.
+ * - `batch_expired`: the batch's content is dropped. Its id and its results stay.
+ * - `batch_settled`: at the origin, no member is `pending` or `running`. Comes again after late reports.
+ * - `report_confirmed`: the origin has this node's report.
+ * - `report_abandoned`: this node has dropped its report, because it is too old or too many are waiting.
+ * - `detached_confirmed`: the origin knows that this node may be away.
  */
 export interface BatchEnded {
   readonly type:
@@ -247,8 +264,8 @@ export interface BatchRefused {
   readonly reason: string;
 }
 /**
- * At the origin: a member's part changed, or it joined in, or a member that is waited for is
- * suspected or alive again.
+ * At the origin: a member's progress has changed, a member has joined the batch, or an awaited member has
+ * become suspect or alive again.
  */
 export interface ProgressChanged {
   readonly type: "progress";
@@ -257,8 +274,8 @@ export interface ProgressChanged {
   readonly progress: MemberProgress;
 }
 /**
- * At the origin: too many members of the stages so far failed or were unreached; the others are
- * `skipped`. Comes again if the origin restarts between the two.
+ * At the origin: too many members of the stages so far have failed or were unreachable, so the others are
+ * `skipped`. Comes again if the origin restarts before it has skipped them.
  */
 export interface RolloutStopped {
   readonly type: "rollout_stopped";
@@ -311,14 +328,14 @@ export type GossipEvent =
 /** A batch that the journal remembers. */
 export interface RestoredBatch extends BatchCopy {
   readonly cancelled: boolean;
-  /** Whether it ran here or, if held, was released: no event says so again. */
+  /** Whether the batch has run here or, if held, was released. The event for that is not repeated. */
   readonly released: boolean;
 }
 
 /** What an origin had collected of one batch. */
 export interface RestoredCollection {
   readonly batchId: BatchId;
-  /** Members that join are compared with it. */
+  /** The target, against which members that join later are matched. */
   readonly target: Target;
   readonly held: boolean;
   /** Every member's progress, in the order of the collection's members. */
@@ -339,7 +356,7 @@ export interface RestoredReport {
 
 /** What the journal gives back after a restart, oldest first. */
 export interface RestoredState {
-  /** The ids of all batches ever accepted, as many as history holds. */
+  /** The ids of all batches ever accepted, up to the limit of the history. */
   readonly seen: Iterable<BatchId>;
   /** The batches that are whole and have not expired. */
   readonly batches: Iterable<RestoredBatch>;

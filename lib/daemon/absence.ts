@@ -13,16 +13,15 @@ export interface MembersBefore extends Absence {
   wasKnown(name: string): boolean;
 }
 
-/** Options of `membersBefore`. */
 export interface MembersBeforeOptions {
-  /** Read at once: no member may have joined yet. */
+  /** Must be read immediately, before any member has joined. */
   readonly known: KnownMembers | undefined;
   readonly peers: PeerView;
   /** False for members without the feature `calls`, and for those of other programs. */
   readonly holdsEntries: (name: string) => boolean;
-  /** Whether a member is of another cluster. */
+  /** Whether a member belongs to another cluster. */
   readonly excludes: (name: string) => boolean;
-  /** Called when the node has become current. */
+  /** Called when the node's replicated maps have caught up. */
   readonly onCurrent: () => void;
 }
 
@@ -42,7 +41,7 @@ export function membersBefore(options: MembersBeforeOptions): MembersBefore {
     hasOutlived: (name) => metas.has(name) && !wereUp.has(name),
     isPresumedCurrent: (name) => {
       const meta = metas.get(name);
-      // In the same session, it has run all the time.
+      // A member that still has the same session has been running all the time.
       return metas.size === 0 ||
         meta !== undefined && decodeMeta(meta).presence?.session === peers.peer(name)?.session;
     },

@@ -1,6 +1,7 @@
 /**
- * The ephemeral members from before a restart. The membership does not restore them, since they may have
- * left meanwhile and must not alert. A list of members keeps them as long as it would keep a failed one.
+ * Remembers the ephemeral members from before a restart. The membership does not restore them, because they
+ * may have left in the meantime and must not raise an alert. Templates that list members still include them,
+ * for as long as they would include a failed member.
  * @module
  */
 import type { ListedMember } from "../checks/templates/render.ts";
@@ -25,7 +26,9 @@ export class AwaitedMembers {
     }
   }
 
-  /** To be called when the membership has news of a member: it then decides alone. */
+  /**
+   * Call this when the membership has news of a member. From then on, only the membership decides about it.
+   */
   notice(name: string): void {
     this.#members.delete(name);
   }

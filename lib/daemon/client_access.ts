@@ -12,7 +12,7 @@ import { newTokenText, parseToken } from "../trust/token.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
 import { TlsPort } from "./tls_port.ts";
 
-/** What `ClientAccess` is opened with. */
+/** The arguments of `ClientAccess.open`. */
 export interface AccessParts {
   readonly settings: DaemonOptions;
   readonly runtime: DaemonRuntime;
@@ -46,7 +46,7 @@ export class ClientAccess {
     return access;
   }
 
-  /** Opens nothing. */
+  /** Does not bind or write anything. Use `open`. */
   constructor(parts: AccessParts) {
     this.#parts = parts;
     this.#tls = tlsPortOf(parts.settings, parts.runtime);
@@ -62,7 +62,10 @@ export class ClientAccess {
     return this.#listener ? new DualListener({ ipv6: plain, ipv4: this.#listener }) : plain;
   }
 
-  /** Reads the certificate again; if it is bad, the earlier one stays. Never rejects on that. */
+  /**
+   * Reads the certificate again. If it is invalid, the earlier certificate stays in use, and this does not
+   * reject.
+   */
   async reload(): Promise<void> {
     await this.#tls?.reload();
   }
@@ -88,7 +91,10 @@ export function checkClientAccess(settings: DaemonOptions, runtime: DaemonRuntim
   tlsPortOf(settings, runtime)?.read();
 }
 
-/** New at each start, so that a restart ends the access of those who have left the group. */
+/**
+ * Creates the group's token. It is new at each start, so that a restart locks out users who have left the
+ * group.
+ */
 function groupToken({ settings, runtime, name }: AccessParts): GroupToken | undefined {
   const { tokenGroup: group } = settings;
   const { groupFiles, random } = runtime;
@@ -98,7 +104,7 @@ function groupToken({ settings, runtime, name }: AccessParts): GroupToken | unde
     "-token-group",
     () => groupFiles.write({ name, groupId: groupFiles.idOf(group), text }),
   );
-  // No named token has a colon.
+  // The colon prevents a collision with the name of a named token.
   return { name: `group:${group}`, token: parseToken(text, { source: file }), file };
 }
 

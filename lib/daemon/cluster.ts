@@ -30,28 +30,27 @@ export function readKeysAndLabel({ options }: Envelope): KeysAndLabel {
   return { label, keys: [...new Set(keys)] };
 }
 
-/** The id under which state is set aside that has none. */
+/** The cluster id under which state without an id is set aside. */
 const NO_ID = "0".repeat(16);
 
 /** How the state of a node was chosen at its start. */
 export interface ChosenState {
-  /** The claim to start with; absent if the state has it. */
+  /** The claim to start with; absent if the stored state already has one. */
   readonly claim?: ClusterClaim | undefined;
   /** Set if the state of another cluster was set aside. */
   readonly wasMoved?: true;
 }
 
-/** Options of `chooseState`. */
 export interface ChooseStateOptions {
   readonly settings: DaemonOptions;
   readonly runtime: DaemonRuntime;
-  /** What the daemon before this one has found. */
+  /** Set if the previous daemon of this process has found that the node was moved. */
   readonly move?: ClusterMove | undefined;
 }
 
 /**
- * Sets the state aside if it is of another cluster, or brings back that of `-restore-cluster`. Raises
- * `UsageError` if there is nothing to restore or if `cluster-id` must be wrong, and `StoreError`.
+ * Sets the state aside if it belongs to another cluster, or restores the state that `-restore-cluster` names.
+ * Raises `StoreError`, and `UsageError` if there is nothing to restore or `cluster-id` must be wrong.
  */
 export function chooseState(
   choice: StateChoice,

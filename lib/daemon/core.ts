@@ -52,7 +52,10 @@ export interface Resources {
   readonly agent?: StreamListener | undefined;
   /** The stored state that this node has started with, and its cluster. */
   readonly chosen: ChosenState;
-  /** Why the daemon before this one has stopped; its state is then set aside. */
+  /**
+   * Set if the previous daemon of this process stopped because the node was moved. Its state is then set
+   * aside.
+   */
   readonly move?: ClusterMove;
 }
 

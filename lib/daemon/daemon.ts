@@ -1,5 +1,13 @@
 /**
  * The daemon: assembles a node from its parts, and starts, stops and reloads it.
+ *
+ * Invariants:
+ * - Each part receives only parts that were built before it. It reaches later parts through events or
+ *   listeners.
+ * - All I/O goes through the injected runtime, so the simulator can run this code unchanged.
+ * - If the start fails, nothing is left open.
+ * - A rejected reconfiguration changes nothing.
+ * - A stop never kills detached actions. The next session waits for them.
  * @module
  */
 import type { Tokens } from "../access/tokens.ts";
@@ -130,10 +138,8 @@ export class Daemon {
   }
 
   /**
-   * Starts the node; it joins the cluster in the background. Raises `UsageError` if the tags exceed
+   * Starts the node, which joins the cluster in the background. Raises `UsageError` if the tags exceed
    * `META_MAX_BYTES`.
-   *
-   * Each part gets only parts that were built before it. What it has to tell a later one is an event.
    */
   constructor(resources: Resources) {
     const { name, settings, runtime, trust, facts, move } = resources;
@@ -252,9 +258,9 @@ export class Daemon {
   }
 
   /**
-   * Stops the node. It accepts no more batches, waits `graceMs` for running actions and then kills
-   * them, except detached ones, which the next session waits for. It leaves the cluster only after its
-   * reports are acknowledged, so that the origins do not count it as unreached.
+   * Stops the node. It accepts no more batches, waits `graceMs` for running actions, and then kills them.
+   * Detached actions keep running, and the next session waits for them. The node waits for its reports to be
+   * acknowledged before it leaves the cluster, so that the origins do not count it as unreachable.
    */
   async stop({ graceMs }: { graceMs: number }): Promise<void> {
     const { node, resources: { runtime: { log }, trust, facts, http, agent } } = this.#core;

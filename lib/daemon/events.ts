@@ -34,17 +34,19 @@ export type StateEvent =
   | { readonly type: "member_changed"; readonly name: string }
   /** The replicated maps of this node have become current since its start. */
   | { readonly type: "caught_up" }
-  /** This node has other keys. */
+  /** The encryption keys of this node have changed. */
   | { readonly type: "keys_changed" }
-  /** This node has got a new version of an entry that an operator wrote. */
+  /** This node has received a new version of an entry that an operator wrote. */
   | { readonly type: "operator_entry" }
-  /** This node has published other tags. */
+  /** This node has published new tags. */
   | { readonly type: "tags_changed" }
-  /** A silence or the drain of this node may have begun or ended, or the runs after its end have. */
+  /**
+   * A silence or the drain of this node may have begun or ended, or the runs after such an end have finished.
+   */
   | { readonly type: "holds_changed" }
   /** An operator has removed a maintenance that covered this node. */
   | { readonly type: "maintenance_removed" }
-  /** The trust of this node rules out a batch, so no later one needs to wait for it. */
+  /** This node does not trust a batch and will never run it, so later batches need not wait for it. */
   | { readonly type: "batch_excluded"; readonly batchId: BatchId };
 
 /** The events of dissemination, with the decoded body of an accepted batch, and those of runs. */
@@ -104,7 +106,7 @@ function countsOf(report: Report): Readonly<Record<string, number | string>> {
   };
 }
 
-/** Logs each repair, and each hold when it begins. A run without either is not logged. */
+/** Logs each repair, and the beginning of each block of a repair. Other runs are not logged. */
 export function logRepairs(events: DaemonEvents, log: Log): void {
   events.on("repair_started", ({ type, schedule, check, result }) => {
     log.write("info", type, "starting a repair", {

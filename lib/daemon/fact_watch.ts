@@ -10,21 +10,20 @@ import type { Host } from "../runtime/host.ts";
 import type { Log, Timers } from "../runtime/runtime.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
 
-/** Time between two looks at the host. */
+/** The interval at which the facts are read. */
 const INTERVAL_MS = 3_600_000;
 /** Delay before a retry if the facts could not be read, as under load at the boot. */
 const RETRY_MS = 60_000;
 /** How long the start of a daemon waits for the facts; later ones are published when they come. */
 const START_PATIENCE_MS = 3_000;
 
-/** Options of a `FactWatch`. */
 export interface FactWatchOptions {
   readonly host: Pick<Host, "inspect">;
   readonly timers: Timers;
   readonly log: Log;
 }
 
-/** Looks at the host at once, and then every hour. */
+/** Reads the facts of the host at once, and then every hour. */
 export class FactWatch {
   readonly #options: FactWatchOptions;
   readonly #timers: TimerSet;
@@ -73,7 +72,8 @@ export class FactWatch {
     try {
       return await gatherFacts(this.#options.host);
     } catch (error) {
-      // A node that runs no actions may start no process after its start: what it found then holds.
+      // A node that runs no actions may not start processes after its start, so keep the facts that it found
+      // then.
       if (this.#facts.size > 0) return this.#facts;
       const message = `the facts of this host are not known: ${errorText(error)}`;
       this.#options.log.write("warn", "facts_unknown", message);

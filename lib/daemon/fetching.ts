@@ -1,5 +1,5 @@
 /**
- * The part of a daemon for `gcheck fetch`: it gives out its own files, and pulls those of others.
+ * The part of a daemon for `gcheck fetch`: it serves its own files, and pulls the files of other members.
  * @module
  */
 import type { FetchService } from "../api/fetch_requests.ts";

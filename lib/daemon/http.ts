@@ -26,7 +26,6 @@ import { httpTlsPort, type TlsPort } from "./tls_port.ts";
 /** The events after which the list of batches may differ. */
 const BATCH_EVENTS = ["batch_accepted", "progress", "batch_settled", "batch_expired"] as const;
 
-/** Options of `HttpService.open`. */
 export interface HttpOptions {
   readonly settings: DaemonOptions;
   readonly runtime: DaemonRuntime;
@@ -97,7 +96,10 @@ export class HttpService {
     this.#connections = new Connections({ ...runtime, timers, listener, engine: this.#engine });
   }
 
-  /** What the node publishes of this server; undefined, with a warning, if no address of it is known. */
+  /**
+   * The endpoint that the node publishes for this server; undefined, with a warning, if it has no known
+   * address.
+   */
   endpoint(): HttpEndpoint | undefined {
     const { bind, address: advertised, runtime: { log } } = this.#options;
     const hostname = publishedHost(bind, this.address, advertised);
@@ -145,12 +147,12 @@ export class HttpService {
     return this.#server?.link(caller);
   }
 
-  /** Reads the certificate again; if it is bad, the earlier one stays. */
+  /** Reads the certificate again. If it is invalid, the earlier certificate stays in use. */
   async reload(): Promise<void> {
     await this.#tlsPort?.reload();
   }
 
-  /** Tells the open pages that the daemon stops. Other requests are answered until `close`. */
+  /** Notifies open web UIs that the daemon is stopping. Other requests are answered until `close`. */
   stop(): void {
     this.#server?.stop();
   }
@@ -185,7 +187,10 @@ export class HttpService {
   }
 }
 
-/** Timers that log the error of a callback: it concerns HTTP clients alone, and must not end the daemon. */
+/**
+ * Timers that only log the error of a callback. Such an error affects only HTTP clients, and must not end the
+ * daemon.
+ */
 function containedTimers({ timers, log }: DaemonRuntime): Timers {
   return {
     after: (delayMs, callback) =>
@@ -200,11 +205,12 @@ function containedTimers({ timers, log }: DaemonRuntime): Timers {
 }
 
 /**
- * The host that a node publishes for its HTTP server: empty for its advertised address, and undefined
- * if the server listens on all interfaces of another family. A name stays, as a certificate may have it.
+ * The host that a node publishes for its HTTP server. It is empty if the advertised address applies, and
+ * undefined if the server listens only on another address family. A host name is kept, because a certificate
+ * may contain it.
  *
  * @param bind the value of `-http`
- * @param bound the address that this has led to
+ * @param bound the address that was bound for it
  */
 export function publishedHost(
   bind: HostPort,

@@ -3,9 +3,9 @@
  * @module
  */
 
-/** The names of the maps. A node that catches up has each one before it gets the next. */
+/** The names of the maps. A node that catches up finishes each map before it fetches the next. */
 export const MAP_ORDER: readonly string[] = [
-  // A node has the holds before it has the checks that they keep from repairing.
+  // Silences and drains come before the checks whose repairs they block.
   "silences",
   "silences2",
   "acks.open",
@@ -15,22 +15,22 @@ export const MAP_ORDER: readonly string[] = [
   "notify_senders",
   "notify_matches",
   "tokens",
-  // A node knows of a secret before it has the checks that name it, which then wait for the value.
+  // Secrets come before the checks that use them, so that those checks wait for the value.
   "secrets",
-  // A new member gets a request to run before the schedule, and so does not follow it.
+  // Run requests come before schedules, so that a new member ignores an old request.
   "schedule_runs",
-  // A node knows of a member's return before `forgotten` makes it remove the member.
+  // A member's return comes before `forgotten`, which would make the node remove that member.
   "returned",
-  // A node without state has the arbiters before the definition, or it would vote in generation 0.
+  // The arbiters come before the definition. Otherwise a node without state would vote in generation 0.
   "schedule_arbiters",
-  // A node knows of a halt, an undone change or a pause before it has the checks.
+  // Halts, rolled-back changes and pauses come before the checks that they stop.
   "schedule_halts",
   "schedule_undone",
   "schedule_ranked_controls",
   "schedule_controls",
   "schedule_marks",
   "schedules",
-  // A node has a schedule before it is asked to run it.
-  // A node has all else that a peer holds before it stops waiting for a forgotten member.
+  // This comes last. A node then has every schedule before it is asked to run one, and has all other entries
+  // of a peer before it stops waiting for a forgotten member.
   "forgotten",
 ];

@@ -11,11 +11,11 @@ import { isUp } from "../status/read_model.ts";
 import type { AwaitedMembers } from "./awaited_members.ts";
 import type { FactWatch } from "./fact_watch.ts";
 
-/** Answers from the present membership; it holds no copy. */
+/** A live view of the membership. It keeps no copy. */
 export interface MemberView {
   /** The name of this node. */
   readonly self: string;
-  /** This node as targets see it, also with the facts that it cannot publish. */
+  /** This node as targets see it, including the facts that it cannot publish. */
   readonly asTarget: () => TargetedMember;
   /** A member in any state, this node included. */
   readonly member: (name: string) => Peer | undefined;
@@ -27,7 +27,7 @@ export interface MemberView {
   readonly isUp: (name: string) => boolean;
   /** The names of the other members that are alive or suspect. */
   readonly up: () => readonly string[];
-  /** The names of the other members that are alive and not of another cluster. */
+  /** The names of the other members that are alive and do not belong to another cluster. */
   readonly alive: () => readonly string[];
   /** The members that are up and run schedules, this node included. */
   readonly scheduling: () => readonly TargetedMember[];
@@ -35,7 +35,7 @@ export interface MemberView {
   readonly isAlone: () => boolean;
   /** The health of this node's own network, by its probes: 0 is healthy, and by default 7 the worst. */
   readonly healthScore: () => number;
-  /** Whether the stored state may be that of a cluster that this node was taken out of. */
+  /** Whether the stored state may belong to a cluster that this node was moved out of. */
   readonly mayBeMoved: () => boolean;
 }
 

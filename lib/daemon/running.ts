@@ -115,7 +115,7 @@ export function createRunner(core: Core, stores: Stores): Running {
       if (settings.trustedKeysFile !== undefined && !settings.allowsMemberLists) {
         return { refusal: UNSIGNED_MEMBERS };
       }
-      // A node that has given up waiting for its peers is current too, but knows none of them.
+      // A node that has stopped waiting for its peers also counts as synced, but knows none of them.
       const hasCaughtUp = common.replication.synced && node.peers.peers().length > 0;
       return hasCaughtUp || common.members.isAlone() ? common.members.listed() : undefined;
     },

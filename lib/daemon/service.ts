@@ -1,6 +1,7 @@
 /**
- * Keeps a daemon running. One that finds itself in another cluster is replaced in the same process:
- * every part then starts without the state of the former cluster, and none has to unlearn anything.
+ * Keeps a daemon running. If the daemon finds that it was moved to another cluster, it is replaced within the
+ * same process. Every part then starts without the state of the former cluster, so no part needs code to
+ * discard it.
  * @module
  */
 import { STOP_GRACE_MS } from "../base/limits.ts";
@@ -8,7 +9,6 @@ import type { Resources } from "./core.ts";
 import { Daemon } from "./daemon.ts";
 import type { DaemonOptions } from "./settings.ts";
 
-/** Options of `Service.start`. */
 export interface DaemonServiceOptions extends Pick<Resources, "settings" | "runtime"> {
   /** Called when another daemon has started, with sockets of its own. */
   readonly onRestart?: () => void;
@@ -80,7 +80,10 @@ export class Service {
   }
 }
 
-/** With the port 0, the next daemon would get other ports, and another default name. */
+/**
+ * Pins the settings to the bound ports. With port 0, the next daemon would get other ports, and another
+ * default name.
+ */
 function atPorts(settings: DaemonOptions, { nodes, clients = 0 }: Daemon["ports"]): DaemonOptions {
   const { bind, clientBind } = settings;
   return {

@@ -34,7 +34,7 @@ export interface DaemonRuntime extends NodeRuntime, TrustRuntime, StateRuntime {
   readonly host: Host;
   /** The detached actions of the node `name`; undefined without a state directory. */
   readonly detachedActions: (options: { name: string }) => DetachedActions | undefined;
-  /** The store of pieces of the node `name`; undefined without a state directory. */
+  /** The chunk cache of the node `name`; undefined without a state directory. */
   readonly pieceFiles?: (options: { name: string }) => PieceFiles | undefined;
   readonly folderThread?: FolderThread;
   readonly readSmallFiles?: ReadSmallFiles;
@@ -44,11 +44,11 @@ export interface DaemonRuntime extends NodeRuntime, TrustRuntime, StateRuntime {
   readonly checkVariables?: ReadonlyMap<string, string>;
   /** The absolute paths of `-secrets-dir` and of systemd's credentials, in the order of the search. */
   readonly secretDirectories?: readonly string[];
-  /** Reads them. Never rejects. */
+  /** Reads the secrets in those directories. Never rejects. */
   readonly readSecrets?: ReadSecrets;
   /** The values of `gcheck secret set` on the node `name`; undefined without a state directory. */
   readonly secretStore?: (options: { name: string }) => SecretStore | undefined;
-  /** The absolute paths of its keys, tokens, configuration, secrets and state. */
+  /** The absolute paths of the daemon's keys, tokens, configuration, secrets and state. */
   readonly ownPaths?: () => readonly string[];
   /** For `-token-group`. */
   readonly groupFiles?: GroupFiles;
@@ -59,7 +59,7 @@ export interface DaemonRuntime extends NodeRuntime, TrustRuntime, StateRuntime {
   /** For `-http`. Rejects with `Error`. */
   readonly readPage?: () => Promise<PageFiles>;
   readonly hostname: string;
-  /** Number of processor cores. */
+  /** Number of CPU cores. */
   readonly cores: number;
 }
 

@@ -1,5 +1,6 @@
 /**
- * The part of a daemon that keeps and spreads the large files and folders of batches and schedules.
+ * The part of a daemon that caches and distributes artifacts: the large files and folders of batches and
+ * schedules.
  * @module
  */
 import { GossipcheckError } from "../base/errors.ts";
@@ -20,13 +21,13 @@ import type { Core } from "./core.ts";
 import { hasRolloutEnded } from "./batches/rollout_end.ts";
 import type { Stores } from "./stores.ts";
 
-/** The contents of a daemon. */
+/** The artifacts of a daemon. */
 export interface Spreading {
   readonly contents: Contents;
   readonly access: ContentAccess;
 }
 
-/** Starts to keep contents; undefined without a state directory. */
+/** Starts the cache of artifacts; undefined without a state directory. */
 export function startSpreading(
   { node, events, common, resources: { name, settings, runtime } }: Core,
   { catalog }: Stores,
@@ -57,7 +58,7 @@ export function startSpreading(
     ...[stage?.definition, present].flatMap((each) =>
       each ? nameAll(each.checks, each.target, entry.writer, true) : []
     ),
-    // Only the holders need the version before.
+    // Only the members that keep a copy for the cluster need the previous version.
     ...nameAll(readChecks(previous), { nodes: [] }, entry.writer, true)
       .map((naming) => ({ ...naming, targets: () => false })),
   ]);
@@ -80,7 +81,7 @@ export function startSpreading(
     if ("checks" in body && listContents(body.checks).length > 0) contents.refresh();
   });
   catalog.onChange(({ before, after }) => before?.entry !== after?.entry && contents.refresh());
-  // Only a node that has pieces or schedules reads its stored batches.
+  // Read the stored batches only if this node has chunks or schedules with artifacts.
   void contents.store.opened.then(() => {
     if (contents.store.bytes > 0 || catalog.all().flatMap(ofSchedule).length > 0) {
       contents.refresh();
@@ -107,7 +108,7 @@ function readChecks(definition: Uint8Array | undefined): readonly Check[] {
   }
 }
 
-/** Reads each batch or schedule once. */
+/** Caches the result of `read` for each batch or schedule. */
 function remembering<T extends object>(read: (each: T) => ContentNaming[]) {
   const known = new WeakMap<T, ContentNaming[]>();
   return (each: T) => known.get(each) ?? known.set(each, read(each)).get(each)!;

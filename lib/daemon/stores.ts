@@ -73,7 +73,7 @@ function openSilences(
       const inValue = { atMs, user: user || undefined, comment: comment || undefined };
       const author = entry.author ?? (change === "added" ? inValue : undefined);
       const { signer } = trust.judgeEntry(entry);
-      // The text is stored, and read in other time zones.
+      // Use UTC, because this string is stored and read in other time zones.
       const detail = silenceText({ ...silence, comment: "" }, isoSeconds);
       const edit = { name, change, id, origin, signer, author, schedule, check, detail };
       const { kind, nodes, target: where } = silence;

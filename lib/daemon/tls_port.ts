@@ -10,7 +10,6 @@ import type { StreamListener } from "../runtime/runtime.ts";
 import type { TlsFiles, TlsIdentity, TlsListener, TlsServers } from "../runtime/tls.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
 
-/** Options of a `TlsPort`. */
 export interface TlsPortOptions {
   readonly runtime: DaemonRuntime;
   readonly certFile: string | undefined;
@@ -28,7 +27,7 @@ export class TlsPort {
   /** One for each address family that is bound. */
   readonly #sockets: TlsListener[] = [];
 
-  /** Undefined unless both files are named. */
+  /** Creates the port; undefined unless both a certificate and a key are given. */
   static of(options: TlsPortOptions): TlsPort | undefined {
     const { certFile, keyFile, runtime: { tls } } = options;
     return certFile && keyFile && tls
@@ -36,7 +35,7 @@ export class TlsPort {
       : undefined;
   }
 
-  /** Reads and binds nothing. */
+  /** Does not read or bind anything. */
   constructor(options: TlsPortOptions & TlsFiles, tls: TlsServers) {
     this.#options = options;
     this.#tls = tls;
@@ -68,7 +67,10 @@ export class TlsPort {
     });
   }
 
-  /** Reads the certificate again; if it is bad, the earlier one stays. Never rejects on that. */
+  /**
+   * Reads the certificate again. If it is invalid, the earlier certificate stays in use, and this does not
+   * reject.
+   */
   async reload(): Promise<void> {
     const { certFile, keyFile, name, runtime: { untilAnswered, log } } = this.#options;
     await Promise.all([certFile, keyFile].map(untilAnswered));

@@ -1,6 +1,6 @@
 /**
- * Refuses the requests that a node would answer falsely while no member reaches it: no entry of a
- * replicated map, no status and no result gets to it then.
+ * Refuses the requests that an unreachable node would answer wrongly. While no member can reach the node, it
+ * receives no replicated entries, no status and no results.
  * @module
  */
 import { signedContent } from "../api/authorization.ts";
@@ -10,11 +10,11 @@ import { unreachableText } from "../model/unreachable.ts";
 import { pause } from "../runtime/on_abort.ts";
 import type { Core } from "./core.ts";
 
-/** The longest time that a request waits until a node that has just joined knows whether it is reached. */
+/** The longest time that a request waits for a node that has just joined to learn whether it is reachable. */
 const DOUBT_MAX_MS = 15_000;
 const POLL_MS = 50;
 
-/** Resolves with the reason why a request is not answered; with undefined if it is. */
+/** Resolves with the reason if a request must be refused; otherwise with undefined. */
 export async function findUnreachable(
   core: Core,
   request: Request,
@@ -30,13 +30,13 @@ export async function findUnreachable(
   return isUnreachable ? unreachableText("this node", membership.self().address) : undefined;
 }
 
-/** Whether the answer depends on what other members send. A new type of request does. */
+/** Whether the answer depends on what other members send. This is the default for a new type of request. */
 function needsMembers(request: Request, { node: { membership, dissemination } }: Core): boolean {
   const self = membership.self().name;
   const isOwnRemoval = (collection: string, key: string) =>
     collection === FORGOTTEN && key === self;
   switch (request.type) {
-    // The messages that stop a batch get out.
+    // Outgoing messages still work, so a batch can be stopped.
     case "cancel":
     case "pause":
     case "members":

@@ -1,5 +1,5 @@
 /**
- * The part of a daemon that watches: it runs the schedules, and passes their results to the fleet.
+ * The monitoring part of a daemon: runs the schedules, and passes their results to the fleet.
  * @module
  */
 import { formatPeer } from "../base/peers.ts";
@@ -50,7 +50,7 @@ export function startWatching(
     isForgotten: (member) => forgotten.names.includes(member),
     bootId: runtime.machine?.bootId,
   });
-  // A check that returns starts anew, and does not report what happened while it was away.
+  // A check that is added again starts without its memory, and does not report what happened in between.
   const forgetChecks = (added?: string) =>
     memories.keepOnly((schedule, check) =>
       schedule !== added && schedules.applies(schedule, common.members.asTarget()) &&

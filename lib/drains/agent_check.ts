@@ -1,8 +1,9 @@
 /**
- * Answers the `agent-check` of HAProxy: one word for each TCP connection.
+ * Answers HAProxy's `agent-check` with one word for each TCP connection.
  *
  * The answer says only whether the member is drained. HAProxy checks the service itself, and keeps the last
- * answer while the agent is down, so a stopped daemon or a paused schedule takes no server out of the pool.
+ * answer while the agent is down. So a stopped daemon or a paused schedule does not take a server out of the
+ * pool.
  * @module
  */
 import { StreamError } from "../base/errors.ts";

@@ -1,11 +1,11 @@
 /**
- * Whether a guarded change has changed its host, by its results.
+ * Decides from the results of a guarded change whether it has modified its host.
  * @module
  */
 import type { Check, CheckResult } from "../model/check.ts";
 import { mayChangeHost } from "../checks/effects.ts";
 
-/** Whether a check changes the host without an action, as those of `gcheck run` and `copy` do. */
+/** Whether a check changes the host without an action, as the checks of `gcheck run` and `copy` do. */
 export function isRunCommand(check: Check): boolean {
   return check.action === undefined && mayChangeHost(check);
 }

@@ -1,9 +1,14 @@
 /**
- * The members that a roll-out or a schedule has drained: a replicated map by member, which each member writes itself.
- * It is no silence, since a daemon cannot sign one.
+ * The members that a roll-out or a schedule has taken out of the load balancer (drained). They are stored in
+ * a replicated map, in which each member writes its own entry. A drain is not stored as a silence, because a
+ * daemon cannot sign a silence.
  *
- * A drain holds alerts only while the member changes, and for a time that the member states. Each node
- * counts that time itself, so a member that hangs or dies in its change cannot mute itself.
+ * Invariants:
+ * - A member is drained durably before its change starts, so a later session continues the drain.
+ * - Only one roll-out or schedule at a time drains a member (`service_guard.ts`).
+ * - A member whose change has failed stays drained, and alerts (`states.ts`).
+ * - A drain suppresses alerts only during the change, and only for a time limit that the member states. Each
+ *   node measures that time itself, so a member that hangs or dies during its change still raises an alert.
  * @module
  */
 import { MEMBER_RECORDS_MAX } from "../base/cluster_size.ts";
@@ -18,13 +23,12 @@ import type { Clock } from "../runtime/runtime.ts";
 import type { Drain } from "../status/fleet_model.ts";
 import { decodeDrain, encodeDrain, isUnderWay, type StoredDrain } from "./states.ts";
 
-/** The limit of a changing drain whose member states none. */
+/** The time limit of a drain whose member has not stated one. */
 const LIMIT_DEFAULT_MS = 3_600_000;
 
-/** When this node got the version of a drain that has this hash, by its own wall clock. */
+/** When this node received the version of a drain with this hash, by its own wall clock. */
 const RECEIVED = row({ hash: text({ max: 64 }), atMs: count() });
 
-/** Options of `Drains`. */
 export interface DrainsOptions {
   readonly replication: Pick<Replication, "map">;
   readonly records: OpenRecords;
@@ -33,12 +37,12 @@ export interface DrainsOptions {
   readonly isMember: (name: string) => boolean;
 }
 
-/** The drains that one node holds: only those of the members that it lists. Each keeps its own. */
+/** The drains that one node stores. It keeps only the drains of the members that it lists, and its own. */
 export class Drains {
   readonly #map: ReplicatedMap;
   readonly #records: Records;
   readonly #clock: Clock;
-  /** By changing member: when this node got the version of its drain, by the monotonic clock. */
+  /** For each member that is being changed: when this node received its drain, by the monotonic clock. */
   readonly #receivedMs = new Map<string, number>();
 
   /** Opens the map. Raises `StoreError` and `WireError`. */
@@ -49,7 +53,7 @@ export class Drains {
     });
     this.#records = records("drains.received");
     this.#clock = clock;
-    // A restart of this node does not start the time anew.
+    // Restore the times, so that a restart of this node does not extend the limits.
     for (const [name, bytes] of this.#records.list()) {
       const received = tryDecode(RECEIVED, bytes);
       if (received !== undefined && received.hash === this.#map.get(name)?.hash) {
@@ -62,13 +66,15 @@ export class Drains {
     this.#map.onChange((entry) => this.#receive(entry));
   }
 
-  /** The drain of a member as it has written it; undefined if it is not drained. */
+  /** The drain of a member as that member has written it; undefined if it is not drained. */
   of(name: string): StoredDrain | undefined {
     const value = this.#map.get(name)?.value;
     return value && decodeDrain(value);
   }
 
-  /** The drain of a member as the status shows it: a change that is over its limit has failed. */
+  /**
+   * The drain of a member as the status shows it. A change that has exceeded its time limit counts as failed.
+   */
   status(name: string): Drain | undefined {
     const drain = this.of(name);
     if (drain === undefined) return undefined;
@@ -89,7 +95,7 @@ export class Drains {
     });
   }
 
-  /** The names of the members whose drains hold their alerts now. */
+  /** The names of the members whose drains suppress their alerts now. */
   changing(): string[] {
     return [...this.#receivedMs.keys()].filter((name) => this.status(name)?.isChanging);
   }

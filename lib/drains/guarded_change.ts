@@ -1,7 +1,8 @@
 /**
- * The steps of a guarded change on its member: drain, change, verify and return. Roll-outs
- * (`lib/daemon/batches/guarded_runs.ts`) and schedules (`lib/schedules/repair_drain.ts`) decide only when
- * each step is due. Each step is durable before it takes effect, so a later session continues.
+ * The steps of a guarded change, which is a change with `-healthy`: drain, change, verify, and return to
+ * service. Roll-outs (`lib/daemon/batches/guarded_runs.ts`) and schedules (`lib/schedules/repair_drain.ts`)
+ * decide only when each step is due. Each step is stored before it takes effect, so a later session can
+ * continue.
  * @module
  */
 import type { Guard } from "../model/guard.ts";
@@ -12,9 +13,9 @@ import type { HealthSource, ServiceLock } from "./service_guard.ts";
 import { type DrainEvent, type DrainOwner, nextDrain } from "./states.ts";
 import { untilHealthy } from "./until_healthy.ts";
 
-/** What a drain may take beyond the timeouts of its change, such as for a restart of the daemon. */
+/** Extra time for a drain beyond the timeouts of its change, for example for a restart of the daemon. */
 const DRAIN_MARGIN_MS = 5 * 60_000;
-/** How often the end of a drain is stored again while the disk refuses it. */
+/** The interval at which a failed write of the end of a drain is retried. */
 const STORE_RETRY_MS = 30_000;
 
 /** What a guarded change needs of its node. */
@@ -32,7 +33,7 @@ export interface ChangePlan {
   readonly changeMs: number;
   /** Names the roll-out or the schedule in the log. */
   readonly logFields: Readonly<Record<string, string>>;
-  /** Ends the waits. */
+  /** Aborts the waits. */
   readonly signal: AbortSignal;
   readonly enter?: (phase: Phase) => void;
 }
@@ -41,11 +42,11 @@ export interface ChangePlan {
 export interface ChangeEnd {
   /** Present if the member stays drained. */
   readonly failure: string | undefined;
-  /** Present if that could not be stored. It is in effect, and is stored as soon as possible. */
+  /** Set if the end could not be stored. It is in effect anyway, and the write is retried. */
   readonly storeError: string | undefined;
 }
 
-/** The steps of one change. The caller holds the lock of the service. */
+/** The steps of one change. The caller must hold the `ServiceLock`. */
 export class GuardedChange {
   readonly #host: ChangeHost;
   readonly #plan: ChangePlan;
@@ -55,7 +56,7 @@ export class GuardedChange {
     this.#plan = plan;
   }
 
-  /** Drains this member, and waits for the time of the drain. Resolves with why it could not. */
+  /** Drains this member, and waits for the `-drain` period. Resolves with the reason if the drain fails. */
   async drain(): Promise<string | undefined> {
     const { guard: { drainMs = 0 }, owner, logFields, enter } = this.#plan;
     const error = await this.#record({ type: "drain", limitMs: DRAIN_MARGIN_MS + drainMs });
@@ -67,13 +68,16 @@ export class GuardedChange {
     return undefined;
   }
 
-  /** Records that the change starts. Resolves with why it must not. */
+  /** Records that the change starts. Resolves with the reason if it must not start. */
   start(): Promise<string | undefined> {
     const { guard, changeMs } = this.#plan;
     return this.#record({ type: "start", limitMs: DRAIN_MARGIN_MS + changeMs + guard.timeoutMs });
   }
 
-  /** Runs the schedule until it passes, within the guard's time. Resolves with the last problem. */
+  /**
+   * Runs the health check until it passes or `-healthy-timeout` is over. Resolves with the last problem, if
+   * any.
+   */
   verify({ check }: HealthSource): Promise<string | undefined> {
     const { guard: { timeoutMs }, signal, enter } = this.#plan;
     enter?.("verifying");
@@ -114,7 +118,10 @@ export class GuardedChange {
     return error && `this node could not record its drain: ${error}`;
   }
 
-  /** Without this, a restart would bring back a change that has ended. A further change takes over. */
+  /**
+   * Retries storing the end of the drain. Otherwise a restart would bring back a change that has ended. Stops
+   * if another change has begun.
+   */
   async #storeAgain(failure: string | undefined): Promise<void> {
     const { service, stopping, timers } = this.#host;
     while (!stopping.aborted) {

@@ -1,5 +1,6 @@
 /**
- * Asks members whether they serve. Each runs the schedule anew, since its last run may be hours old.
+ * Asks members whether they are serving: healthy, and not drained. Each member runs the schedule again for
+ * its answer, because its last run may be hours old.
  * @module
  */
 import { REASON_MAX_BYTES } from "../base/limits.ts";
@@ -11,11 +12,11 @@ import { GUARD_SCHEDULE } from "../model/guard.ts";
 import type { Drains } from "./drains.ts";
 import { isUnderWay } from "./states.ts";
 
-/** What a member says of itself. It serves if no field is set. */
+/** A member's answer about itself. The member is serving if no field is set. */
 export interface Health {
-  /** Set if a roll-out or a schedule is changing it; it then has not run the schedule. */
+  /** Set if a roll-out or a schedule is changing the member. It has not run the schedule in that case. */
   readonly isChanging?: boolean;
-  /** With `isChanging`: set if it is still asking whether it may, and so may give way. */
+  /** With `isChanging`: set if the member is still asking whether it may start, and so may yet step back. */
   readonly isAsking?: boolean;
   readonly isDrained?: boolean;
   /** Why it does not pass the schedule. */
@@ -27,7 +28,7 @@ export interface HealthAnswer extends Health {
   readonly failure?: "down" | "unanswered" | "unsupported";
 }
 
-/** Asks a member for its health by a schedule. */
+/** Asks a member to run a schedule as its health check. */
 export const HEALTH: Method<string, Health> = {
   name: "rollout.health",
   request: GUARD_SCHEDULE,
@@ -39,7 +40,7 @@ export const HEALTH: Method<string, Health> = {
   }),
 };
 
-/** Asks only whether a member serves: the call of members without `shared_guard`. */
+/** Asks only whether a member is serving. Members without `shared_guard` support only this call. */
 const IS_HEALTHY: Method<string, boolean> = {
   name: "rollout.healthy",
   request: GUARD_SCHEDULE,
@@ -56,7 +57,6 @@ export function isServing({ isChanging, isDrained, problem, failure }: HealthAns
   return !isChanging && !isDrained && problem === undefined && failure === undefined;
 }
 
-/** Options of `serveHealth`. */
 export interface ServeHealthOptions {
   readonly calls: PeerCalls;
   readonly schedules: { checkHealth(schedule: string): Promise<string | undefined> };
@@ -70,7 +70,7 @@ export function serveHealth(options: ServeHealthOptions): void {
   const { calls, schedules, isChanging, isAsking, isDrained } = options;
   const health = async (schedule: string): Promise<Health> => {
     const problem = isChanging() ? undefined : await schedules.checkHealth(schedule);
-    // Also a change that has begun during the run.
+    // Ask again, because a change may have begun during the run.
     if (isChanging()) return { isChanging: true, ...isAsking?.() && { isAsking: true } };
     return {
       isDrained: isDrained(),
@@ -81,7 +81,9 @@ export function serveHealth(options: ServeHealthOptions): void {
   calls.serve(IS_HEALTHY, async (schedule) => isServing(await health(schedule)));
 }
 
-/** Asks one member. One that is down in a drain, as in a reboot, counts as changing. */
+/**
+ * Asks one member for its health. A member that is down while drained, as in a reboot, counts as changing.
+ */
 export async function askHealth(
   { name, state }: Peer,
   schedule: string,

@@ -1,10 +1,12 @@
 /**
- * Lets one guarded change at a time take this member out of service, and only while another one serves.
+ * Lets only one guarded change at a time take this member out of service, and only while another member is
+ * serving.
  *
- * A member first counts as changing, and then asks the others. So of two members that begin together at
- * least one sees the other, whichever roll-outs or schedules they belong to. If both are still asking, the
- * one with the lower name goes on asking, and the other steps back. A member that has stepped back counts as
- * changing again only when it has found another one that serves, so it does not disturb the first.
+ * A member first marks itself as changing, and then asks the others. So if two members begin together, at
+ * least one of them sees the other, whichever roll-outs or schedules they belong to. If both are still
+ * asking, the member with the lower name continues, and the other steps back. A member that has stepped back
+ * marks itself as changing again only after it has found a serving member, so that it does not disturb the
+ * first.
  * @module
  */
 import { GossipcheckError } from "../base/errors.ts";
@@ -19,26 +21,26 @@ import type { Drains } from "./drains.ts";
 import { askHealth, CHANGE_WAIT_MS, type HealthAnswer, isServing } from "./member_health.ts";
 import type { StoredDrain } from "./states.ts";
 
-/** The most members that are asked at once. */
+/** Maximum number of members that are asked at once. */
 const PARALLEL = 16;
-/** How often, and after what pause, a member asks again while another one is to give way. */
+/** How often, and after what delay, a member asks again while it expects another member to step back. */
 const [CONTEST_ROUNDS, CONTEST_PAUSE_MS] = [10, 250];
 
-/** The schedule that says whether a member serves. */
+/** The schedule that serves as the health check of a member. */
 export interface HealthSource {
   readonly schedule: string;
-  /** Its target; undefined if this node does not have it. */
+  /** The target of the schedule; undefined if this node does not have the schedule. */
   readonly target: Target | undefined;
-  /** If `schedule` names several: each one that applies to this node. */
+  /** If `schedule` names several schedules: each of them that applies to this node. */
   readonly parts?: readonly HealthSource[];
-  /** Runs it on this node. Resolves with the problem, if there is one. */
+  /** Runs the schedule on this node. Resolves with the problem, if there is one. */
   check(): Promise<string | undefined>;
 }
 
 /** Why a member must not go out of service. */
 export interface Objection {
   readonly reason: string;
-  /** Whether the end of another change may lift it. */
+  /** Whether the objection may end when the change of another member ends. */
   readonly isTemporary: boolean;
   /** Whether a member with a higher name is asking too, and so is about to step back. */
   readonly isContested?: boolean;
@@ -48,26 +50,28 @@ export interface Objection {
 
 /** The right to take this member out of service. One roll-out or schedule holds it at a time. */
 export interface ServiceLock {
-  /** The roll-out or the schedule that holds the lock, in words. */
+  /** Describes the roll-out or the schedule that holds the lock, such as `schedule web`. */
   readonly holder: string | undefined;
   readonly drain: StoredDrain | undefined;
-  /** Returns whether `holder` has the lock now. `isChanging`: its change has begun before a restart. */
+  /**
+   * Tries to take the lock, and returns whether `holder` has it. Pass `isChanging` if the change is already
+   * running, as after a restart.
+   */
   lock(holder: string, options?: { readonly isChanging?: boolean }): boolean;
   unlock(holder: string): void;
-  /** Asks whether the other members of `target` can do without this one. */
+  /** Resolves with an objection if the other members of `target` cannot do without this member. */
   objection(target: Target, health: HealthSource): Promise<Objection | undefined>;
-  /** Asks as `objection` does. Without one, this member counts as changing until `unlock`. */
+  /** Like `objection`. If there is no objection, this member counts as changing until `unlock`. */
   takeOut(target: Target, health: HealthSource): Promise<Objection | undefined>;
   /** Replaces or ends the drain. Resolves with the reason if it could not be stored. */
   setDrain(drain: StoredDrain | undefined): Promise<string | undefined>;
 }
 
-/** Options of `ServiceGuard`. */
 export interface ServiceGuardOptions extends Runtime {
   readonly peers: PeerView;
   readonly calls: PeerCalls;
   readonly drains: Pick<Drains, "of" | "set">;
-  /** Whether the health routes of this node answer 503. */
+  /** Whether the health endpoints of this node answer 503. */
   readonly isDrained: () => boolean;
   readonly isInMaintenance: (member: string) => boolean;
 }
@@ -89,7 +93,7 @@ export class ServiceGuard implements ServiceLock {
     return this.#isChanging;
   }
 
-  /** Whether it counts as changing only because it is asking the others. */
+  /** Whether this member counts as changing only because it is asking the others. */
   get isAsking(): boolean {
     return this.#isAsking;
   }
@@ -129,7 +133,7 @@ export class ServiceGuard implements ServiceLock {
     released.abort();
   }
 
-  /** Waits for the lock, up to `CHANGE_WAIT_MS`. Resolves with whether it has got it. */
+  /** Waits up to `CHANGE_WAIT_MS` for the lock. Resolves with whether `holder` has it. */
   async waitForLock(holder: string, signal: AbortSignal): Promise<boolean> {
     const { clock, timers } = this.#options;
     const untilMs = clock.nowMs() + CHANGE_WAIT_MS;
@@ -154,7 +158,7 @@ export class ServiceGuard implements ServiceLock {
     return objection;
   }
 
-  /** Repeats `takeOut` while other members are changing. Resolves with why it has not succeeded. */
+  /** Repeats `takeOut` while other members are changing. Resolves with the reason if it does not succeed. */
   async waitToTakeOut(
     target: Target,
     health: HealthSource,
@@ -173,7 +177,7 @@ export class ServiceGuard implements ServiceLock {
   }
 
   async objection(target: Target, health: HealthSource): Promise<Objection | undefined> {
-    // Each service must keep a member of its own.
+    // Each service needs a serving member of its own.
     for (const part of health.parts ?? [health]) {
       const objection = await this.#objection(target, part, health.parts && part.target);
       if (objection !== undefined) return objection;
@@ -190,7 +194,8 @@ export class ServiceGuard implements ServiceLock {
     const { isDrained, isInMaintenance, peers, random } = this.#options;
     const others = (of: Target | undefined) =>
       [...peers.peers()].filter((peer) => of && peer.runsGossipcheck && matchesTarget(of, peer));
-    // A target of one member may be meant to go down, but not during the change of another one.
+    // If this member is the only target, it may be meant to go down. It must still wait while another member
+    // of the health check's target is being changed.
     const targeted = others(target).filter((peer) => matchesTarget(within, peer));
     const members = targeted.length > 0 ? targeted : others(health.target);
     if (members.length === 0 || isDrained()) return undefined;
@@ -208,7 +213,7 @@ export class ServiceGuard implements ServiceLock {
       isContested ||= asked.some(({ name }, at) => answers[at]!.isAsking && name > peers.self.name);
     }
     if (changing === undefined && targeted.length === 0) return undefined;
-    // A member that is not healthy takes nothing down.
+    // If this member is unhealthy too, taking it out of service loses nothing.
     if (await health.check() !== undefined) return undefined;
     const reason = `no other member of the target is healthy by schedule ${health.schedule}`;
     if (changing !== undefined) {
@@ -228,7 +233,7 @@ export class ServiceGuard implements ServiceLock {
   }
 }
 
-/** A member that cannot be asked is left to the origin, which knows its last run. */
+/** A member too old to be asked counts as serving here. The origin decides by that member's last run. */
 function mayServe(answer: HealthAnswer): boolean {
   return isServing(answer) || answer.failure === "unsupported";
 }

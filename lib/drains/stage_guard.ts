@@ -1,6 +1,8 @@
 /**
- * The origin's decision before each stage of a roll-out with `-healthy`: the members of earlier stages
- * must still be healthy, members that do not serve go first, and a member outside the stage must serve.
+ * The origin's decision before each stage of a roll-out with `-healthy`:
+ * - The members of earlier stages must still be healthy.
+ * - Members that are not serving are changed first.
+ * - At least one member outside the stage must be serving.
  * @module
  */
 import { supports } from "../base/features.ts";
@@ -21,13 +23,12 @@ import { healthProblem, type ScheduleView } from "../status/schedule_model.ts";
 import type { Drains } from "./drains.ts";
 import { askHealth, CHANGE_WAIT_MS, type HealthAnswer, isServing } from "./member_health.ts";
 
-/** For this long after its start, an origin waits for the members that it has not heard of. */
+/** For this long after its start, an origin waits for the members that it has not heard from. */
 const REJOIN_MS = 60_000;
 const RETRY_MS = 2_000;
-/** The pause between two questions while another roll-out or a schedule changes a member. */
+/** The polling interval while another roll-out or a schedule is changing a member. */
 const CHANGE_RETRY_MS = 10_000;
 
-/** Options of `guardStages`. */
 export interface StageGuardOptions {
   /** Calls back with each stage that waits for a decision. */
   readonly onStageDue: (listener: (stage: StageDue) => void) => void;
@@ -70,7 +71,10 @@ function targeted({ target }: StageDue, peers: PeerView): Peer[] {
     .filter((peer) => peer.runsGossipcheck && matchesTarget(target, peer));
 }
 
-/** A member without `shared_guard` reports as soon as its drain has ended, so the origin waits. */
+/**
+ * How long the origin waits for the load balancer. A member without `shared_guard` does not wait itself: it
+ * reports as soon as its drain has ended.
+ */
 function unwaitedBackMs({ batchId, passed }: StageDue, options: StageGuardOptions): number {
   const { dissemination, peers } = options;
   if (passed.every((name) => supports(peers.peer(name) ?? peers.self, "shared_guard"))) return 0;
@@ -123,7 +127,7 @@ interface ServicePart extends Pick<StageDue, "schedule" | "nodes" | "waiting"> {
   readonly earlier: ReadonlyMap<string, HealthAnswer>;
 }
 
-/** Decides whether a member outside the stage serves, as `decide` does. */
+/** Decides whether a member outside the stage is serving. The result is as in `decide`. */
 async function keepServing(
   { schedule, nodes, waiting, members, earlier }: ServicePart,
   mayWait: boolean,
@@ -133,7 +137,7 @@ async function keepServing(
 
   const unasked = members.filter(({ name }) => !earlier.has(name));
   const answers = await askAll(unasked, schedule, options);
-  // A member that does not answer may serve.
+  // A member that does not answer may still be serving.
   const isOut = (name: string) => {
     const { isDrained = false, problem } = answers.get(name) ?? {};
     return isDrained || problem !== undefined;
@@ -178,7 +182,7 @@ async function askAll(
   return answers;
 }
 
-/** A member without `guarded_rollouts` can only show its last run. */
+/** Judges a member by its last run, because a member without `guarded_rollouts` cannot run on request. */
 async function lastRun(
   name: string,
   schedule: string,

@@ -1,5 +1,5 @@
 /**
- * The states of a member's drain, and the transitions between them. A member without a drain serves.
+ * The states of a member's drain, and the transitions between them. Without a drain, it is in service.
  *
  * ```text
  *              drain              start              end, passed
@@ -9,7 +9,7 @@
  *        end, unchanged     drain
  * ```
  *
- * An end without a change leaves the member as it was before: serving, or failed for an earlier reason.
+ * If a drain ends and nothing was changed, the member returns to its earlier state: serving, or failed.
  * @module
  */
 import { REASON_MAX_BYTES } from "../base/limits.ts";
@@ -25,7 +25,7 @@ import {
 import { truncateUtf8 } from "../base/utf8.ts";
 import { SCHEDULE_NAME } from "../model/schedule_codec.ts";
 
-/** The schedule for whose repairs a member is drained. A roll-out sets no field. */
+/** The schedule for whose repairs a member is drained. For a roll-out, no field is set. */
 export interface DrainOwner {
   readonly schedule?: string;
   /** Whether that schedule is a job. */
@@ -40,9 +40,9 @@ export interface StoredDrain extends DrainOwner {
    * - `failed`: the member stays drained, and alerts.
    */
   readonly state: "draining" | "changing" | "failed";
-  /** Why it has failed. In the other states, the failure of an earlier change. */
+  /** Why the change has failed. In the other states, this is the failure of an earlier change. */
   readonly failure?: string;
-  /** Unless it has failed: the longest time until the member replaces or ends this version. */
+  /** In `draining` and `changing`: the time within which the member will replace or end this entry. */
   readonly limitMs?: number;
 }
 
@@ -52,7 +52,7 @@ export type DrainEvent =
   /** `failure` is absent if the member has passed. `isChanged`: whether the host may differ now. */
   | { readonly type: "end"; readonly failure: string | undefined; readonly isChanged: boolean };
 
-/** The drain after an event of its owner; undefined if the member serves then. */
+/** Returns the drain after an event; undefined if the member is back in service. */
 export function nextDrain(
   drain: StoredDrain | undefined,
   event: DrainEvent,
@@ -72,7 +72,7 @@ export function isUnderWay(drain: StoredDrain | undefined): boolean {
   return drain !== undefined && drain.state !== "failed";
 }
 
-/** Every release reads the state from two flags. */
+/** The stored form, in which two flags encode the state, so that every release can read it. */
 interface DrainRow extends Omit<StoredDrain, "state"> {
   readonly isChanging: boolean;
   readonly isWaiting?: boolean;

@@ -1,5 +1,5 @@
 /**
- * The wait of a changed member until it passes a schedule.
+ * Waits until a changed member passes its health check.
  * @module
  */
 import { backoffMs } from "../runtime/backoff.ts";

@@ -1,5 +1,6 @@
 /**
- * The step "act": records the start of a change, and then carries out its plan and its action, at most once.
+ * The step "act" of the pipeline: records that a repair starts, and then carries out its plan and its action,
+ * at most once.
  * @module
  */
 import { ACTION_OUTPUT_MAX_BYTES } from "../base/limits.ts";
@@ -40,7 +41,7 @@ import { type EndedAction, hasSucceeded, resultOfAction } from "./ended_action.t
 import { withForcedReboot } from "./reboots.ts";
 import type { FailedResult, RunnerParts, Task } from "./task.ts";
 
-/** An action that ran when its node went down. */
+/** The result of an action that was still running when its node went down. */
 export const INTERRUPTED: ActionResult = {
   end: { type: "interrupted" },
   output: "",
@@ -48,18 +49,24 @@ export const INTERRUPTED: ActionResult = {
   durationMs: 0,
 };
 
-/** The output of a detached action goes to the state directory, where no daemon can redact it. */
+/**
+ * A shell prefix that discards the output of a detached action with a secret. That output would be written to
+ * the state directory, where the daemon cannot redact it.
+ */
 const WITHOUT_OUTPUT =
   "echo 'the output of a detached action with a secret is not kept'; exec >/dev/null 2>&1 8>&1; ";
 const SWEEP_TIMEOUT_MS = 600_000;
 
-/** A failure, and the plan of its repair if it has one. */
+/** A failed result, and the plan of its repair if the check has a built-in repair. */
 export interface Intent {
   readonly found: FailedResult;
   readonly plan?: RepairPlan | undefined;
 }
 
-/** Resolves with how it has ended; with `undefined` if a detached action outlives the runner. Never rejects. */
+/**
+ * Runs the plan and the action of a check, and resolves with how they ended. Resolves with `undefined` if a
+ * detached action is still running when the runner closes. Never rejects.
+ */
 export async function act(
   task: Task,
   probe: Probe,
@@ -84,7 +91,7 @@ export async function act(
   }
 }
 
-/** Removes what killed writers have left, if there is a record of one. Never rejects. */
+/** Removes the temporary files that killed writer processes have left, if any are recorded. Never rejects. */
 export async function sweep({ host, writer }: RunnerParts): Promise<void> {
   try {
     if (writer?.records === undefined || !(await host.list(writer.records))?.length) return;
@@ -95,7 +102,10 @@ export async function sweep({ host, writer }: RunnerParts): Promise<void> {
   }
 }
 
-/** Audits how an action ended, and returns the result with it. That of a command has no action. */
+/**
+ * Writes the end of an action to the audit log, and returns the check's result with the action added. If the
+ * check is itself a command, such as a `copy`, the end becomes its outcome instead.
+ */
 export function endAction(task: Task, found: CheckResult, ended: EndedAction): CheckResult {
   const { run, check, revealed } = task;
   if (check.action === undefined) return endCommand(task, found, ended);
@@ -114,7 +124,10 @@ export function endAction(task: Task, found: CheckResult, ended: EndedAction): C
   return findRepair(check)?.explain?.(result, output) ?? result;
 }
 
-/** Runs the command of `gcheck run -detach`; `undefined` if it outlives the runner. Never rejects. */
+/**
+ * Runs the command of `gcheck run -detach`. Resolves with `undefined` if the command is still running when
+ * the runner closes. Never rejects.
+ */
 export async function runDetachedCommand(
   task: Task,
   probe: Probe,
@@ -138,7 +151,10 @@ export async function runDetachedCommand(
   return ended && commandResult(revealed, ended);
 }
 
-/** Operations that the line of the repair does not name follow it in the audit log, one a line. */
+/**
+ * Writes the start of an action to the audit log. If the repair does not describe its own commands, the entry
+ * also lists the operations of the plan, one per line.
+ */
 export function auditStart({ run, check, revealed }: Task, plan: RepairPlan | undefined): void {
   const operations = findRepair(check)?.lines ? [] : plan?.operations ?? [];
   const calls = operations.map((operation) => revealed.output(describeCall(operation)));
@@ -154,7 +170,9 @@ async function recordStart(task: Task, { found, plan }: Intent): Promise<void> {
 
 type Start = Intent & { readonly environment: Readonly<Record<string, string>> };
 
-/** The call of a plan and its action; without a plan, of the action alone. */
+/**
+ * Builds the call that carries out a plan and then the check's action. Without a plan, only the action runs.
+ */
 export function makeCall(
   task: Task,
   plan: RepairPlan | undefined,
@@ -170,7 +188,7 @@ export function makeCall(
 async function runDetached(task: Task, { options }: Probe, { found, plan, environment }: Start) {
   const { pipeline: { detached: runner, writer }, run, check, revealed, index } = task;
   const start = detachCall(makeCall(task, plan), writer);
-  // A kept file is on the disk with its secrets anyway.
+  // A secret in a managed file is on the disk anyway, so only secrets in the commands count here.
   const hasSecret = findRepair(check)?.detach === "unasked"
     ? hasSecretCommand(check)
     : actionText(revealed.real) !== actionText(check);
@@ -179,7 +197,10 @@ async function runDetached(task: Task, { options }: Probe, { found, plan, enviro
   return await runner.wait(options.batchId, { check, index, found }, run.signal);
 }
 
-/** The only operation of a plan may share its call with those of other checks. */
+/**
+ * Runs a repair that is not detached. If the plan is a single call of the package manager, that call may be
+ * combined with the calls of other checks.
+ */
 async function runAttached(
   task: Task,
   probe: Probe,
@@ -216,12 +237,12 @@ async function runAttached(
   return { ...result, output, durationMs: Math.round(clock.nowMs() - startMs) };
 }
 
-/** What `validate` has said of a file that it has refused, without secrets. */
+/** Returns the redacted output of `validate` if it has refused the file. */
 function findRefusal({ revealed }: Task, { answer }: EndedAction): FileRefusal | undefined {
   return answer?.refusal && { ...answer.refusal, output: revealed.output(answer.refusal.output) };
 }
 
-/** The result of a command that has run as a repair. */
+/** Builds the result of a command that has run as a repair, such as a `copy`. */
 function endCommand(task: Task, found: CheckResult, ended: EndedAction): CheckResult {
   const [{ check, revealed, stopping }, { end }] = [task, ended];
   const durationMs = found.durationMs + ended.durationMs;

@@ -1,5 +1,5 @@
 /**
- * What may run on a node: its policy, and the validity of checks from other nodes.
+ * Decides whether a check may run on this node: it must be valid, and the node's policy must allow it.
  * @module
  */
 import type { Check } from "../model/check.ts";
@@ -22,7 +22,7 @@ export interface ActionPolicy {
   checkTypeAllowed(type: string): boolean;
 }
 
-/** Why a check, or the one of its `only_if`, cannot run on this node; `undefined` if it can. */
+/** Returns why a check or its `only_if` condition cannot run on this node; `undefined` if both can. */
 export function checkProblem(
   revealed: Revealed,
   policy: ActionPolicy | undefined,
@@ -45,7 +45,7 @@ export function actionRefusal(check: Check, policy: ActionPolicy | undefined): s
   for (const line of lines) {
     const refusal = repair.countsAsCommand ? policy?.commandRefusal(line) : policy?.refusal(line);
     if (refusal === undefined) continue;
-    // The result shows a single line of a repair's own as its command.
+    // The result already shows the command of a one-line repair, so the reason need not repeat it.
     const isShown = repair.lines && lines.length === 1 &&
       !lines[0]!.startsWith(`builtin:${check.type} `);
     return isShown ? refusal : `${refusal}; its line: ${line}`;
@@ -53,7 +53,10 @@ export function actionRefusal(check: Check, policy: ActionPolicy | undefined): s
   return after && policy?.refusal(after, setup);
 }
 
-/** The policy gets the check with the placeholders of its secrets; `fields` have their values. */
+/**
+ * Validates a check and asks the policy about it. The policy sees `check`, which has placeholders for its
+ * secrets. The validation uses `fields`, which have the real values.
+ */
 function probeProblem(
   check: Check,
   fields: Check["fields"],

@@ -1,9 +1,13 @@
 /**
  * Starts the batches that change this host in the order of their ranks (`lib/model/precedence.ts`).
  *
- * A batch waits for its predecessors that this node lacks, for those with a lower rank that wait, and
- * for those that run. It starts beside a running one only if that started on time and had not ended
- * on the other members either.
+ * A batch waits for:
+ * - its predecessors that have not reached this node yet;
+ * - queued batches with a lower rank;
+ * - running batches.
+ *
+ * As an exception, a batch may run concurrently with a running batch that started on time here and has not
+ * ended on the other members either.
  * @module
  */
 import type { Batch } from "../model/batch.ts";
@@ -17,25 +21,27 @@ import type { Clock, Timers } from "../runtime/runtime.ts";
 
 /** A batch that starts this long after its issue may have ended on the other members. */
 const LATE_MS = 2_000;
-/** A missing predecessor is fetched after this delay, since its push is often on its way. */
+/** A missing predecessor is fetched only after this delay, because it is often already on its way. */
 const FIRST_FETCH_MS = 50;
 const FETCH_INTERVAL_MS = 1_000;
-/** Missing and excluded batches that are remembered; the oldest are evicted. */
+/** Maximum number of missing batches, and of excluded batches, to remember. The oldest are evicted. */
 const IDS_MAX = 1_000;
-/** While this many batches wait or run, the node issues no further one that changes hosts. */
+/** If this many batches are queued or running, the node refuses to issue another batch that changes hosts. */
 const UNFINISHED_MAX = 1_000;
 
-/** The last time that a batch started without a predecessor. Older batches must not start later. */
+/**
+ * Records the last time that a batch started although a predecessor was missing. If that predecessor or an
+ * older batch arrives afterwards, it must not run.
+ */
 export interface Cutoff {
   /** The batch that started. */
   readonly by: BatchId;
   /** The highest rank of the missing predecessors. */
   readonly rank: number;
-  /** When it started, by this node's wall clock: ranks say nothing about batches issued since. */
+  /** When the batch started, by this node's wall clock. The cutoff does not apply to batches issued later. */
   readonly wallMs: number;
 }
 
-/** Options of a `BatchQueue`. */
 export interface BatchQueueOptions {
   readonly clock: Clock;
   readonly timers: Timers;
@@ -43,29 +49,31 @@ export interface BatchQueueOptions {
     hasSeen(id: BatchId): boolean;
     /** Time since the issue of a batch; `undefined` if it has expired. */
     ageMs(id: BatchId): number | undefined;
-    /** Asks the named member for batches, or else a random one. */
+    /** Fetches batches from the member `from`, or from a random member. */
     fetch(ids: readonly BatchId[], from?: string): void;
   };
-  /** Asks the origin whether a batch has yet to end on the members that answer. Never rejects. */
+  /** Asks the origin whether a batch is still running on any reachable member. Never rejects. */
   readonly isUnderway: (batch: Batch) => Promise<boolean>;
   /** The cutoff from before a restart. */
   readonly cutoff?: Cutoff | undefined;
-  /** Stores the cutoff, so that it holds after a restart. */
+  /** Stores the cutoff, so that it still applies after a restart. */
   readonly saveCutoff: (cutoff: Cutoff) => void;
 }
 
 /**
- * How the wait of a batch ended. `start`: with notes for its report; also if it was cancelled.
- * `skip`: it must not run. `closed`: this node stops.
+ * How the wait of a batch ended:
+ * - `start`: the batch may run, and `notes` go into its report. A cancelled batch gets this too.
+ * - `skip`: the batch must not run.
+ * - `closed`: this node is stopping.
  */
 export type Turn =
   | { readonly type: "start"; readonly notes: readonly string[] }
   | { readonly type: "skip"; readonly reason: string }
   | { readonly type: "closed" };
 
-/** The place of a batch in the queue. Dispose of it when the batch has ended. */
+/** The entry of a batch in the queue. Dispose of it when the batch has ended. */
 export interface QueuePlace extends Disposable {
-  /** Whether `turn` is still to be decided. */
+  /** Whether the batch has to wait, so that `turn` is still pending. */
   readonly waits: boolean;
   readonly turn: Promise<Turn>;
 }
@@ -73,16 +81,16 @@ export interface QueuePlace extends Disposable {
 interface Waiting {
   readonly batch: Batch;
   readonly resolve: (turn: Turn) => void;
-  /** By running batch whose origin was asked: whether this one may start beside it. */
+  /** Maps the id of a running batch to whether this batch may run concurrently, as answered by its origin. */
   readonly mayOverlap: Map<BatchId, boolean>;
 }
 
-/** A predecessor that this node lacks. */
+/** A predecessor that has not reached this node yet. */
 interface Gap {
   readonly rank: number;
   /** By the monotonic clock. */
   readonly expiresAtMs: number;
-  /** When the wait for it ends; absent until a batch waits for it. */
+  /** When the queue stops waiting for this predecessor. Set when the first batch begins to wait for it. */
   deadlineMs?: number;
 }
 
@@ -96,7 +104,7 @@ export class BatchQueue {
   readonly #gaps = new BoundedMap<BatchId, Gap>({ max: IDS_MAX });
   /** Batches that this node has refused or skipped. */
   readonly #excluded = new BoundedMap<BatchId, true>({ max: IDS_MAX });
-  /** Of the batches that have started, the last one issued, with its time by the monotonic clock. */
+  /** The most recently issued batch that has started here, and its time of issue by the monotonic clock. */
   #newest: { readonly id: BatchId; readonly issuedAtMs: number } | undefined;
   #cutoff: Cutoff | undefined;
   #cancelFetch: (() => void) | undefined;
@@ -112,7 +120,7 @@ export class BatchQueue {
     return this.#waiting.length + this.#running.size >= UNFINISHED_MAX;
   }
 
-  /** To be called with each batch that this node has, whatever its target, before `enter`. */
+  /** Call this for each batch that this node accepts, whatever its target, and before `enter`. */
   accepted({ id, precedence }: Batch): void {
     const { batches, clock } = this.#options;
     for (const { id: earlier, rank, expiresInMs } of precedence?.after ?? []) {
@@ -125,13 +133,13 @@ export class BatchQueue {
     this.#closeGap(id);
   }
 
-  /** To be called if this node refuses a batch: no other one waits for it. */
+  /** Call this if the node refuses a batch, so that no other batch waits for it. */
   refused(id: BatchId): void {
     this.#excluded.set(id, true);
     this.#closeGap(id);
   }
 
-  /** Queues a batch that is to run here. If `signal` aborts, it leaves the queue with `start`. */
+  /** Queues a batch that targets this node. If `signal` aborts, the batch leaves the queue with `start`. */
   enter(batch: Batch, signal: AbortSignal): QueuePlace {
     const { promise: turn, resolve } = Promise.withResolvers<Turn>();
     const waiting: Waiting = { batch, resolve, mayOverlap: new Map() };
@@ -160,7 +168,9 @@ export class BatchQueue {
     return { waits, turn, [Symbol.dispose]: leave };
   }
 
-  /** Notes that a batch of an earlier session still runs, until the result is disposed of. */
+  /**
+   * Registers a batch that an earlier session started. It counts as running until the result is disposed of.
+   */
   resume(batch: Batch): Disposable {
     this.#running.set(batch, false);
     return { [Symbol.dispose]: () => this.#ended(batch) };
@@ -206,7 +216,9 @@ export class BatchQueue {
     return [...this.#gaps].filter(([, { rank }]) => rank < rankOf(batch));
   }
 
-  /** The missing predecessors of a batch that may still arrive in time. Starts their deadlines. */
+  /**
+   * Lists the missing predecessors of a batch that are still worth waiting for, and starts their deadlines.
+   */
   #awaitedGaps(batch: Batch): BatchId[] {
     const nowMs = this.#options.clock.nowMs();
     return this.#gapsBefore(batch).filter(([, gap]) => {
@@ -215,7 +227,7 @@ export class BatchQueue {
     }).map(([id]) => id);
   }
 
-  /** Asks the origin first, which has had the predecessors, and then random members. */
+  /** Fetches missing predecessors: first from the origin, which knows them, and then from random members. */
   #fetchLater(origin?: string): void {
     const { batches, timers } = this.#options;
     const delayMs = origin === undefined ? FETCH_INTERVAL_MS : FIRST_FETCH_MS;
@@ -229,7 +241,7 @@ export class BatchQueue {
     });
   }
 
-  /** Whether a batch may start beside all running ones. Asks their origins if that is not known. */
+  /** Whether a batch may run concurrently with all running batches. Asks their origins if that is unknown. */
   #mayOverlapAll({ batch, mayOverlap }: Waiting): boolean {
     const endedRank = batch.precedence?.endedRank ?? Infinity;
     let mayStart = true;
@@ -249,11 +261,11 @@ export class BatchQueue {
     return mayStart;
   }
 
-  /** Notes that a batch starts. Returns how that departs from the order. */
+  /** Marks a batch as running. Returns notes for its report if it runs out of order. */
   #start(batch: Batch): string[] {
     const { batches, clock } = this.#options;
     const ageMs = batches.ageMs(batch.id) ?? Infinity;
-    // The origin decides when a held batch starts.
+    // A batch of a roll-out (`held`) is never late, because its origin decides when it starts.
     this.#running.set(batch, !batch.held && ageMs > LATE_MS);
     const notes = this.#giveUpGaps(batch);
     const issuedAtMs = clock.nowMs() - ageMs;

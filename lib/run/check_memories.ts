@@ -1,7 +1,7 @@
 /**
- * What checks remember between their runs, such as the place in a log. A check of a schedule has a
- * record of its own, which ends with the check. All checks of a node share records about the host,
- * up to a bound.
+ * Stores what checks remember between runs, such as the position in a log file. Each check of a schedule has
+ * its own records, which are deleted with the check. A limited number of records about the host are shared by
+ * all checks.
  * @module
  */
 import { encodeUtf8 } from "../base/utf8.ts";

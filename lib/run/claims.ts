@@ -1,14 +1,15 @@
 /**
- * All that a change must have to itself. It takes its claims in one step, and in one fixed order:
+ * The locks (claims) that a repair needs. To prevent deadlocks, every repair takes them in this order:
  *
  * 1. its turn among the actions with the same `serial`;
- * 2. the host, which a reboot needs alone, and the lock of the package manager (`host_changes.ts`);
- * 3. its repair, which never runs twice at once (`repair_locks.ts`);
+ * 2. the host, which a reboot needs exclusively, and the package manager's lock (`host_changes.ts`);
+ * 3. the repair itself, which must not run twice at once (`repair_locks.ts`);
  * 4. its path (`path_locks.ts`);
- * 5. the queue of its repair, such as that of the accounts;
+ * 5. the queue for its kind of repair, such as the queue for user accounts;
  * 6. a slot for actions.
  *
- * The checks of a service's change take the node's one turn for such changes, and then 2, 4 and 5 together.
+ * A node changes only one service at a time. Such a change first waits for its turn, and then takes locks 2,
+ * 4 and 5 for all of its checks together.
  * @module
  */
 import { refusedAction, withShortReason } from "../checks/outcomes.ts";
@@ -35,7 +36,7 @@ const SERVICE_CHANGES = "service changes";
 /** The locks of one node. */
 export class NodeLocks {
   readonly serial = new KeyedQueues();
-  /** By the `queue` of a repair. */
+  /** One queue for each `queue` that a repair declares. */
   readonly queues = new KeyedQueues();
   readonly repairs = new RepairLocks();
   readonly host: HostChanges;
@@ -49,19 +50,22 @@ export class NodeLocks {
   }
 }
 
-/** The check that claims, in its run. */
+/** The check that needs the locks, and its run. */
 export interface Claimant {
   readonly run: RunContext;
   readonly check: Check;
-  /** Ends its waits. */
+  /** Aborts its waits. */
   readonly stopping: AbortSignal;
-  /** Without it, the check only looks, and claims nothing. */
+  /** If false, the check runs without its repair, and takes no locks. */
   readonly mayChange: boolean;
 }
 
-/** The claims of one check. They are made at the start of its run, so that runs have their turns in order. */
+/**
+ * The locks of one check. The object is created at the start of the run and joins its queues then, so that
+ * runs are served in the order of their start.
+ */
 export class TaskClaims implements Disposable {
-  /** For its action, and for its looks once it has its claims. */
+  /** The slot for the action, which is also used for probes once the locks are taken. */
   readonly slot: Slot;
   readonly #locks: NodeLocks;
   readonly #run: RunContext;
@@ -87,29 +91,37 @@ export class TaskClaims implements Disposable {
     this.#path = kept && locks.paths.claim(kept, run);
   }
 
-  /** After `take`: whether the host may have changed since the check looked. */
+  /** After `take`: whether the host may have changed since the check ran. */
   get hasWaited(): boolean {
     return this.#hasWaited;
   }
 
-  /** Sets the check as it is filled in: with the placeholders of its secrets, and with their values. */
+  /**
+   * Updates the check after its variables are filled in. `check` has placeholders for secrets, and `real` has
+   * their values.
+   */
   fill({ check, real }: { readonly check: Check; readonly real: Check }): void {
     this.#check = check;
     const kept = this.#path && findKeptPath(real);
     if (kept) this.#path.moveTo(kept);
   }
 
-  /** Waits for the earlier batches that keep its path; false if it is stopped. To be called before it looks. */
+  /**
+   * Waits for earlier batches that manage the same path. Call this before the check runs. Resolves with false
+   * if the run is stopped.
+   */
   async awaitEarlier(): Promise<boolean> {
     return await this.#path?.awaitEarlier(this.#stopping) ?? true;
   }
 
-  /** Notices from now on if the same repair ends. To be called just before it looks. */
+  /** Starts to watch for another run of the same repair. Call this just before the check runs. */
   watch(): void {
     this.#repair ??= this.#locks.repairs.claim(this.#check, this.#run);
   }
 
-  /** Takes all claims for a check that has found this. Resolves with why its action is refused, if it is. */
+  /**
+   * Takes all locks for a check that failed with `found`. Resolves with the reason if its action is refused.
+   */
   async take(found: CheckResult): Promise<string | undefined> {
     const [locks, check, stopping] = [this.#locks, this.#check, this.#stopping];
     if (this.#place?.isReady === false) {
@@ -124,7 +136,7 @@ export class TaskClaims implements Disposable {
     const blocked = await turn.wait();
     if (blocked !== undefined) return blocked;
     const queue = findRepair(check)?.queue;
-    // An earlier reboot holds the claim for as long as it waits for the shutdown.
+    // A forced reboot skips this lock, because an earlier reboot keeps it while it waits for the shutdown.
     const isTaken = (rebootOptions(check)?.force || await this.#repair!.acquire(stopping)) &&
       await this.#path?.acquire(stopping) !== false &&
       await this.#takeQueues([queue]);
@@ -135,7 +147,7 @@ export class TaskClaims implements Disposable {
     return undefined;
   }
 
-  /** As `take`, for a service's change. They last until this check is decided. */
+  /** Like `take`, for all checks of a service's change. The locks are held until this check is decided. */
   async takeTogether(
     others: readonly TaskClaims[],
     found: CheckResult,
@@ -159,18 +171,20 @@ export class TaskClaims implements Disposable {
     return this.newTurn(found).wait();
   }
 
-  /** Why its change must not start although it has its claims: a later batch has set its path. */
+  /**
+   * Returns why the repair must not start although it has its locks: a later batch has already set its path.
+   */
   async findObjection(): Promise<string | undefined> {
     const later = await this.#path?.findLater();
     return later && `the batch ${later}, which was sent later, has set this path`;
   }
 
-  /** Counts as a change of the host from now on, unless `hold` resolves with a reason. */
+  /** Registers the repair as a running change of the host. Resolves with a reason if it must not start. */
   begin(hold: Parameters<HostTurn["take"]>[0]): Promise<string | undefined> {
     return this.#turn!.take(hold);
   }
 
-  /** Takes the claims of an action that an earlier session has started, and that runs already. */
+  /** Takes the locks for an action that an earlier session started and that is still running. */
   resume(found: CheckResult): void {
     const end = this.#locks.host.resume(this.#change(found));
     this.#turn = { ...this.newTurn(found), release: end };
@@ -185,22 +199,27 @@ export class TaskClaims implements Disposable {
     this.#place?.leave();
   }
 
-  /** No longer counts as a change of the host. */
+  /** Releases the lock of the host. */
   releaseHost(): void {
     this.#turn?.release();
   }
 
-  /** Says that its check has succeeded. */
+  /** Records that the check has passed or was repaired. */
   succeeded(): void {
     this.#path?.succeeded();
   }
 
-  /** A turn on the host for work without other claims. `found` is absent if the check has not run yet. */
+  /**
+   * Creates a claim on the host alone, for work that needs no other locks. `found` is absent if the check has
+   * not run yet.
+   */
   newTurn(found?: CheckResult): HostTurn {
     return this.#locks.host.turn(this.#change(found));
   }
 
-  /** Why its action has not started; by default, why it was stopped. */
+  /**
+   * Builds the reason for an action that did not start. `why` defaults to the reason why the run was stopped.
+   */
   notStarted(why: string = abortReason(this.#stopping)): string {
     const turn = `it was waiting for its turn (serial ${JSON.stringify(this.#check.serial)})`;
     return this.#wasQueued ? `not started: ${why}; ${turn}` : why;

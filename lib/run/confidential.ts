@@ -1,5 +1,5 @@
 /**
- * The one rule that says which files are confidential. No result, dry run or record has their text.
+ * Decides which files are confidential. Their content appears in no result, dry run or stored record.
  * @module
  */
 import { join } from "@std/path";
@@ -20,8 +20,8 @@ export interface JudgedTask {
 }
 
 /**
- * Whether any line of the file of a check may be a secret. No redaction knows all of them, and results are
- * stored on other members too, so what a tool says about the file stays on this one.
+ * Whether every line of a check's file may be a secret (`secret: true`). Redaction cannot recognize all such
+ * lines, and other members store results too. So the output of a tool about this file stays on this member.
  */
 export function isWhollySecret({ check }: Pick<JudgedTask, "check">): boolean {
   return hasSecretFile(check);
@@ -33,8 +33,10 @@ export function declaresSecret({ check, revealed }: JudgedTask): boolean {
 }
 
 /**
- * Whether the file at a path is confidential: its check declares a secret, it has held one, or it is one
- * of the daemon's own files, which have its keys and tokens. Default: the paths of the check.
+ * Whether a file is confidential. `paths` defaults to the paths of the check. A file is confidential if:
+ * - its check declares a secret;
+ * - it has contained a secret before; or
+ * - it is one of the daemon's own files, which contain keys and tokens.
  */
 export function isConfidential(
   task: JudgedTask,
@@ -46,18 +48,20 @@ export function isConfidential(
 }
 
 /**
- * How far the output of a service, or of its `validate`, may travel. `member`: it stays in the private log.
- * `admin`: a result has it, for that role. `alerts`: an alert quotes one line of it too.
+ * Who may read the output of a service or of its `validate` command:
+ * - `member`: the output stays in the member's private log.
+ * - `admin`: the result contains it, but only the role `admin` sees it.
+ * - `alerts`: as `admin`, and alerts also quote one line of it.
  */
 export type Audience = "member" | "admin" | "alerts";
 
-/** The audience of an output that may quote the files of some checks. */
+/** Returns who may read an output that could quote the files of these checks. */
 export function findAudience(files: readonly JudgedTask[]): Audience {
   if (files.some(isWhollySecret)) return "member";
   return files.some((file) => isConfidential(file)) ? "admin" : "alerts";
 }
 
-/** Whether this member remembers a secret at one of the paths. */
+/** Whether this member remembers that one of the paths has contained a secret. */
 export function hasHeldSecret(
   task: JudgedTask,
   paths: readonly string[] = listPaths(task),

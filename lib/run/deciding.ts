@@ -1,6 +1,6 @@
 /**
- * The first steps of a check: authorize, and look. They lead to its result, to what a dry run shows of
- * its change, or to that change.
+ * The first steps of the pipeline: authorize a check, and run its probe ("look"). What follows is the result
+ * of the check, the preview of its repair in a dry run, or the repair itself.
  * @module
  */
 import { validateExpressions } from "../checks/matching/comparison.ts";
@@ -35,7 +35,10 @@ export interface SharedByRun {
   readonly calls: SharedCalls;
 }
 
-/** Resolves with the result of a check; with `undefined` if that is left to the next session. Never rejects. */
+/**
+ * Runs a check and, if needed, its repair. Resolves with the result; with `undefined` if the next session
+ * must decide it. Never rejects.
+ */
 export async function decide(task: Task, parts: SharedByRun): Promise<CheckResult | undefined> {
   const { mode, dependencies } = parts;
   const { found, hasLooked } = await examine(task, parts);
@@ -58,7 +61,7 @@ export async function decide(task: Task, parts: SharedByRun): Promise<CheckResul
   return await changeAlone(task, found);
 }
 
-/** Authorizes a check, waits for those that `order` names, and looks. Never rejects. */
+/** Authorizes a check, waits for the dependencies of `order`, and runs the probe. Never rejects. */
 export async function examine(
   task: Task,
   { mode, dependencies, calls }: SharedByRun,
@@ -76,7 +79,7 @@ export async function examine(
   return await look(task, makeProbe(task, slot), mode);
 }
 
-/** Runs a check out of its turn, and leaves its task as it is. Never rejects. */
+/** Runs only the probe of a check, without waiting for dependencies or changing the task. Never rejects. */
 export async function lookOnly(original: Task): Promise<Outcome> {
   const task = { ...original };
   using slot = task.pipeline.checkSlots.slot(task.run.schedule);
@@ -84,7 +87,7 @@ export async function lookOnly(original: Task): Promise<Outcome> {
     (await look(task, makeProbe(task, slot), "look")).found!.outcome;
 }
 
-/** A check that cannot be expected to pass before the change of another one is skipped until then. */
+/** Skips a failing check if it cannot be expected to pass until another check is repaired. */
 function withAwaited(task: Task, found: CheckResult): CheckResult {
   const awaited = isSettled(found.outcome) ? undefined : task.findAwaited?.();
   if (awaited === undefined) return found;
@@ -100,18 +103,20 @@ async function findProblem({ pipeline, revealed, stopping }: Task): Promise<Outc
     const reason = await host.pace(() => checkProblem(revealed, policy));
     return reason === undefined ? undefined : revealed.outcome({ status: "error", reason });
   } catch (error) {
-    // Every node has the checks of a schedule: one that breaks a parser must not end them all.
+    // Catch everything: a check that crashes a parser must not crash every node that has its schedule.
     return revealed.outcome(errorOutcome(error));
   }
 }
 
-/** What a check has found. */
+/** The result of a probe. */
 export type Looked =
   | { readonly hasLooked: true; readonly found: CheckResult }
-  /** Its result is final. */
+  /** The result is final, and no repair follows. */
   | { readonly hasLooked?: undefined; readonly found: CheckResult | undefined };
 
-/** Runs a check after its `only_if`. A command that changes the host counts as a change meanwhile. */
+/**
+ * Evaluates `only_if`, and runs the probe. A command that changes the host takes the host's lock meanwhile.
+ */
 async function look(task: Task, probe: Probe, mode: Run["mode"]): Promise<Looked> {
   const { pipeline: { prober, self }, check, claims, stopping } = task;
   const ended = (outcome: Outcome) => ({ found: notRun(task, outcome) });
@@ -138,7 +143,10 @@ async function look(task: Task, probe: Probe, mode: Run["mode"]): Promise<Looked
   return { found: { ...found, outcome: { status: "error", reason } } };
 }
 
-/** Resolves with the outcome of a check that has no new lists: by the old ones, it must not pass. */
+/**
+ * Refreshes the package index before a probe. If that fails, resolves with the outcome of the check, which
+ * must not pass on the basis of a stale index.
+ */
 async function renewListsFirst(task: Task, probe: Probe): Promise<Outcome | undefined> {
   probe.slot.release();
   using turn = task.claims.newTurn();
@@ -150,7 +158,7 @@ async function renewListsFirst(task: Task, probe: Probe): Promise<Outcome | unde
   return withShortReason({ status: task.stopping.aborted ? "skipped" : "error", reason });
 }
 
-/** The result of a dry run: what would be done after the changes before it. */
+/** Builds the result of a dry run: what the repair would do after the earlier repairs of the run. */
 async function preview(
   task: Task,
   probe: Probe,
@@ -163,7 +171,7 @@ async function preview(
     found.outcome.status === "error" &&
     (before.projection.isOpen || before.projection.expected.length > 0)
   ) {
-    // Such as the home of a user that is yet to be made.
+    // An earlier repair may fix the error, for example by creating the user whose home is missing.
     dependencies.wouldChange(check.name, before);
     const reason = `it can be planned only after the changes before it: ${found.outcome.reason}`;
     return { ...found, outcome: withShortReason({ status: "skipped", reason }) };
@@ -197,7 +205,10 @@ function mayAct({ check }: Task): boolean {
   return check.action !== undefined || findRepair(check)?.endCommand !== undefined;
 }
 
-/** Why the action of a check may not start. A command has had its permission before it looked. */
+/**
+ * Returns why the action of a check is not allowed. A check's own command is authorized earlier, before it
+ * runs.
+ */
 export function findRefusal(
   { pipeline: { policy, detached }, run, check }: Task,
 ): string | undefined {

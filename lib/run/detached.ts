@@ -1,6 +1,6 @@
 /**
- * Detached actions, which outlive the daemon: the session that started one, or a later session, waits
- * for its end.
+ * Runs detached actions, which survive a restart of the daemon. Either the session that started the action or
+ * a later session waits for its end.
  * @module
  */
 import type { Check, CheckResult } from "../model/check.ts";
@@ -19,9 +19,11 @@ export interface DetachedCheck {
   readonly found: CheckResult;
 }
 
-/** A check whose action an earlier session started. `found` has the action if that had ended. */
+/**
+ * A check whose action an earlier session started. If the action ended in that session, `found` includes it.
+ */
 export interface ResumedCheck extends DetachedCheck {
-  /** Whether that was in another boot of the machine. */
+  /** Whether the machine has rebooted since the action started. */
   readonly hasRebooted?: boolean;
 }
 
@@ -30,13 +32,16 @@ export class DetachedRunner {
   readonly #actions: DetachedActions | undefined;
   readonly #leave: AbortSignal;
 
-  /** Without a state directory there are no `actions`. If `leave` aborts, all waits end. */
+  /** `actions` is undefined without a state directory. If `leave` aborts, all waits end. */
   constructor(actions: DetachedActions | undefined, leave: AbortSignal) {
     this.#actions = actions;
     this.#leave = leave;
   }
 
-  /** Whether the action of a check is detached here. One that does not ask for that runs anyway. */
+  /**
+   * Whether the action of a check runs detached. Without a state directory, an action that is only detached
+   * by default runs attached instead.
+   */
   runs(check: Check): boolean {
     return check.detach === true || this.#actions !== undefined && isDetached(check);
   }

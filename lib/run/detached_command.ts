@@ -1,6 +1,6 @@
 /**
- * The command of `gcheck run -detach`. It starts and is waited for as a detached action, and has the
- * result of any other command, with stdout and stderr in one stream.
+ * The command of `gcheck run -detach`. It is started and awaited like a detached action. Its result looks
+ * like the result of any other command, except that stdout and stderr are one stream.
  * @module
  */
 import { quote } from "../base/quote.ts";
@@ -16,7 +16,9 @@ import { type CheckResult, endText, type Outcome, resultOf } from "../model/chec
 import type { DetachedStart } from "../runtime/host.ts";
 import { type EndedAction, resultOfAction } from "./ended_action.ts";
 
-/** Audits a command and fetches its input. Resolves with what to start, or with why nothing starts. */
+/**
+ * Audits a command and fetches its input. Resolves with what to start, or with an outcome if it cannot start.
+ */
 export async function prepareCommand(
   probe: Probe,
   prober: Pick<Prober, "outcome">,
@@ -30,7 +32,7 @@ export async function prepareCommand(
   return outcome.status === "pass" ? start! : outcome;
 }
 
-/** The result of a command that has ended so. */
+/** Builds the result of a detached command from how it ended. */
 export function commandResult(revealed: Revealed, ended: EndedAction): CheckResult {
   const { check } = revealed;
   const { end, durationMs } = ended;

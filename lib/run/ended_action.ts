@@ -1,6 +1,6 @@
 /**
- * The result of an action that has ended. If it failed with more output than a result holds, the result
- * keeps the last lines too, since the error is usually there.
+ * Builds the result of an action that has ended. If a failed action wrote more output than a result can
+ * contain, the result also keeps the last lines, because the error is usually there.
  * @module
  */
 import { ACTION_OUTPUT_MAX_BYTES } from "../base/limits.ts";
@@ -10,10 +10,10 @@ import type { ActionResult } from "../model/check.ts";
 import { tailOf } from "../model/long_output.ts";
 import { LAST_OUTPUT_BYTES, type OrderResult } from "../runtime/host.ts";
 
-/** The line in place of the dropped ones. */
+/** The line that replaces the dropped lines. */
 const GAP = "\n…\n";
 
-/** An action as the host reports it, with secrets. */
+/** An action as the host reports it, before redaction. */
 export type EndedAction = ActionResult & Pick<OrderResult, "lastOutput" | "answer">;
 
 /** Whether an action has exited with 0. */
@@ -21,7 +21,7 @@ export function hasSucceeded({ end }: Pick<ActionResult, "end">): boolean {
   return end.type === "exited" && end.code === 0;
 }
 
-/** The action without secrets, and with at most `ACTION_OUTPUT_MAX_BYTES` of output. */
+/** Redacts the result of an action, and cuts its output to `ACTION_OUTPUT_MAX_BYTES`. */
 export function resultOfAction(
   { lastOutput, answer: _, ...ended }: EndedAction,
   revealed: Pick<Revealed, "action">,
@@ -30,7 +30,8 @@ export function resultOfAction(
   const last = ended.droppedBytes === 0 ? ended.output : lastOutput;
   if (hasSucceeded(ended) || action.droppedBytes === 0 || !last) return action;
   const { output } = revealed.action({ ...ended, output: lastBytes(last, LAST_OUTPUT_BYTES) });
-  // It may begin within a secret, which no redactor recognizes, so only its last third is kept.
+  // The tail may begin in the middle of a secret, which the redactor cannot recognize. So keep only its last
+  // third.
   const tail = lastBytes(output, Math.floor(Math.min(utf8Length(output), LAST_OUTPUT_BYTES) / 3));
   const head = truncateUtf8(action.output, ACTION_OUTPUT_MAX_BYTES - utf8Length(GAP + tail));
   const droppedBytes = Math.max(1, action.droppedBytes + head.droppedBytes - utf8Length(tail));

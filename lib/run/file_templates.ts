@@ -1,6 +1,6 @@
 /**
- * The first step of a check with the template of a file: it becomes a check with this member's content.
- * Secrets stay names in that content, so all later steps treat it as any other.
+ * Renders the file template of a check for this member, before the check runs. Secrets remain placeholders in
+ * the rendered content, so all later steps can treat it like any other content.
  * @module
  */
 import { HostError } from "../base/errors.ts";
@@ -24,10 +24,9 @@ import type { Host } from "../runtime/host.ts";
 import { pause } from "../runtime/on_abort.ts";
 import type { Timers } from "../runtime/runtime.ts";
 
-/** The members that templates list; undefined while this node has not caught up with the others. */
+/** Returns the members that templates can list; undefined until this node has caught up with the cluster. */
 export type ListMembers = () => MemberListing | undefined;
 
-/** Options of `FileTemplates`. */
 export interface FileTemplatesOptions {
   readonly host: Host;
   /** Absent without a state directory. */
@@ -37,7 +36,7 @@ export interface FileTemplatesOptions {
   readonly listMembers?: ListMembers | undefined;
 }
 
-/** What it takes to compare a file with the rendering of an earlier release. */
+/** What is needed to compare a file with the way an earlier release rendered its template. */
 export interface StoredCheck {
   /** Absent without a daemon. */
   readonly memory: CheckMemory | undefined;
@@ -47,13 +46,13 @@ export interface StoredCheck {
 
 const CATCH_UP_POLL_MS = 1_000;
 const KEPT_FILES_MAX = 200;
-/** A longer file is filled in for each run. */
+/** A longer file is not cached, and is rendered again for each run. */
 const KEPT_FILE_MAX_LENGTH = 64 * 1024;
 
-/** Fills in the templates of one node. */
+/** Renders the templates of one node. */
 export class FileTemplates {
   readonly #options: FileTemplatesOptions;
-  /** By the digest of all that they were made of: an unchanged schedule starts no worker thread. */
+  /** Rendered files, by a digest of all their inputs. An unchanged schedule then needs no worker thread. */
   readonly #kept = new BoundedMap<string, readonly Part[]>({ max: KEPT_FILES_MAX });
 
   constructor(options: FileTemplatesOptions) {
@@ -61,11 +60,13 @@ export class FileTemplates {
   }
 
   /**
-   * A check of `fillChecks` with its content, or with a `problem`. Never rejects.
+   * Renders the template of a check from `fillChecks`. Resolves with the check and its content, or with a
+   * `problem` if rendering fails. Never rejects.
    *
-   * Release 0.5.0 rendered some templates differently, and a schedule without a release mark may be its.
-   * A file with that rendering stays, unless it has had the present one since: a tag that changes to
-   * `false` must still change the file.
+   * Release 0.5.0 rendered some templates differently, and may have sent a schedule that has no release mark.
+   * A file that still has the old rendering is left alone, so that an upgrade changes no host. Once the
+   * current rendering has been used, the old one is never accepted again: a tag that changes to `false` must
+   * still change the file.
    */
   async fill(given: Check, signal: AbortSignal, stored?: StoredCheck): Promise<Check> {
     const present = await this.#fill(given, signal, false);
@@ -148,7 +149,7 @@ export class FileTemplates {
     return parts;
   }
 
-  /** The text of a template that is too large for its schedule. */
+  /** Fetches a template that is too large to be stored in its schedule. */
   async #pullText(content: ContentName, check: Check, stopping: AbortSignal): Promise<string> {
     const { timers } = this.#options;
     if (check.confinedTo !== undefined || content.size > TEMPLATE_FILE_MAX_BYTES) {
@@ -168,7 +169,7 @@ export class FileTemplates {
     }
   }
 
-  /** Waits a little for a node that has just started. */
+  /** Lists the members for a template. A node that has just started first waits briefly to catch up. */
   async #members(timeoutMs: number, signal: AbortSignal): Promise<MemberListing> {
     const { listMembers, timers } = this.#options;
     if (listMembers === undefined) return { refusal: "only a daemon knows the members" };
@@ -187,7 +188,10 @@ function plainContent(text: string): FieldValue {
   return text.includes("\0") ? { base64: encodeUtf8(text).toBase64() } : text;
 }
 
-/** A text of a check file that stands for these parts. `${{secrets.X}}` would stay as it is there. */
+/**
+ * Joins rendered parts into a string in the syntax of check files. A `$` before a secret is written as an
+ * expression, because `${{secrets.X}}` would be taken literally.
+ */
 function withSecretNames(parts: readonly Part[]): string {
   return writeTemplate(
     parts.flatMap((part): Part[] =>

@@ -1,5 +1,6 @@
 /**
- * The texts of the files that a plan changes: for `-dry-run -diff`, and for the record of replaced files.
+ * Reads the old and new content of the files that a plan changes, for `-dry-run -diff` and for the record of
+ * replaced files.
  * @module
  */
 import { HostError } from "../base/errors.ts";
@@ -26,9 +27,9 @@ import { isConfidential } from "./confidential.ts";
 import type { PathMarks } from "./path_marks.ts";
 import type { RunContext } from "./types.ts";
 
-/** A dry run shows the lines of this many files of a folder. */
+/** A dry run shows the diffs of at most this many files of a folder. */
 const FOLDER_DIFFERENCES_MAX = 16;
-/** The head of a key in PEM, as OpenSSL, OpenSSH and GnuPG write it. */
+/** The first line of a private key in PEM format, as OpenSSL, OpenSSH and GnuPG write it. */
 const PRIVATE_KEY = /-----BEGIN [A-Z0-9 ]*PRIVATE KEY/;
 
 /** The part of a `Task` that is needed to read its files. */
@@ -46,15 +47,15 @@ export interface FileTask {
   readonly revealed: Revealed;
 }
 
-/** The text of a file, or why that is not shown. Neither is set if there is no regular file. */
+/** The content of a file, or why it is not shown. Neither is set if the path is not a regular file. */
 export interface FileText {
   readonly text?: string | undefined;
   readonly withheld?: WithheldContent | undefined;
-  /** Of a file on the host: it changes when the file is replaced. */
+  /** The size and modification time of a file on the host, which change when the file is replaced. */
   readonly stamp?: string | undefined;
 }
 
-/** Reads a file of the host, unless it is still as `present`. Never rejects. */
+/** Reads a file of the host. Uses the bytes in `present` if the file has not changed since. Never rejects. */
 export async function readFileText(
   task: FileTask,
   path: string,
@@ -75,7 +76,9 @@ export async function readFileText(
   }
 }
 
-/** The text that an operation is to write; undefined if the operation does not have it whole. */
+/**
+ * Returns the content that an operation would write; undefined if the operation does not contain all of it.
+ */
 export function findWrittenText(task: FileTask, operation: Operation): FileText | undefined {
   if (operation.kind !== "write" || "added" in operation.content) return undefined;
   if ("copy" in operation.content) return undefined;
@@ -85,7 +88,7 @@ export function findWrittenText(task: FileTask, operation: Operation): FileText 
   return judgeBytes(task, operation.path, Uint8Array.fromBase64(operation.content.base64));
 }
 
-/** What a dry run reports of a plan, with the lines that it would change unless it has details of its own. */
+/** Adds diffs to the preview of a plan in a dry run. A plan with its own details is left as it is. */
 export async function withDifferences(
   task: FileTask,
   plan: RepairPlan,
@@ -115,7 +118,7 @@ function isSmallPull({ pulls }: Operation): boolean {
   return pulls !== undefined && pulls.content.size <= KEPT_FILE_MAX_BYTES;
 }
 
-/** The text of a small file that travels in pieces, as a download does. Never rejects. */
+/** Fetches the content of a small file that is sent as an artifact, such as a download. Never rejects. */
 async function pullWrittenText(
   task: FileTask,
   operation: Operation,
@@ -158,7 +161,10 @@ async function withFolderDifferences(
   return cutAction(difference, ACTION_OUTPUT_MAX_BYTES);
 }
 
-/** A file may have a secret that its check does not name. */
+/**
+ * Decides whether the content of a file may be shown. A file may contain a secret that its check does not
+ * name.
+ */
 function judgeBytes(task: FileTask, path: string, bytes: Uint8Array): FileText {
   if (isConfidential(task, [path])) return { withheld: "secret" };
   if (bytes.length > KEPT_FILE_MAX_BYTES) return { withheld: "large" };

@@ -1,9 +1,9 @@
 /**
- * Keeps reboots and the other changes of a host apart, as a readers-writer lock does.
+ * Keeps reboots and the other changes of a host apart, like a readers-writer lock.
  *
- * Changes share the host. A reboot waits until none runs and the package manager's lock is free. While
- * it waits it holds up nothing, so that a command can still end what it waits for. Once it has started,
- * further changes wait for the shutdown.
+ * Changes share the lock. A reboot waits until no change is running and the package manager's lock is free. A
+ * waiting reboot blocks nothing, so an operator can still send a command that ends what the reboot waits for.
+ * Once the reboot has started, further changes wait for the shutdown.
  * @module
  */
 import { formatDuration } from "../base/duration.ts";
@@ -16,12 +16,11 @@ import { abortReason, onAbort } from "../runtime/on_abort.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
 import { rebootOptions, shutdownInhibitor } from "./reboots.ts";
 
-/** After this wait a change is refused: nobody expects it any more. */
+/** A change that has waited this long is refused, because nobody would expect it to start any more. */
 export const HOST_WAIT_MAX_MS: number = 60 * 60_000;
-/** The pause between two looks at the locks of other programs. */
+/** The interval at which the locks of other programs are polled. */
 const POLL_MS = 2_000;
 
-/** Options of `HostChanges`. */
 export interface HostChangesOptions {
   readonly host: Pick<Host, "inspect">;
   readonly clock: Clock;
@@ -31,23 +30,26 @@ export interface HostChangesOptions {
 /** A check that may change the host. */
 export interface HostChange {
   readonly check: Check;
-  /** For the checks that wait for it: `"updates" of batch 01JG`. */
+  /** How the reasons of waiting checks name this change, such as `"updates" of batch 01JG`. */
   readonly name: string;
-  /** Ends its waits. */
+  /** Aborts its waits. */
   readonly stopping: AbortSignal;
   /** Called with what it waits for whenever that changes, and with `undefined` after the wait. */
   onWait(what: string | undefined): void;
 }
 
-/** The part of one change in the lock. The waits resolve with the reason if it must not start. */
+/** One change's claim on the lock. `wait` and `take` resolve with a reason if the change must not start. */
 export interface HostTurn extends Disposable {
   /** Whether it has had to wait: the host may have changed meanwhile. */
   readonly hasWaited: boolean;
-  /** Waits until nothing is in its way, and takes nothing. */
+  /** Waits until the lock is available, without taking it. */
   wait(): Promise<string | undefined>;
-  /** Takes the lock, unless `hold` resolves with a reason. `hold` may drain the node, or get a lease. */
+  /**
+   * Takes the lock, and calls `hold`, which may drain the node or get a lease. If `hold` resolves with a
+   * reason, the change must not start.
+   */
   take(hold?: () => Promise<string | undefined> | undefined): Promise<string | undefined>;
-  /** Releases the lock, as the disposal does. */
+  /** Releases the lock. Disposal does the same. */
   release(): void;
 }
 
@@ -63,7 +65,7 @@ export class HostChanges {
     this.#options = options;
   }
 
-  /** The turn of a change that has not started. */
+  /** Creates the claim for a change that has not started. */
   turn(change: HostChange): HostTurn {
     const isReboot = rebootOptions(change.check) !== undefined;
     let hasWaited = false;
@@ -86,18 +88,21 @@ export class HostChanges {
     };
   }
 
-  /** Counts a change that an earlier session has started, until the result is called. */
+  /** Registers a change that an earlier session started. Call the returned function when it has ended. */
   resume(change: HostChange): () => void {
     if (rebootOptions(change.check) === undefined) this.#changes.add(change);
     return () => this.#release(change);
   }
 
-  /** The drain counts as a part of the change. */
+  /** Takes the lock before `hold`, so that a reboot also waits for the drain of this change. */
   async #takeShared(change: HostChange, hold: Parameters<HostTurn["take"]>[0]) {
     return await this.#wait(change, () => this.#changes.add(change)) ?? await hold?.();
   }
 
-  /** A change may begin during the drain, and a lease may end during the wait for that change. */
+  /**
+   * Calls `hold` twice. Another change may begin during the drain, and the lease may expire while the reboot
+   * waits for that change.
+   */
   async #takeAlone(change: HostChange, hold: Parameters<HostTurn["take"]>[0]) {
     const refusal = await hold?.();
     if (refusal !== undefined) return refusal;
@@ -109,7 +114,10 @@ export class HostChanges {
     for (const wake of this.#waiters) wake();
   }
 
-  /** Calls `onFree` in the same turn of the event loop in which it finds nothing in the way. */
+  /**
+   * Waits until nothing blocks the change. Calls `onFree` synchronously at that moment, so that no other
+   * change can come between.
+   */
   async #wait(change: HostChange, onFree?: () => void): Promise<string | undefined> {
     const { clock } = this.#options;
     const { stopping, onWait } = change;
@@ -141,7 +149,7 @@ export class HostChanges {
     return other && `the ${reboot === undefined ? "reboot" : "change"} ${other.name}`;
   }
 
-  /** A host that cannot be asked counts as busy. */
+  /** Looks for a lock or inhibitor of another program. If the lock cannot be read, it counts as taken. */
   async #foreignObstacle(check: Check): Promise<string | undefined> {
     const { host } = this.#options;
     const reboot = rebootOptions(check);

@@ -1,8 +1,9 @@
 /**
- * The last steps of a check: judge, which looks again to see whether its action has helped, and report.
+ * The last steps of the pipeline: run the check again to see whether its action has helped ("judge"), and
+ * report the result.
  *
- * An action may take its host down. So if the daemon stops before the check is found repaired, or the
- * machine is shutting down, the next session judges it, after the boot.
+ * An action may take its host down. If the machine is shutting down, or the daemon stops before the check
+ * passes, the next session judges the check after the boot.
  * @module
  */
 import { withShortReason } from "../checks/outcomes.ts";
@@ -26,7 +27,10 @@ import { reasonWithCodes } from "../model/outcome_code.ts";
 /** The signal of a run that nothing cancels. */
 const NEVER: AbortSignal = new AbortController().signal;
 
-/** Resolves with the result after an action; with `undefined` if it is left to the next session. */
+/**
+ * Runs a check again after its action. Resolves with the result; with `undefined` if the next session must
+ * decide it.
+ */
 export async function judge(
   task: Task,
   probe: Probe,
@@ -55,7 +59,10 @@ export async function judge(
   return (goesDown || isOpen) && isClosed(task) ? undefined : result;
 }
 
-/** Runs the check at once, and then, without the slot of `probe`, until it passes or its time is over. */
+/**
+ * Runs the check at once, and then repeats it until it passes or its `recheck` time is over. The repeats use
+ * check slots instead of the slot of `probe`.
+ */
 export async function lookUntilRepaired(
   task: Task,
   probe: Probe,
@@ -64,7 +71,7 @@ export async function lookUntilRepaired(
   const { run, check, stopping } = task;
   const { outcome: failure } = acted;
   if (!isFailure(failure)) return acted;
-  // A node that stops waits for running actions, so only a cancellation ends these checks.
+  // A stopping node waits for running actions, so only a cancellation aborts these probes.
   const cancelled = run.signal ?? NEVER;
   let measured: Pick<CheckResult, "performance"> = {};
   let notes: string | undefined;

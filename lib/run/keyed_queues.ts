@@ -4,7 +4,7 @@
  */
 import { onAbort } from "../runtime/on_abort.ts";
 
-/** One place in a queue. */
+/** One entry in a queue. */
 export interface KeyedPlace {
   /** Whether its turn has come. */
   readonly isReady: boolean;
@@ -14,21 +14,21 @@ export interface KeyedPlace {
   leave(): void;
 }
 
-/** Picks the owners whose turn it is from those in a queue, which are in the order of their arrival. */
+/** Selects the owners that may proceed. `owners` are all owners in a queue, in the order of their arrival. */
 export type SelectReady<Owner> = (owners: IteratorObject<Owner>) => Iterable<Owner>;
 
 /** The queues of one kind of work. A queue exists as long as it is in use. */
 export class KeyedQueues<Owner extends object = object> {
-  /** By key and owner: what starts its turn. */
+  /** For each key and owner: the callback that starts the owner's turn. */
   readonly #queues = new Map<string, Map<Owner, () => void>>();
   readonly #selectReady: SelectReady<Owner>;
 
-  /** By default, it is the turn of the first in each queue. */
+  /** By default, only the first owner in each queue may proceed. */
   constructor(selectReady: SelectReady<Owner> = (owners) => owners.take(1)) {
     this.#selectReady = selectReady;
   }
 
-  /** Takes the last place in the queue of a key; the caller must `leave` it. */
+  /** Joins the end of the queue for a key. The caller must call `leave` on the result. */
   enter(key: string, owner: Owner = {} as Owner): KeyedPlace {
     const queue = this.#queues.get(key) ?? new Map<Owner, () => void>();
     this.#queues.set(key, queue);

@@ -1,11 +1,12 @@
 /**
- * The durable table of what is still owed after a repair. A check fails while it has an entry, although the
- * host is as wanted: a service may still run on the earlier file. The next repair then does what is owed.
+ * The durable table of actions and restarts that are still owed after a repair. While a check has an entry,
+ * it fails even if its file is in the desired state, because a service may still be using the old file. The
+ * next repair then does what is owed.
  *
  * | kind | owed | until |
  * | --- | --- | --- |
  * | action | the `action` that follows a repair | it has exited with 0 |
- * | `unread` | the restart after a repair that was not rolled back, such as that of a package | a change is verified |
+ * | `unread` | the restart after a repair that was not rolled back, as of a package | a change is verified |
  * | `unstarted` | the first start of a service with its files | a change is verified |
  * @module
  */
@@ -19,34 +20,35 @@ import type { Records } from "../runtime/records.ts";
 
 const RESTART_KINDS = ["unstarted", "unread"] as const;
 
-/** Why the restart of a service is owed. */
+/** Why a service still needs a restart. */
 export type OwedRestart = typeof RESTART_KINDS[number];
 
-/** The entry that the action of a check would have. */
+/** The table entry for the action of a check. */
 interface ActionEntry {
-  /** The start of the keys of all entries about the same subject. */
+  /** The common prefix of the keys of all entries about the same subject. */
   readonly prefix: string;
   readonly key: string;
   readonly reason: string;
 }
 
-/** Names what a check changes, such as its file, in durable records. */
+/** Returns a hash that identifies what a check manages, such as its file, in durable records. */
 export function hashSubject(check: Check): string {
   return sha256Of(findRepair(check)?.subject(check.fields) ?? check.name);
 }
 
 /**
- * What one host owes. The entry of an action names a subject and its wanted state, so it has no effect on a
- * file that was restored. All such entries of a subject end with its next successful action.
+ * The actions and restarts that are still owed on one host. The entry for an action names a subject and its
+ * desired state, so the entry no longer applies once the old file is restored. The next successful action
+ * deletes all action entries of its subject.
  */
 export class Owed {
   readonly #records: Records | undefined;
-  /** By key: the reason of a restart; nothing of use for an action. */
+  /** By key: the reason for a restart. For an action, the value is unused. */
   readonly #entries = new Map<string, string>();
 
   /**
-   * Without `records`, the entries last as long as the process. Release 0.6.0 stored the restarts in
-   * `changes`, from where they are moved. Raises `StoreError`.
+   * Without `records`, the entries are lost when the process ends. Release 0.6.0 stored the restarts in
+   * `changes`, and they are moved from there. Raises `StoreError`.
    */
   constructor(records: Records | undefined, changes?: Records) {
     this.#records = records;
@@ -59,7 +61,7 @@ export class Owed {
     }
   }
 
-  /** The type of a check, with a probe that does not pass while its action is owed. */
+  /** Wraps the type of a check, so that its probe fails while the check's action is owed. */
   guard(check: Check, type: CheckType): CheckType {
     if (findOwedAction(check) === undefined) return type;
     const probe: CheckType["probe"] = async (fields, context) => {
@@ -75,7 +77,7 @@ export class Owed {
     return this.#entries.size > 0 && this.#entries.has(findActionEntry(check)?.key ?? "");
   }
 
-  /** To be called before the action of any check. Rejects with `HostError`. */
+  /** Records the action of a check as owed. Call this before every action. Rejects with `HostError`. */
   async starting(check: Check): Promise<void> {
     const entry = followingAction(check) && findActionEntry(check);
     if (!entry) return;
@@ -86,7 +88,9 @@ export class Owed {
     this.#entries.set(entry.key, "");
   }
 
-  /** To be called if the action of any check has done its work. Never rejects. */
+  /**
+   * Deletes the owed actions of a check's subject. Call this after every successful action. Never rejects.
+   */
   async settle(check: Check): Promise<void> {
     const entry = this.#entries.size > 0 && findActionEntry(check);
     if (entry) {
@@ -94,7 +98,7 @@ export class Owed {
     }
   }
 
-  /** Why a restart of one of these kinds is owed for a check; undefined if none is. */
+  /** Returns why a restart of one of these kinds is owed for a check; undefined if none is. */
   findRestart(check: Check, kinds: readonly OwedRestart[] = RESTART_KINDS): string | undefined {
     if (this.#entries.size === 0 || !check.isFollowed) return undefined;
     return kinds.map((kind) => this.#entries.get(`${kind} ${hashSubject(check)}`)).find(Boolean);
@@ -108,7 +112,7 @@ export class Owed {
     }));
   }
 
-  /** To be called when a change of these subjects is verified. Never rejects. */
+  /** Deletes the owed restarts of these subjects. Call this when their change is verified. Never rejects. */
   settleRestarts(subjects: readonly string[]): Promise<void> {
     return this.#delete(subjects.flatMap((it) => RESTART_KINDS.map((kind) => `${kind} ${it}`)));
   }

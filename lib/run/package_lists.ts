@@ -1,6 +1,5 @@
 /**
- * Renews the lists of packages before a check that installs updates: by old lists, it would find nothing
- * to do.
+ * Refreshes the package index. With a stale index, a check that installs updates would find nothing to do.
  * @module
  */
 import { StoreError } from "../base/errors.ts";
@@ -15,14 +14,19 @@ import type { Host } from "../runtime/host.ts";
 import { abortReason } from "../runtime/on_abort.ts";
 import type { Task } from "./task.ts";
 
-/** A download of lists can be ended without harm. */
+/** Timeout of a refresh, which is safe to interrupt. */
 const REFRESH_TIMEOUT_MS = 15 * 60_000;
 
-/** A role runs every few minutes, and must not ask the mirrors as often. */
+/**
+ * Minimum time between refreshes. A role runs every few minutes, and must not query the mirrors that often.
+ */
 const RENEWAL_INTERVAL_MS = 3_600_000;
 const LAST_RENEWAL = "renewal of the lists of packages";
 
-/** Whether a check of a schedule needs no new lists before it looks. Updates always get new ones. */
+/**
+ * Whether the package index is recent enough for a check of a schedule. A check that installs updates always
+ * refreshes it.
+ */
 export function hasRecentLists({ run, check, pipeline }: Task, { options }: Probe): boolean {
   if (run.schedule === undefined || installsUpdates(check)) return false;
   try {
@@ -35,8 +39,8 @@ export function hasRecentLists({ run, check, pipeline }: Task, { options }: Prob
 }
 
 /**
- * Renews the lists, once for the checks that share their calls. Resolves with the outcome of the check if
- * that has failed. Never rejects.
+ * Refreshes the package index, once for all checks that share their calls. If the refresh fails, resolves
+ * with the outcome for the check. Never rejects.
  */
 export function renewSharedLists(task: Task, probe: Probe): Promise<Outcome | undefined> {
   const { pipeline: { host, clock }, check, share } = task;

@@ -1,5 +1,5 @@
 /**
- * Asks the resolver of the package manager about the plan of a dry run.
+ * In a dry run, asks the package manager's resolver what a plan would install or remove.
  * @module
  */
 import { ACTION_OUTPUT_MAX_BYTES } from "../base/limits.ts";
@@ -15,7 +15,10 @@ import type { Task } from "./task.ts";
 
 const RESOLVER_TIMEOUT_MS = 120_000;
 
-/** A plan with its dependencies, or why a real run would be refused. Never rejects. */
+/**
+ * Resolves with the plan and its package dependencies, or with why a real run would be refused. Never
+ * rejects.
+ */
 export async function resolvePlan(
   { pipeline: { host }, check, share, stopping }: Task,
   { options, slot }: Probe,

@@ -1,10 +1,10 @@
 /**
- * Orders the changes of one path, and those of a folder and of what is in it. Paths are compared without
- * their links, so their spelling does not matter.
+ * Serializes the changes of one path, and the changes of a folder and of the files in it. Symbolic links are
+ * resolved first, so different spellings of a path share a lock.
  *
- * A check of a batch first waits for the earlier batches, so the change that was sent later wins. Any check
- * then waits for those that are writing. Neither wait can form a cycle: the first is for earlier runs only,
- * and a check that writes needs no other claim.
+ * A check of a batch first waits for earlier batches, so the change that was sent later wins. Every check
+ * then waits for the checks that are writing the path. Neither wait can form a cycle: the first is only for
+ * earlier runs, and a check that is writing needs no further claim.
  * @module
  */
 import { CHECK_TIMEOUT_MS } from "../base/limits.ts";
@@ -15,29 +15,29 @@ import { onAbort, within } from "../runtime/on_abort.ts";
 import type { Timers } from "../runtime/runtime.ts";
 import type { RunContext } from "./types.ts";
 
-/** The number of finished changes that a member of a slow roll-out still finds. */
+/** How many finished changes are remembered, so that a slow roll-out does not overwrite a later batch. */
 const FINISHED_MAX = 1_000;
 
-/** The interest of one check in its path, from the start of its run until it is decided. */
+/** One check's claim on its path, from the start of its run until the check is decided. */
 export interface PathClaim extends Disposable {
-  /** Sets the path again, once it has the values of secrets. */
+  /** Updates the path after the values of secrets are filled in. */
   moveTo(kept: KeptPath): void;
-  /** Waits for the earlier batches that keep the path; false if `signal` aborts first. */
+  /** Waits for earlier batches that manage the path. Resolves with false if `signal` aborts first. */
   awaitEarlier(signal: AbortSignal): Promise<boolean>;
   /**
-   * Waits for the claims that were acquired earlier and overlap; false if `signal` aborts first. Claims with
-   * the same `owner` do not wait for each other, and must all be acquired in one turn of the event loop.
+   * Waits for overlapping claims that were acquired earlier. Resolves with false if `signal` aborts first.
+   * Claims with the same `owner` do not wait for each other, and must all be acquired in one turn of the
+   * event loop.
    */
   acquire(signal: AbortSignal, owner?: object): Promise<boolean>;
   /** After `acquire`: whether a change of the path has ended since the last `awaitEarlier`. */
   readonly isStale: boolean;
-  /** The id of a batch that was sent later, and has set the content of this very path already. */
+  /** Resolves with the id of a later batch that has already set the content of this exact path, if any. */
   findLater(): Promise<string | undefined>;
-  /** Says that the path is as the check wants it. */
+  /** Records that the path is in the desired state. */
   succeeded(): void;
 }
 
-/** Options of `PathLocks`. */
 export interface PathLocksOptions {
   readonly host: Pick<Host, "realPath" | "fileStatus">;
   readonly timers: Timers;
@@ -45,11 +45,11 @@ export interface PathLocksOptions {
 
 interface Claim {
   kept: KeptPath;
-  /** Of its run; a schedule has no rank. */
+  /** The id and the rank of the run. A schedule has no rank. */
   readonly id: string | undefined;
   readonly rank: number | undefined;
   readonly ended: PromiseWithResolvers<void>;
-  /** The changes that have ended since it looked, and may concern it. */
+  /** The changes that have ended since the check ran, and may affect its path. */
   missed: Claim[];
   owner?: object;
   realPath?: Promise<string> | undefined;
@@ -62,14 +62,14 @@ export class PathLocks {
   readonly #claims = new Set<Claim>();
   /** The claims that write or wait to write, in order. */
   readonly #queue = new Set<Claim>();
-  /** The latest checks of batches that have found or made their content. */
+  /** The most recent claims of batches whose content was already in place, or was written. */
   readonly #finished: Claim[] = [];
 
   constructor(options: PathLocksOptions) {
     this.#options = options;
   }
 
-  /** To be called at the start of a run. */
+  /** Registers a claim. Call this at the start of a run. */
   claim(kept: KeptPath, { id, rank }: RunContext): PathClaim {
     const claim: Claim = { kept, id, rank, ended: Promise.withResolvers(), missed: [] };
     const earlier = rank === undefined
@@ -143,7 +143,9 @@ export class PathLocks {
       other.kept.extent === "folder" && isWithin(a, b);
   }
 
-  /** If the file system does not answer, the path counts as it is written. */
+  /**
+   * Resolves the links in a claim's path. If the file system does not respond, the path is used as written.
+   */
   #resolve(claim: Claim): Promise<string> {
     const { host, timers } = this.#options;
     const { path, nameInside } = claim.kept;
@@ -153,7 +155,7 @@ export class PathLocks {
     const find = async () => {
       const file = nameInside && await host.fileStatus(path).catch(() => undefined);
       const whole = file && file.type === "directory" ? [...names, nameInside] : names;
-      // No change follows a link at the end of its path to another content.
+      // Resolve only the parents: no repair writes content through a link in the last component.
       for (let count = whole.length - 1; count > 0; count--) {
         const real = await host.realPath(join("", whole.slice(0, count))).catch(() => undefined);
         if (real !== undefined) return join(real, whole.slice(count));
@@ -168,7 +170,9 @@ export class PathLocks {
   }
 }
 
-/** Two files of different names are different, which saves the look at a disk that may hang. */
+/**
+ * A quick test by name alone. Files with different names cannot overlap, so a disk that may hang is not read.
+ */
 function mayOverlap(a: KeptPath, b: KeptPath): boolean {
   if (a.extent === "folder" || b.extent === "folder") return true;
   const namesOf = ({ path, nameInside }: KeptPath) => [splitPath(path).at(-1), nameInside];

@@ -1,11 +1,12 @@
 /**
- * A member's memory of the paths that have held a secret.
+ * Remembers which paths on this member have contained a secret.
  *
- * A path is marked before a check writes a secret to it, and when such a check passes. The mark ends when
- * a check has removed the file, or has replaced all of it without a secret.
+ * A path is marked before a check writes a secret to it, and when such a check passes. The mark is deleted
+ * when a check has removed the file, or has replaced all of it with content that has no secret.
  *
- * A mark has no value of a secret, only its position in the file and a keyed hash. With these the member
- * finds an earlier value again, also after a restart, and redacts it until a check passes without it.
+ * A mark does not store the value of a secret, only its position in the file and a keyed hash. With these,
+ * the member can find an earlier value in the file again, even after a restart. It redacts that value until a
+ * check passes without it.
  * @module
  */
 import { join } from "@std/path";
@@ -21,14 +22,14 @@ import type { Records } from "../runtime/records.ts";
 import type { Timers } from "../runtime/runtime.ts";
 import { declaresSecret, type JudgedTask, listPaths } from "./confidential.ts";
 
-/** How long checks wait for the marked files. */
+/** How long checks wait for the marked files to be read. */
 const LOAD_WAIT_MS = 3_000;
-/** The number of lines of a file in which a value is searched. */
+/** Only this many lines of a file are searched for a value. */
 const LINES_MAX = 5_000;
-/** The number of values that a mark remembers although its file does not have them now. */
+/** Maximum number of values that a mark remembers although they are no longer in the file. */
 const ABSENT_MAX = 32;
 
-/** Where a file has the value of a secret. Lines may move, so the line is not recorded. */
+/** The position of a secret in a file. Lines may move, so the line number is not recorded. */
 interface Position {
   readonly name: string;
   readonly column: number;
@@ -51,7 +52,6 @@ interface Mark {
   searchedFor?: unknown;
 }
 
-/** Options of `PathMarks`. */
 export interface PathMarksOptions {
   readonly records: Records;
   readonly host: Host;
@@ -66,7 +66,7 @@ export class PathMarks {
   readonly #marks = new Map<string, Mark>();
   /** The paths that each check has begun to write or remove. */
   readonly #changed = new WeakMap<Revealed, readonly string[]>();
-  /** Present while marked files are read. It resolves in time also if one of them hangs. */
+  /** Set while the marked files are being read. It resolves within `LOAD_WAIT_MS` even if a read hangs. */
   #loading: Promise<unknown> | undefined;
 
   /** Raises `StoreError`. */
@@ -77,26 +77,26 @@ export class PathMarks {
     }
   }
 
-  /** Whether a path has held a secret. */
+  /** Whether a path has contained a secret. */
   has(path: string): boolean {
     return this.#marks.size > 0 && this.#marks.has(join(path, "."));
   }
 
-  /** The values of secrets that the marked files have. Never rejects. */
+  /** Resolves with the values of the secrets in the marked files. Never rejects. */
   async listValues(): Promise<NamedValue[]> {
     if (this.#marks.size === 0) return [];
     await (this.#loading ?? this.#load());
     return [...this.#marks.values()].flatMap(({ values }) => values);
   }
 
-  /** To be called before a check writes or removes files. Resolves when their marks are durable. */
+  /** Call this before a check writes or removes files. Resolves when their marks are durable. */
   async noteChange(task: JudgedTask, paths: readonly string[]): Promise<void> {
     const own = paths.filter((path) => listPaths(task).includes(path));
     this.#changed.set(task.revealed, own);
     if (declaresSecret(task)) await Promise.all(own.map((path) => this.#mark(task, path)));
   }
 
-  /** To be called with the final result of each check. Never rejects. */
+  /** Updates the marks. Call this with the final result of each check. Never rejects. */
   async settle(task: JudgedTask, { outcome: { status } }: CheckResult): Promise<void> {
     const { revealed } = task;
     const changed = this.#changed.get(revealed);
@@ -121,7 +121,9 @@ export class PathMarks {
     }
   }
 
-  /** Searches for the values that are not known yet. A late mount or a rollback may bring them back. */
+  /**
+   * Searches the marked files for the values not found yet. A late mount or a rollback may bring them back.
+   */
   #load(): Promise<unknown> | undefined {
     const open = [...this.#marks].filter(([, mark]) => mark.values.length < mark.positions.length);
     if (open.length === 0) return undefined;
@@ -130,7 +132,7 @@ export class PathMarks {
     return this.#loading = within(searches, LOAD_WAIT_MS, this.#options.timers);
   }
 
-  /** A path that has a secret in its name is not stored. */
+  /** Marks a path. A path whose name contains a secret is not stored. */
   async #mark({ revealed }: JudgedTask, given: string): Promise<void> {
     const path = join(given, ".");
     if (this.#marks.has(path) || revealed.output(path) !== path) return;
@@ -139,8 +141,8 @@ export class PathMarks {
   }
 
   /**
-   * Finds out which of the recorded values, and of `wanted`, the file has now. The others are forgotten only
-   * if its content is final, since a rollback may restore them.
+   * Finds out which of the recorded and `wanted` values the file contains now. The other values are forgotten
+   * only with `isFinal`, because until then a rollback may restore them.
    */
   async #search(
     path: string,
@@ -180,7 +182,7 @@ export class PathMarks {
     return undefined;
   }
 
-  /** Undefined if the file is missing or cannot be read, as before its file system is mounted. */
+  /** Resolves with undefined if the file is missing or unreadable, as before its file system is mounted. */
   async #read(path: string): Promise<string | undefined> {
     const context = { host: this.#options.host, signal: new AbortController().signal };
     try {

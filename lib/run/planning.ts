@@ -1,5 +1,6 @@
 /**
- * The step "plan": asks the repair of a check what it would do, and shows that in a dry run.
+ * The step "plan" of the pipeline: asks the repair of a check what it would do, and describes that for a dry
+ * run.
  * @module
  */
 import { REASON_MAX_BYTES } from "../base/limits.ts";
@@ -15,12 +16,15 @@ import type { ActionResult, CheckResult } from "../model/check.ts";
 import type { Task } from "./task.ts";
 import { listUnwantedPackages } from "./unwanted_packages.ts";
 
-/** The plan, which an action without a repair lacks; or the result of a check that cannot be repaired. */
+/** Either a plan, or the final result of a check that cannot be repaired. A plain action has neither. */
 export type Planned =
   | { readonly plan?: RepairPlan; readonly result?: undefined }
   | { readonly plan?: undefined; readonly result: CheckResult };
 
-/** Plans the repair of a check that has just found this, with the check's timeout and view. Never rejects. */
+/**
+ * Plans the repair of a check that has just failed with `found`. Planning has the same timeout and the same
+ * view of the host as the probe. Never rejects.
+ */
 export async function makePlan(
   task: Task,
   probe: Probe,
@@ -29,7 +33,7 @@ export async function makePlan(
   const { pipeline: { prober, owed }, check, seen, projection } = task;
   const repair = findRepair(check);
   if (repair === undefined) return {};
-  // A further look would audit a command again. One that has an output has ended.
+  // Do not probe a command again, which would audit it twice. If it has an output, it has already run.
   if (repair.endCommand) {
     return found.output ? { result: found } : { plan: repair.plan(check.fields, seen) };
   }
@@ -60,8 +64,8 @@ export async function makePlan(
 }
 
 /**
- * What a dry run reports of an action. `assumed` names the checks before it whose shell actions have to
- * help. Words that are too long for a reason are also its output.
+ * Builds the action of a result in a dry run. `assumed` names the earlier checks whose shell actions are
+ * assumed to succeed. A description that is too long for a reason also becomes the output.
  */
 export function previewAction(
   { check, revealed, serviceSteps = "" }: Task,

@@ -22,23 +22,25 @@ const ENDED: Readonly<Record<Outcome["status"], string>> = {
   skipped: "was skipped",
 };
 
-/** What the checks before one would have done in a real run. */
+/** In a dry run: what the earlier checks would have changed in a real run. */
 export interface Forecast {
   readonly projection: Projection;
-  /** The checks among them whose shell actions would have to help. */
+  /** The earlier checks whose shell actions are assumed to succeed. */
   readonly assumed: readonly string[];
 }
 
 /** The outcomes of the checks of one run, for `depends_on`. */
 export class Dependencies {
   readonly #decided: ReadonlyMap<string, PromiseWithResolvers<Outcome | undefined>>;
-  /** In a dry run: by check, what it and those before it would do. Absent if none would change a thing. */
+  /**
+   * In a dry run: what each check and its dependencies would change. No entry if they would change nothing.
+   */
   readonly #forecasts = new Map<string, Forecast>();
-  /** The checks that do not pass now, and might after these changes. */
+  /** The checks that fail now, but might pass after these changes. */
   readonly #hopeful = new Set<string>();
   readonly #isAccepted: ((check: string) => boolean) | undefined;
 
-  /** A check for which `isAccepted` holds counts as passed if it fails. */
+  /** A failing check counts as passed if `isAccepted` returns true for it. */
   constructor(checks: readonly Check[], isAccepted?: (check: string) => boolean) {
     this.#isAccepted = isAccepted;
     this.#decided = new Map(
@@ -46,18 +48,18 @@ export class Dependencies {
     );
   }
 
-  /** To be called with the final outcome of a check; without one if this session never has it. */
+  /** Call this with the final outcome of a check, or with `undefined` if the next session must decide it. */
   decided(name: string, outcome: Outcome | undefined): void {
     this.#decided.get(name)?.resolve(outcome);
   }
 
-  /** To be called in a dry run for a check that would run its repair or its action, before it is decided. */
+  /** In a dry run, call this before `decided` for a check that would run its repair or its action. */
   wouldChange(name: string, forecast: Forecast): void {
     this.#forecasts.set(name, forecast);
     this.#hopeful.add(name);
   }
 
-  /** What those that a check depends on would have done, once they are decided. */
+  /** Returns what the dependencies of a check would have changed. They must be decided already. */
   forecastBefore(check: Check): Forecast {
     const before = listAwaited(check).flatMap((name) => this.#forecasts.get(name) ?? []);
     return {
@@ -67,8 +69,9 @@ export class Dependencies {
   }
 
   /**
-   * Waits for all that a check depends on. Resolves with its outcome if it must not run. A dry run shows
-   * the whole role: a check with an action runs also after those that would be mended first.
+   * Waits for the dependencies of a check. Resolves with the check's outcome if it must not run. A dry run
+   * previews the whole role, so there a check with an action also runs after a failed dependency that would
+   * be repaired first.
    */
   async unmet(check: Check): Promise<Outcome | undefined> {
     const { skip = false, dependsOn = [], after = [] } = check;
@@ -98,7 +101,7 @@ export class Dependencies {
   }
 }
 
-/** The check that decides whether another one runs; `undefined` if there is none. */
+/** Returns the check in the `only_if` of a check; `undefined` if there is none. */
 export function conditionCheck({ onlyIf, ...check }: Check): Check | undefined {
   if (onlyIf?.type !== "check") return undefined;
   const { name, timeoutMs, confinedTo, sentWith } = check;

@@ -1,5 +1,5 @@
 /**
- * At an origin: the precedence of the next batch that changes hosts.
+ * At an origin: computes the rank and the predecessors of the next batch that changes hosts.
  * @module
  */
 import { type Batch, lifetimeMs } from "../model/batch.ts";
@@ -8,21 +8,20 @@ import { type Precedence, PREDECESSORS_MAX, RANK_MAX, rankOf } from "../model/pr
 import { BoundedMap } from "../base/bounded_map.ts";
 import type { Clock } from "../runtime/runtime.ts";
 
-/** Times of expiry that differ by less count as equal: ages are estimates. */
+/** Expiry times that differ by less than this count as equal, because the ages of batches are estimates. */
 const EXPIRY_TOLERANCE_MS = 1_000;
-/** Own batches that are tracked until they end; an evicted one counts as ended. */
+/** Maximum number of this node's unfinished batches to track. An evicted batch counts as ended. */
 const UNDERWAY_MAX = 2_000;
 
-/** Options of `Predecessors`. */
 export interface PredecessorsOptions {
   readonly clock: Clock;
   /** Whether an alive member has yet to report on a batch of this node. */
   readonly awaitsAliveMember: (id: BatchId) => boolean;
-  /** Whether every member is alive: a batch then ends only by a call of `ended`. */
+  /** Whether every member is alive. In that case a batch can end only through a call of `ended`. */
   readonly allAlive: () => boolean;
 }
 
-/** A batch that the next one names. */
+/** A batch that the next batch names as a predecessor. */
 interface Head {
   readonly rank: number;
   /** By the monotonic clock. */
@@ -43,11 +42,11 @@ export class Predecessors {
     this.#options = options;
   }
 
-  /** To be called with each batch that changes hosts, whatever its target. */
+  /** Call this for each batch that changes hosts, whatever its target. */
   add(batch: Batch, ageMs: number): void {
     const rank = rankOf(batch);
     this.#highestRank = Math.max(this.#highestRank, rank);
-    // A node that lacks a held batch has not been started, so nothing has to wait for it.
+    // A roll-out (`held`) is not a predecessor: if a node lacks it, the origin has not started it there.
     if (batch.held) return;
     const expiresAtMs = this.#options.clock.nowMs() - ageMs + lifetimeMs(batch);
     const head = { rank, expiresAtMs, isSigned: batch.signature.length > 0 };
@@ -64,13 +63,13 @@ export class Predecessors {
     this.#endedRank = Math.max(this.#endedRank, evicted?.[1] ?? 0);
   }
 
-  /** Notes that a batch of this node has ended; a member that returns later does not undo that. */
+  /** Records that a batch of this node has ended. It stays ended even if a member that was down returns. */
   ended(id: BatchId): void {
     this.#endedRank = Math.max(this.#endedRank, this.#underway.get(id) ?? 0);
     this.#underway.delete(id);
   }
 
-  /** Whether a batch of this node has never ended on the alive members. */
+  /** Whether a batch of this node is still running on an alive member, and was never seen to have ended. */
   isUnderway(id: BatchId): boolean {
     if (this.#underway.has(id) && !this.#options.awaitsAliveMember(id)) this.ended(id);
     return this.#underway.has(id);
@@ -99,8 +98,8 @@ export class Predecessors {
 }
 
 /**
- * Whether a node that can get the earlier batch can also get the later one, which names it. If not,
- * further batches must name both.
+ * Whether the later batch can replace the earlier one as a predecessor: every node that can get the earlier
+ * batch must also be able to get the later one, which names it. Otherwise further batches must name both.
  */
 function replaces(later: Head, earlier: Head): boolean {
   return later.expiresAtMs + EXPIRY_TOLERANCE_MS >= earlier.expiresAtMs &&

@@ -1,7 +1,7 @@
 /**
- * A member's log of what services have written that may quote a file with `secret: true`. Results are stored
- * on other members too, so they only name this file. `admin` gets it by `gcheck fetch`, which the member
- * verifies and audits as it does a command, and which no node stores on its way.
+ * A log on the member for service output that may quote a file with `secret: true`. Other members store
+ * results too, so a result contains only the path of this log. The role `admin` can read it with `gcheck
+ * fetch`. The member verifies and audits a fetch like a command, and no node stores the file in transit.
  * @module
  */
 import { HostError } from "../base/errors.ts";
@@ -13,10 +13,9 @@ import type { AppendFile, Clock } from "../runtime/runtime.ts";
 const FILE_MAX_BYTES = 128 * 1024;
 const WHY = "since it may quote a file with secret: true";
 
-/** Stands for an output that no log has. */
+/** The line in a result if the output could not be written to a private log. */
 export const UNKEPT_OUTPUT = `its output is not kept, ${WHY}`;
 
-/** Options of `PrivateLog`. */
 export interface PrivateLogOptions {
   readonly node: string;
   readonly path: string;
@@ -33,7 +32,7 @@ export class PrivateLog {
     this.#options = options;
   }
 
-  /** Appends a redacted output under a heading. Returns the line that stands for it in a result. */
+  /** Appends redacted output under a heading. Returns the line that replaces the output in the result. */
   keep(heading: string, output: string): string {
     const { node, path, open, clock } = this.#options;
     const lines = output.trimEnd().split("\n").map((line) => `  | ${printable(line)}\n`);
@@ -41,7 +40,7 @@ export class PrivateLog {
     let file: AppendFile | undefined;
     try {
       file = open(path);
-      // The newest entry must be in the file that its result names.
+      // Rotate before writing, so that the new entry is in the file that the result names.
       if (file.append("") > FILE_MAX_BYTES) file.rotate();
       file.append(`${time} ${printable(heading)}:\n${lines.join("")}`);
     } catch (error) {

@@ -8,27 +8,27 @@ import { findType } from "../checks/registry.ts";
 import { HostError } from "../base/errors.ts";
 import type { Host } from "../runtime/host.ts";
 
-/** The present boot of the machine. */
+/** The current boot of the machine. */
 export interface BootView {
-  /** The kernel's id of it, if that is known. */
+  /** The kernel's boot id, if it is known. */
   readonly id: string | undefined;
   /** Resolves when the machine has finished booting. */
   finished(): Promise<void>;
 }
 
-/** Whether a check is that of `gcheck reboot`, which does nothing but reboot. */
+/** Whether a check is the one that `gcheck reboot` sends, which only reboots. */
 export function isPlainReboot(check: Check): boolean {
   return !!findType(check)?.isInternal && rebootOptions(check) !== undefined;
 }
 
-/** The options of a check whose action counts as a reboot; `undefined` for any other. */
+/** Returns the reboot options of a check; `undefined` if its action does not count as a reboot. */
 export function rebootOptions(check: Check): RebootOptions | undefined {
   return findType(check)?.reboots?.(check.fields);
 }
 
 /**
- * The shell command for the action of a check. From systemd 257, a blocking inhibitor makes `reboot` fail
- * also for root, so a forced one goes on without logind.
+ * Returns the shell command for the action of a check. Since systemd 257, a blocking inhibitor makes `reboot`
+ * fail even for root, so a forced reboot falls back to a command that bypasses logind.
  */
 export function withForcedReboot(check: Check, action: string): string {
   if (!rebootOptions(check)?.force || action !== "reboot") return action;
@@ -43,7 +43,7 @@ const INHIBITORS_SCRIPT = `[ -d /run/systemd/system ] && busctl call ${LOGIND} "
 /** An inhibitor as busctl prints it: what, who, why, mode, user and pid. */
 const INHIBITOR = /"([\w:-]+)" "((?:[^"\\]|\\.)*)" "((?:[^"\\]|\\.)*)" "([\w-]+)" \d+ (\d+)/g;
 
-/** The first inhibitor of systemd that blocks a shutdown, in words. Rejects with `HostError`. */
+/** Describes the first systemd inhibitor that blocks a shutdown, if any. Rejects with `HostError`. */
 export async function shutdownInhibitor(host: Pick<Host, "inspect">): Promise<string | undefined> {
   const { output } = await host.inspect(INHIBITORS_SCRIPT, { args: ["ListInhibitors"] });
   for (const [, what = "", who, why, mode = "", pid] of output.matchAll(INHIBITOR)) {
@@ -54,8 +54,8 @@ export async function shutdownInhibitor(host: Pick<Host, "inspect">): Promise<st
 }
 
 /**
- * Prints `down` if systemd is shutting down, or `shutdown` has planned that within `$1` seconds. While a
- * delay lock holds up a shutdown, only logind knows of it.
+ * Prints `down` if systemd is shutting down, or if `shutdown` has scheduled that within `$1` seconds. While a
+ * delay lock postpones a shutdown, only logind knows about it.
  */
 const SHUTDOWN_SCRIPT = `
   [ -d /run/systemd/system ] || exit 1
@@ -65,7 +65,7 @@ const SHUTDOWN_SCRIPT = `
     [ $((at / 1000000 - $(date +%s))) -le "$1" ] && echo down
 `;
 
-/** Whether the machine is shutting down, or will within a time. Only systemd says so. */
+/** Whether the machine is shutting down, or is scheduled to within `ms`. Always false without systemd. */
 export async function goesDownWithin(host: Pick<Host, "inspect">, ms: number): Promise<boolean> {
   try {
     const args = [String(Math.ceil(ms / 1_000))];

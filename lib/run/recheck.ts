@@ -9,10 +9,8 @@ import { abortReason, pause } from "../runtime/on_abort.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
 import { reasonWithCodes } from "../model/outcome_code.ts";
 
-/** Options of `recheck`. */
 export interface RecheckOptions {
   readonly clock: Clock;
-  /** For the pauses. */
   readonly timers: Timers;
   /** For how long the check runs again, from the end of the action. */
   readonly periodMs: number;
@@ -24,14 +22,14 @@ export interface RecheckOptions {
   readonly found: Outcome | undefined;
   /** Runs the check once; `undefined` if it was cancelled before it was decided. */
   readonly look: () => Promise<Outcome | undefined>;
-  /** If it aborts, the check runs once more at most; its reason is that of the result. */
+  /** If it aborts, the check runs at most once more, and the result quotes the abort reason. */
   readonly stopping: AbortSignal;
 }
 
 /**
- * Decides the outcome of a check whose action has exited with 0. The pauses double, and the check
- * runs for the last time when the period is over. `repaired` if it passes, or else what it found
- * last. If the batch is cancelled or the node stops before that, the reason says so.
+ * Decides the outcome of a check whose action has exited with 0. The delay between attempts doubles, and the
+ * last attempt is at the end of the period. The outcome is `repaired` if the check passes, and otherwise its
+ * last failure. If the batch is cancelled or the node stops first, the reason says so.
  */
 export async function recheck(options: RecheckOptions): Promise<Outcome> {
   const { clock, timers, sinceMs, periodMs, look, stopping } = options;
@@ -49,7 +47,7 @@ export async function recheck(options: RecheckOptions): Promise<Outcome> {
   return outcomeOf(found, options);
 }
 
-/** The outcome from what the check found last. */
+/** Builds the final outcome from the last attempt. */
 function outcomeOf(found: Outcome | undefined, options: RecheckOptions): Outcome {
   const { failure, periodMs, stopping } = options;
   const { status, reason } = failure;

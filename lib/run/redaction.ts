@@ -1,7 +1,7 @@
 /**
- * The redaction that every result and every audit entry of a run passes before it is stored or leaves
- * the member. It knows the secrets and the confidential files of all checks of the run. A probe that quotes
- * a log or a program gets these too, since it must redact what it reads before it cuts or stores that.
+ * Redacts every result and audit entry of a run before it is stored or leaves the member. The redactor knows
+ * the secrets and confidential files of all checks in the run. A probe that quotes a log or a program also
+ * gets these, because it must redact what it reads before it truncates or stores it.
  * @module
  */
 import {
@@ -42,14 +42,14 @@ interface RedactedTask extends JudgedTask {
   readonly run: Pick<RunContext, "id" | "schedule">;
 }
 
-/** What a service, or its `validate`, has written when it failed. */
+/** The output of a failed service, or of its `validate` command. */
 export interface ServiceOutput {
   /** `validate`, or the name of the unit. */
   readonly source: string;
   readonly text: string;
 }
 
-/** Redacts a text, and cuts it to a number of bytes. */
+/** Redacts a string, and truncates it to `maxBytes`. */
 type Redact = (text: string, maxBytes: number) => string;
 
 /** Whether the reason of a check may quote what other programs have written. */
@@ -58,12 +58,12 @@ export function quotesPrograms({ type, fields }: Check): boolean {
   return commandOf !== undefined || readsFiles?.(fields) === true;
 }
 
-/** Redacts the texts of one run. */
+/** Redacts the strings of one run. */
 export class RunRedactor {
   readonly #checks: Revealed[] = [];
   readonly #secrets = new Set<Redacted>();
   readonly #listChecks: () => readonly Check[];
-  /** The checks with `secret: true`, also those that have not started or are not in this run. */
+  /** The checks with `secret: true`, including those that have not started or are not in this run. */
   #confidential: readonly Check[] | undefined;
   readonly #lines = new Map<Check, readonly Redacted[]>();
 
@@ -79,12 +79,12 @@ export class RunRedactor {
     if (quotesPrograms(revealed.check)) revealed.alsoRedact(() => this.#listAll());
   }
 
-  /** What a tool has written, without secrets and without the lines of confidential files. */
+  /** Removes secrets and the lines of confidential files from the output of a tool. */
   text(text: string): string {
     return redact(text, this.#listAll());
   }
 
-  /** An audit log that gets redacted entries. */
+  /** Wraps an audit log so that its entries are redacted. */
   audit(audit: RunAudit): RunAudit {
     const redacted = (entry: RunAuditEntry): RunAuditEntry => ({
       ...entry,
@@ -97,11 +97,11 @@ export class RunRedactor {
     };
   }
 
-  /** The audience of an output that may quote the files of some tasks, and those that they come after. */
+  /** Returns who may read output that could quote the files of these tasks, or of their dependencies. */
   audience(tasks: readonly JudgedTask[]): Audience {
     const awaited = new Set(tasks.flatMap(({ check }) => listAwaited(check)));
     const isFile = (check: Check) => awaited.has(check.name) && findKeptPath(check);
-    // A check that is not in this run has its file on the host all the same.
+    // The file of a check is on the host even if the check is not in this run.
     if (this.#listConfidential().some(isFile)) return "member";
     const files = this.#checks.filter(({ real }) => isFile(real))
       .map((revealed) => ({ ...tasks[0]!, check: revealed.check, revealed }));
@@ -109,8 +109,8 @@ export class RunRedactor {
   }
 
   /**
-   * What a result may have of the output of a service: the `text` for `admin`, and in a schedule the
-   * `errorLine` for alerts.
+   * Returns the parts of a service's output that a result may contain: `text` for the role `admin`, and in a
+   * schedule `errorLine` for alerts.
    */
   serviceOutput(
     { pipeline: { privateLog }, run: { schedule, id }, check }: RedactedTask,
@@ -128,7 +128,7 @@ export class RunRedactor {
     return { text, errorLine: truncateUtf8(line, ERROR_LINE_MAX_BYTES).text };
   }
 
-  /** The result of a check as it may be stored and sent. */
+  /** Redacts the result of a check, so that it may be stored and sent. */
   result(task: RedactedTask, whole: CheckResult): CheckResult {
     const result = this.#withServiceLog(task, withoutConfidentialText(task, whole));
     const { outcome, action, output, performance, validateOutput } = result;
@@ -157,8 +157,9 @@ export class RunRedactor {
   }
 
   /**
-   * A service whose own repair fails has its log in the output. That becomes an excerpt, of which one line
-   * stays in the output for alerts, unless a file that the service comes after is confidential.
+   * If the repair of a service fails, its output contains the service's log. Moves that log into an excerpt,
+   * which only `admin` sees. One line stays in the output for alerts, but not if the service depends on a
+   * confidential file.
    */
   #withServiceLog(task: RedactedTask, result: CheckResult): CheckResult {
     const { check } = task;
@@ -168,7 +169,7 @@ export class RunRedactor {
     if (!hasFailed || action.end.type === "would_run" || !findRepair(check)?.service) return result;
     const audience = this.audience([task]);
     const line = audience === "alerts" ? failureLine(action.output) : "";
-    // The output may also be that of the check's own action.
+    // The output may also come from the check's own action.
     if (line && (followingAction(check) || line === action.output.trim())) return result;
     const written = { source: "its repair", text: action.output };
     const { text } = this.serviceOutput(task, audience, written);
@@ -186,7 +187,7 @@ export class RunRedactor {
 
   #listAll(): Redacted[] {
     const started = this.#checks.filter(isWhollySecret).map(({ check }) => check);
-    // A check that has started has its template filled in.
+    // Prefer a check that has started, because its template is rendered.
     const checks = new Map(
       [...this.#listConfidential(), ...started].map((each) => [each.name, each]),
     );
@@ -198,10 +199,10 @@ export class RunRedactor {
   }
 }
 
-/** Takes out the differences and quotations of a confidential file. */
+/** Removes the diffs and quotations of a confidential file from a result. */
 function withoutConfidentialText(task: JudgedTask, whole: CheckResult): CheckResult {
   const { outcome, output } = whole;
-  // A tool may print a difference too. It counts as an excerpt here, as it does after decoding.
+  // A tool may print a diff too. Treat it as an excerpt here, as the decoder of a result does.
   const action = whole.action && { ...whole.action, ...splitOutput(wholeOutput(whole.action)) };
   const result = { ...whole, ...action && { action } };
   const hasText = action?.excerpts ?? output ?? outcome.reason;
@@ -211,7 +212,7 @@ function withoutConfidentialText(task: JudgedTask, whole: CheckResult): CheckRes
     const { excerpts: _, ...open } = action;
     result.action = { ...open, output: open.output + notice };
   }
-  // The `copy` of a file has its difference in the output of its command.
+  // For a `copy`, the diff is in the output of the command.
   const copied = output && findRepair(task.check)?.endCommand
     ? splitOutput(output.text)
     : undefined;

@@ -1,18 +1,18 @@
 /**
- * Keeps a repair from running twice at once on a node. Two actions are the same repair if their
- * commands are equal and they are of different runs, or of equal checks of one run. For a repair
- * without a command, the thing that it changes takes the place of the command.
+ * Prevents the same repair from running twice at once on a node. Two actions are the same repair if they have
+ * the same command, and belong either to different runs or to identical checks of one run. A built-in repair
+ * without a command is identified by its subject, such as its file.
  * @module
  */
 import { findRepair, followingAction } from "../checks/repairs/traits.ts";
 import type { Check } from "../model/check.ts";
 import { type KeyedPlace, KeyedQueues } from "./keyed_queues.ts";
 
-/** The interest of one check in its repair, from before it first runs until it is decided. */
+/** One check's claim on its repair, from before the first probe until the check is decided. */
 export interface RepairClaim extends Disposable {
   /** Whether the same repair has ended since the claim was made: the check must run again. */
   readonly isStale: boolean;
-  /** Waits until the same repair does not run; false if `signal` aborts first. */
+  /** Waits until the same repair is not running. Resolves with false if `signal` aborts first. */
   acquire(signal: AbortSignal): Promise<boolean>;
 }
 
@@ -51,7 +51,7 @@ export class RepairLocks {
   }
 }
 
-/** Yields each claim that has none for the same repair before it. */
+/** Yields each claim in the queue that is not behind a claim for the same repair. */
 function* selectReady(queue: Iterable<Claim>): Generator<Claim> {
   let firstRun: object | undefined;
   const subjects = new Set<string>();
@@ -62,7 +62,7 @@ function* selectReady(queue: Iterable<Claim>): Generator<Claim> {
   }
 }
 
-/** What each check examines, as text. */
+/** Caches the type and fields of each check as a string. */
 const SUBJECTS = new WeakMap<Check, string>();
 
 function subjectOf(check: Check): string {

@@ -1,9 +1,9 @@
 /**
- * A member's record of the small files that it has replaced or removed, for `gcheck history -diff`.
+ * Records the small files that this member has replaced or removed, for `gcheck history -diff`.
  *
- * A file is recorded before its change starts, so a crash loses no edit by hand. When the check has its
- * result, the record gets what is there now, or is dropped if the file has stayed. A change that was rolled
- * back keeps its record, with the text that was tried.
+ * A file is recorded before its repair starts, so a crash cannot lose a manual edit. When the check has its
+ * result, the new content is added to the record. If the file has not changed, the record is deleted. A
+ * change that was rolled back keeps its record, with the content that was tried.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -27,19 +27,21 @@ import { declaresSecret } from "./confidential.ts";
 import { type FileTask, type FileText, findWrittenText, readFileText } from "./file_texts.ts";
 import { StoreError } from "../base/errors.ts";
 
-/** A member keeps this many files, for as long as its events. */
+/** Maximum number of files that a member records. They expire after the same time as its events. */
 export const REPLACED_FILES_MAX = 256;
 const KEPT_MS = 30 * 86_400_000;
-/** Of one change of a folder, so that a release does not evict all else. */
+/**
+ * Maximum number of files recorded for one change of a folder, so that one release does not evict all others.
+ */
 const FILES_PER_CHANGE_MAX = 16;
 /** The interval at which a member with records deletes the old ones. */
 const PRUNE_MS = 86_400_000;
 
 interface StoredFile extends FileReplacement {
   readonly before?: string | undefined;
-  /** Absent if the file was removed, or the daemon went down before it knew the new text. */
+  /** Absent if the file was removed, or if the daemon went down before it knew the new content. */
   readonly after?: string | undefined;
-  /** The id of the service's change that it is a part of. */
+  /** The id of the service's change that replaced the file. */
   readonly change?: string | undefined;
 }
 
@@ -51,7 +53,7 @@ const STORED_FILE = row<StoredFile>({
   change: optional(text({ max: 64 })),
 });
 
-/** What a check of a schedule has wanted when it last passed, or wrote its file. */
+/** The desired state of a scheduled check when it last passed or wrote its file. */
 interface Wanted {
   readonly digest: string;
   readonly isSecret: boolean;
@@ -60,7 +62,7 @@ interface Wanted {
 /** A file whose change has started. */
 interface OpenRecord {
   readonly key: string;
-  /** With the values of secrets. */
+  /** The real path, which may contain the values of secrets. */
   readonly path: string;
   readonly found: FileText;
   readonly file: StoredFile;
@@ -68,21 +70,23 @@ interface OpenRecord {
 
 /** A recorded file. */
 export interface RecordedFile {
-  /** Rises with each file. */
+  /** A sequence number, which increases with each file. */
   readonly number: number;
   readonly replacement: FileReplacement;
   /** As in `ReplacedFile`. */
   difference(): string;
 }
 
-/** Options of `ReplacedFiles`. */
 export interface ReplacedFilesOptions {
   readonly records: Records;
   readonly clock: Clock;
   readonly timers: Timers;
 }
 
-/** The record of one node. It never fails a change: what cannot be stored is lost. */
+/**
+ * The replaced files of one node. Recording never makes a repair fail: a file that cannot be stored is left
+ * out.
+ */
 export class ReplacedFiles {
   readonly #options: ReplacedFilesOptions;
   /** By run and check. */
@@ -98,8 +102,8 @@ export class ReplacedFiles {
   }
 
   /**
-   * Records the files that a plan is about to replace or remove, perhaps in a service's `change`, and
-   * marks the paths to which it writes a secret.
+   * Records the files that a plan is about to replace or remove, and marks the paths to which it writes a
+   * secret. `change` is the id of the service's change, if the plan is part of one.
    */
   async keep(task: FileTask, plan: RepairPlan | undefined, change?: string): Promise<void> {
     const changed = (plan?.operations ?? []).flatMap((operation) => {
@@ -141,7 +145,7 @@ export class ReplacedFiles {
     if (!task.pipeline.closing.aborted) this.#planPrune();
   }
 
-  /** To be called with the final result of each check. */
+  /** Completes the records of a check. Call this with the final result of each check. */
   async settle(task: FileTask, result: CheckResult): Promise<void> {
     const { status } = result.outcome;
     const open = this.#open.get(idOf(task)) ?? [];
@@ -164,7 +168,7 @@ export class ReplacedFiles {
     }));
   }
 
-  /** Marks the files of a service's change, which are back as they were. */
+  /** Marks the files of a service's change as rolled back. */
   markUndone(change: string): void {
     try {
       for (let from = "";;) {
@@ -179,7 +183,7 @@ export class ReplacedFiles {
     }
   }
 
-  /** Yields the files below a number, the newest first. Raises `StoreError` and `WireError`. */
+  /** Yields the files whose number is below `before`, newest first. Raises `StoreError` and `WireError`. */
   *list(before = Infinity): Generator<RecordedFile> {
     const { records, clock } = this.#options;
     for (let number = Math.min(before, this.#last + 1);;) {
@@ -225,7 +229,9 @@ function hasActionFailed({ check }: FileTask, { action, validateOutput }: CheckR
     action?.end.type === "exited" && action.end.code !== 0;
 }
 
-/** Adds the new text to a record. If that is secret, the old text may be too, and is dropped. */
+/**
+ * Adds the new content to a record. If the new content is secret, the old content may be too, and is dropped.
+ */
 function withText(file: StoredFile, { text: after, withheld }: FileText): StoredFile {
   if (file.withheld) return file;
   return { ...file, after, withheld, ...withheld === "secret" && { before: undefined } };

@@ -1,14 +1,23 @@
 /**
- * The pipeline of a run. Each check passes these steps, of which only the first two know its type:
+ * The pipeline that runs checks. Each check passes these steps, of which only the first two know its type:
  *
- * 1. authorize and look (`deciding.ts`): after its dependencies and its `only_if`;
- * 2. plan (`planning.ts`): the operations of its repair, from what it saw;
- * 3. claim, fetch and hold (`change/`): it waits for its turn, its content, the brakes and the drain;
- * 4. act (`acting.ts`): the start is audited and durable, and then the plan and the action run, at most once;
- * 5. judge and report (`judging.ts`): it looks again, and the result goes to the journal and the caller.
+ * 1. Authorize and probe (`deciding.ts`), after its dependencies and its `only_if`.
+ * 2. Plan (`planning.ts`): derive the operations of its repair from what the probe saw.
+ * 3. Prepare (`change/`): wait for its locks, its artifacts, the repair limits and the drain.
+ * 4. Act (`acting.ts`): record the start, and then run the plan and the action.
+ * 5. Judge and report (`judging.ts`): probe again, and pass the result to the journal and the caller.
  *
- * Steps 3 to 5 are a change. The checks that a service subscribes to make one together (`change/group.ts`),
- * and any other check makes its own (`change/single.ts`).
+ * Steps 3 to 5 are a _change_. A service and the checks that it subscribes to form one change together
+ * (`change/group.ts`). Any other check is a change by itself (`change/single.ts`).
+ *
+ * Invariants:
+ * - An action starts only after its start is in the audit log and durable in the journal, if the run has
+ *   them.
+ * - An action runs at most once. After a crash it is awaited or reported as interrupted, never restarted.
+ * - Only the mode `repair` runs actions and built-in repairs.
+ * - Locks are taken in one fixed order (`claims.ts`).
+ * - Every result and audit entry passes the run's redactor before it is stored or leaves the member.
+ * - An invalid or forbidden check gets the outcome `error`, and does not abort the run.
  * @module
  */
 import { join } from "@std/path";
@@ -94,7 +103,7 @@ export class Runner {
     const decided = new Map(run.decided?.map((result) => [result.check, result]));
     const results: CheckResult[] = [];
     const redactor = new RunRedactor(allChecks);
-    // Each claims now and in the order of the dependencies, so none depends on one behind it in a queue.
+    // Checks join the lock queues now, in dependency order, so that none depends on a check queued behind it.
     const tasks = new Map(
       dependencyOrder(checks).order.map((index) => {
         const [sent, stopping] = [checks[index]!, stop.signal];
@@ -112,7 +121,7 @@ export class Runner {
       }),
     );
     const changes = new GroupChanges({ ...parts, checks, taskOf: (name) => tasks.get(name)! });
-    // The lines of a confidential template can be redacted only once it is filled in.
+    // The lines of a confidential template can be redacted only after it is rendered.
     const templates = checks.filter((check) => isWhollySecret({ check }) && hasFileTemplate(check))
       .map(({ name }) => tasks.get(name));
     await Promise.all(
@@ -137,9 +146,9 @@ export class Runner {
   }
 
   /**
-   * Waits for an action of an earlier session and for the end of the boot, and resolves with the
-   * result of its check; with `undefined` if the runner is closed before the check is decided. `checks`
-   * are those of its run, if that goes on afterwards.
+   * Resumes a check whose action an earlier session started. Waits for the action and for the end of the
+   * boot, and resolves with the result; with `undefined` if the runner is closed first. `checks` are the
+   * checks of its run, if that run continues afterwards.
    */
   async resume(
     resumed: ResumedCheck,
@@ -183,7 +192,7 @@ export class Runner {
     return result && report(task, result);
   }
 
-  /** Whether a check is valid, and the node's policy allows it to look. */
+  /** Whether a check is valid, and the node's policy allows its probe. */
   async allows(check: Check): Promise<boolean> {
     const revealed = await this.#reveal(check, { acts: false }, this.#closing.signal);
     return checkProblem(revealed, this.#pipeline.policy) === undefined;
@@ -198,7 +207,7 @@ export class Runner {
     return isChanging() ? undefined : state;
   }
 
-  /** Removes what the writers of an earlier session have left behind. Never rejects. */
+  /** Removes the temporary files that the writers of an earlier session have left. Never rejects. */
   sweep(): Promise<void> {
     return sweep(this.#pipeline);
   }
@@ -231,13 +240,13 @@ export class Runner {
     return { ...parts, run, pipeline: this.#pipeline, check: revealed.check, revealed };
   }
 
-  /** A task of the same run as another one, for a check that claims nothing and only runs out of its turn. */
+  /** Creates a task in the same run as another task, for a check that is only probed and takes no locks. */
   #makeIdleTask({ run, redactor, stopping }: Task, check: Check): Promise<Task> {
     const claims = new TaskClaims(this.#locks, { run, check, stopping, mayChange: false });
     return this.#makeTask(check, false, { run, redactor, index: 0, claims, stopping });
   }
 
-  /** Fills in the template of a check, and then its secrets. Never rejects. */
+  /** Renders the template of a check, and then fills in its secrets. Never rejects. */
   #reveal(
     check: Check,
     options: Parameters<Secrets["reveal"]>[1],
@@ -261,7 +270,7 @@ export class Runner {
   }
 }
 
-/** Whether a check that follows an upgrade is left to the next session, which runs it anew. */
+/** Whether a check that waited for a package upgrade is left to the next session, which runs it again. */
 function isPostponed(
   task: Task,
   checks: readonly Check[],

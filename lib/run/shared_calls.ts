@@ -1,9 +1,9 @@
 /**
- * Lets the repairs of one run share calls of the package manager: one renewal of its lists, and one
- * transaction for the packages whose dependencies are met at the same time.
+ * Lets the repairs of one run share calls of the package manager: one refresh of the package index, and one
+ * transaction for all package checks that are ready at the same time.
  *
- * A dry run takes the same way, but only asks the resolver. Each check brings only its own packages, so
- * one that is skipped, held or refused has no part in a transaction.
+ * A dry run follows the same code path, but only asks the resolver. Each check adds only its own packages, so
+ * a check that is skipped, blocked or refused adds nothing to a transaction.
  * @module
  */
 import { REFUSED_STATUS } from "../checks/packages/resolver.ts";
@@ -19,9 +19,9 @@ import type { ProgramOperation } from "../checks/repairs/repair.ts";
 import type { ShellResult } from "../runtime/host.ts";
 import type { Timers } from "../runtime/runtime.ts";
 
-/** How long a step waits for those of other checks, which may be waiting for something else. */
+/** How long a step waits for the steps of other checks, which may be waiting for something else. */
 const GATHER_MAX_MS = 15_000;
-/** The most refused steps that are tried in pairs. */
+/** Maximum number of refused installations, and of removals, that are tried in pairs. */
 const PAIRED_MAX = 6;
 
 /** Runs a shell command as the action of one check. Rejects with `HostError`. */
@@ -30,18 +30,20 @@ export type RunShell = (shell: string) => Promise<ShellResult>;
 /** How the transaction of one step has ended. */
 export interface SharedResult {
   readonly result: ShellResult;
-  /** The lines about its own packages, and about those that no step has named. */
+  /** The output lines about the step's own packages, and about the packages that no step has named. */
   readonly own: readonly string[];
   readonly dependencies: readonly string[];
-  /** Whether other steps have installed packages in it too. */
+  /** Whether other steps have installed packages in the same transaction. */
   readonly isShared: boolean;
 }
 
-/** The part of one check, from before it first runs. Disposal says that it has no step to add. */
+/**
+ * One check's part in the shared calls, created before its probe. Disposal means that it has no step to add.
+ */
 export interface CallShare extends Disposable {
-  /** Calls `renew`, unless another check has done so since this one began. */
+  /** Calls `renew`, unless another check has called it since this check began. */
   renewOnce<T>(renew: () => Promise<T>): Promise<T>;
-  /** Runs a step with `operands`, together with those of other checks. */
+  /** Runs a step with `operands`, in one transaction with the steps of other checks. */
   run(step: ProgramOperation, runShell: RunShell): Promise<SharedResult>;
 }
 
@@ -49,13 +51,13 @@ interface WaitingStep {
   readonly step: ProgramOperation;
   readonly runShell: RunShell;
   readonly ended: PromiseWithResolvers<SharedResult>;
-  /** Whether it shares no transaction. */
+  /** Whether the step needs a transaction of its own. */
   readonly isAlone: boolean;
-  /** What its failed transactions have changed. */
+  /** The packages that its failed transactions have changed. */
   readonly earlier: string[];
   /** Whether its last transaction was refused. */
   isRefused?: boolean;
-  /** How its last transaction has ended, or why it was refused by itself. */
+  /** How its last transaction ended, or why the step was refused when it ran alone. */
   result?: SharedResult;
 }
 
@@ -106,7 +108,10 @@ export class SharedCalls {
     };
   }
 
-  /** A removal needs no lists, but waits for the installations that do. */
+  /**
+   * Starts the timeout for gathering steps. It has no effect during a refresh of the index: a removal needs
+   * no index, but should share a transaction with the installations that do.
+   */
   #startTimer(): void {
     this.#cancelTimer?.();
     this.#cancelTimer = this.#timers.after(GATHER_MAX_MS, () => {
@@ -127,7 +132,7 @@ export class SharedCalls {
     }
   }
 
-  /** Never rejects. */
+  /** Tries the steps of a group in transactions, until each has a result. Never rejects. */
   async #runGroup(group: readonly WaitingStep[]): Promise<void> {
     const open = new Set(group);
     /** The transactions that have failed since the last change of the host. */
@@ -157,7 +162,10 @@ export class SharedCalls {
     }
   }
 
-  /** A dry run asks for a transaction together with those before it, and reports what it adds to them. */
+  /**
+   * Runs one transaction. A dry run asks the resolver about it together with the earlier transactions, and
+   * reports only the additional changes.
+   */
   async #attempt(calls: ProgramOperation[], runShell: RunShell): Promise<ShellResult> {
     if (this.#foreseen === undefined) return await runShell(programShell(joinCalls(calls)));
     const { calls: before, changes } = this.#foreseen;
@@ -176,8 +184,8 @@ export class SharedCalls {
 }
 
 /**
- * The sets of the steps that are still open, in the order in which they are tried. An installation that is
- * refused is tried with the removals, since one of them may make room for it.
+ * Yields the sets of unfinished steps to try, in order. A refused installation is tried again together with
+ * the removals, because one of them may remove a conflicting package.
  */
 function* listAttempts(open: ReadonlySet<WaitingStep>): Generator<WaitingStep[]> {
   const removals = () => [...open].filter(({ step }) => isRemoval(step));
@@ -192,14 +200,14 @@ function* listAttempts(open: ReadonlySet<WaitingStep>): Generator<WaitingStep[]>
     yield* removals().slice(0, PAIRED_MAX).map((removal) => [one, removal]);
   }
   yield removals();
-  // One step may have made room for another.
+  // One step may have resolved the conflict of another.
   for (let size = Infinity; open.size < size;) {
     size = open.size;
     yield* [...open].map((each) => [each]);
   }
 }
 
-/** The result of a transaction for one of its steps. */
+/** Extracts the result of one step from the result of its transaction. */
 function divide(
   result: ShellResult,
   { step, earlier }: WaitingStep,

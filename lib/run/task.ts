@@ -1,5 +1,5 @@
 /**
- * A check on its way through the pipeline, and the parts of its node that the steps share.
+ * The types `Task`, which is one check in the pipeline, and `RunnerParts`, which all tasks of a node share.
  * @module
  */
 import { HostError } from "../base/errors.ts";
@@ -44,13 +44,14 @@ export interface PeerReach {
   connectsBack(member: string): Promise<boolean>;
 }
 
-/** Options of a `Runner`. */
 export interface RunnerOptions extends Omit<UnendedChangesOptions, "closing" | "units" | "owed"> {
-  /** Maximum number of checks that run at once over all runs, and of actions; at least 1. */
+  /** Maximum number of concurrent checks over all runs, and separately of concurrent actions. At least 1. */
   readonly maxParallel: number;
   /** Runs detached actions; without it they are refused. */
   readonly detached?: DetachedActions | undefined;
-  /** Keeps which actions are owed after repairs; absent without a daemon, as are the next five. */
+  /**
+   * Stores the actions that are owed after repairs. This field and the next five are absent without a daemon.
+   */
   readonly owedActions?: Records;
   readonly peers?: PeerReach;
   readonly memories?: CheckMemories;
@@ -76,7 +77,7 @@ export interface RunnerOptions extends Omit<UnendedChangesOptions, "closing" | "
 export interface RunnerParts extends Omit<RunnerOptions, "detached"> {
   readonly prober: Prober;
   readonly secrets: Secrets;
-  /** Checks have a limit of their own, so that actions that hang delay none. */
+  /** Checks have their own concurrency limit, so that hanging actions cannot delay them. */
   readonly checkSlots: Slots;
   readonly owed: Owed;
   readonly changes: UnendedChanges;
@@ -92,10 +93,13 @@ export interface Task {
   readonly run:
     & RunContext
     & Pick<Run, "hold" | "onRepair" | "onUnfetched" | "brakes" | "isAccepted">;
-  /** With the placeholders of its secrets. */
+  /** The check with placeholders for its secrets. */
   readonly check: Check;
   readonly revealed: Revealed;
-  /** That of its run. Results and audit entries pass it anyway; call it before a text is cut or stored. */
+  /**
+   * The redactor of the run. Results and audit entries are redacted automatically. Call it yourself before
+   * you truncate or store a string.
+   */
   readonly redactor: RunRedactor;
   /** The position of the check in its run, from 0. */
   readonly index: number;
@@ -104,20 +108,20 @@ export interface Task {
   readonly stopping: AbortSignal;
   /** As in `ProbeContext`. */
   readonly precedesRestart?: boolean;
-  /** Whether needrestart must restart nothing after its action. */
+  /** Whether needrestart must not restart any service after the action. */
   readonly leavesRestarts?: boolean;
   readonly keptPaths?: () => readonly string[];
-  /** The checks of its file, also those that are not in this run. */
+  /** All checks of the check file, including those that are not in this run. */
   readonly allChecks?: () => readonly Check[];
   /** In a dry run: what its services would do after its repair, such as `, then reload nginx`. */
   readonly serviceSteps?: string | undefined;
   /** Whether its action was started in an earlier boot. */
   readonly hasRebooted?: boolean;
-  /** In a dry run: what the checks before it would have done, and after its plan also itself. */
+  /** In a dry run: what the earlier checks would have changed. After planning, it includes this check. */
   projection?: Projection;
   /** Its part in the calls that the repairs of its run share. */
   share?: CallShare | undefined;
-  /** The name of a check that has to change before this one can be expected to pass, if there is one. */
+  /** Returns the name of a check that must be repaired before this check can be expected to pass, if any. */
   findAwaited?: () => string | undefined;
   /** Whether the check has started a command. */
   hasRunCommand?: boolean;
@@ -125,7 +129,7 @@ export interface Task {
   isStarting?: boolean;
   /** What the check has passed to the environment of its action. */
   variables?: Readonly<Record<string, string>>;
-  /** What its last look has seen, for its plan. */
+  /** What the last probe has observed, as input for the plan. */
   seen?: unknown;
   /** As `listWritten` in `ProbeContext`. */
   written?: readonly WrittenFile[] | undefined;
@@ -139,7 +143,7 @@ export function hasFailed(result: CheckResult): result is FailedResult {
   return isFailure(result.outcome) && !isSettled(result.outcome);
 }
 
-/** Differs if the filled-in fields of a check do, its secrets included. It shows nothing of them. */
+/** Hashes the filled-in fields of a check, including its secrets. The hash does not reveal the secrets. */
 export function hashFingerprint({ revealed }: Pick<Task, "revealed">): string {
   return sha256Of(JSON.stringify(revealed.fingerprint));
 }
@@ -149,7 +153,7 @@ export function isClosed({ pipeline: { closing }, stopping }: Task): boolean {
   return closing.aborted && stopping.reason === closing.reason;
 }
 
-/** The check of a task, which must have no `checkProblem`, for the prober. */
+/** Builds the prober's input for a task. The check must have no `checkProblem`. */
 export function makeProbe(task: Task, slot: Probe["slot"]): Probe {
   const { pipeline: { self, memories, owed, boot, purge }, run, check, revealed, stopping } = task;
   const options = {

@@ -1,5 +1,6 @@
 /**
- * A run: checks that a node executes together, and what the pipeline records them in.
+ * The types of a run, which is a set of checks that a node executes together, and of its journal and audit
+ * log.
  * @module
  */
 import type { Check, CheckResult } from "../model/check.ts";
@@ -10,7 +11,7 @@ import type { NamedVersion } from "../model/secret_versions.ts";
 export type RunAuditEntry =
   & {
     readonly check: string;
-    /** The shell command, whole. */
+    /** The complete shell command. */
     readonly command: string;
   }
   & (
@@ -18,8 +19,8 @@ export type RunAuditEntry =
     | {
       readonly event: "action_ended" | "action_refused" | "recheck_ended";
       /**
-       * Of an action: `exit 0`, `signal SIGKILL`, `timed out`, `aborted`, or why it was refused. Of
-       * a recheck: `repaired`, or `fail` or `error` with the reason.
+       * For an action: `exit 0`, `signal SIGKILL`, `timed out`, `aborted`, or why it was refused. For a
+       * recheck: `repaired`, or `fail` or `error` with the reason.
        */
       readonly outcome: string;
     }
@@ -40,14 +41,16 @@ export interface RunJournal {
    * is durable; if it rejects, the action is refused.
    */
   actionStarting(check: Check, found: CheckResult): Promise<void>;
-  /** Records the result that holds if the node goes down now; replaces the check's earlier one. */
+  /** Records the result to report if the node goes down now. Replaces the check's earlier result. */
   keep(result: CheckResult): void;
   /**
-   * Records the end of an action that is not detached, so that the next session can run its check
-   * again. Absent if nothing outlasts the session.
+   * Records the end of an attached action, so that the next session can run its check again. Absent if the
+   * journal does not outlive the session.
    */
   actionEnded?(check: Check, acted: CheckResult): void;
-  /** Whether a stop leaves the check to the next session however its action has ended. */
+  /**
+   * Whether a stop of the daemon leaves an unrepaired check to the next session, even if its action failed.
+   */
   readonly resumesAll?: boolean;
 }
 
@@ -59,11 +62,11 @@ export interface RunContext {
   readonly schedule?: string;
   /** The node that sent the checks, if one did. */
   readonly origin?: OriginView;
-  /** When they were sent, in Unix milliseconds: the time of the files that they write. */
+  /** When the checks were sent, in Unix milliseconds. Files that they write get this modification time. */
   readonly sentAtMs?: number | undefined;
-  /** Of a schedule: the versions of the secrets that it was sent with. */
+  /** For a schedule: the versions of the secrets that it was sent with. */
   readonly secretVersions?: readonly NamedVersion[] | undefined;
-  /** Of a batch. Of two batches that write one path, that with the higher rank wins. */
+  /** For a batch: its rank. If two batches write the same path, the higher rank wins. */
   readonly rank?: number;
   /** Whether a dry run shows the lines that would change in files. */
   readonly showsFiles?: boolean | undefined;
@@ -80,7 +83,7 @@ export interface RunContext {
   readonly signal?: AbortSignal;
   /**
    * Called with what a check waits for on this host, such as `the change "a" of batch 01JG`, and with
-   * `undefined` after the wait. `found` is its result if it had to give up now.
+   * `undefined` after the wait. `found` is the result to report if the check stopped waiting now.
    */
   onWait?(check: Check, what: string | undefined, found: CheckResult): void;
   /** Called with each result as soon as it is final. */
@@ -91,32 +94,37 @@ export interface RunContext {
 export interface ChangeSubject {
   /** The name of the first service's check, which identifies the group. */
   readonly service: string;
-  /** The names of its checks, and of those that depend on them. */
+  /** The names of the group's checks, and of the checks that depend on them. */
   readonly checks: readonly string[];
-  /** The checks that it would repair, and those that fail too but are silenced. */
+  /**
+   * `differing`: the checks that the change would repair. `leftOut`: failing checks that a silence blocks.
+   */
   readonly differing: readonly string[];
   readonly leftOut: readonly string[];
-  /** Differs if the fingerprint of one of `checks` does. */
+  /** A digest of the fingerprints of all `checks`. */
   digest(): string;
-  /** Whether the last change of these files on this host had this content, and has passed. */
+  /** Whether the last change of these files on this host had the same content, and was verified. */
   isVerified(): boolean;
 }
 
-/** Whose fault a failed change is. */
+/** What has caused the failure of a change. */
 export type ChangeFault =
-  /** It says nothing about the change, as with a full disk or a partition. */
+  /** The failure says nothing about the change. Examples are a full disk and a network partition. */
   | { readonly of: "host" }
-  /** A `validate` has refused it, so no service has read it. */
+  /** A `validate` command has refused the files, so no service has read them. */
   | { readonly of: "validate" }
   | {
     readonly of: "change";
-    /** The check that has caused the rollback, if that can pass with the old files. */
+    /** The check that caused the rollback, if that check can pass with the old files. */
     readonly check?: string | undefined;
     /** Set if that check has failed after the rollback too. */
     readonly isInconclusive?: boolean;
   };
 
-/** A blocked change gets another try if `check` fails with the old files; with `ifPasses`, also otherwise. */
+/**
+ * When a blocked change is tried again: if `check` fails with the old files. With `ifPasses`, the change is
+ * also retried if `check` passes.
+ */
 export interface BlockRetry {
   readonly check: string;
   readonly ifPasses: boolean;
@@ -126,9 +134,9 @@ export interface BlockRetry {
 export interface ChangeBlock {
   /** What has failed, and on which member. */
   readonly cause: string;
-  /** What ends the block. */
+  /** The reason for users, which says how the block ends. */
   readonly hold: string;
-  /** Set if the change was not rolled back: its service has failed later. */
+  /** Set if the change was not rolled back, because its service crashed only after the verification. */
   readonly isLate?: boolean | undefined;
   readonly retry?: BlockRetry | undefined;
 }
@@ -137,34 +145,44 @@ export interface ChangeBlock {
 export interface ChangeSuccess {
   /** For reasons: `the change of "conf"`. */
   readonly name: string;
-  /** The units that it has restarted, and that were stable before. */
+  /** The units that the change has restarted, and that were stable before. */
   readonly stable: readonly string[];
-  /** Whether it was blocked, and has had another try. */
+  /** Whether this was the retry of a blocked change. */
   readonly isRetry: boolean;
 }
 
-/** What a schedule adds to the changes of services. Its promises never reject. */
+/** The hooks by which a schedule limits and blocks the changes of services. The promises never reject. */
 export interface ChangeBrakes {
   /** To be called for each check of the run before it starts, with a hash of its filled-in form. */
   noteFingerprint(check: string, hash: () => string): void;
-  /** Says that a check has looked at files that may not stay. If it passes, it is as new as before. */
+  /**
+   * Records that a check has run against files that may still be rolled back. If it passes, that does not end
+   * its status as a new check.
+   */
   noteTentative(check: string): void;
   /** Whether a check has ever passed on this node. */
   hasPassed(check: string): boolean;
-  /** Whether it has changed, or was added, since it was last decided here. */
+  /** Whether a check was added or changed since it was last decided on this node. */
   isNew(check: string): boolean;
-  /** Whether its last repair has not helped. */
+  /** Whether the last repair of a check has not helped. */
   hasFailedRepair(check: string): boolean;
-  /** Why a check is to be left as it is; undefined if no silence blocks its repair. */
+  /** Returns the reason if a silence blocks the repair of a check. */
   findSilence(check: string): string | undefined;
-  /** To be called in each run: ends the blocks that are over. Returns the cause of a late failure here. */
+  /**
+   * Call this in each run. Ends the blocks that no longer apply, and returns the cause if the change has had
+   * a late failure on this member.
+   */
   review(change: ChangeSubject): string | undefined;
-  /** To be called with the lease: fetches a block that this member has missed, as in a partition. */
+  /**
+   * Call this once the lease is granted. Fetches a block that this member has missed, as during a partition.
+   */
   refresh(change: ChangeSubject): Promise<void>;
   findBlock(change: ChangeSubject): ChangeBlock | undefined;
   /** To be called with the checks whose repairs wait for the end of a block or of a rollback. */
   noteBlocked(checks: readonly string[]): void;
-  /** To be called before the other brakes are asked, with the block if this is its retry. */
+  /**
+   * Call this before the other repair limits are asked. `retried` is the block if this attempt is its retry.
+   */
   attempting(change: ChangeSubject, retried: ChangeBlock | undefined): void;
   succeeded(change: ChangeSubject, success: ChangeSuccess): Promise<void>;
   /** To be called when a rollback begins, before the fault is known. `check` is as in `BlockRetry`. */
@@ -182,22 +200,23 @@ export interface ChangeBrakes {
 export interface Run extends RunContext {
   readonly checks: readonly Check[];
   /**
-   * `look` ignores actions. `dry_run` puts into each result the action that would run, or why this
-   * node refuses it. `repair` runs the actions of the checks that fail.
+   * - `look` ignores actions.
+   * - `dry_run` puts into each result the action that would run, or why this node refuses it.
+   * - `repair` runs the actions of the checks that fail.
    */
   readonly mode: "look" | "dry_run" | "repair";
   /** The results of an earlier session. Their checks do not run again. */
   readonly decided?: readonly CheckResult[];
-  /** Whether an operator has accepted the failure of a check: those that depend on it then run. */
+  /** Whether an operator has accepted the failure of a check, so that its dependents run anyway. */
   isAccepted?(check: string): boolean;
-  /** Called with what a check has found if its action is to run, before it waits for its turn. */
+  /** Called with the failed result of a check whose action is going to run, before it waits for its locks. */
   onRepair?(found: CheckResult): void;
-  /** Called if a repair does not start because its content cannot be had. */
+  /** Called if a repair does not start because its artifact cannot be fetched. */
   onUnfetched?(check: Check): void;
   readonly brakes?: ChangeBrakes;
   /**
-   * Asked just before an action would start, or the copy of a file that differs. If it resolves with a reason, the action is `refused`
-   * with that, and is not audited. Must not reject.
+   * Called just before an action starts, or before a `copy` changes a file. If it resolves with a reason, the
+   * action is `refused` with that reason, and is not audited. Must not reject.
    */
   hold?(check: Check): Promise<string | undefined>;
 }

@@ -1,6 +1,6 @@
 /**
- * Finds the packages that the other checks of a file want absent on this node, so that an installation
- * does not bring them.
+ * Finds the packages that other checks of the same check file want absent on this node, so that an
+ * installation does not pull them in.
  * @module
  */
 import type { FieldValues } from "../checks/check_type.ts";
@@ -11,7 +11,7 @@ import type { Check } from "../model/check.ts";
 import { unmetCondition } from "./preconditions.ts";
 import type { Task } from "./task.ts";
 
-/** The fields of the checks that want packages absent, and are not left out here. Never rejects. */
+/** Resolves with the fields of the checks that want packages absent and apply to this node. Never rejects. */
 export async function listUnwantedPackages(task: Task, probe: Probe): Promise<FieldValues[]> {
   const { prober, self } = task.pipeline;
   const checks = new Map(task.allChecks?.().map((check) => [check.name, check]));
@@ -20,7 +20,7 @@ export async function listUnwantedPackages(task: Task, probe: Probe): Promise<Fi
     if (check === undefined || check.skip) return false;
     if (decided.has(check.name)) return decided.get(check.name)!;
     decided.set(check.name, false);
-    // A command must not run out of its turn.
+    // Do not evaluate a condition that runs a command: it must not run out of order.
     if (check.onlyIf?.type === "check" && runsCommand(check.onlyIf.check)) return false;
     const options = { ...probe.options, memory: undefined, keepSeen: undefined };
     if (await unmetCondition({ ...probe, check, options }, prober, self)) return false;

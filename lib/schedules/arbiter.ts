@@ -1,8 +1,9 @@
 /**
- * The arbiter's side of repair leases (`lease_calls.ts`): it leases slots and counts failed repairs.
+ * The voter's side of repair leases (`lease_calls.ts`). A voter, called an arbiter in code and flags, leases
+ * slots to members and counts failed repairs.
  *
- * An arbiter may miss a release, and the holder may go down before it has repeated it. So if the holder of a
- * lease is down, the arbiter asks the others whether one of them has had the release.
+ * An arbiter may miss a release, and the holder may go down before it has repeated the release. So if the
+ * holder of a lease is down, the arbiter asks the other arbiters whether any of them has received it.
  *
  * An arbiter that has an expired lease reads the lease tables of the other arbiters:
  *
@@ -10,10 +11,12 @@
  * - If the lease is overdue at a majority, it counts as a failed repair towards a halt.
  * - Otherwise the lease delays further repairs, but does not halt them.
  *
- * An expired lease keeps its slot until its holder releases or disowns it, or an operator resumes the
- * schedule or forgets the holder. If a timeout freed the slot, a repair that takes a member down would
- * take down one member after another. The lease of a forgotten holder expires at once, and still
- * counts as a failed repair.
+ * An expired lease keeps its slot until one of these happens:
+ * - its holder releases it, or answers that it no longer has it;
+ * - an operator resumes the schedule, or forgets the holder.
+ *
+ * If a timeout freed the slot, a repair that takes a member down would take down one member after another.
+ * The lease of a forgotten holder expires at once, and still counts as a failed repair.
  * @module
  */
 import { REASON_MAX_BYTES, SCHEDULE_COUNT_MAX } from "../base/limits.ts";
@@ -51,7 +54,10 @@ import { quorumSize, type Rosters } from "./rosters.ts";
 import type { Seats } from "./seats.ts";
 import { ReleasedLeases } from "./released_leases.ts";
 
-/** A lease lasts this much longer here than at its holder, whose clock may be slower. */
+/**
+ * A lease lasts longer at the arbiter than at its holder by this factor, because the holder's clock may be
+ * slower.
+ */
 const CLOCK_RATE_MARGIN = 1.1;
 /** A holder that is up repeats its release within this time. */
 const OVERDUE_MS = 45_000;
@@ -87,7 +93,6 @@ const STORED_LEASE = row<GrantedLease>({
 });
 const FAILURE = row<Failure>({ schedule: SCHEDULE_NAME, epoch: TOKEN, member: MEMBER });
 
-/** Options of an `Arbiter`. */
 export interface ArbiterOptions {
   readonly catalog: Pick<Catalog, "get" | "haltIfFailed">;
   readonly rosters: Pick<Rosters, "current">;
@@ -113,17 +118,17 @@ export class Arbiter {
   readonly #leases = new Map<string, HeldLease>();
   /** The reported failures, by schedule and member. */
   readonly #failures = new Map<string, Failure>();
-  /** A request may arrive after the release of its lease, and another arbiter may have missed that. */
+  /**
+   * Recent releases. A request may arrive after its own release, and another arbiter may ask about a release
+   * that it has missed.
+   */
   readonly #released: ReleasedLeases;
   /** The schedules for which `#dropReleased` runs. */
   readonly #asking = new Set<string>();
   /** The schedules for which `#review` runs. */
   readonly #reviewed = new Set<string>();
 
-  /**
-   * Restores the stored leases, which last their whole duration again. Raises `StoreError` and
-   * `WireError`.
-   */
+  /** Restores the stored leases, each with its full duration. Raises `StoreError` and `WireError`. */
   constructor(options: ArbiterOptions) {
     this.#options = options;
     this.#leaseRecords = options.records("schedules.granted");
@@ -181,8 +186,8 @@ export class Arbiter {
   }
 
   /**
-   * Stores the merged lease table of a sealed majority. Its leases last their whole duration again.
-   * Resolves with whether all of it is durable.
+   * Stores the lease table that a sealed majority of the former arbiters has handed over. Each lease gets its
+   * full duration again. Resolves with whether the whole table is durable.
    */
   async adopt(schedule: Schedule, table: LeaseTable): Promise<boolean> {
     if (this.#leases.size + table.leases.length > 2 * LEASES_MAX) return false;
@@ -231,7 +236,10 @@ export class Arbiter {
     return { ...known, problem: truncateUtf8(error.message, REASON_MAX_BYTES).text };
   }
 
-  /** A caller without a roster lacks `arbiter_succession`, and counts the arbiters of the definition. */
+  /**
+   * Whether the arbiters are changing, or differ from those that the caller knows. A caller that sends no
+   * roster lacks `arbiter_succession`, and uses the arbiters named in the definition.
+   */
   #isChanging(schedule: Schedule, roster: string | undefined): boolean {
     const { rosters, seats } = this.#options;
     const { id, seats: present } = rosters.current(schedule);
@@ -242,7 +250,10 @@ export class Arbiter {
     return !isSame || seats.currentSeal(schedule) !== undefined;
   }
 
-  /** Leases from a version with more slots, or with no bound, take the place of the last slots. */
+  /**
+   * Whether a slot can be leased. Leases from a version with more slots, or without a limit, occupy the last
+   * slots.
+   */
   #isSlotFree(
     schedule: Schedule,
     slot: number | undefined,
@@ -320,7 +331,7 @@ export class Arbiter {
     }
   }
 
-  /** Drops the leases of holders that are down, if another arbiter has had their release. */
+  /** Drops the leases of holders that are down, if another arbiter has received their release. */
   async #dropReleased(schedule: Schedule | undefined): Promise<void> {
     const { calls, isUp, rosters } = this.#options;
     if (schedule === undefined || this.#asking.has(schedule.name)) return;
@@ -365,7 +376,7 @@ export class Arbiter {
     return this.#listLeases(name).filter(({ expired }) => expired);
   }
 
-  /** Requests and copies may arrive out of order, and must not shorten a lease. */
+  /** Stores a lease. Requests and copies may arrive out of order, so the duration is never shortened. */
   #store({ request, holder, expired }: GrantedLease): ReturnType<Records["put"]> {
     const key = leaseKey({ holder, id: request.id });
     const durationMs = Math.max(request.durationMs, this.#leases.get(key)?.request.durationMs ?? 0);
@@ -422,8 +433,8 @@ export class Arbiter {
   }
 
   /**
-   * Stores the failures of a merged lease table, and then drops those of `expired` that it lacks:
-   * they were released, perhaps with a failure. Resolves with whether the failures are durable.
+   * Stores the failures in a merged lease table. Then drops each `expired` lease that the table lacks,
+   * because it was released, perhaps with a failure. Resolves with whether the failures are durable.
    */
   async #applyMergedTable(
     { name, epoch }: Schedule,

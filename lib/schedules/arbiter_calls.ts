@@ -19,13 +19,16 @@ import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
 import { LEASE_MAX_MS, type LeaseRequest, LEASES_MAX, SLOTS_MAX } from "./lease_calls.ts";
 import { quorumSize, type Roster, type Seat, SEATS } from "./rosters.ts";
 
-/** The caller's version, epoch and roster of a schedule. A member that has others refuses the call. */
+/**
+ * The version, epoch and roster of a schedule as the caller knows them. If any of them differs at the callee,
+ * it refuses the call.
+ */
 export interface CallScope extends Pick<LeaseRequest, "schedule" | "version" | "epoch"> {
   /** The id of the roster. */
   readonly roster: string;
 }
 
-/** A lease that an arbiter holds. */
+/** A lease that an arbiter has granted. */
 export interface LeaseTableEntry
   extends Pick<LeaseRequest, "id" | "epoch" | "slot" | "durationMs"> {
   readonly holder: string;
@@ -97,7 +100,7 @@ export const INSPECT: Method<CallScope, LeaseTable | undefined> = {
   response: optional(LEASE_TABLE),
 };
 
-/** The most leases that one call asks about. */
+/** Maximum number of leases that one call asks about. */
 export const ASKED_LEASES_MAX = 256;
 
 /** Identifies a lease among those of all members. */
@@ -105,7 +108,7 @@ export type LeaseName = Pick<LeaseTableEntry, "holder" | "id">;
 
 const LEASE_NAMES = list(row<LeaseName>({ holder: MEMBER, id: TOKEN }), ASKED_LEASES_MAX);
 
-/** Asks an arbiter which of some leases their holders have released, and for the reported failures. */
+/** Asks an arbiter which of the given leases were released, and which failures were reported. */
 export const FIND_RELEASED: Method<
   CallScope & { readonly leases: readonly LeaseName[] },
   { readonly released: readonly LeaseName[]; readonly failed: readonly string[] } | undefined
@@ -129,8 +132,8 @@ export const SEAL: Method<SealRequest, SealResponse | undefined> = {
 };
 
 /**
- * Sends a lease table to a future arbiter, which answers with the id of its state when both are
- * durable. Without a table, the call shows whether the member can be an arbiter.
+ * Sends a lease table to a future arbiter. It answers with its state id, once the table and the id are
+ * durable. Without a table, the call only tests whether the member can be an arbiter.
  */
 export const COPY: Method<
   CallScope & { readonly table?: LeaseTable | undefined },

@@ -1,6 +1,6 @@
 /**
- * Records each command of a check in the audit log once for a version of its schedule: a line for each
- * run would push the actions out of the log.
+ * Writes each command of a check to the audit log only once for each version of its schedule. A line for
+ * every run would rotate the actions out of the log.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -25,7 +25,7 @@ export class AuditedCommands {
       after: (entry) => audit.after(entry),
       before: (entry) => {
         if (entry.event !== "command_started") return audit.before(entry);
-        // The values of the node are filled in, so a command may change within a version.
+        // The command contains the node's variables, so it may change within one version.
         const digest = createHash("sha256").update(JSON.stringify(entry)).digest("base64url");
         const key = `${schedule}/${version}/${digest}`;
         if (this.#keys.has(key)) return;
@@ -39,7 +39,7 @@ export class AuditedCommands {
   /** Deletes the records of a schedule that was replaced or removed. */
   forget(schedule: string): void {
     for (const key of this.#keys) if (key.startsWith(`${schedule}/`)) this.#keys.delete(key);
-    // "0" follows "/".
+    // "0" is the character after "/", so this range covers the prefix.
     void this.#records.deleteRange({ from: `${schedule}/`, before: `${schedule}0` });
   }
 }

@@ -1,22 +1,26 @@
 /**
- * The changes of services that a schedule does not try, because they have failed.
+ * Blocks the change of a service that has failed, so that a schedule does not try it again and again.
  *
- * A member remembers its own failures. It also publishes that of a new content in a replicated map, so that
- * the other members leave theirs alone. An entry only blocks changes, so it needs no signature. It reaches the
- * arbiters before its writer gives up the lease, and the next holder asks them for it.
+ * A member remembers its own failures. If the change had new content, the member also publishes the failure
+ * in a replicated map, so that the other members do not try it. An entry can only block changes, so it needs
+ * no signature. The writer sends it to the arbiters before it releases its lease, and the next holder of the
+ * lease asks them for it.
  *
- * The cause of a failure is known only after the rollback, and the daemon may go down before that. So a
- * provisional entry is published when the rollback begins, and the verdict replaces or removes it. Another
- * member obeys it only once it has had the lease itself: until then, the verdict may still come. If the
- * change has an entry already, that is renewed instead, so that no other member makes the same retry.
+ * Whether the change or the host was at fault is known only after the rollback, and the daemon may go down
+ * before that. So a provisional entry is published when the rollback begins, and is later replaced or removed.
+ * Another member obeys a provisional entry only once it has got the lease itself, because until then the
+ * verdict may still come. If the change already has an entry, that entry is renewed instead, so that no other
+ * member makes the same retry.
  *
- * | failure | the block ends with new content, `-retry`, or |
+ * New content or `-retry` ends every block. The table shows what else ends it.
+ *
+ * | failure | end of the block |
  * | --- | --- |
- * | a fault of the host | there is none: the repair has the usual back-off |
- * | `validate` has refused it | a new version of the schedule, or after `-repair-window` |
+ * | a fault of the host | there is no block: the repair has the usual back-off |
+ * | `validate` has refused the files | a new version of the schedule, or after `-repair-window` |
  * | rolled back after a restart | a batch that makes the change, or a retry that passes (`BlockRetry`) |
  * | the daemon went down in the rollback | the same; it counts as inconclusive, so that member retries |
- * | its service has crashed later | five stable minutes (`late_failures.ts`) |
+ * | the service has crashed later | five stable minutes (`late_failures.ts`) |
  * @module
  */
 import { createHash } from "node:crypto";
@@ -48,39 +52,41 @@ import { hashCheck } from "./repair_log.ts";
 import type { ServingMemory } from "./serving_memory.ts";
 
 const MAP_NAME = "schedule_undone";
-/** How long a member waits for the arbiters to take or to give an entry. */
+/** How long a member waits for the arbiters to store an entry, or to send one. */
 const ARBITERS_WAIT_MS = 3_000;
-/** A change whose failures were all inconclusive is tried this often. The pauses double from this one. */
+/** Maximum attempts of a change whose failures were all inconclusive, and the first delay, which doubles. */
 const INCONCLUSIVE_TRIES_MAX = 4;
 const INCONCLUSIVE_PAUSE_MS = 60_000;
 
 /** A change that has failed. Release 0.6.0 knows the first three fields. */
 export interface FailedChange {
-  /** In the map, of the checks as the definition has them; otherwise as in `ChangeSubject`. */
+  /** In the replicated map: a digest of the checks as they were sent. Otherwise as in `ChangeSubject`. */
   readonly digest: string;
   readonly cause: string;
-  /** Present if it may be tried again: in another version, or from this Unix time on. */
+  /**
+   * Present if the block ends by itself: with any other version of the schedule, or at the Unix time `atMs`.
+   */
   readonly retry?: { readonly version: string; readonly atMs: number } | undefined;
-  /** In the map: a hash of the versions of its secrets. */
+  /** In the replicated map: a hash of the versions of the secrets that the change uses. */
   readonly secrets?: string | undefined;
-  /** The check that has caused the rollback. No retry on its account starts before `notBeforeMs`. */
+  /** The check that caused the rollback. If it causes a retry, that retry waits until `notBeforeMs`. */
   readonly check?: string | undefined;
   readonly notBeforeMs?: number | undefined;
-  /** How often it has failed, if that check has each time failed with the old files too. */
+  /** How often the change has failed, if `check` has also failed with the old files every time. */
   readonly inconclusiveTries?: number | undefined;
-  /** Set if it was not rolled back: its service has crashed later. */
+  /** Set if the change was not rolled back, because its service crashed only after the verification. */
   readonly isLate?: boolean | undefined;
   /** Set until it is known whether the change or the host was at fault. */
   readonly isProvisional?: boolean | undefined;
 }
 
-/** A change that has passed here, and whose services are watched. */
+/** A change that was verified on this member, and whose services are still watched for crashes. */
 interface WatchedChange {
   /** As in `ChangeSubject`. */
   readonly digest: string;
   readonly name: string;
   readonly units: readonly string[];
-  /** The Unix time of its end. */
+  /** The Unix time at which the change ended. */
   readonly atMs: number;
   /** The entry to publish. Its cause is empty until a service has failed. */
   readonly entry: FailedChange;
@@ -89,13 +95,13 @@ interface WatchedChange {
 /** What a member knows of the changes of one service. */
 interface OwnRecord {
   readonly failed?: FailedChange | undefined;
-  /** The hash of the entry that an operator has overruled. */
+  /** The hash of the map entry that this member ignores, as after `-retry`. */
   readonly overruled?: string | undefined;
   /** The digest that last passed under release 0.6.0, which stored no fingerprint for each check. */
   readonly good?: string | undefined;
   /** The hash of the entry that this member has published last. */
   readonly published?: string | undefined;
-  /** The checks that silences kept out of the change that has failed. */
+  /** The checks that were not part of the failed change, because a silence blocked their repair. */
   readonly leftOut?: readonly string[] | undefined;
   readonly watched?: WatchedChange | undefined;
 }
@@ -129,7 +135,6 @@ const OWN_RECORD = row<OwnRecord>({
   })),
 });
 
-/** Options of `BlockedChanges`. */
 export interface BlockedChangesOptions {
   /** The name of this node. */
   readonly self: string;
@@ -141,13 +146,13 @@ export interface BlockedChangesOptions {
   readonly runner: Pick<Runner, "readUnit">;
   /** By name: the versions of the secrets that a schedule uses here. */
   readonly secretVersions: (schedule: Schedule) => ReadonlyMap<string, number>;
-  /** Called with the name of a schedule of which a block has begun or ended, other than in its run. */
+  /** Called with the name of a schedule when one of its blocks begins or ends outside of a run. */
   readonly onChange: (schedule: string) => void;
   readonly clock: Clock;
   readonly timers: Timers;
 }
 
-/** The blocks that one node knows. Its methods are those of `ChangeBrakes`. */
+/** The blocked changes that one node knows. `ChangeBrakes` documents the methods. */
 export class BlockedChanges {
   readonly #options: BlockedChangesOptions;
   readonly #map: ReplicatedMap;
@@ -155,9 +160,9 @@ export class BlockedChanges {
   readonly #own = new Map<string, OwnRecord>();
   /** By key: the hash of the entry that has blocked this member in this session. */
   readonly #obeyed = new Map<string, string>();
-  /** By key: the hash of the entry that this member has found when it last had the lease. */
+  /** By key: the hash of the entry that this member found when it last had the lease. */
   readonly #foundWithLease = new Map<string, string | undefined>();
-  /** By key: what ends the watch of a change. */
+  /** By key: the function that stops watching the services of a change. */
   readonly #watches = new Map<string, () => void>();
 
   /** Raises `StoreError` and `WireError`. */
@@ -190,7 +195,8 @@ export class BlockedChanges {
     if (isApplied && good !== undefined) void this.#update(key, { good: undefined });
     if (watched && isOutdated(watched)) this.#endWatch(key);
     if (isApplied && entry?.value && this.#obeyed.get(key) === entry.hash) {
-      // This member was blocked, and has the change now, so a batch has made it.
+      // This member was blocked, but now has the new files. If they were verified, a batch has made the
+      // change successfully, so lift the block for all members.
       const isMade = this.#findEntry(schedule, change) !== undefined && change.isVerified();
       if (isMade) void this.#publish(key, undefined);
     }
@@ -215,7 +221,8 @@ export class BlockedChanges {
         ? undefined
         : it;
     const own = blocks(this.#own.get(key)?.failed);
-    // A bare host has nothing to lose, and the repair of a drift is no new content.
+    // Ignore the failures of other members on a fresh host, which has no working service to lose, and for the
+    // repair of drift, which brings no new content.
     const obeys = serving.hasPassed(schedule.name, change.service) && this.#isNew(schedule, change);
     const shared = obeys ? blocks(this.#findEntry(schedule, change)) : undefined;
     const failed = own ?? shared;
@@ -270,7 +277,7 @@ export class BlockedChanges {
     { cause, check }: Parameters<ChangeBrakes["failing"]>[1],
   ): Promise<void> {
     const key = makeKey(schedule, change);
-    // The verdict of an earlier try says more, and must outlast a fault of this host.
+    // Keep the entry of an earlier attempt: it has a verdict, and must survive if this host is at fault.
     const earlier = this.#readEntry(schedule, change);
     if (!this.#isNew(schedule, change)) return;
     if (earlier) return await this.#renew(schedule, key, { ...earlier, cause });
@@ -306,7 +313,7 @@ export class BlockedChanges {
       .find((it) => it?.check !== undefined && !it.isProvisional);
     let details: Partial<FailedChange> = { retry: { version: schedule.entry.hash, atMs: laterMs } };
     if (fault.of === "change") {
-      // One conclusive failure stands, whatever the later tries find.
+      // Once a failure was conclusive, later attempts cannot make it inconclusive.
       const tries = earlier ? earlier.inconclusiveTries : 0;
       const isInconclusive = fault.isInconclusive && tries !== undefined;
       const pauseMs = INCONCLUSIVE_PAUSE_MS * 2 ** Math.min(tries ?? 0, 6);
@@ -328,7 +335,7 @@ export class BlockedChanges {
     if (entry) await this.#askArbiters(schedule, (name) => replication.confirm(name, entry));
   }
 
-  /** Allows this member another try of each change of a schedule. */
+  /** Lets this member try each blocked change of a schedule once more. */
   retry(schedule: string): void {
     const keys = [...this.#own.keys(), ...this.#map.entries().map(({ key }) => key)];
     for (const key of new Set(keys.filter((key) => scheduleOf(key) === schedule))) {
@@ -347,8 +354,8 @@ export class BlockedChanges {
   }
 
   /**
-   * Publishes an entry again, and postpones the retries that it allows. That ends a `-retry` on all members but
-   * this one, which tries again if its host was at fault.
+   * Publishes an entry again, and postpones the retries that it allows. The new entry ends a `-retry` on all
+   * other members. This member still tries again if its host was at fault.
    */
   async #renew(schedule: Schedule, key: string, entry: FailedChange): Promise<void> {
     const isOverruled = this.#map.get(key)?.hash === this.#own.get(key)?.overruled;
@@ -364,14 +371,14 @@ export class BlockedChanges {
     if (isOverruled) await this.#update(key, { overruled: this.#map.get(key)?.hash });
   }
 
-  /** The entry about this change, unless it is overruled. */
+  /** Returns the map entry about this change, unless this member ignores it. */
   #findEntry(schedule: Schedule, change: ChangeSubject): FailedChange | undefined {
     const key = makeKey(schedule, change);
     const isOverruled = this.#map.get(key)?.hash === this.#own.get(key)?.overruled;
     return isOverruled ? undefined : this.#readEntry(schedule, change);
   }
 
-  /** The entry about this change. One about the whole also blocks a part of it. */
+  /** Returns the map entry about this change. An entry about the whole change also blocks a part of it. */
   #readEntry(schedule: Schedule, change: ChangeSubject): FailedChange | undefined {
     const entry = this.#map.get(makeKey(schedule, change));
     if (!entry?.value) return undefined;
@@ -383,7 +390,10 @@ export class BlockedChanges {
     return isSame ? failed : undefined;
   }
 
-  /** What is equal on all members for one change: its checks as they were sent, and its secrets' versions. */
+  /**
+   * Identifies a change in a way that is the same on all members: by its checks as they were sent, and by the
+   * versions of its secrets.
+   */
   #identify(
     schedule: Schedule,
     { checks: names, leftOut }: ChangeSubject,
@@ -420,7 +430,7 @@ export class BlockedChanges {
           void this.#update(key, { watched: { ...watched, entry: { ...entry, cause } } });
           this.#options.onChange(scheduleOf(key));
         }
-        // Another member's entry about this change blocks the rest as well.
+        // If another member has published an entry about this change, that entry already blocks everybody.
         const { value } = this.#map.get(key) ?? {};
         const other = value && tryDecode(FAILED_CHANGE, value);
         const isCovered = other?.digest === entry.digest && other.secrets === entry.secrets;
@@ -444,14 +454,16 @@ export class BlockedChanges {
     void this.#update(key, { watched: undefined });
   }
 
-  /** If the disk is full, the record lasts for this session. */
+  /** Updates this member's record. If the disk is full, the update lasts only for this session. */
   async #update(key: string, fields: OwnRecord): Promise<void> {
     const record = { ...this.#own.get(key), ...fields };
     this.#own.set(key, record);
     await this.#records.put(key, encodeMessage(OWN_RECORD, record));
   }
 
-  /** If the map refuses it, each member finds out by itself. */
+  /**
+   * Publishes or removes an entry. If the map refuses it, each member has to discover the failure by itself.
+   */
   async #publish(key: string, failed: FailedChange | undefined): Promise<void> {
     if (failed === undefined && !this.#map.get(key)?.value) return;
     await this.#map.announce(key, failed && encodeMessage(FAILED_CHANGE, failed)).catch(() => {});

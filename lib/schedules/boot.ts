@@ -16,16 +16,13 @@ import { BOOT_WAIT_MS } from "./timing.ts";
 /** Without systemd, a boot has finished at this uptime. */
 export const BOOTED_UPTIME_MS: number = 2 * 60_000;
 const POLL_MS = 2_000;
-/**
- * The test for systemd is that of sd_booted(3). With `--wait`, systemctl would wait without a
- * bound.
- */
+/** Detects systemd as sd_booted(3) does. It polls, because `systemctl --wait` has no timeout. */
 const ASK_SYSTEMD = '[ -d /run/systemd/system ] && exec systemctl "$1" 2>/dev/null';
 /** The answers of `systemctl is-system-running` during a boot, and after it. */
 const BOOTING = ["initializing", "starting"];
 const BOOTED = ["running", "degraded", "maintenance", "stopping"];
 
-/** The hold of all repairs during a boot. */
+/** Blocks all repairs while the machine is booting. */
 export const BOOT_HOLD: RepairHold = {
   why: "booting",
   reason: `the machine is still booting; repairs wait for up to ${formatDuration(BOOT_WAIT_MS)}`,
@@ -47,7 +44,6 @@ const STATE = row<BootState>({
   notRun: list(SCHEDULE_NAME),
 });
 
-/** Options of `Boot`. */
 export interface BootOptions {
   /** The kernel's id of this boot, if it is known. */
   readonly bootId?: string | undefined;
@@ -58,7 +54,7 @@ export interface BootOptions {
   readonly log: Log;
 }
 
-/** The present boot, through all restarts of the daemon in it. */
+/** The state of the current boot, which survives restarts of the daemon. */
 export class Boot {
   readonly #options: BootOptions;
   readonly #records: Records;
@@ -80,7 +76,7 @@ export class Boot {
     if (this.#state !== stored && schedules.length > 0) this.#save({});
   }
 
-  /** Resolves when a boot that `isBooting` has reported is finished. */
+  /** Resolves when the boot has finished. Call `isBooting` first, which starts the polling. */
   get finished(): Promise<void> {
     return this.#finished.promise;
   }

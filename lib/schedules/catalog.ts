@@ -1,5 +1,5 @@
 /**
- * The schedules that a node holds: their replicated maps, decoded and joined.
+ * The schedules that a node stores: decodes their replicated maps, and joins them by name.
  * @module
  */
 import { SCHEDULE_COUNT_MAX } from "../base/limits.ts";
@@ -46,7 +46,9 @@ export interface Schedule {
   readonly versions: DefinitionVersions;
   /** The definition that this node runs if the schedule targets it. */
   readonly definition: Definition;
-  /** The release whose meaning `definition` has on this node. */
+  /**
+   * The release that sent the schedule. This node gives the checks the meaning that they had in that release.
+   */
   readonly sentRelease: string;
   /** Whether `definition` is the version that is being rolled out. */
   readonly isStaged: boolean;
@@ -57,7 +59,7 @@ export interface Schedule {
   /** The entry of `control`; absent if nobody has paused, resumed or run the schedule. */
   readonly controlEntry: Entry | undefined;
   readonly epoch: string;
-  /** The members whose failed repairs have halted all repairs; undefined if they are not halted. */
+  /** If repairs are halted: the members whose failed repairs have caused the halt. */
   readonly haltedBy: readonly string[] | undefined;
 }
 
@@ -72,7 +74,7 @@ export interface CatalogChange {
   readonly after: Schedule | undefined;
 }
 
-/** Holds the schedules of one node. */
+/** The schedules of one node. */
 export class Catalog {
   readonly #definitions: ReplicatedMap;
   readonly #controls: Controls;
@@ -124,12 +126,12 @@ export class Catalog {
     }
   }
 
-  /** Calls back with each new entry of the maps, but for the requests of runs. */
+  /** Calls back with each new entry of the maps, except for run requests. */
   onChange(listener: (change: CatalogChange) => void): void {
     this.#listeners.push(listener);
   }
 
-  /** Calls back with each new request of a run, and with its entry. */
+  /** Calls back with each new run request, and with its entry. */
   onRunRequest(listener: (request: RunRequest, entry: Entry) => void): void {
     this.#runRequests.onChange((entry) =>
       entry.value && listener(decodeRunRequest(entry.value), entry)
@@ -152,8 +154,8 @@ export class Catalog {
   }
 
   /**
-   * Halts the repairs of a schedule on all nodes if `failed` are enough members for that in `epoch`.
-   * Returns whether they are.
+   * Halts the repairs of a schedule on all nodes if the `failed` members reach `-max-failures` in `epoch`.
+   * Returns whether they do.
    */
   haltIfFailed(name: string, epoch: string, failed: ReadonlySet<string>): boolean {
     const schedule = this.get(name);
@@ -161,7 +163,7 @@ export class Catalog {
     if (schedule?.epoch !== epoch || failed.size < maxFailures) return false;
     if (schedule.haltedBy !== undefined) return true;
     const members = [...failed].sort().slice(0, SCHEDULE_COUNT_MAX);
-    // If this fails, the arbiters still refuse leases, and the next member that asks writes it.
+    // If this write fails, the arbiters still refuse leases, and the next member that asks writes the halt.
     this.#halts.write(name, encodeHalt({ epoch, members })).catch((error: Error) =>
       this.#log.write("error", "store_failed", error.message, { schedule: name })
     );
@@ -219,7 +221,10 @@ export class Catalog {
   }
 }
 
-/** Whether a repair that was planned under `before` may still start: it was not changed, paused or resumed. */
+/**
+ * Whether a repair that was planned under `before` may still start: the schedule has not been changed, paused
+ * or resumed since.
+ */
 export function isStillWanted(before: Schedule, now: Schedule | undefined): boolean {
   return now?.entry === before.entry && now.epoch === before.epoch &&
     (!now.control.paused || before.control.paused);

@@ -1,13 +1,14 @@
 /**
- * Decides which control is in effect for each schedule, so that only `resume` ends a pause.
+ * Decides which control (the state that `pause`, `resume` and `run` write) is in effect for each schedule, so
+ * that only `resume` ends a pause.
  *
- * A replicated map keeps the version with the most writes behind it, which may be a `run` from a node
- * that did not know of a pause. So controls have an order of their own, their _rank_, and a second map
- * has a copy of the one with the highest rank, with its signature. Every node derives the same entry
- * for that map from a control, whichever release has written the control.
+ * A replicated map keeps the version with the highest write counter. That could be a `run` from a node that
+ * did not know of a pause. So controls have their own order, their _rank_, and a second map stores a copy of
+ * the control with the highest rank, including its signature. Every node derives the same entry for that map
+ * from a control, whichever release wrote the control.
  *
- * Members of release 0.2.0 know only the first map. For them, a client overrules all concurrent
- * versions with its pause, and a node writes an unsigned control again if it has lost there.
+ * Members of release 0.2.0 know only the first map. For their sake, a client's pause overrules all concurrent
+ * versions there, and a node rewrites an unsigned control that has lost there.
  * @module
  */
 import {
@@ -29,9 +30,9 @@ import { WireError } from "../base/errors.ts";
 import { decodeMessage, encodeMessage } from "../base/msgpack_codec.ts";
 import { CONTROLS, decodeControl } from "./definition.ts";
 
-/** The collection of the copies. */
+/** The name of the second map, which stores the copies. */
 const RANKED = "schedule_ranked_controls";
-/** The bound of each of the two counts in a rank, so that both fit in one safe integer. */
+/** The limit of each of the two counts in a rank, so that both fit in one safe integer. */
 const COUNT_LIMIT = 2 ** 24;
 
 /** The controls of all schedules on one node. */
@@ -127,7 +128,7 @@ function toRankedCopy(control: Entry): Entry {
   );
 }
 
-/** The control in a copy; undefined if the entry is not the one that `toRankedCopy` makes of it. */
+/** Extracts the control from a copy; undefined if `toRankedCopy` would not have produced this entry. */
 function fromRankedCopy({ value = new Uint8Array(), hash }: Entry): Entry | undefined {
   return unlessMalformed(() => {
     const control = decodeMessage(value, { codec: ENTRY, what: "a control" });

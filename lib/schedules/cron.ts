@@ -1,18 +1,19 @@
 /**
- * The times of a cron expression, as Debian's cron reads it (crontab(5), cron(8)). Croner parses the
- * fields and knows the calendar. Two rules of cron depend on whether a field begins with `*`:
+ * The times of a cron expression, as Debian's cron reads it (crontab(5), cron(8)). The library Croner parses
+ * the fields and knows the calendar. Two rules of cron depend on whether a field begins with `*`:
  *
- * - If the day or the weekday does, both must match; otherwise either.
- * - If neither the minute nor the hour does, the expression names fixed times. When daylight saving
- *   time skips such a time, it runs at the change; when the time repeats, it runs only the first time.
+ * - If the day or the weekday begins with `*`, both must match. Otherwise one match is enough.
+ * - If neither the minute nor the hour begins with `*`, the expression names fixed times. If daylight saving
+ *   time skips such a time, the run is at the moment of the change. If the time occurs twice, the run is at
+ *   the first occurrence.
  * @module
  */
 import { errorText, UsageError } from "../base/errors.ts";
 import { Cron } from "../std/croner.ts";
 
-/** No zone changes its offset twice within this time, or by more. */
+/** No time zone changes its offset twice within a day, or by more than a day. */
 const DAY_MS = 86_400_000;
-/** To cron, a larger change of the offset is a correction of the clock. */
+/** Cron treats a larger change of the offset as a correction of the clock. */
 const SHIFT_MAX_MS = 3 * 3_600_000;
 
 /** The times of an expression, in Unix milliseconds; `undefined` if there is none. */
@@ -50,8 +51,8 @@ export function cronTimes(expression: string, zone: string): CronTimes {
 export type ZoneOffsets = (wallMs: number) => number;
 
 /**
- * Croner 11.0.0 takes February 31 for March 3, and so skips the first days of March. Its later
- * versions refuse expressions such as `0 0 5L * *`, which stored schedules may have.
+ * Works around a bug: Croner 11.0.0 treats February 31 as March 3, and so skips the first days of March.
+ * Later versions of Croner refuse expressions such as `0 0 5L * *`, which stored schedules may contain.
  */
 function nextRun(cron: Cron, wallMs: number, offsetAt: ZoneOffsets): number | undefined {
   const after = (ms: number) => cron.nextRun(new Date(ms))?.getTime() ?? Infinity;
@@ -64,7 +65,9 @@ function nextRun(cron: Cron, wallMs: number, offsetAt: ZoneOffsets): number | un
   return nextMs;
 }
 
-/** Fixed local times, each at the first moment at which the zone's clock has reached it. */
+/**
+ * Converts fixed local times to Unix times: each is the first moment at which the zone's clock reaches it.
+ */
 function inZone(local: CronTimes, offsetAt: ZoneOffsets): CronTimes {
   return {
     ...local,
@@ -123,10 +126,10 @@ function parse(
   options: { readonly domAndDow: boolean; readonly utcOffset?: number; readonly timezone?: string },
 ): Cron {
   try {
-    // Croner would take it for a date.
+    // Croner would parse it as a date.
     if (expression.includes(":")) throw new Error("it has a colon");
     if (/\s#/.test(expression)) throw new Error("it has a comment");
-    // Croner would take the range from Sunday to Sunday for the whole week.
+    // Croner would treat the range from Sunday to Sunday as the whole week.
     return new Cron(expression.replace(/\b(sun|0)-sun\b/gi, "0-0"), options);
   } catch (error) {
     const why = describeSyntaxError(expression) ?? errorText(error);

@@ -1,9 +1,11 @@
 /**
  * The replicated values of a schedule, their encodings and their limits.
  *
- * A schedule is three entries under its name. Its definition has the checks. Its control says whether
- * it is paused, and is a separate entry so that `pause` signs no commands. The nodes write its halt
- * when too many repairs have failed.
+ * A schedule consists of three entries under its name:
+ * - The _definition_ has the checks and the settings.
+ * - The _control_ says whether the schedule is paused. It is separate, so that `pause` need not sign
+ *   commands.
+ * - The _halt_ is written by the nodes when too many repairs have failed.
  * @module
  */
 import { decodeBody, encodeBody } from "../model/body.ts";
@@ -55,8 +57,8 @@ export interface Definition extends ScheduleSettings {
   /** How the arbiters were chosen; absent without arbiters, and if release 0.2.0 wrote it. */
   readonly choice?: ArbiterChoice;
   /**
-   * Set if an operator has given the `-alert-after` that is the default, and the schedule has a `log`
-   * check. The default does not delay the alert about a line, and a given number does.
+   * Set if the schedule has a `log` check, and an operator has explicitly given an `-alert-after` that equals
+   * the default. The default does not delay the alert about a log line, but an explicit number does.
    */
   readonly isAlertAfterGiven?: boolean;
   /** The release that sent it; absent before 0.7.0. */
@@ -81,12 +83,12 @@ export type ControlStep = "pause" | "resume" | "run";
 
 /** The record that repairs have failed on too many members. */
 export interface Halt {
-  /** The halt lasts until the schedule has another epoch. */
+  /** The halt lasts until the schedule's epoch changes. */
   readonly epoch: string;
   readonly members: readonly string[];
 }
 
-/** A node refuses a schedule with a setting that its release lacks. */
+/** An exact row, so that a node refuses a schedule with a setting that its release does not know. */
 const SETTINGS_AND_CHECKS = exactRow<
   Omit<Definition, "choice" | "isAlertAfterGiven" | "mark" | "secrets">
 >(
@@ -115,7 +117,10 @@ const SECRETS = optional(NAMED_VERSIONS);
 /** The index of the versions of its secrets in that row. */
 const SECRETS_AT = 7;
 
-/** Release 0.2.0 refuses further items of a definition, and ignores those of its timing. */
+/**
+ * The encoding of a definition. Newer fields are appended to the row of the timing, because release 0.2.0
+ * ignores unknown items there, but refuses them in the definition itself.
+ */
 export const DEFINITION: Codec<Definition> = {
   encode: (definition) => {
     const { choice, isAlertAfterGiven, mark, secrets } = definition;
@@ -160,14 +165,17 @@ const CONTROL = exactRow<Control>({
 const HALT = row<Halt>({ epoch: TOKEN, members: list(MEMBER, SCHEDULE_COUNT_MAX) });
 
 /**
- * Whether an operator has named the arbiters. Release 0.2.0 did not say, and never chose two or
- * four.
+ * Whether an operator has named the arbiters. Release 0.2.0 did not record that, but it never chose two or
+ * four arbiters by itself.
  */
 export function hasNamedArbiters({ brakes, choice }: Definition): boolean {
   return choice?.named ?? [2, 4].includes(brakes.arbiters.length);
 }
 
-/** Encodes a definition; without its mark if that does not fit. Raises `UsageError` if it is too large. */
+/**
+ * Encodes a definition, and drops its release mark if that does not fit. Raises `UsageError` if it is still
+ * too large.
+ */
 export function encodeDefinition(definition: Definition): Uint8Array {
   const encoded = encodeMessage(DEFINITION, definition);
   if (encoded.length <= SCHEDULE_MAX_BYTES) return encoded;
@@ -178,7 +186,10 @@ export function encodeDefinition(definition: Definition): Uint8Array {
   );
 }
 
-/** Decodes a definition; from an entry with several versions, the shared one. Raises `WireError`. */
+/**
+ * Decodes a definition. For an entry with several versions, returns the shared definition. Raises
+ * `WireError`.
+ */
 export function decodeDefinition(value: Uint8Array): Definition {
   const what = "the schedule";
   return decodeMessage(value, { codec: DEFINITION, what, maxBytes: SCHEDULE_MAX_BYTES });
@@ -209,7 +220,9 @@ export function encodeNextControl(control: Control, step: ControlStep, wallMs: n
   return encodeMessage(CONTROL, { ...control, ...changes[step] });
 }
 
-/** Names the epoch of a control. Brakes count repairs per epoch; `resume` and `remove` end one. */
+/**
+ * Formats the epoch of a control. Repair limits count per epoch, and `resume` and `remove` start a new epoch.
+ */
 export function formatEpoch({ removals, resumes }: Control): string {
   return `${removals}.${resumes}`;
 }

@@ -1,5 +1,5 @@
 /**
- * A definition as named values for people, and the difference between two definitions.
+ * Formats a definition as named values, and computes the diff between two definitions.
  * @module
  */
 import type { Check, FieldName } from "../model/check.ts";
@@ -28,7 +28,7 @@ export function settingValues(settings: ScheduleSettings): NamedValues {
   return formatValues(describeSettings(settings, "flags"));
 }
 
-/** All values of a check but its name, by the names that a check file has for them. */
+/** All values of a check except its name, under the field names that a check file uses. */
 export function checkValues(
   { name: _, isFollowed: _f, ignoresSkips: _i, type, fields, ...common }: Check,
 ): NamedValues {
@@ -45,7 +45,7 @@ export function checkValues(
   ]);
 }
 
-/** The text of a check's value as a check file has it; undefined for a value that no file has. */
+/** Formats a check's value as a check file would write it; undefined for a value that is only internal. */
 export function writtenValue(name: string, text: string | undefined): string | undefined {
   if (name === "templates" || name === "action" && text === NO_COMMAND) return undefined;
   if (!text?.startsWith("{")) return text;
@@ -83,7 +83,7 @@ export function diffDefinitions(
   ];
 }
 
-/** The fields of the checks `held` that are hidden from other roles, and differ in `wanted`. */
+/** Lists the fields of the stored checks (`held`) that only `admin` may see, and that differ in `wanted`. */
 export function diffHiddenValues(
   held: readonly Check[],
   wanted: readonly Check[],
@@ -110,7 +110,10 @@ function logValues({ isAlertAfterGiven, alertAfter }: Definition): NamedValues {
   return formatValues({ "alert-after for logs": isAlertAfterGiven && alertAfter });
 }
 
-/** Release 0.5.0 stored a given `-alert-after` like the default, so an unmarked definition may mean either. */
+/**
+ * Whether a stored definition may have lost an explicit `-alert-after`. Release 0.5.0 stored it like the
+ * default, so a definition without a release mark may mean either.
+ */
 export function mayHaveLostAlertAfter(stored: Definition | undefined, wanted: Definition): boolean {
   return stored !== undefined && stored.mark === undefined && !stored.isAlertAfterGiven &&
     !!wanted.isAlertAfterGiven && stored.alertAfter === wanted.alertAfter;
@@ -132,7 +135,7 @@ function formatValues(values: Readonly<Record<string, unknown>>): NamedValues {
   return new Map(set.map(([name, value]) => [name, formatValue(value)]));
 }
 
-/** Different values have different texts: a text that could be read as JSON is quoted. */
+/** Formats a value unambiguously: a string that could be read as JSON is quoted. */
 function formatValue(value: unknown): string {
   const isPlain = typeof value === "string" &&
     !/^(?:["[{\s]|(?:true|false|null|-?[\d.e+-]*)$)|\n|\s$/.test(value);

@@ -1,10 +1,11 @@
 /**
- * What this node owes of each job: a schedule whose repairs are planned work.
+ * Tracks the runs that this node still has to do for each job. A job is a schedule whose repairs are planned
+ * work.
  *
- * A job's run is _open_ from its start until no check is due any more. That may take hours of waiting
- * and a reboot, so it is durable. An open run has a deadline, which moves on whenever the turns
- * advance. The job is overdue after that deadline, and if the time of a run has passed without one.
- * Times are by the wall clock, since the time in which the machine is down counts.
+ * A job's run is _open_ from its start until no check is due any more. That may take hours of waiting and a
+ * reboot, so the state is durable. An open run has a deadline, which is extended whenever the queue of
+ * members makes progress. The job is overdue after that deadline, and also if a scheduled time has passed
+ * without a run. All times are by the wall clock, because the time in which the machine is down must count.
  * @module
  */
 import { count, encodeMessage, optional, row, text, tryDecode } from "../base/msgpack_codec.ts";
@@ -15,17 +16,17 @@ import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { Clock } from "../runtime/runtime.ts";
 import type { Schedule } from "./catalog.ts";
 
-/** How long an open run waits while no turn advances. */
+/** How long an open run waits while no member makes progress. */
 export const STALL_MS: number = 3_600_000;
 /** How late a run may start. */
 const START_GRACE_MS = 2 * 60_000;
-/** A deadline moves in steps of at least this, which bounds the writes. */
+/** A deadline is extended by at least this much, to limit the number of writes. */
 const STEP_MS = 60_000;
 
 interface JobState {
-  /** Differs if the times of the runs differ. */
+  /** A key that changes whenever the times of the runs change. */
   readonly times: string;
-  /** The runs after this time are owed. */
+  /** The scheduled times after this Unix time still need a run. */
   readonly sinceMs: number;
   /** Present while a run is open. */
   readonly deadlineMs?: number;
@@ -39,13 +40,12 @@ const JOB_STATE = row<JobState>({
   openedMs: optional(count()),
 });
 
-/** Options of `Jobs`. */
 export interface JobsOptions {
   /** The name of this node. */
   readonly self: string;
   readonly records: OpenRecords;
   readonly clock: Clock;
-  /** Whether a member stays drained after a repair of a schedule, and so alerts. */
+  /** Whether a member stays drained after a failed repair of a schedule. That member raises its own alert. */
   readonly hasFailedMember?: (schedule: string) => boolean;
 }
 
@@ -65,7 +65,7 @@ export class Jobs {
     }
   }
 
-  /** To be called when a schedule may have changed; without one if it does not apply here. */
+  /** Call this when a schedule may have changed. Pass `undefined` if it does not apply to this node. */
   update(name: string, schedule: Schedule | undefined): void {
     const state = this.#states.get(name);
     if (!schedule?.definition.job) {
@@ -77,12 +77,15 @@ export class Jobs {
     if (state?.times !== times) this.#store(name, { ...state, times, sinceMs: this.#wallMs() });
   }
 
-  /** A run with repairs starts. One that is open keeps its deadline. */
+  /** Call this when a run with repairs starts. If a run is already open, it keeps its deadline. */
   open(name: string): void {
     if (this.#states.get(name)?.deadlineMs === undefined) this.advance(name);
   }
 
-  /** The turns have advanced. `workMs` is the time of what this node starts now. */
+  /**
+   * Extends the deadline, because some member has made progress. `workMs` is the longest time of the work
+   * that this node starts now.
+   */
   advance(name: string, workMs = 0): void {
     const state = this.#states.get(name);
     const deadlineMs = this.#wallMs() + Math.ceil(workMs) + STALL_MS;
@@ -91,7 +94,7 @@ export class Jobs {
     this.#store(name, { ...state, deadlineMs, openedMs });
   }
 
-  /** A run has decided all checks, and none is due. */
+  /** Call this when a run has decided all checks, and none of them is due. */
   close(name: string): void {
     const state = this.#states.get(name);
     if (state !== undefined) this.#store(name, { times: state.times, sinceMs: this.#wallMs() });
@@ -108,7 +111,7 @@ export class Jobs {
     return isUnderWay ? this.#states.get(name)!.openedMs : undefined;
   }
 
-  /** Whether a run was due and has not happened. One that waits behind a failed member is not. */
+  /** Whether a run was due and has not happened. A run that waits behind a failed member is not overdue. */
   isOverdue({ name, timetable, definition: { timing }, control }: Schedule): boolean {
     const { self, hasFailedMember } = this.#options;
     const state = this.#states.get(name);
@@ -130,8 +133,8 @@ export class Jobs {
 }
 
 /**
- * The checks of a job that are due: each failing one whose repair is still to come or under way, and
- * those that were skipped for these. `awaitsRepair` is asked of the failing checks with an action.
+ * Returns the checks of a job that are due: the failing checks whose repair is waiting or running, and the
+ * checks that were skipped because of them. `awaitsRepair` is called for each failing check with an action.
  */
 export function findDue(
   checks: readonly Check[],

@@ -1,6 +1,6 @@
 /**
- * Watches the services of a change that has passed, for five minutes. If one crashes twice or stays down,
- * the change has failed late, until all have been stable for five minutes.
+ * Watches the services of a verified change for five minutes. If a service crashes twice or stays down, the
+ * change has a _late failure_. That failure lasts until all services have been stable for five minutes.
  * @module
  */
 import { HostError } from "../base/errors.ts";
@@ -10,7 +10,7 @@ import type { Runner } from "../run/runner.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
 
 const POLL_MS = 5_000;
-/** A service that has crashed stays down if it does not run again within this time. */
+/** A crashed service counts as staying down if it is not running again within this time. */
 const DOWN_MS = 20_000;
 const CRASHES_MAX = 2;
 
@@ -21,11 +21,13 @@ export interface Stability {
   readonly last?: UnitState | undefined;
   /** When it was last seen not running, or restarted by systemd. */
   readonly troubleAtMs: number;
-  /** Since when it has been crashed at each poll. */
+  /** Since when every poll has found it crashed. */
   readonly downSinceMs?: number | undefined;
 }
 
-/** The stability after a poll. A start by hand resets systemd's counter, and is no crash. */
+/**
+ * Updates the stability after a poll. A manual start resets systemd's counter, and does not count as a crash.
+ */
 export function nextStability(before: Stability, now: UnitState, nowMs: number): Stability {
   const { last } = before;
   const counted = last?.restarts ?? 0;
@@ -40,7 +42,7 @@ export function nextStability(before: Stability, now: UnitState, nowMs: number):
   };
 }
 
-/** How a unit has failed, to be followed by the name of the change; undefined if it has not. */
+/** Describes the failure of a unit, if any. The caller appends the name of the change. */
 export function describeLateFailure(
   unit: string,
   { crashes, downSinceMs }: Stability,

@@ -1,14 +1,15 @@
 /**
- * The calls between a member that wants to repair and the arbiters of its schedule.
+ * The calls between a member that wants to repair and the voters (arbiters) of its schedule.
  *
- * `-max-repairing N` makes N slots. A member repairs only while a majority of the arbiters lease it
- * the same slot. Two majorities share an arbiter, which leases a slot once, so each slot has one
- * holder whatever the network does. That arbiter also knows how the previous lease ended, so failed
- * repairs are counted before the next one starts.
+ * `-max-repairing N` creates N slots. A member repairs only while a majority of the arbiters lease it the
+ * same slot. Any two majorities share an arbiter, and an arbiter leases a slot only once. So each slot has at
+ * most one holder, even in a network partition. The shared arbiter also knows how the previous lease ended,
+ * so failed repairs are counted before the next repair starts.
  *
- * A lease that expires without a release may have taken its holder down, or the arbiter may have
- * missed the release. So it keeps its slot and holds further repairs like a failed one, but halts them
- * only if a majority still has it (`arbiter.ts`). `succession.ts` explains how the arbiters change.
+ * If a lease expires without a release, either the repair has taken its holder down, or the arbiter has
+ * missed the release. Such a lease keeps its slot, and blocks further repairs as a failed repair does. It
+ * halts the schedule only if a majority still has it (`arbiter.ts`). `succession.ts` explains how the
+ * arbiters change.
  * @module
  */
 import { REASON_MAX_BYTES, SCHEDULE_COUNT_MAX } from "../base/limits.ts";
@@ -39,7 +40,7 @@ export interface LeaseRequest {
   readonly roster?: string;
 }
 
-/** An arbiter's answer. One without `arbiter_succession` sends only the first three fields. */
+/** An arbiter's answer. An arbiter without `arbiter_succession` sends only the first three fields. */
 export interface LeaseResponse {
   /** Whether the lease is durable at the arbiter. */
   readonly granted: boolean;
@@ -72,7 +73,7 @@ export interface LeaseRelease {
 export interface ReleaseResponse {
   /** The members that have reported a failed repair in the epoch. */
   readonly failed: readonly string[];
-  /** Whether the arbiter may have passed the lease to arbiters that the holder does not know yet. */
+  /** Whether the arbiter may have handed the lease over to new arbiters that the holder does not know yet. */
   readonly changing: boolean;
 }
 
@@ -129,8 +130,7 @@ export const RELEASE: Method<LeaseRelease, readonly string[]> = {
 };
 
 /**
- * Counts the slots of `-max-repairing`. A share of the targeted members is rounded down, to at
- * least 1.
+ * Counts the slots of `-max-repairing`. A percentage of the targeted members is rounded down, to at least 1.
  */
 export function countSlots(maxRepairing: Amount, targeted: () => number): number {
   const slots = maxRepairing.type === "count"

@@ -34,14 +34,17 @@ import {
 import { haltedHold, type RepairHold } from "./repair_log.ts";
 import { quorumSize, type Roster, type Rosters } from "./rosters.ts";
 
-/** Added to a lease for the calls and for the durable record before the action. */
+/** Extra duration of a lease, for the calls and for the durable record that precede the action. */
 const START_MS = 20_000;
-/** Slots that are tried at once, one after another. */
+/** Maximum number of slots that one request tries, one after another. */
 const SLOT_ATTEMPTS = 3;
 /** How long, and how often, a request is repeated while the arbiters change. */
 const CHANGE_WAIT_MS = 3_000;
 const CHANGE_POLL_MS = 200;
-/** Releases that are retried at once; an arbiter that misses one lets the lease expire. */
+/**
+ * Maximum number of releases that are being retried. Beyond it, an arbiter that missed one lets the lease
+ * expire.
+ */
 const RETRIED_MAX = 100;
 
 /** The durable part of a lease, with which a later session releases it. */
@@ -74,7 +77,6 @@ const STORED_LEASE = row<StoredLease>({
   rebootedBy: optional(text({ max: CHECK_NAME_MAX_BYTES })),
 });
 
-/** Options of `Leases`. */
 export interface LeasesOptions extends Runtime {
   /** The name of this node. */
   readonly self: string;
@@ -124,7 +126,7 @@ export class Leases {
   }
 
   /**
-   * Returns the lease of a schedule that is kept over a reboot, if any. `rebootedBy` is the check
+   * Returns the lease of a schedule that this node keeps across a reboot, if any. `rebootedBy` is the check
    * whose repair has just rebooted the machine.
    */
   keep(schedule: string, rebootedBy: string | undefined): Lease | undefined {
@@ -135,7 +137,7 @@ export class Leases {
     return lease;
   }
 
-  /** Gets a lease that covers a repair of `repairMs`, or says why there is none now. */
+  /** Gets a lease that covers a repair of `repairMs`. Resolves with the reason if none is available now. */
   async acquire(schedule: Schedule, repairMs: number): Promise<Lease | RepairHold> {
     const { isUp, random, rosters, targeted } = this.#options;
     const { maxRepairing } = schedule.definition.brakes;
@@ -166,7 +168,7 @@ export class Leases {
     }
   }
 
-  /** Makes a lease cover a repair that starts now; resolves with the reason if it does not. */
+  /** Extends a lease to cover a repair that starts now. Resolves with the reason if that fails. */
   async extend(
     schedule: Schedule,
     lease: Lease,
@@ -197,7 +199,8 @@ export class Leases {
     const schedule = catalog.get(lease.schedule);
     const roster = schedule && rosters.current(schedule);
     if (roster !== undefined && roster.id !== lease.roster) {
-      // The former arbiters have passed the lease on, unless an operator has changed the arbiters.
+      // Ask the former arbiters once too. They have handed the lease over only if they chose their
+      // successors, not if an operator changed the arbiters.
       const former = attempt === 0 ? lease.arbiters.filter(isUp) : [];
       lease.arbiters = [...new Set([...roster.seats.map(({ name }) => name), ...former])];
       lease.roster = roster.id;
@@ -230,7 +233,7 @@ export class Leases {
     return released.ok ? { failed: released.response, changing: false } : undefined;
   }
 
-  /** The record becomes durable with that of the action, which follows it. */
+  /** Stores a lease lazily. It becomes durable together with the record of the action, which follows. */
   #store(lease: Lease): void {
     const stored = { ...lease, arbiters: lease.arbiters.slice(0, ARBITERS_MAX) };
     void this.#records.put(lease.id, encodeMessage(STORED_LEASE, stored), { lazy: true });
@@ -266,7 +269,7 @@ export class Leases {
     }
   }
 
-  /** Returns the hold that `-max-failures` imposes, if any. */
+  /** Returns the block that `-max-failures` imposes, if any. */
   #failureHold(schedule: Schedule, lease: Lease, votes: Votes): RepairHold | undefined {
     const { catalog, self, targeted } = this.#options;
     const { maxFailures = Infinity, maxRepairing } = schedule.definition.brakes;
@@ -276,7 +279,7 @@ export class Leases {
       return haltedHold(schedule, [...reported].sort());
     }
     if (failed.size >= maxFailures) return unreportedHold(schedule, failed.difference(reported));
-    // One arbiter may count a lease as running whose slot the others have leased again.
+    // One arbiter may still count a lease as running although the others have leased its slot again.
     const slots = maxRepairing ? countSlots(maxRepairing, () => targeted(schedule)) : Infinity;
     const reached = failed.union(holders).add(self).size;
     return reached >= maxFailures + slots ? slotsTakenHold() : undefined;
@@ -291,7 +294,7 @@ export class Leases {
   ): Promise<Votes> {
     const asked = roster.seats.map(({ name }) => name).filter(this.#options.isUp);
     if (lease.roster !== roster.id) {
-      // The lease may have been copied to all of them.
+      // The lease may have been copied to all arbiters of the new roster.
       if (lease.roster !== undefined) lease.arbiters = roster.seats.map(({ name }) => name);
       lease.roster = roster.id;
     }
@@ -313,7 +316,7 @@ export class Leases {
     asked.forEach(async (arbiter) => {
       const answer = await this.#options.calls.call(arbiter, LEASE, request);
       open--;
-      // A member without `arbiter_succession` knows no rosters, and has a vote only in the first.
+      // An arbiter without `arbiter_succession` knows no rosters, so its vote counts only in generation 0.
       if (answer.ok && (answer.response.changing !== undefined || roster.generation === 0)) {
         addVote(votes, arbiter, answer.response);
       }

@@ -1,5 +1,5 @@
 /**
- * Starts the runs of one schedule on this node at their times. A missed run is not made up for.
+ * Starts the runs of one schedule on this node at their times. A missed run is skipped.
  * @module
  */
 import { backoffMs } from "../runtime/backoff.ts";
@@ -10,13 +10,16 @@ import { isWaiting } from "./run_progress.ts";
 import { type RunOptions, Runs, type RunsHost } from "./runs.ts";
 import { repairMs } from "./timing.ts";
 
-/** A cron schedule reads the wall clock this often, and skips a run that is later than this. */
+/** A cron schedule reads the wall clock at this interval, and skips a run that is late by more than this. */
 const WALL_CHECK_MS = 60_000;
-/** After a step of the clock back by less than this, a cron schedule repeats no run. */
+/** If the clock is set back by less than this, a cron schedule does not repeat its runs. */
 const REPEAT_GUARD_MS = 3 * 3_600_000;
 /** How late a timer may fire. */
 const TIMER_LAG_MS = 250;
-/** How long after a run a repair waits for a lease or a peer. A job waits while the turns advance. */
+/**
+ * How long after a run a repair keeps waiting for a lease or a peer. A job waits for as long as other members
+ * make progress.
+ */
 const RETRY_MAX_MS = 3_600_000;
 
 /** The dependencies of a planner on its node. */
@@ -31,7 +34,7 @@ export interface PlannerHost extends RunsHost {
  * - `changed`: the schedule is new here, or the machine has booted. A cron schedule ignores this.
  * - `staged`: a roll-out waits for results. A cron schedule then runs its checks without actions.
  * - `undecided`: the last run left checks out.
- * - `asked`: an operator asked for a run. Only this reason starts one during a pause.
+ * - `asked`: an operator asked for a run. Only this reason starts a run while the schedule is paused.
  */
 export type RunReason = "changed" | "staged" | "undecided" | "asked";
 
@@ -45,7 +48,7 @@ export class Planner {
   /** Whether a run has started and is not published yet. */
   #isRunning = false;
   #disarm = () => {};
-  /** The wait of `#retry` that may still start a run. */
+  /** Identifies the `#retry` loop that may still start a run. */
   #wait: symbol | undefined;
   #due: RunReason | undefined;
   /** Whether an operator has asked for a run without repairs. */
@@ -84,8 +87,8 @@ export class Planner {
   }
 
   /**
-   * Starts a run as soon as the present one is published. Resolves with its results; with undefined if
-   * the schedule does not run here any more. A cron schedule runs no actions for this.
+   * Starts a run as soon as the current run is published. Resolves with its results; with undefined if the
+   * schedule no longer runs here. For a cron schedule, this run has no actions.
    */
   runNow(): Promise<ScheduleRan | undefined> {
     const { promise } = this.#runNowResult ??= Promise.withResolvers();
@@ -93,7 +96,7 @@ export class Planner {
     return promise;
   }
 
-  /** Starts a run without repairs, also during a pause. It replaces no other run. */
+  /** Starts an additional run without repairs, even while the schedule is paused. */
   checkOnly(): void {
     this.#isCheckAsked = true;
     this.update();
@@ -147,7 +150,10 @@ export class Planner {
     this.#nextRunAtMs = dueMs;
   }
 
-  /** Until a run is published no timer is set: it then plans the next one. */
+  /**
+   * Sets the timer for the next run. While a run is unpublished, no timer is set: its publication plans the
+   * next.
+   */
   #arm(delayMs: number, callback: () => void): void {
     const { clock, timers } = this.#host;
     this.#nextRunAtMs = Math.round(clock.wallMs() + delayMs);
@@ -175,7 +181,7 @@ export class Planner {
     const schedule = active(this.#name);
     if (schedule === undefined) return this.update();
     this.#due = undefined;
-    // A run without actions replaces neither a repair that waits nor the run of a cron time.
+    // A run without actions must not cancel a waiting repair, or count as the run of a cron time.
     if (!options.looksOnly) {
       this.#wait = undefined;
       this.#host.jobs.open(this.#name);
@@ -193,7 +199,7 @@ export class Planner {
     this.update();
   }
 
-  /** Whether a time of the cron expression has come since `sinceMs`; it then counts as run. */
+  /** Whether a time of the cron expression has passed since `sinceMs`. If so, marks that time as handled. */
   #takeCronTime(sinceMs: number): boolean {
     const { active, clock } = this.#host;
     const schedule = active(this.#name);
@@ -207,8 +213,8 @@ export class Planner {
   }
 
   /**
-   * Waits for the lease or the peer that a repair lacks, until the next run at most. The checks
-   * then run again, since they may pass by that time.
+   * Waits for the lease or the peer that a repair needs, at most until the next run. Then runs the checks
+   * again, because they may pass by that time.
    */
   #retry(schedule: Schedule, held: HeldRepair, wait: symbol, attempt: number): void {
     const { active, clock, externalHold, jobs, random, timers } = this.#host;
@@ -234,7 +240,9 @@ export class Planner {
   }
 }
 
-/** Whether a member has a run of an `-every` schedule by `toMs`, if its last one began at `fromMs`. */
+/**
+ * Whether a member's next run of an `-every` schedule is due by `toMs`, if its last run began at `fromMs`.
+ */
 export function isRunDueSince(
   { name, timetable, definition: { timing } }: Schedule,
   member: string,

@@ -1,10 +1,10 @@
 /**
- * The release with which a schedule was sent, so that an upgrade alone changes no host: a repair that only
- * a later release finds necessary waits until the schedule is sent again (`lib/checks/corrections.ts`).
+ * Records which release sent a schedule, so that an upgrade alone changes no host. If only a later release
+ * finds a repair necessary, that repair waits until the schedule is sent again (`lib/checks/corrections.ts`).
  *
- * Each definition has a mark. To send an unchanged schedule again writes a _renewal_, an entry of a map
- * of its own under the schedule's name. A new version would void the results of a cron schedule, and
- * start a job out of its turn.
+ * Each definition has a _mark_ with that release. Sending an unchanged schedule again writes a _renewal_,
+ * which is an entry in a separate map under the schedule's name. A new version of the definition would not
+ * do: it would discard the results of a cron schedule, and start a job outside its times.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -18,14 +18,14 @@ import { MEMBER, TOKEN } from "../model/schedule_codec.ts";
 export const RENEWALS = "schedule_marks";
 /** The last release that wrote no mark. */
 export const UNMARKED_RELEASE = "0.6.0";
-/** With more older members than this, the release of the oldest counts for all. */
+/** If more members than this run an older release, the mark records the oldest release for all members. */
 const OLDER_MEMBERS_MAX = 500;
 
 /** The releases that were in use when a schedule was sent. */
 export interface ReleaseMark {
   /** The release of `gcheck`. */
   readonly release: string;
-  /** The members that ran an earlier one. Their upgrade is still to come, and must change nothing either. */
+  /** The members that ran an earlier release. Their later upgrade must not change their hosts either. */
   readonly older: readonly MemberRelease[];
 }
 
@@ -37,7 +37,10 @@ export interface MemberRelease {
 
 /** The mark of a schedule that was sent again without a change. */
 export interface Renewal {
-  /** The `digestChecks` of the version. So the renewal also holds during a roll-out, and after a rollback. */
+  /**
+   * The `digestChecks` of the version, so that the renewal still applies during a roll-out and after a
+   * rollback.
+   */
   readonly checks: string;
   readonly mark: ReleaseMark;
 }
@@ -63,7 +66,9 @@ export function makeMark(
   return { release: oldest, older: [] };
 }
 
-/** The release whose meaning a schedule has on a member: the newest that one of its marks gives. */
+/**
+ * Returns the release by which a member interprets a schedule: the newest that any of the marks gives for it.
+ */
 export function findSentRelease(
   marks: readonly (ReleaseMark | undefined)[],
   member: string | undefined,
@@ -88,7 +93,7 @@ export function decodeRenewal(value: Uint8Array): Renewal {
   return decodeMessage(value, { codec: RENEWAL, what: "the mark of a schedule" });
 }
 
-/** The mark of a stored renewal, if that is for these checks. Raises `WireError`. */
+/** Returns the mark of a stored renewal, if the renewal is for these checks. Raises `WireError`. */
 export function findRenewedMark(
   value: Uint8Array | undefined,
   checks: readonly Check[],

@@ -1,5 +1,5 @@
 /**
- * The leases whose release an arbiter has had lately.
+ * The leases that were recently released at this arbiter.
  * @module
  */
 import { BoundedMap } from "../base/bounded_map.ts";
@@ -8,13 +8,16 @@ import { TOKEN } from "../model/schedule_codec.ts";
 import type { Records } from "../runtime/records.ts";
 import { leaseKey, type LeaseName } from "./arbiter_calls.ts";
 
-/** Releases in memory, and holders on the disk. */
+/** Maximum number of releases in memory, and of holders on the disk. */
 const REMEMBERED_MAX = 1_000;
-/** The stored releases of one holder. */
+/** Maximum number of stored releases for each holder. */
 const PER_HOLDER = 16;
 const IDS = list(TOKEN, PER_HOLDER);
 
-/** Remembers releases. Members that wait for a slot release many leases that were never granted. */
+/**
+ * Remembers releases. Only those of granted leases are stored, because members that wait for a slot release
+ * many leases that were never granted.
+ */
 export class ReleasedLeases {
   readonly #records: Records;
   /** By `leaseKey`. */
@@ -41,7 +44,7 @@ export class ReleasedLeases {
     this.#recent.set(leaseKey(lease), true);
   }
 
-  /** Keeps the release of a granted lease over restarts. It is durable with the next durable record. */
+  /** Stores the release of a granted lease lazily. It becomes durable with the next durable record. */
   store({ holder, id }: LeaseName): void {
     const ids = [...this.#stored.get(holder) ?? [], id].slice(-PER_HOLDER);
     this.#keep(holder, ids);

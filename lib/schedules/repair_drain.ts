@@ -1,12 +1,12 @@
 /**
- * The drain of a member for the repairs of a schedule with `-drain`.
+ * Drains a member for the repairs of a schedule with `-drain`.
  *
- * The member drains itself before its first action. When its repairs have succeeded and it has passed
- * the schedule of `-healthy`, the drain ends. It keeps its lease until it has been back for the time of
- * the drain, so the next member goes only when the load balancer uses this one again. After a failure
- * it stays drained and keeps the lease, until a later run passes or an operator ends the drain.
+ * The member drains itself before its first action. The drain ends when the repairs have succeeded and the
+ * member has passed the `-healthy` schedule. The member then keeps its lease for the `-drain` period, so that
+ * the next member is drained only after the load balancer uses this member again. After a failure, the member
+ * stays drained and keeps the lease, until a later run passes or an operator ends the drain.
  *
- * The steps are those of `lib/drains`. The drain names its schedule, so a later session continues.
+ * `lib/drains` implements the steps. The stored drain names its schedule, so a later session can continue it.
  * @module
  */
 import { formatDuration } from "../base/duration.ts";
@@ -29,7 +29,7 @@ const LOST_GUARD: Guard = { schedule: "", timeoutMs: 0 };
 
 /** What a `RepairDrain` needs of its node. */
 export interface DrainHost extends ChangeHost {
-  /** With `ignoresFiles`, the files that services follow do not count, as after an undone change. */
+  /** With `ignoresFiles`, the files that services subscribe to do not count, as after a rollback. */
   readonly health: (schedule: string, ignoresFiles?: boolean) => HealthSource;
   /** Returns why a schedule does not run on this node; undefined if it does. */
   readonly whyNotRun: (schedule: string) => string | undefined;
@@ -55,12 +55,14 @@ export class RepairDrain {
   #asked = 0;
   /** The actions of this drain that may have changed the host. An earlier session counts as one. */
   #changes = 0;
-  /** By check: the end of its last action in this drain. A later run has the failure without it. */
+  /**
+   * By check: the result of its last action in this drain. Later runs report the failure without the action.
+   */
   readonly #acted = new Map<string, CheckResult>();
 
   /**
-   * `decided` returns the newest results of the schedule; undefined while a check or a repair runs.
-   * `kept` keeps the lease of an earlier session.
+   * `decided` returns the newest results of the schedule; undefined while a check or a repair is running.
+   * `kept` takes over the lease of an earlier session.
    */
   constructor(
     name: string,
@@ -108,7 +110,7 @@ export class RepairDrain {
     return objection && { isQueued: objection.isTemporary };
   }
 
-  /** Drains this node, and waits for the time of the drain. Resolves with why no action may start. */
+  /** Drains this node, and waits for the `-drain` period. Resolves with a reason if no action may start. */
   async begin(schedule: Schedule, lease: LeaseUser): Promise<RepairHold | undefined> {
     if (schedule.definition.guard === undefined) return undefined;
     this.#asked++;
@@ -145,7 +147,7 @@ export class RepairDrain {
       if (this.#begun === undefined && !this.#host.service.drain) this.#releaseLease();
       return;
     }
-    // After `resume` the lease would only block, also this member's next repair.
+    // After `resume`, a lease of the old epoch would only block repairs, including those of this member.
     const epoch = this.#host.active(this.#name)?.epoch;
     if (epoch !== undefined && this.#kept?.lease.epoch !== epoch) this.#releaseLease();
     this.#isSettling = true;
@@ -172,7 +174,7 @@ export class RepairDrain {
       return refuse(objection.reason, objection.isTemporary || objection.awaitsMaintenance);
     }
     this.#guard = guard;
-    // After a reboot the load balancer has had its time.
+    // The member was drained before a reboot, so the load balancer has already had time to notice.
     if (this.#drain?.state === "changing") return undefined;
     this.#changes = 0;
     this.#acted.clear();
@@ -197,7 +199,9 @@ export class RepairDrain {
     });
   }
 
-  /** Ends the drain, or records its failure. Resolves with whether a further repair came between. */
+  /**
+   * Ends the drain, or records its failure. Resolves with whether another repair has begun in the meantime.
+   */
   async #settle(): Promise<boolean> {
     const { active, service, stopping } = this.#host;
     const [results, asked, drain] = [this.#decided(), this.#asked, this.#drain!];
@@ -223,7 +227,10 @@ export class RepairDrain {
     this.#releaseLease();
   }
 
-  /** Why this node must stay drained. The first time, it has `-healthy-timeout` to pass. */
+  /**
+   * Resolves with why this node must stay drained, if it must. Right after the repairs, the node has
+   * `-healthy-timeout` to pass.
+   */
   async #findFailure(results: readonly CheckResult[]): Promise<string | undefined> {
     const { active, health, isAccepted } = this.#host;
     const [guard, { checks = [] } = {}] = [this.#guard, active(this.#name)?.definition];

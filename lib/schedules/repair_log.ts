@@ -1,7 +1,7 @@
 /**
- * The durable record of a node's recent repairs, and the brakes that follow from it: back-off and
- * `-max-repairs`. Times are monotonic, and stored as ages: the time while the daemon is down does not
- * count, so neither a restart nor a wrong clock releases a brake.
+ * The durable record of a node's recent repairs, and the repair limits based on it: back-off and
+ * `-max-repairs`. Times are monotonic, and are stored as ages. The time while the daemon is down does not
+ * count, so neither a restart nor a wrong clock lifts a limit.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -31,16 +31,16 @@ const BACK_OFF_MAX_MS = 3_600_000;
 /** Maximum members that the reason of a halt names. */
 const NAMED_MAX = 5;
 
-/** Why an action does not start. */
+/** Why a repair is blocked. */
 export interface RepairHold {
   readonly why: HeldRepair["why"];
-  /** The text for users. It stays the same while the hold lasts, so that reports do not change. */
+  /** The reason for users. It must not change while the block lasts, so that reports stay the same. */
   readonly reason: string;
-  /** Whether it only waits for changes that are within their time, so that the turns advance. */
+  /** Whether the repair only waits for its turn behind other changes that are not overdue. */
   readonly isQueued?: boolean;
 }
 
-/** An action that has started; `check` is as in the definition, without the values of the node. */
+/** An action that has started. `check` is as in the definition, without the node's variables filled in. */
 export interface RunningRepair extends ResumedCheck {
   readonly schedule: string;
   readonly runId: string;
@@ -51,7 +51,7 @@ export interface RunningRepair extends ResumedCheck {
   readonly boot?: string | undefined;
 }
 
-/** The repairs of one check. On disk its times are ages. */
+/** The repairs of one check. On the disk, its times are stored as ages. */
 interface History {
   readonly schedule: string;
   readonly check: string;
@@ -64,15 +64,15 @@ interface History {
   /** When the last repair ended. */
   readonly endMs: number;
   readonly running?: RunningRepair | undefined;
-  /** The hash of the check. Release 0.2.0 stores none: its repairs count for the present check. */
+  /** The hash of the check. Release 0.2.0 did not store it, so its repairs count for the current check. */
   readonly content?: string | undefined;
-  /** For each of `startsMs`, from the last backwards, whether the check had found only a warning. */
+  /** For each of `startsMs`, in reverse order: whether the check had found only a warning. */
   readonly forWarning?: readonly boolean[] | undefined;
   /** Whether all `tries` were for a warning. */
   readonly triedWarning?: boolean | undefined;
-  /** The hash of what the template of the check gave for these repairs. */
+  /** The hash of the check's rendered content at the time of these repairs. */
   readonly filled?: string | undefined;
-  /** Whether the end of a session has cut the last repair short. */
+  /** Whether the last repair was interrupted by the end of a session. */
   readonly wasInterrupted?: boolean | undefined;
 }
 
@@ -103,7 +103,7 @@ const HISTORY = row<History>({
 
 const checkHashes = new WeakMap<Check, string>();
 
-/** Differs for checks that differ in more than their names. */
+/** Hashes everything about a check except its name. */
 export function hashCheck(check: Check): string {
   const content = checkHashes.get(check) ??
     createHash("sha256").update(JSON.stringify([...checkValues(check)].sort())).digest("hex");
@@ -111,12 +111,12 @@ export function hashCheck(check: Check): string {
   return content;
 }
 
-/** The repairs that count for the back-off: it starts anew when a warning becomes a failure. */
+/** Counts the repairs for the back-off, which starts over when a warning becomes a failure. */
 function countTries({ tries, triedWarning }: History, isWarning: boolean): number {
   return triedWarning && !isWarning ? 0 : tries;
 }
 
-/** The hold of a schedule whose repairs have failed on these members. */
+/** Builds the block for a schedule that is halted because repairs have failed on these members. */
 export function haltedHold({ name }: Schedule, members: readonly string[]): RepairHold {
   const more = members.length > NAMED_MAX ? ` and ${members.length - NAMED_MAX} more` : "";
   const reason = `repairs have failed on ${members.slice(0, NAMED_MAX).join(", ")}${more} ` +
@@ -152,8 +152,8 @@ export class RepairLog {
   }
 
   /**
-   * Returns the brake that forbids a repair of the check now, if any. Repairs for a warning count only
-   * against further ones for a warning.
+   * Returns the repair limit that blocks a repair of the check now, if any. Repairs of a warning count only
+   * against further repairs of a warning.
    */
   findHold(schedule: Schedule, check: string, isWarning = false): RepairHold | undefined {
     const history = this.#current(schedule, check);
@@ -169,7 +169,7 @@ export class RepairLog {
       return { why: "max_repairs", reason };
     }
     if (tries === 0) return undefined;
-    // The 2nd, 4th, 8th run after the repair; half an interval allows for jitter.
+    // Retry in the 2nd, 4th, 8th run after the repair. Half an interval allows for jitter.
     const intervalMs = schedule.timetable.intervalMs(this.#clock.wallMs());
     const delayMs = Math.min(BACK_OFF_MAX_MS, intervalMs * (2 ** tries - 0.5));
     if (this.#clock.nowMs() - endMs >= delayMs) return undefined;
@@ -186,9 +186,9 @@ export class RepairLog {
   }
 
   /**
-   * Notes what a check stands for on this node: its filled template, the versions of its secrets, or
-   * the change of its service. Another content is a changed check, and ends both brakes: a list of
-   * members may change more often than `-max-repairs` allows.
+   * Records the content of a check on this node: its rendered template, the versions of its secrets, or the
+   * digest of its service's change. New content counts as a changed check, and resets the back-off and
+   * `-max-repairs`. For example, a list of members may change more often than `-max-repairs` allows.
    */
   noteFilled(schedule: Schedule, check: string, content: unknown): void {
     const history = this.#current(schedule, check);
@@ -232,16 +232,19 @@ export class RepairLog {
     void this.#store({ ...history, running: { ...history.running, found } }, { lazy: true });
   }
 
-  /** Records the end of a repair, with the result after its recheck. Brakes ignore a refused one. */
+  /**
+   * Records the end of a repair, with the result after its recheck. A refused repair does not count for the
+   * limits.
+   */
   recordEnd(schedule: string, { check, outcome, action, isUndone }: CheckResult): void {
     const history = this.#histories.get(`${schedule}/${check}`);
     if (history === undefined) return;
     const { startsMs, forWarning, tries } = history;
     const nowMs = this.#clock.nowMs();
-    // A crash says nothing against a change that was undone for it.
+    // If a change was rolled back only because the daemon crashed, it can be repeated without a back-off.
     const wasInterrupted = action?.end.type === "interrupted";
     const isRepeatable = isUndone && wasInterrupted;
-    // The back-off before a refused repair was over.
+    // A refused repair had already passed its back-off, so do not start a new one.
     const counted = action?.end.type === "refused"
       ? {
         startsMs: startsMs.slice(0, -1),
@@ -254,8 +257,8 @@ export class RepairLog {
   }
 
   /**
-   * To be called after each run, and without a schedule when it was removed. Ends the back-off of the
-   * checks that pass, stores the ages, and deletes what no brake needs.
+   * Call this after each run, and with `undefined` when the schedule was removed. Ends the back-off of
+   * passing checks, stores the current ages, and deletes the records that no limit needs.
    */
   update(name: string, schedule: Schedule | undefined, results: readonly CheckResult[]): void {
     for (const [key, { schedule: of, check, running }] of this.#histories) {
@@ -273,8 +276,8 @@ export class RepairLog {
   }
 
   /**
-   * The history that counts now: a new epoch or a changed check ends both brakes, a new version the
-   * back-off.
+   * Returns the history that counts now. A new epoch or a changed check resets both limits. A new version of
+   * the schedule resets only the back-off.
    */
   #current({ name, epoch, entry, definition }: Schedule, check: string): History {
     const present = definition.checks.find((each) => each.name === check);

@@ -1,11 +1,11 @@
 /**
- * The present arbiters of each schedule: a replicated map that the nodes write, beside the signed
- * definitions.
+ * The _roster_, which is the current set of voters (arbiters) of each schedule. Rosters are in a replicated
+ * map that the nodes write, separate from the signed definitions.
  *
- * A definition names the first arbiters, which are generation 0 of a _lineage_ of rosters. Each later
- * generation is agreed by the one before (`succession.ts`), and is the counter of the lineage's entry.
- * An operator who changes the arbiters starts another lineage. An arbiter that has lost its state says
- * so in a further entry, which has no seats.
+ * A definition names the first arbiters, which are generation 0 of a _lineage_ of rosters. Each generation
+ * agrees on the next (`succession.ts`), and the counter of the lineage's entry is the generation. If an
+ * operator changes the arbiters, a new lineage starts. An arbiter that has lost its state announces that in a
+ * separate entry without seats.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -74,8 +74,8 @@ export function quorumSize(seats: readonly unknown[]): number {
 }
 
 /**
- * Chooses five, three or one arbiter: first of `kept`, in their order, then of `others` by rendezvous
- * hashing. Ephemeral members count only if there are no others. The result is sorted.
+ * Chooses five, three or one arbiter. It prefers `kept`, in their order, and fills up from `others` by
+ * rendezvous hashing. Ephemeral members are chosen only if there are no permanent ones. The result is sorted.
  */
 export function chooseArbiters(
   schedule: string,
@@ -89,7 +89,6 @@ export function chooseArbiters(
   return ranked.slice(0, [ARBITERS_MAX, 3].find((size) => size <= ranked.length) ?? 1).sort();
 }
 
-/** Options of `Rosters`. */
 export interface RostersOptions {
   /** The name of this node. */
   readonly self: string;
@@ -120,7 +119,7 @@ export class Rosters {
     this.#map.onChange(({ key }) => listener(key.split("/")[0]!));
   }
 
-  /** The newest roster of a schedule. It has no seats if no brake needs arbiters. */
+  /** The newest roster of a schedule. It has no seats if no repair limit needs arbiters. */
   current(schedule: Schedule): Roster {
     const lineage = this.#lineageId(schedule);
     const entry = this.#map.get(`${schedule.name}/${lineage}`);
@@ -130,7 +129,10 @@ export class Rosters {
     return { id: `${lineage}/${generation}`, lineage, generation, seats };
   }
 
-  /** The arbiters that do not vote even if they are up: their state is not that of their seat. */
+  /**
+   * Lists the arbiters that cannot vote even if they are up, because they lack the state that their seat
+   * names.
+   */
   stateless(schedule: Schedule): string[] {
     const { id, generation, seats } = this.current(schedule);
     return seats.filter(({ stateId }, index) =>
@@ -138,7 +140,7 @@ export class Rosters {
     ).map(({ name }) => name);
   }
 
-  /** Publishes the seats that follow a roster. Rejects if they are known, or cannot be stored. */
+  /** Publishes the next generation of a roster. Rejects if it is already published, or cannot be stored. */
   async publishNext(schedule: Schedule, roster: Roster, seats: readonly Seat[]): Promise<void> {
     await this.#put(schedule, { key: roster.lineage, counter: roster.generation + 1, seats });
   }
@@ -150,7 +152,9 @@ export class Rosters {
     await this.#put(schedule, { key: `${id}/${index}`, counter: 1, seats: [] });
   }
 
-  /** Looks again at obsolete entries after a definition has changed: their lineage may be back. */
+  /**
+   * Re-evaluates obsolete entries after a definition has changed, because their lineage may be current again.
+   */
   reconsider(): void {
     this.#map.reconsider();
   }

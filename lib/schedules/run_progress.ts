@@ -15,7 +15,7 @@ export class UndecidedChecks {
   readonly names: Set<string> = new Set();
   /** The failing results of the checks whose actions have started, by check. */
   readonly acting: Map<string, CheckResult> = new Map();
-  /** The results that say what checks wait for on this host. */
+  /** By check: a result that says what the check is waiting for on this host. */
   readonly waiting: Map<string, CheckResult> = new Map();
 
   /** Frees a decided check for the next run. */
@@ -24,7 +24,7 @@ export class UndecidedChecks {
   }
 }
 
-/** Why the repair of a check has not started. Without a field, its content cannot be had. */
+/** Why the repair of a check has not started. If no field is set, its artifact could not be fetched. */
 export interface Wait {
   readonly held?: HeldRepair["why"] | undefined;
   /** As in `RepairHold`. */
@@ -37,7 +37,7 @@ interface LatestResult {
   /** `pending` and `repeated` are as in `ScheduleRan`. */
   state: "new" | "pending" | "repeated";
   readonly held?: HeldRepair["why"] | undefined;
-  /** Present if its repair is still to come: `queue` if it waits for others that advance. */
+  /** Set if the repair is still to come. `queue` means that it only waits for its turn. */
   readonly awaits?: "queue" | "other" | undefined;
   /** Whether the check has run without its action. */
   readonly isLookOnly?: boolean;
@@ -53,7 +53,10 @@ export interface RunProgressOptions {
   readonly isBooting: boolean;
   /** Whether the run starts no actions. */
   readonly looksOnly: boolean;
-  /** The versions of the secrets of the schedule. Other ones count as another version of it. */
+  /**
+   * The versions of the schedule's secrets. A run with different versions is treated like a new schedule
+   * version.
+   */
   readonly secrets: string;
   readonly undecided: UndecidedChecks;
   /** The run that has started before this one. */
@@ -66,7 +69,7 @@ export interface JointResults {
   readonly held: readonly HeldRepair[];
   readonly pending: ReadonlySet<string>;
   readonly repeated: ReadonlySet<string>;
-  /** The checks whose repairs have not ended yet, and those of them that only wait for their turn. */
+  /** `unrepaired`: the checks whose repairs have not ended. `queued`: those that only wait for their turn. */
   readonly unrepaired: ReadonlySet<string>;
   readonly queued: ReadonlySet<string>;
   /** Present for a job. */
@@ -86,15 +89,15 @@ export class RunProgress {
   readonly #own: ReadonlySet<string>;
   /** The checks that have no result of this run yet. */
   readonly #open: Set<string>;
-  /** The failing results of the open checks that are in repair, or wait for it. */
+  /** The failing results of the open checks that are being repaired, or are waiting for their repair. */
   readonly #inRepair = new Map<string, CheckResult>();
-  /** By check: the end of its repair in this run, or else of the last one that it has waited for. */
+  /** By check: when its repair in this run ended, or else the last repair that it has waited for. */
   readonly #repairedAtMs = new Map<string, number>();
 
   readonly schedule: Schedule;
   readonly atMs: number;
   readonly isBooting: boolean;
-  /** The checks to run: all but those whose actions have started, and their dependents. */
+  /** The checks to run: all except those whose actions are running, and their dependents. */
   readonly checks: readonly Check[];
   durationMs = 0;
   /** Whether the run began before the end of the first repair of a check. */
@@ -124,7 +127,7 @@ export class RunProgress {
     for (const name of this.#own) undecided.names.add(name);
   }
 
-  /** The newest results, unless the run is not published or one of them is still to be decided. */
+  /** The newest results; undefined if the run is not published yet, or a result is still pending. */
   get decidedResults(): CheckResult[] | undefined {
     if (!this.isPublished) return undefined;
     const all = [...this.#latest.values()];
@@ -137,7 +140,7 @@ export class RunProgress {
     return isSettled(this.#latest.get(check)!.result.outcome);
   }
 
-  /** Shows a result that does not decide its check. */
+  /** Sets a provisional result for a check that is not decided yet. */
   markPending(result: CheckResult, held?: HeldRepair["why"]): void {
     this.#latest.set(result.check, { result, state: "pending", held, awaits: "other" });
   }
@@ -148,20 +151,23 @@ export class RunProgress {
   }
 
   /**
-   * Marks the open checks as pending. Returns false, and changes nothing, if one of them is neither in
-   * repair nor depends on one that is.
+   * Marks the open checks as pending, if each of them is being repaired or depends on a check that is.
+   * Otherwise changes nothing, and returns false.
    */
   deferOpenChecks(): boolean {
     const waiting = withDependents(this.checks, this.#inRepair);
     if (!this.#open.isSubsetOf(waiting)) return false;
-    // A hold lasts while the arbiters are asked again.
+    // Keep showing a block while the arbiters are asked again.
     for (const name of this.#open) {
       this.markPending(waiting.get(name)!, this.#latest.get(name)?.held);
     }
     return true;
   }
 
-  /** Notes the repair in a result. Returns whether it is the first of its check in this version. */
+  /**
+   * Counts the repair in a result, if it has one. Returns whether it is the check's first repair in this
+   * version.
+   */
   countRepair({ check, action }: CheckResult, nowMs: number): boolean {
     if (!action || action.end.type === "refused") return false;
     this.#repairedAtMs.set(check, nowMs);
@@ -193,7 +199,8 @@ export class RunProgress {
     const action = fails ? this.#undecided.waiting.get(check)?.action : undefined;
     const before = fails && !isOwn ? this.#latest.get(check) : undefined;
     const isQueued = wait?.isQueued || !isOwn && this.#undecided.names.has(check);
-    // A run without actions says nothing new of a repair, and in a stage it comes before the first one.
+    // A run without actions learns nothing about a repair, so keep the earlier state. In a stage, such a run
+    // comes before the first repair.
     const other = isOwn ? wait && "other" : before ? before.awaits : "other";
     this.#latest.set(check, {
       result: action ? { ...result, action } : result,
@@ -212,14 +219,17 @@ export class RunProgress {
     return dependsOn.reduce((last, name) => Math.max(last, this.#repairedAtMs.get(name) ?? 0), 0);
   }
 
-  /** Whether the newest run has left out a check for a repair of this one, and no run will decide it. */
+  /**
+   * Whether the newest run has left out a check because this run was repairing, and no run is going to decide
+   * it.
+   */
   leavesChecks(newest: RunProgress): boolean {
     if (newest === this) return false;
     return newest.#latest !== this.#latest || this.#latest.entries()
       .some(([name, { state }]) => state === "pending" && !this.#undecided.names.has(name));
   }
 
-  /** The results to publish. From then on the new ones count as repeated. */
+  /** Returns the results to publish, and marks the new results as repeated. */
   takeResults(): JointResults {
     const { checks, job } = this.schedule.definition;
     const all = checks.map((check) => this.#latest.get(check.name)!);
@@ -251,12 +261,15 @@ export class RunProgress {
   }
 }
 
-/** Whether a held repair is tried again before the next run. */
+/** Whether a repair that is blocked for this reason is retried before the next run. */
 export function isWaiting(why: HeldRepair["why"]): boolean {
   return why === "no_lease" || why === "not_synced" || why === "postponed";
 }
 
-/** The results of those checks that are in repair, and one for each check that waits for them. */
+/**
+ * Returns the results of the checks that are being repaired, and a `skipped` result for each of their
+ * dependents.
+ */
 function withDependents(
   checks: readonly Check[],
   inRepair: ReadonlyMap<string, CheckResult>,

@@ -1,18 +1,18 @@
 /**
- * The runs of one schedule on this node, which overlap while a repair lasts, and their joint results.
+ * The runs of one schedule on this node, and their combined results. Runs overlap while a repair lasts.
  *
- * A run is published once each of its checks is decided, is in repair or depends on one that is.
- * The next run may then start. It leaves out the checks whose actions have started, with their
- * dependents, and runs without their actions the checks whose actions wait for their turn. So each
- * check belongs to one run until it is decided, and only that run repairs it. Until then the results of an
- * interval schedule are provisional, since a pending check may still show an earlier failure.
+ * A run is published once each of its checks is decided, is being repaired, or depends on a check that is
+ * being repaired. The next run may then start. That run leaves out the checks whose actions have started, and
+ * their dependents. It probes the checks whose actions are still waiting, but does not repair them. So each
+ * check belongs to one run until it is decided, and only that run repairs it. Until then, the results of an
+ * interval schedule are provisional, because a pending check may still show an earlier failure.
  *
- * A member that has rebooted in a repair keeps its lease until a run passes, so that the next one does
- * not go down while a service is missing here. Its further repairs use that lease.
+ * A member that has rebooted during a repair keeps its lease until a run passes, so that the next member does
+ * not go down while a service is missing here. Its further repairs use the same lease.
  *
- * A repair may change what other checks have found. So in a stage, the first repair of each check
- * makes the run provisional, and another one follows at once. One also follows after a rollback, whose repairs
- * undo what the withdrawn version has done.
+ * A repair may invalidate what other checks have found. So in a stage of a roll-out, the first repair of each
+ * check makes the run provisional, and another run follows at once. The same applies after a rollback, whose
+ * repairs revert what the withdrawn version has done.
  * @module
  */
 import { type CheckResult, isFailure, isSuccess } from "../model/check.ts";
@@ -41,17 +41,17 @@ export interface RunsHost extends RunHost, DrainHost, Pick<SecretWaitHost, "find
 
 /** Callbacks from the runs to their planner. */
 export interface RunsListener {
-  /** Results were published, with these holds of decided checks. */
+  /** Called after results were published. `held` lists the blocked repairs of decided checks. */
   published(schedule: Schedule, held: readonly HeldRepair[]): void;
-  /** Checks were left undecided for a reason that is over: a further run is due. */
+  /** Called when another run is due, because the reason for which checks were left undecided has ended. */
   undecided(looksOnly?: boolean): void;
 }
 
 /** How a run differs from the usual one. */
 export interface RunOptions {
-  /** A share in the lease that the caller has got for the run. */
+  /** A share in a lease that the caller has already acquired for the run. */
   readonly lease?: LeaseUser;
-  /** Whether it runs no actions. A repair that waits for a lease then goes on waiting. */
+  /** Whether the run starts no actions. A repair that is waiting for a lease keeps waiting. */
   readonly looksOnly?: boolean;
 }
 
@@ -70,7 +70,7 @@ export class Runs {
   #keptResults: readonly CheckResult[] | undefined;
   #isRecovered = false;
   #last: RunProgress | undefined;
-  /** The secrets of that run. */
+  /** The secrets of the last run. */
   #lastSecrets: RunSecrets | undefined;
   readonly #secretWait: SecretWait;
   /** Present if a run is due when the boot has finished. */
@@ -118,8 +118,8 @@ export class Runs {
   }
 
   /**
-   * Ends a lease that was kept over a reboot if the last results pass or are accepted, or the
-   * epoch or target has changed.
+   * Releases a lease that was kept across a reboot, once the last results pass or are accepted. Also releases
+   * it if the epoch has changed, or the schedule no longer targets this node.
    */
   reviewLease(results = this.#keptResults): void {
     this.#drain.review();
@@ -136,7 +136,7 @@ export class Runs {
     end();
   }
 
-  /** A new user of this node's lease for a schedule. */
+  /** Creates a share in this node's lease for a schedule. */
   leaseUser(schedule: Schedule): LeaseUser {
     const kept = this.#kept ?? this.#drain.kept;
     if (kept?.lease.epoch === schedule.epoch) return kept.shared.user(schedule);
@@ -146,8 +146,8 @@ export class Runs {
   }
 
   /**
-   * Starts a run, which ends `lease`. Resolves with what it publishes first; the next one may then
-   * start.
+   * Starts a run, which ends its share in `lease` when it is done. Resolves with its first published results,
+   * after which the next run may start.
    */
   start(
     schedule: Schedule,
@@ -158,12 +158,12 @@ export class Runs {
     );
   }
 
-  /** Present if this node could not drain itself for a repair now. */
+  /** Resolves with a refusal if this node could not drain itself for a repair now. */
   findDrainRefusal(schedule: Schedule): Promise<Pick<RepairHold, "isQueued"> | undefined> {
     return this.#drain.findRefusal(schedule);
   }
 
-  /** The newest results, unless a check or a repair is still to decide one. */
+  /** The newest results; undefined while a check or a repair is still running. */
   #decided(): CheckResult[] | undefined {
     if (!this.#isRecovered || this.#undecided.names.size > 0) return undefined;
     if (!this.#host.applies(this.#name)) return [];
@@ -246,7 +246,7 @@ export class Runs {
     void this.#host.boot.finished.then(() => this.#listener.undecided(due.looksOnly));
   }
 
-  /** Publishes the newest results. While the last run is still checking, late results wait for it. */
+  /** Publishes the newest results. If the last run is still probing, late results are published with it. */
   #publish(): ScheduleRan | undefined {
     const { active, boot, publish, repairs, serving } = this.#host;
     const last = this.#last!;
@@ -307,12 +307,12 @@ class Publication {
     this.#onDue = onDue;
   }
 
-  /** Plans the first publication for the case that a repair lasts. */
+  /** Schedules the first publication, in case the repair takes long. */
   repairBegan(): void {
     if (!this.#run.isPublished) this.#cancel ??= this.#waitForRepairs();
   }
 
-  /** Plans a further publication, if there was a first one. */
+  /** Schedules another publication, if the run is already published. */
   resultChanged(): void {
     if (this.#run.isPublished) this.#cancel ??= this.#timers.after(0, () => this.#publish());
   }
@@ -337,7 +337,10 @@ class Publication {
   }
 }
 
-/** The followed checks that fail for the reason of an earlier one: a failed change is one alert. */
+/**
+ * Lists the subscribed checks that fail with the same reason as an earlier check, so that a failed change
+ * raises only one alert.
+ */
 function listEchoes({ definition }: Schedule, results: readonly CheckResult[]): string[] {
   const failing = results.filter(({ outcome }, index) =>
     definition.checks[index]!.isFollowed && isFailure(outcome)

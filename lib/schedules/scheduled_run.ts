@@ -1,6 +1,6 @@
 /**
- * One run of a schedule on this node: its checks pass the pipeline of `lib/run`, and each action
- * passes the brakes first.
+ * One run of a schedule on this node. Its checks go through the pipeline of `lib/run`, and each action must
+ * pass the repair limits first.
  * @module
  */
 import { templateField } from "../checks/templates/packed.ts";
@@ -44,7 +44,7 @@ import type { RunSecrets, SecretWaitHost } from "./secret_wait.ts";
 /** A run, as the audit log and the node's policy see it. */
 export interface RunSubject
   extends Pick<RunningRepair, "schedule" | "runId" | "writer" | "counter"> {
-  /** The definition; absent if the run is of an earlier session, and its version was replaced. */
+  /** The definition. Absent if an earlier session started the run, and that version has been replaced. */
   readonly entry?: Entry | undefined;
 }
 
@@ -60,7 +60,7 @@ export interface RunHost {
   readonly blocked: BlockedChanges;
   readonly runner: Pick<Runner, "run" | "resume" | "readUnit">;
   readonly detached?: Pick<DetachedActions, "remove"> | undefined;
-  /** Ends what is left of actions of an earlier session; returns what survives, by id. */
+  /** Kills the remaining processes of an earlier session's actions. Returns the survivors, by action id. */
   readonly endActions?: ((ids: readonly string[]) => ReadonlyMap<string, string>) | undefined;
   /** This node as targets see it. */
   readonly asTarget: () => TargetedMember;
@@ -71,7 +71,10 @@ export interface RunHost {
   readonly refusalReason: (schedule: Schedule) => string | undefined;
   /** Creates the restrictions and the audit log of a run. */
   readonly createContext: (run: RunSubject) => RunContext;
-  /** Returns a hold that is not one of the brakes: a silence, or a schedule that may be outdated. */
+  /**
+   * Returns a block that does not come from a repair limit, such as a silence, or a schedule that may be
+   * outdated.
+   */
   readonly externalHold: (schedule: Schedule, check: string) => RepairHold | undefined;
   /** Whether an operator has accepted the failure of a check on this node. */
   readonly isAccepted?: ((schedule: string, check: string) => boolean) | undefined;
@@ -93,7 +96,7 @@ export interface RunPlan {
   readonly isBooting: boolean;
   /** Whether a check that this run has decided has succeeded in its newest run. */
   hasSucceeded(check: string): boolean;
-  /** Called when a check has failed, and its action waits for its turn and for the brakes. */
+  /** Called when a check has failed, and its action begins to wait for its locks and the repair limits. */
   onRepair(found: CheckResult): void;
   /** Called when a check begins to wait for another change of the host, with a result that says so. */
   onWait(found: CheckResult): void;
@@ -112,7 +115,7 @@ export class ScheduledRun {
   readonly #waits = new Map<string, Wait>();
   /** By check: the hash of its filled-in form. Only a schedule with repairs needs them. */
   readonly #fingerprints = new Map<string, string>();
-  /** The checks that have run while a change of their service had not ended. */
+  /** The checks that ran while a change of their service was unfinished. */
   readonly #tentative = new Set<string>();
   /** The checks that have found only a warning. */
   readonly #warned = new Set<string>();
@@ -174,7 +177,7 @@ export class ScheduledRun {
         actionStarting: (check, found) => this.#starting(check, found),
         actionEnded: (_, acted) => repairs.recordActionEnd(this.#schedule.name, acted),
         keep() {},
-        // The lease must outlast a shutdown that the action has begun.
+        // If the action has begun a shutdown, the lease must last until after the reboot.
         resumesAll: true,
       },
       onResult: (whole) => {
@@ -196,7 +199,7 @@ export class ScheduledRun {
     });
   }
 
-  /** The checks of a service's change wait for whatever one of them does. */
+  /** Returns what a check's repair waits for. If one check of a service's change waits, all of them do. */
   #findWait({ check, action }: CheckResult): Wait | undefined {
     const own = this.#waits.get(check);
     if (own || action?.end.type !== "refused") return own;
@@ -228,7 +231,7 @@ export class ScheduledRun {
       noteBlocked: (checks) => checks.forEach((it) => this.#waits.set(it, { held: "back_off" })),
       attempting: (change, retried) => {
         for (const check of change.differing) {
-          // The block has its own pauses, so its retry does not wait for the back-off too.
+          // The block has its own delays, so its retry must not wait for the back-off too.
           if (retried) repairs.endBackOff(schedule.name, check);
           repairs.noteFilled(schedule, check, change.digest());
         }
@@ -262,7 +265,10 @@ export class ScheduledRun {
     return heldReason(hold.reason);
   }
 
-  /** A secret counts by its version, since guesses could be tested against a digest of its value. */
+  /**
+   * Records the content of a check for the repair limits. A secret counts by its version, because a digest of
+   * its value would let guesses be tested.
+   */
   #noteFilled(check: Check): void {
     const { repairs, secretVersions } = this.#host;
     const sent = this.#schedule.definition.checks.find(({ name }) => name === check.name);
@@ -331,9 +337,9 @@ export class ScheduledRun {
 }
 
 /**
- * Ends the repairs of one schedule that an earlier session started, and releases its leases but
- * `kept`. Waits for detached actions, kills what is left of the others, and starts none again.
- * Resolves with false if the daemon stops before that.
+ * Finishes the repairs of one schedule that an earlier session started, and releases its leases except
+ * `kept`. Waits for detached actions, and kills what is left of the others. No action is started again.
+ * Resolves with false if the daemon stops first.
  */
 export async function recoverRepairs(
   host: RunHost,
@@ -390,7 +396,7 @@ async function resultAfterRestart(
   return { ...found, action: { end, output: "", droppedBytes: 0, durationMs: 0 } };
 }
 
-/** A command that does not pass keeps its output, which shows the cause to the operator. */
+/** Makes a command check keep its output, so that the operator can see why it did not pass. */
 function withOutput(check: Check): Check {
   const fields = checkType(check.type)?.withOutput?.(check.fields);
   return fields ? { ...check, fields, isOutputUnasked: true } : check;
@@ -409,8 +415,10 @@ function endRepair(
 }
 
 /**
- * An action that exits with 0 has not failed without a recheck, nor if a check that can be critical
- * had only a warning before and after it. An undone change has harmed nothing, so other repairs go on.
+ * Whether a repair counts as failed for `-max-failures`. It does not count if:
+ * - the action exited with 0, and the check has no recheck;
+ * - the action exited with 0, and a critical check had only a warning before and after it;
+ * - the change was rolled back, and so has done no harm.
  */
 function hasFailed(
   { recheckMs = 0, severity }: Check,

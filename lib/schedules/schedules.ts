@@ -1,6 +1,15 @@
 /**
- * The schedules of one node: it holds all of them, runs those that apply to it, and is an arbiter of
- * some.
+ * The schedules of one node. The node stores all schedules, runs those that target it, and is a voter
+ * (arbiter) for some.
+ *
+ * Invariants:
+ * - A node runs its checks without any other member, even during a partition. Only repairs may have to wait.
+ * - Runs may overlap, but each check is repaired by at most one run at a time (`runs.ts`).
+ * - With `-max-repairing` or `-max-failures`, a repair starts only under a lease from a majority of the
+ *   arbiters, and that lease covers the repair's timeouts (`lease_calls.ts`).
+ * - A repair is recorded durably before it starts, so a restart resets no repair limit (`repair_log.ts`).
+ * - No repair starts if its schedule was changed, paused or removed since its run began.
+ * - An upgrade alone changes no host (`release_marks.ts`).
  * @module
  */
 import type { Check } from "../model/check.ts";
@@ -54,11 +63,11 @@ import { within } from "../runtime/on_abort.ts";
 import { sameOf } from "../model/same.ts";
 import type { SecretWaitHost } from "./secret_wait.ts";
 
-/** After its start, a node that hears from no peer holds the repairs of stored schedules this long. */
+/** After its start, a node that reaches no peer blocks the repairs of its stored schedules for this long. */
 export const SYNC_WAIT_MS: number = 10 * 60_000;
-/** A request to run counts only within this time, by the clocks of the operator and the node. */
+/** A run request is ignored if its time, by the operator's clock, differs from this node's clock by more. */
 const RUN_REQUEST_MS = 5 * 60_000;
-/** A run that is due at once on all members is spread over this time for each of them. */
+/** If a run is due on all members at once, their starts are spread over this time per member. */
 const SPREAD_PER_MEMBER_MS = 20;
 
 /** The membership, as schedules need it. */
@@ -71,11 +80,10 @@ export interface SchedulerMembership extends ArbiterMembers {
   isUp(name: string): boolean;
   /** Whether this node knows of no other member, and has no peer to look for. */
   isAlone(): boolean;
-  /** Whether the stored schedules may be those of a cluster that this node was taken out of. */
+  /** Whether the stored schedules may belong to a cluster that this node was moved out of. */
   mayBeMoved(): boolean;
 }
 
-/** Options of `Schedules`. */
 export interface SchedulesOptions
   extends
     Runtime,
@@ -94,9 +102,11 @@ export interface SchedulesOptions
   /** Whether an operator has forgotten a member. */
   readonly isForgotten: (member: string) => boolean;
   readonly trust: Pick<Trust, "judgeEntry" | "contextOfSchedule" | "scheduleChanged">;
-  /** Whether a silence holds the repair of a check on this node. */
+  /** Whether a silence blocks the repair of a check on this node. */
   readonly holdsRepairs: (schedule: string, check: string) => boolean;
-  /** Whether an operator has accepted the failure of a check on this node. Default: of none. */
+  /**
+   * Whether an operator has accepted the failure of a check on this node. By default, no failure is accepted.
+   */
   readonly isAccepted?: (schedule: string, check: string) => boolean;
 }
 
@@ -120,7 +130,7 @@ export class Schedules implements ScheduleView {
   readonly #own: Map<string, string>;
   /** The versions that were added through this node since its start. */
   readonly #fresh = new WeakSet<Entry>();
-  /** The schedules that applied to this node when they were last compared with it. */
+  /** The schedules that targeted this node at the last comparison. */
   readonly #applying = new Set<string>();
   #verdicts = new WeakMap<Entry, ReturnType<Trust["judgeEntry"]>>();
   readonly #stopping = new AbortController();
@@ -164,7 +174,7 @@ export class Schedules implements ScheduleView {
             name !== self && isUp(name) ? name : []
           ),
         secretVersions: ({ definition }) => options.secretVersions(definition.secrets),
-        // The members that wait for their turn join the alert at once, or go on.
+        // Run at once, so that a member that waits for its turn reports the block, or continues without it.
         onChange: (name) => this.#planners.get(name)?.update("changed"),
       }),
       asTarget: () => members.asTarget(),
@@ -190,7 +200,7 @@ export class Schedules implements ScheduleView {
       this.#matchTarget(name);
       this.#succession.update(name);
     }
-    // After this turn, so that all subscribers get the ends of interrupted repairs.
+    // Deferred, so that all subscribers are registered before interrupted repairs report their end.
     const unfinished = [...repairs.interrupted, ...leases.restored].map((each) => each.schedule);
     const names = [...this.#applying, ...unfinished].concat(options.service.drain?.schedule ?? []);
     const start = (name: string) =>
@@ -253,7 +263,10 @@ export class Schedules implements ScheduleView {
     return definition !== undefined && matchesTarget(definition.target, member);
   }
 
-  /** Returns why a schedule, or those of `-healthy`, do not run on this node; undefined if they do. */
+  /**
+   * Returns why a schedule does not run on this node; undefined if it does. `healthy` is a value of
+   * `-healthy`, and may name several schedules.
+   */
   whyNotRun(healthy: string): string | undefined {
     const own = this.#ownOf(healthy);
     if (own.length === 0) return `schedule ${healthy} does not run on this member`;
@@ -261,7 +274,7 @@ export class Schedules implements ScheduleView {
     return paused && `schedule ${paused.name} is paused`;
   }
 
-  /** Runs a schedule, or those of `-healthy`, now. Resolves with the health problem, if any. */
+  /** Runs the schedules that `healthy` names now. Resolves with the health problem, if any. */
   async checkHealth(healthy: string, ignoresFiles = false): Promise<string | undefined> {
     const own = this.#ownOf(healthy);
     if (own.length === 0) return this.whyNotRun(healthy);
@@ -283,7 +296,7 @@ export class Schedules implements ScheduleView {
     return healthProblem(results, checks, (check) => this.isExcused(name, check));
   }
 
-  /** A schedule as the measure of whether members serve. `ignoresFiles` is as in `DrainHost`. */
+  /** Returns a schedule as a health check for drains. `ignoresFiles` is as in `DrainHost`. */
   health(schedule: string, ignoresFiles = false): HealthSource {
     const target = this.#catalog.get(schedule)?.definition.target;
     const parts = healthSchedules(schedule).length > 1 &&
@@ -297,8 +310,8 @@ export class Schedules implements ScheduleView {
   }
 
   /**
-   * To be called when the drain or the accepted findings of this node may have changed: they decide
-   * whether a schedule keeps its lease.
+   * Call this when the drain or the accepted failures of this node may have changed. They decide whether a
+   * schedule keeps its lease.
    */
   holdsChanged(): void {
     const schedule = this.#options.service.drain?.schedule;
@@ -307,8 +320,9 @@ export class Schedules implements ScheduleView {
   }
 
   /**
-   * Returns the age from which a member's last run of a schedule counts as overdue. The next run begins
-   * only after that one, and may take as long: its checks wait for each other, and for other schedules.
+   * Returns the age at which a member's last run of a schedule counts as overdue. The next run begins only
+   * after the last one has ended, and may take just as long, because its checks wait for each other and for
+   * other schedules.
    */
   overdueAfterMs(name: string, lastRunMs = 0): number {
     const schedule = this.#catalog.get(name);
@@ -326,7 +340,7 @@ export class Schedules implements ScheduleView {
     return isRunDueSince(schedule, members.self, { fromMs: atMs, toMs: clock.wallMs() });
   }
 
-  /** Whether no operator has chosen the `alertAfter` of a schedule. */
+  /** Whether a schedule uses the default `alertAfter`, which no operator has chosen. */
   hasDefaultAlertAfter(name: string): boolean {
     const versions = this.#catalog.get(name)?.versions;
     if (versions === undefined) return false;
@@ -339,12 +353,14 @@ export class Schedules implements ScheduleView {
     return this.#host.jobs.findStartMs(name);
   }
 
-  /** Whether the failure of a check is accepted or only a change on its way, and leaves this node healthy. */
+  /**
+   * Whether the failure of a check leaves this node healthy: it is accepted, or a change is about to fix it.
+   */
   isExcused(name: string, check: string): boolean {
     return this.#host.serving.isExcused(name, check);
   }
 
-  /** Whether this node was healthy by its last results, also if a rollback has withdrawn them. */
+  /** Whether this node was healthy by its last results, even if a rollback has discarded them. */
   wasHealthy(name: string): boolean {
     return this.#host.serving.wasHealthy(name);
   }
@@ -355,7 +371,9 @@ export class Schedules implements ScheduleView {
     return schedule !== undefined && this.#host.jobs.isOverdue(schedule);
   }
 
-  /** To be called when this node has got or lost a version of a secret: its schedules have changed. */
+  /**
+   * Call this when this node has received or lost a version of a secret. The schedules that use it run again.
+   */
   secretChanged(secret: string): void {
     for (const name of this.#applying) {
       const schedule = this.#host.active(name);
@@ -381,8 +399,8 @@ export class Schedules implements ScheduleView {
   }
 
   /**
-   * Starts no more runs, and waits for the present ones. After `graceMs` their actions are killed, and
-   * `STATE_GRACE_MS` later the wait ends. Close the runner first, so that detached actions go on.
+   * Starts no more runs, and waits for the current ones. After `graceMs` their actions are killed, and
+   * `STATE_GRACE_MS` later the wait ends. Close the runner first, so that detached actions continue.
    */
   async stop(graceMs: number): Promise<void> {
     this.#stopping.abort();
@@ -392,7 +410,10 @@ export class Schedules implements ScheduleView {
     this.#timers.close();
   }
 
-  /** Whether a boot has voided the last run. That of a job stands, so that its failures stay. */
+  /**
+   * Whether the last run no longer counts because of a reboot. A job's run still counts, so its failures
+   * stay.
+   */
   #awaitsRun(name: string): boolean {
     return this.#boot.awaitsRun(name) && !this.#catalog.get(name)?.definition.job;
   }
@@ -449,21 +470,24 @@ export class Schedules implements ScheduleView {
     if (after === undefined) this.#host.repairs.update(name, undefined, []);
     const isAsked = step === "run" &&
       Math.abs(clock.wallMs() - (after?.control.runAtMs ?? 0)) < RUN_REQUEST_MS;
-    // A renewed mark frees the repairs that have waited for it. A job does them at its time.
+    // A renewed release mark unblocks the repairs that waited for it. A job runs them at its next time.
     const isRenewed = entry.collection === RENEWALS && !after?.definition.job;
     const isNew = step === "resumed" || isRenewed || entry.collection === DEFINITIONS;
-    // A rollback voids the last results, so a cron schedule must replace them as in a stage.
+    // A rollback discards the last results, so a cron schedule must produce new ones, as in a stage.
     const isVoided = step === "rolled_back" && change.before !== undefined;
     const due = after?.isStaged || isVoided ? "staged" : "changed";
     const planner = this.#applying.has(name) ? this.#planner(name) : this.#planners.get(name);
-    // The open run of a job goes on under the new version, and ends at a halt.
+    // The open run of a job continues under the new version, and ends at a halt.
     const isHalted = after?.haltedBy !== undefined && change.before?.haltedBy === undefined;
     const goesOn = (isNew || isHalted) && this.#host.jobs.mayContinue(name);
     planner?.update(isAsked ? "asked" : goesOn ? "undecided" : isNew ? due : undefined);
     publish({ type: "schedules_changed" });
   }
 
-  /** A roll-out carries the old version along, which stays foreign if it came from another node. */
+  /**
+   * Records which versions a client of this node has added. The entry of a roll-out also contains the old
+   * version, which does not become this node's own if it came from another node.
+   */
   #recordLocalWrite({ entry, before, after }: CatalogChange): void {
     const { key: name, hash } = entry;
     const ofOld = `${name}/old`;
@@ -549,7 +573,7 @@ export class Schedules implements ScheduleView {
 
   #externalHold({ name, entry, definition }: Schedule, check: string): RepairHold | undefined {
     const { clock, holdsRepairs, members, replication, service } = this.#options;
-    // A schedule with a guard waits for the lock of the service instead.
+    // A schedule with its own guard waits for the `ServiceLock` instead.
     const isDrained = isUnderWay(service.drain) && definition.guard === undefined;
     if (holdsRepairs(name, check)) return { why: "silence", reason: "a silence blocks repairs" };
     if (isDrained) {
@@ -586,7 +610,9 @@ function scheduledCheck(check: Check): ScheduledCheck {
   };
 }
 
-/** Describes the concurrent edit that a change has overwritten. A control counts only by its pause. */
+/**
+ * Describes the concurrent edit that a change has overwritten. For a control, only its pause state matters.
+ */
 function describeLostEdit({ lost, after }: CatalogChange): string | undefined {
   if (lost?.collection === DEFINITIONS) return lost.value ? `version ${lost.counter}` : "a removal";
   if (lost?.value === undefined || after === undefined) return undefined;

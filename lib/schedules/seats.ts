@@ -1,6 +1,6 @@
 /**
- * Whether this node votes as an arbiter, and its durable part in the choice of the next arbiters:
- * the acceptor of Paxos (`succession.ts`).
+ * Decides whether this node votes as an arbiter, and stores its votes in the choice of the next arbiters.
+ * This is the acceptor of Paxos (`succession.ts`).
  * @module
  */
 import { count, decodeMessage, encodeMessage, optional, row } from "../base/msgpack_codec.ts";
@@ -27,7 +27,6 @@ const SEAL_RECORD = row<Seal>({
   accepted: optional(PROPOSAL),
 });
 
-/** Options of `Seats`. */
 export interface SeatsOptions {
   /** The name of this node. */
   readonly self: string;
@@ -44,7 +43,7 @@ export class Seats {
   readonly #sealRecords: Records;
   /** The stored seals, by schedule. */
   readonly #seals = new Map<string, Seal>();
-  /** The random id of this node's state, which is lost together with its leases. */
+  /** The random id of this node's state. If the node loses its stored leases, it loses this id too. */
   #stateId: Uint8Array | undefined;
 
   /** Raises `StoreError` and `WireError`. */
@@ -71,7 +70,7 @@ export class Seats {
     return this.#options.rosters.current(schedule).id === roster ? schedule : undefined;
   }
 
-  /** Whether this node is an arbiter of a schedule, and has the state of its seat. */
+  /** Whether this node is an arbiter of a schedule, and still has the state that its seat names. */
   isVoter(schedule: Schedule): boolean {
     const { generation, seats } = this.#options.rosters.current(schedule);
     const seat = seats.find(({ name }) => name === this.#options.self);
@@ -79,14 +78,14 @@ export class Seats {
     return seat.stateId !== undefined && seat.stateId === this.#stateId?.toHex();
   }
 
-  /** Returns the seal of the present roster, or of a later roster that a crash has lost. */
+  /** Returns the seal of the current roster, or of a later roster that this node has lost in a crash. */
   currentSeal(schedule: Schedule): Seal | undefined {
     const { lineage, generation } = this.#options.rosters.current(schedule);
     const seal = this.#seals.get(schedule.name);
     return seal?.lineage === lineage && seal.generation >= generation ? seal : undefined;
   }
 
-  /** Seals the present roster at once. Resolves with whether the promise is made and durable. */
+  /** Seals the current roster at once. Resolves with whether the promise is made and durable. */
   async promise(schedule: Schedule, { ballot, attempt }: SealRequest): Promise<boolean> {
     const seal = this.currentSeal(schedule);
     if (seal !== undefined && ballot <= seal.ballot && attempt !== seal.attempt) return false;

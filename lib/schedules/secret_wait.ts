@@ -1,9 +1,9 @@
 /**
- * The wait of a schedule for the versions of the secrets that belong to it.
+ * Makes a schedule wait for the versions of the secrets that were sent with it.
  *
- * While a member lacks one, it holds the repairs that could mix new and old. Their checks fail, but count
- * neither for its health nor, within `SECRET_GRACE_MS`, for alerts. A run follows when the wait ends, and
- * another one when that time is over.
+ * While a member lacks such a version, it blocks the repairs that could mix old and new values. Their checks
+ * fail, but do not count against the member's health. They also raise no alert for `SECRET_GRACE_MS`. A run
+ * starts when the wait ends, and also when that grace period is over.
  * @module
  */
 import { mayUseSecret } from "../checks/secrets/named.ts";
@@ -16,12 +16,12 @@ import type { RepairHold } from "./repair_log.ts";
 
 /** After this time the checks that wait for a secret count as failed. */
 export const SECRET_GRACE_MS: number = 5 * 60_000;
-/** How often a member that waits compares the versions, in memory. */
+/** How often a waiting member compares the versions. This reads only memory. */
 const POLL_MS = 500;
 
 /** What the wait needs of its node. */
 export interface SecretWaitHost {
-  /** By name: the versions of the secrets of the cluster that this node uses for a schedule. */
+  /** By name: the versions of the cluster's secrets that this node uses for a schedule. */
   readonly secretVersions: (named?: readonly NamedVersion[]) => ReadonlyMap<string, number>;
   readonly findAwaitedSecrets: (user: SecretUser) => readonly AwaitedSecret[];
   readonly active: (name: string) => Schedule | undefined;
@@ -36,7 +36,7 @@ export class RunSecrets {
   readonly #schedule: Schedule;
   readonly #user: SecretUser;
   readonly #atStart: ReadonlyMap<string, number>;
-  /** The checks whose repairs it has held. */
+  /** The checks whose repairs were blocked for a secret in this run. */
   readonly #held = new Set<string>();
 
   /** To be created before the run reads its secrets. */
@@ -58,7 +58,7 @@ export class RunSecrets {
     this.#atStart = this.#listVersions();
   }
 
-  /** Is equal for two runs with the same versions. */
+  /** A string that is equal for two runs with the same versions. */
   get key(): string {
     return [...this.#atStart].join();
   }
@@ -69,7 +69,10 @@ export class RunSecrets {
       this.#listChanged().length === 0 && this.#host.findAwaitedSecrets(this.#user).length > 0;
   }
 
-  /** The hold of a repair. A check that `isNew` may belong to a new secret that it does not name. */
+  /**
+   * Returns the block if a repair must wait for a secret. A check that `isNew` also waits for a rotated
+   * secret that it does not name, because it may have been sent together with that secret.
+   */
   hold(check: string, isNew: () => boolean): RepairHold | undefined {
     const found = this.#listAwaited().find(({ secret, hasValue }) =>
       this.#needs(check, secret) || hasValue && isNew()
@@ -79,7 +82,7 @@ export class RunSecrets {
     return { why: "not_synced", reason: `it waits for ${found.what}; see "gcheck secret list"` };
   }
 
-  /** The checks that do not pass, and may do so when the wait is over. */
+  /** Lists the checks that do not pass now, but may pass when the wait is over. */
   listWaiting(results: readonly CheckResult[]): Set<string> {
     const held = this.#held;
     const awaited = this.#listAwaited();
@@ -97,7 +100,7 @@ export class RunSecrets {
     return new Set([...waiting, ...skipped.map(({ check }) => check)]);
   }
 
-  /** Whether a check names a secret, or else one that changes together with it. */
+  /** Whether a check uses a secret. With `inGroup`, any check of the same service's change counts. */
   #needs(check: string, secret: string, inGroup = true): boolean {
     const { definition } = this.#schedule;
     const group = inGroup
@@ -109,7 +112,10 @@ export class RunSecrets {
     return mayUseSecret({ ...definition, checks }, secret);
   }
 
-  /** The checks of the run still have the value that a secret had at its start. */
+  /**
+   * Lists the secrets to wait for. That includes a secret that has changed during the run, because the run's
+   * checks still have the old value.
+   */
   #listAwaited(): AwaitedSecret[] {
     const changed = this.#listChanged().map((secret) => (
       { secret, what: `a run with the new version of secret ${secret}`, hasValue: true }
@@ -142,13 +148,13 @@ export class SecretWait {
     this.#onDue = onDue;
   }
 
-  /** Whether the wait has lasted for too long. */
+  /** Whether the wait has lasted longer than `SECRET_GRACE_MS`. */
   get isOverdue(): boolean {
     return this.#wait !== undefined &&
       this.#host.clock.nowMs() - this.#wait.sinceMs >= SECRET_GRACE_MS;
   }
 
-  /** To be called with each published run, and the checks of it that wait. */
+  /** Call this for each published run, with its checks that wait for a secret. */
   update(secrets: RunSecrets, waiting: ReadonlySet<string>): void {
     const { looksOnly } = secrets;
     this.#cancel();

@@ -1,10 +1,14 @@
 /**
- * Whether this member is healthy, as against whether it differs from its schedules, and which checks are new.
+ * Remembers whether this member is healthy, and which checks are new to it. Being healthy is not the same as
+ * being in the desired state.
  *
- * A failure is _excused_ from the health of a member if it is only a change on its way: a check that is new
- * here waits for its repair, or is being repaired. So is a file that a service follows, since the service
- * has its own check. Only a member that was healthy has excuses, so a bare host has none. An accepted
- * failure is always excused. The health endpoints and the drains all ask `healthProblem` with these excuses.
+ * A failure is _excused_ if it does not count against the member's health:
+ * - A check that is new here is excused while it waits for its repair or is being repaired.
+ * - A file that a service subscribes to is excused, because the service has its own check.
+ * - An accepted failure is always excused.
+ *
+ * The first two apply only to a member that has been healthy, so a fresh host has no such excuses. The health
+ * endpoints and the drains all call `healthProblem` with these excuses.
  * @module
  */
 import { CHECK_NAME_MAX_BYTES } from "../base/limits.ts";
@@ -25,15 +29,15 @@ import type { Schedule } from "./catalog.ts";
 import { hashCheck } from "./repair_log.ts";
 import type { JointResults } from "./run_progress.ts";
 
-/** The digits of a check's hash that are kept. */
+/** The number of hex digits of a hash that are stored. */
 const HASH_LENGTH = 12;
 
 /** A check as it was when it was decided. */
 interface CheckForm {
   readonly check: string;
-  /** Of its definition. */
+  /** The hash of the check's definition. */
   readonly hash: string;
-  /** Of its fields with the values and the secrets of this member. Release 0.6.0 stored none. */
+  /** The hash of its fields with this member's variables and secrets. Release 0.6.0 did not store it. */
   readonly fingerprint?: string | undefined;
 }
 
@@ -41,10 +45,10 @@ interface CheckForm {
 interface ServingRecord {
   readonly wasEverHealthy: boolean;
   readonly isHealthy: boolean;
-  /** The checks that have passed here, as they were at the last time. */
+  /** The checks that have passed here, each as it was when it last passed. */
   readonly passed: readonly CheckForm[];
   readonly excused: readonly string[];
-  /** The checks without a repair that have failed since, although they have waited for no change. */
+  /** The checks without a repair that have failed since, and were not waiting for a change. */
   readonly failed?: readonly CheckForm[] | undefined;
 }
 
@@ -59,7 +63,7 @@ const SERVING_RECORD = row<ServingRecord>({
   failed: optional(FORMS),
 });
 
-/** A record, for lookups. */
+/** A `ServingRecord` in a form for fast lookups. */
 class ServingState {
   wasEverHealthy = false;
   isHealthy = false;
@@ -71,7 +75,9 @@ class ServingState {
   isStored = true;
 }
 
-/** The results without those of the files that services follow, and of the checks skipped for them. */
+/**
+ * Filters out the results of the files that services subscribe to, and of the checks skipped because of them.
+ */
 export function withoutFollowed(
   results: readonly CheckResult[],
   checks: readonly Check[],
@@ -83,7 +89,7 @@ export function withoutFollowed(
   );
 }
 
-/** The memory of one node. */
+/** The health and the known checks of one node, for each schedule. */
 export class ServingMemory {
   readonly #records: Records;
   readonly #isAccepted: (schedule: string, check: string) => boolean;
@@ -108,8 +114,9 @@ export class ServingMemory {
   }
 
   /**
-   * Whether a check is new, or has changed in its filled-in form, secrets included. That ends when it passes.
-   * For a check without a repair it also ends with a failure that no change is going to fix.
+   * Whether a check is new, or has changed in its filled-in form, including its secrets. It stops being new
+   * when it passes. A check without a repair also stops being new with a failure that no change is going to
+   * fix.
    */
   isNew({ name, definition }: Schedule, check: string): boolean {
     const present = definition.checks.find((each) => each.name === check);
@@ -137,12 +144,15 @@ export class ServingMemory {
     this.#stateOf(schedule).fingerprints.set(check, fingerprint.slice(0, HASH_LENGTH));
   }
 
-  /** To be called with each result: `sent` is its check in the definition, and `fingerprint` of its run. */
+  /**
+   * Call this with each result. `sent` is the check as in the definition, and `fingerprint` is from its run.
+   */
   noteResult(schedule: string, sent: Check, { outcome }: CheckResult, fingerprint?: string): void {
     const state = this.#stateOf(schedule);
     const passes = sent.isFollowed ? isSettled(outcome) : isAtMostWarning(outcome);
     if (!passes && (outcome.status === "skipped" || sent.action !== undefined)) return;
-    // Somebody may have edited the file before the service read it, so only a later run proves its content.
+    // Somebody may have edited the file before the service read it, so only a later run proves the new
+    // content.
     if (sent.isFollowed && outcome.status === "repaired" && state.passed.has(sent.name)) return;
     const [hash, filled] = [hashCheck(sent), fingerprint].map((it) => it?.slice(0, HASH_LENGTH));
     const forms = passes ? state.passed : state.failed;
@@ -152,14 +162,14 @@ export class ServingMemory {
     if (hasRecovered || last?.hash !== hash || last?.fingerprint !== filled) state.isStored = false;
   }
 
-  /** To be called when a repair starts, which shows before its run does. */
+  /** Call this when a repair starts. Its failing result becomes visible before the run is published. */
   noteRepair(schedule: Schedule, check: string): void {
     const state = this.#states.get(schedule.name);
     const isFollowed = schedule.definition.checks.some((it) => it.name === check && it.isFollowed);
     if (state?.isHealthy && (isFollowed || this.isNew(schedule, check))) state.excused.add(check);
   }
 
-  /** Takes the results of a run, and the checks that wait for a secret. */
+  /** Updates the health from the results of a run. `lacking` are the checks that wait for a secret. */
   ran(
     schedule: Schedule,
     { results, pending, unrepaired }: JointResults,
@@ -174,7 +184,8 @@ export class ServingMemory {
     const counted = state.wasEverHealthy && failing.size > 0
       ? withoutFollowed(results, checks)
       : results;
-    // While a change is under way nobody looks at its service, which may have been down before it.
+    // A pending check is not excused here: a service is not probed during its change, and may have been down
+    // before it.
     const excused = failing.union(skipped.difference(pending))
       .difference(new Set(counted.map(({ check }) => check)));
     const onItsWay = [...failing].filter((check) =>
@@ -182,7 +193,7 @@ export class ServingMemory {
       (excused.has(check) ? pending.has(check) : this.isNew(schedule, check))
     );
     const behind = findWaiting(checks, onItsWay).keys().filter((check) => skipped.has(check));
-    // The checks behind a repair that has ended are pending until they have looked again.
+    // After a repair, its dependents stay pending until they have run again.
     const unseen = state.isHealthy ? skipped.intersection(pending).intersection(state.excused) : [];
     for (const check of [...onItsWay, ...behind, ...unseen, ...state.isHealthy ? lacking : []]) {
       excused.add(check);

@@ -1,6 +1,6 @@
 /**
- * The one lease of a member for one version of a schedule: `-max-repairing` counts members, however
- * many of their checks and runs are repairing.
+ * Shares one lease among all repairs of a member for one version of a schedule. `-max-repairing` counts
+ * members, however many of their checks and runs are repairing.
  * @module
  */
 import type { Schedule } from "./catalog.ts";
@@ -34,7 +34,7 @@ export class SharedLease {
     return user;
   }
 
-  /** Keeps the present lease, or one of an earlier session, until the share is ended. */
+  /** Keeps the current lease, or a lease of an earlier session, until the returned share is ended. */
   keep(lease: Lease): KeptShare {
     const share: KeptShare = { lease, shared: this, end: () => this.#end(share) };
     this.#lease = lease;
@@ -68,8 +68,8 @@ export interface KeptShare {
 /** The share of one run in a `SharedLease`. */
 export interface LeaseUser {
   /**
-   * Makes the lease cover a repair that starts now, or says why not. It asks no more after a
-   * refusal.
+   * Acquires or extends the lease for a repair that starts now. Resolves with the reason if that fails, and
+   * then repeats that reason without asking the arbiters again.
    */
   cover(repairMs: number): Promise<RepairHold | undefined>;
   /** The lease, once a user has got it. */

@@ -1,32 +1,35 @@
 /**
- * Replaces the arbiters of a schedule that retire or have been missing for long, and gives a seat back
- * to one that has lost its state. Any arbiter may do so at any time, in four steps:
+ * Replaces the voters (arbiters) of a schedule that retire or have been missing for long. It also gives a
+ * seat back to an arbiter that has lost its state. Any arbiter may start such a change at any time. It has
+ * four steps:
  *
  * 1. _Seal._ A majority of the roster durably stops granting leases, and returns its lease tables.
  * 2. _Copy._ A majority of the next roster stores the merge of these tables.
- * 3. _Accept._ A majority of the old roster accepts the next one.
+ * 3. _Accept._ A majority of the old roster accepts the next roster.
  * 4. _Publish._ The next roster is written to the replicated map, and grants leases from then on.
  *
- * Why the bound on repairs holds:
+ * Invariants:
+ * - A roster has only one successor, however many arbiters propose one: steps 1 and 3 are single-decree Paxos
+ *   (Lamport, "Paxos Made Simple"). If a proposer dies, the sealed arbiters propose again. A proposal that
+ *   one of them has accepted was already copied, and needs only steps 3 and 4.
+ * - No lease or failure is lost, so any number of seats may change at once. A lease needs the votes of a
+ *   majority of one roster, and that majority overlaps the sealed majority. So after step 1, the old roster
+ *   grants nothing more, and the tables contain every lease and failure that counts. After step 2, every
+ *   majority of the next roster has a member that knows them.
+ * - A member that has lost its state does not vote. A seat names a member and the random id of its state,
+ *   which step 2 returns. A member with another id neither grants nor promises until a later step 2 has given
+ *   it the table.
+ * - A seat without an id has never voted. If such seats and lost states leave no majority, then all remaining
+ *   voters together count as a majority in steps 1 and 3. This is safe, because every earlier majority
+ *   includes one of them, and no later majority can form without them. It does not apply if the lost states
+ *   alone are a majority.
+ * - Clocks and the membership decide only when a change is tried, and who is proposed.
  *
- * - Steps 1 and 3 are single-decree Paxos (Lamport, "Paxos Made Simple"), so a roster has one
- *   successor, however many arbiters propose one. If a proposer dies, the sealed arbiters propose
- *   again. A proposal that one of them has accepted was copied before, and only needs steps 3 and 4.
- * - A lease needs the votes of a majority of one roster. That majority has a member in common with the
- *   sealed one, so after step 1 the old roster grants nothing more, and the tables have every lease
- *   and failure that counts. After step 2 every majority of the next roster has a member that knows
- *   them. So any number of seats may change at once.
- * - A seat names a member and the random id of its state, which step 2 returns. A member with another
- *   state neither grants nor promises until a later step 2 has given it the table.
- * - A seat without an id has never voted. If such seats and lost states leave no majority, all the
- *   remaining voters stand for one in steps 1 and 3, unless the lost states alone are a majority. Each
- *   earlier majority has one of them, and no later one can do without them.
+ * Generation 0 has no state ids, so it is replaced at once by a roster of the same members.
  *
- * Generation 0 has no ids, so it is replaced at once, by the same members. Clocks and the membership
- * decide only when a change is tried, and who is proposed.
- *
- * A member without `arbiter_succession` asks the arbiters of the definition, and cannot seal. While one is up, no
- * other members are proposed; if it comes later, the sealed majority refuses it.
+ * A member without `arbiter_succession` asks the arbiters of the definition, and cannot seal. While such a
+ * member is up, no other members are proposed. If it comes up later, the sealed majority refuses its
+ * requests.
  * @module
  */
 import { GossipcheckError } from "../base/errors.ts";
@@ -51,17 +54,17 @@ import {
 } from "./rosters.ts";
 import type { Seats } from "./seats.ts";
 
-/** An arbiter that was chosen is replaced when it has been missing for this time. */
+/** An automatically chosen arbiter is replaced when it has been missing for this long. */
 export const REPLACE_AFTER_MS: number = 10 * 60_000;
 /** How often an arbiter checks whether the roster must change. */
 const WATCH_MS = 5_000;
-/** The arbiters first check one after another, so that their proposals rarely meet. */
+/** The arbiters' first checks are staggered by this delay, so that their proposals rarely collide. */
 const STAGGER_MS = 500;
 /** Longest delay between two attempts. */
 const RETRY_MAX_MS = 30_000;
 /** Attempts in which generation 0 waits for all arbiters that are up. */
 const FIRST_ATTEMPTS = 3;
-/** Members without a seat that are asked in one attempt. */
+/** Maximum number of members without a seat that one attempt asks. */
 const CANDIDATES_MAX = 2 * ARBITERS_MAX;
 
 /** The membership, as the choice of arbiters needs it. */
@@ -72,7 +75,6 @@ export interface ArbiterMembers {
   member(name: string): (ArbiterCandidate & { readonly version?: string }) | undefined;
 }
 
-/** Options of `Succession`. */
 export interface SuccessionOptions extends Runtime {
   /** The name of this node. */
   readonly self: string;
@@ -202,7 +204,7 @@ export class Succession {
     if (kept.length === ARBITERS_MAX && !kept.some(({ ephemeral }) => ephemeral)) return names;
     const others = this.#candidates().filter(({ name }) => canVote(name) && !isForgotten(name));
     const chosen = chooseArbiters(schedule.name, others, kept);
-    // One arbiter is worse than two and a third that may return.
+    // Do not shrink to one arbiter: two arbiters and a third that may return are safer.
     const isWorse = chosen.length === 1 &&
       known.filter(({ ephemeral }) => !ephemeral).length >= 3;
     return isWorse || chosen.length === 0 || this.#hasOldMember(schedule) ? names : chosen;
@@ -214,7 +216,10 @@ export class Succession {
       .filter((member) => supports(member, "arbiter_succession"));
   }
 
-  /** Whether a member without `arbiter_succession` is up that runs a schedule, or is one of its first arbiters. */
+  /**
+   * Whether a member without `arbiter_succession` is up, and either runs the schedule or is one of its first
+   * arbiters.
+   */
   #hasOldMember({ definition: { brakes, target } }: Schedule): boolean {
     const { members } = this.#options;
     return members.scheduling().some((member) =>
@@ -267,8 +272,8 @@ export class Succession {
   }
 
   /**
-   * Asks the arbiters and some other members whether they can take part, so that a change that is not
-   * possible, or would change nothing, seals nobody. Resolves with `undefined` in these cases.
+   * Asks the arbiters and some other members whether they can take part in a change. Resolves with
+   * `undefined` if the change is impossible or would change nothing, so that no arbiter is sealed in vain.
    */
   async #plan(
     schedule: Schedule,
@@ -278,7 +283,7 @@ export class Succession {
     const { calls, isUp, rosters, seats } = this.#options;
     const present = seatNames(roster.seats);
     const wanted = this.#choose(schedule, watch, isUp);
-    // Members that cannot take a seat must not be the only ones that are ever asked.
+    // Also ask a varying set of spare members, in case the preferred ones cannot take a seat.
     const spare = hasSameNames(wanted, present) && watch.missingSinceMs.size === 0
       ? []
       : rendezvous(
@@ -319,14 +324,17 @@ export class Succession {
   }
 }
 
-/** The votes that replace a roster, of which the `stateless` arbiters give none. */
+/** The number of votes needed to replace a roster, given that the `stateless` arbiters cannot vote. */
 function successionQuorum(seats: readonly Seat[], stateless: readonly string[]): number {
   const majority = quorumSize(seats);
   const lost = seats.filter(({ name, stateId }) => stateId && stateless.includes(name));
   return lost.length < majority ? Math.min(majority, seats.length - stateless.length) : majority;
 }
 
-/** A member that has missed the copy keeps the id of its seat: it knows all that it has granted. */
+/**
+ * Builds the next seats. A member that has missed the copy keeps its state id, because it still knows every
+ * lease that it has granted.
+ */
 function seatsFor(names: string[], ids: ReadonlyMap<string, string>, before: Seat[]): Seat[] {
   return names.map((name) => ({
     name,

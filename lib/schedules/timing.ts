@@ -11,16 +11,16 @@ import { cronTimes } from "./cron.ts";
 
 /** The members start within this time after the time of a cron expression. */
 const CRON_SPREAD_MS = 30_000;
-/** The longest time for which an alert waits for a second failing run by default. */
+/** By default, an alert waits for a second failing run only if that run comes within this time. */
 const SECOND_RUN_MAX_MS = 10 * 60_000;
 /** The longest wait for the end of a boot: a unit may hang, or wait for a repair. */
 export const BOOT_WAIT_MS: number = 10 * 60_000;
-/** Time to end an action after its timeout. */
+/** The time needed to kill an action after its timeout. */
 const KILL_MS = 10_000;
 
 /** The times of one schedule. All are in Unix milliseconds. */
 export interface Timetable {
-  /** The interval; of a cron expression, the time between its next two runs. */
+  /** The interval between runs. For a cron expression, the time between its next two runs. */
   intervalMs(wallMs: number): number;
   /**
    * The first time after `wallMs` at which a member runs; `undefined` if there is none.
@@ -50,14 +50,16 @@ export function makeTimetable(timing: Timing): Timetable {
 }
 
 /**
- * The failing runs after which a check alerts by default: one in a job, or if any two runs are over
- * `SECOND_RUN_MAX_MS` apart, else two. It does not depend on the present time.
+ * The default number of failing runs before a check alerts. It is 1 for a job, and for a schedule with a gap
+ * of more than `SECOND_RUN_MAX_MS` between any two runs. Otherwise it is 2. It does not depend on the current
+ * time.
  */
 export function defaultAlertAfter(timing: Timing, isJob = false): number {
   if (isJob) return 1;
   if (timing.type === "every") return timing.everyMs > SECOND_RUN_MAX_MS ? 1 : 2;
   const { after } = cronTimes(timing.cron, "UTC");
-  // The fields are independent, so each minute of an hour, hour of a day and day of a year is enough.
+  // The fields are independent, so it is enough to test each minute of an hour, each hour of a day, and each
+  // day of a year.
   const times = (length: number, stepMs: number) =>
     Array.from({ length }, (_, step) => Date.UTC(2028, 0, 1) + step * stepMs);
   const hasPause = [...times(60, 60_000), ...times(24, 3_600_000), ...times(366, 86_400_000)]
@@ -107,7 +109,7 @@ export function changeMs(checks: readonly Check[]): number {
     .reduce((sum, check) => sum + runMs([check]) + (check.detach ? BOOT_WAIT_MS : 0), 0);
 }
 
-/** The time that a drain adds to a repair: before it, until the member has passed, and after that. */
+/** The time that a drain adds to a repair: the wait before it, the health check, and the wait after it. */
 export function guardMs(guard: Guard | undefined): number {
   return guard === undefined ? 0 : 2 * (guard.drainMs ?? 0) + guard.timeoutMs;
 }

@@ -1,10 +1,9 @@
 /**
- * The versions in the entry of a schedule: the present one, the one before, and a new one that only
- * some members run so far.
+ * The versions in the entry of a schedule: the current version, the previous one, and during a roll-out a new
+ * version that only some members run.
  *
  * `gcheck` writes and signs each stage of a roll-out, so no daemon leads it. A member without
- * `schedule_stages` reads only the present version, and so keeps running that until the roll-out
- * has ended.
+ * `schedule_stages` reads only the current version, and keeps running it until the roll-out has ended.
  * @module
  */
 import { UsageError } from "../base/errors.ts";
@@ -39,7 +38,10 @@ export interface StagedVersion {
 
 /** The value of an entry in `DEFINITIONS`. It has `present`, `stage` or both. */
 export interface DefinitionVersions {
-  /** The version of all members outside the stage; absent while the first one is rolled out. */
+  /**
+   * The version that all members outside the stage run. Absent while the schedule's first version is rolled
+   * out.
+   */
   readonly present?: Definition | undefined;
   /** The encoded version that `schedule rollback` restores. */
   readonly previous?: Uint8Array | undefined;
@@ -48,7 +50,7 @@ export interface DefinitionVersions {
   readonly isRollback?: boolean | undefined;
   /** The last version number of `previous`. An older gcheck writes none. */
   readonly previousNumber?: number | undefined;
-  /** Beside a stage: the last version number of `present` before the roll-out. */
+  /** During a roll-out: the last version number that `present` had before it. */
   readonly presentNumber?: number | undefined;
 }
 
@@ -75,7 +77,7 @@ const EXTENSION = optional(row<Extension>({
 }));
 /** The index of the extension in the row of the timing. */
 const EXTENSION_AT = 4;
-/** A target that no member meets. */
+/** A target that matches no member. */
 const NO_MEMBER = { where: "staged=true, staged!=true" };
 
 const VERSIONS: Codec<DefinitionVersions> = {
@@ -105,8 +107,8 @@ function withoutArbiters({ choice: _, brakes, ...definition }: Definition): Defi
 }
 
 /**
- * Returns the definition whose brakes and alert settings apply to all members: the present one. If
- * that has no arbiters, it gets those of the stage, with the brakes that need them.
+ * Returns the definition whose repair limits and alert settings apply to all members, which is the current
+ * version. If that version has no arbiters, it gets the arbiters of the stage, and the limits that need them.
  */
 export function sharedDefinition({ present, stage }: DefinitionVersions): Definition {
   if (present === undefined) return stage!.definition;
@@ -118,7 +120,10 @@ export function sharedDefinition({ present, stage }: DefinitionVersions): Defini
   return { ...present, brakes: { ...brakes, maxRepairs, repairWindowMs }, choice };
 }
 
-/** The definition that a member runs if it meets its target; undefined if there is none for it yet. */
+/**
+ * Returns the definition that a member runs if the target matches it; undefined if no version has reached it
+ * yet.
+ */
 export function definitionForMember(
   versions: DefinitionVersions,
   node: string,
@@ -134,7 +139,7 @@ export function definitionForMember(
   };
 }
 
-/** Encodes the versions; without `previous` if that does not fit. Raises `UsageError`. */
+/** Encodes the versions, and drops `previous` if it does not fit. Raises `UsageError`. */
 export function encodeVersions(versions: DefinitionVersions): Uint8Array {
   const encoded = encodeMessage(VERSIONS, versions);
   if (encoded.length <= SCHEDULE_MAX_BYTES) return encoded;

@@ -6,18 +6,19 @@ import type { Entry } from "../cluster/replication/entry.ts";
 import { type AwaitedSecret, findVersion, type SecretUser } from "../model/secret_versions.ts";
 import { readSecretDefinition, valueVersion } from "./entry.ts";
 
-/** What a member knows of one secret. */
+/** The state of one secret on this member. */
 export interface SecretView {
   readonly entry: Entry | undefined;
-  /** The version of the value that it would use for the schedule; absent if it has none. */
+  /** The version of the value that the member would use for the schedule; absent if it has none. */
   readonly used: number | undefined;
   readonly isTargeted: boolean;
   readonly hasOwnFile: boolean;
 }
 
 /**
- * The secrets that a schedule must not use yet. A member waits for the versions that the schedule names,
- * and for all that one `apply` has sent with a value that it uses: other secrets, and the schedule itself.
+ * Lists the secrets that a schedule must not use yet. A member waits for the versions that the schedule
+ * names. If it already uses a new value, it also waits for everything that the same `apply` has sent: the
+ * other secrets, and the new version of the schedule.
  */
 export function findAwaited(
   user: SecretUser,

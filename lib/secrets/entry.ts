@@ -1,11 +1,13 @@
 /**
- * A secret as an entry of a replicated map, which every member holds. The key is its name. The entry
- * has the target and a commitment to the value: an HMAC whose key, the salt, travels and is stored only
- * with the value. So a member can verify a value against the signed entry, and one without the value
- * cannot test guesses.
+ * A secret's entry in a replicated map, which every member stores. The key is the name of the secret.
  *
- * Beside the current value, an entry may commit to the previous one and to a staged one. A member finds
- * its values by these commitments, so an entry that stages, promotes or restores one moves no other value.
+ * The entry contains the target and a _commitment_ to the value, but not the value. The commitment is an HMAC
+ * whose key, the salt, is sent and stored only together with the value. So a member can verify a value
+ * against the signed entry, while a member without the value cannot test guesses.
+ *
+ * Besides the current value, an entry may commit to the previous value and to a staged one. A member
+ * identifies its values by these commitments, so an entry can stage, promote or restore a value without
+ * sending the other values again.
  * @module
  */
 import { createHmac, timingSafeEqual } from "node:crypto";
@@ -30,14 +32,14 @@ import { TARGET, type Target } from "../model/target.ts";
 export const SECRETS = "secrets";
 /** Maximum number of secrets. */
 export const SECRETS_MAX = 256;
-/** Maximum number of names, those of removed secrets included. */
+/** Maximum number of names, including the names of removed secrets. */
 export const SECRET_NAMES_MAX = 1_000;
 /** Length of a salt, and of a commitment. */
 export const SALT_BYTES = 32;
 /** What `isSecretName` accepts, for messages. */
 export const SECRET_NAME_RULE = "up to 64 letters, digits, _, . and -, without . or - at the start";
 
-/** Keeps the signature of a comparison from being valid for anything else. */
+/** A domain separator, so that the signature of a comparison is not valid for anything else. */
 const COMPARISON_CONTEXT = "gossipcheck secret comparison 1";
 
 /** The value of an entry. */
@@ -47,11 +49,14 @@ export interface SecretDefinition {
   readonly commitment: Uint8Array;
   /** The argument of the `gcheck apply` that has set it; absent after `gcheck secret set`. */
   readonly fleetFile?: string | undefined;
-  /** The version of the current value, if that is not the counter of the entry. */
+  /** The version of the current value, if it differs from the counter of the entry. */
   readonly version?: number | undefined;
   /** The commitment to the value that `secret rollback` restores. */
   readonly previous?: Uint8Array | undefined;
-  /** The commitment to a value that only schedules get which name the counter of this entry. */
+  /**
+   * The commitment to a staged value. A schedule uses that value only if it names this entry's counter as the
+   * version of the secret.
+   */
   readonly staged?: Uint8Array | undefined;
   /** The other secrets and the schedules that one command has sent with the current value. */
   readonly withSecrets?: readonly NamedVersion[] | undefined;
@@ -106,19 +111,22 @@ export const SIGNED_COMPARISON: Codec<SignedComparison> = row<SignedComparison>(
   signature: bytes({ max: 256 }),
 });
 
-/** Whether a text can be the name of a secret: of its file, and in `{{secrets.NAME}}`. */
+/**
+ * Whether a string is a valid name for a secret. The name is used for its file, and in `{{secrets.NAME}}`.
+ */
 export function isSecretName(name: string): boolean {
   return /^\w[\w.-]{0,63}$/.test(name);
 }
 
 /** The commitment to a value: HMAC-SHA-256 with the salt as its key. */
 export function commitTo({ salt, value }: SaltedValue): Uint8Array {
-  // A member without `secret_versions` would take a binary value for a text. This makes it refuse one.
+  // A member without `secret_versions` would treat a binary value as text. The suffix makes it refuse the
+  // value.
   const suffix = isBinarySecret(value) ? "\0binary" : "";
   return new Uint8Array(createHmac("sha256", salt).update(value + suffix).digest());
 }
 
-/** Whether a commitment is that of a value. */
+/** Whether a value matches a commitment. */
 export function matchesCommitment(
   salted: SaltedValue,
   commitment: Uint8Array | undefined,

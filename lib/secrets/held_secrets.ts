@@ -1,8 +1,9 @@
 /**
- * The values that one node holds: in memory, and each in a file of its own, never in the journal. A file
- * has a line of JSON with the version and the salt, and then the value. The file of a secret's current
- * value has its name; `.previous.` or `.staged.` precedes that for the others. One more file has the key
- * of this node's digests.
+ * The secret values that one node stores. They are in memory and in one file each, never in the journal.
+ *
+ * A file contains a line of JSON with the version and the salt, followed by the value. The file of the
+ * current value has the secret's name. The files of the other values have the prefix `.previous.` or
+ * `.staged.`. One more file contains the key of this node's digests.
  * @module
  */
 import { createHmac } from "node:crypto";
@@ -12,11 +13,11 @@ import type { Log } from "../runtime/runtime.ts";
 import type { SecretStore } from "../runtime/secret_store.ts";
 import type { SaltedValue } from "./entry.ts";
 
-/** The file with the key of `digest`. The name of a secret does not begin with a dot. */
+/** The file with the key of `digest`. It cannot collide with a secret, whose name never begins with a dot. */
 const KEY_FILE = ".key";
 const KEY_BYTES = 32;
 
-/** The values that a node can hold of one secret. */
+/** The values that a node can store for one secret. */
 export const SLOTS = ["current", "previous", "staged"] as const;
 
 /** One of `SLOTS`. */
@@ -25,7 +26,7 @@ export type SecretSlot = typeof SLOTS[number];
 /** A value with the entry for which it was stored. `counter` is the version of the value. */
 export interface HeldSecret extends Version, SaltedValue {
   readonly slot: SecretSlot;
-  /** Of a previous value: when it was replaced, in Unix milliseconds. */
+  /** For a previous value: when it was replaced, in Unix milliseconds. */
   readonly replacedAtMs?: number | undefined;
 }
 
@@ -33,9 +34,9 @@ export interface HeldSecret extends Version, SaltedValue {
 export class HeldSecrets {
   readonly #store: SecretStore | undefined;
   readonly #log: Log;
-  /** By the name of the file, as is `#undeleted`. */
+  /** By file name, like `#undeleted`. */
   readonly #held = new Map<string, HeldSecret>();
-  /** Why the file of a deleted value is still there. */
+  /** For each deleted value whose file could not be removed: the error. */
   readonly #undeleted = new Map<string, string>();
   #lastChange: Promise<unknown> = Promise.resolve();
   #key: string | undefined;
@@ -66,7 +67,7 @@ export class HeldSecrets {
     return SLOTS.map((slot) => this.#undeleted.get(fileName(name, slot))).find(Boolean);
   }
 
-  /** Tries again to remove those files. */
+  /** Retries the removal of the files that could not be removed. */
   retryDeletions(): void {
     for (const file of this.#undeleted.keys()) this.#deleteFile(file);
   }
@@ -85,7 +86,7 @@ export class HeldSecrets {
     return [...this.#held.values()];
   }
 
-  /** Stores a value, which counts once it is on the disk. Rejects with `HostError`. */
+  /** Stores a value. It is used only once it is on the disk. Rejects with `HostError`. */
   put(secret: HeldSecret): Promise<void> {
     const { key, slot, removals, counter, hash, salt, value, replacedAtMs } = secret;
     const head = { removals, counter, hash, replacedAtMs };
@@ -100,7 +101,7 @@ export class HeldSecrets {
     });
   }
 
-  /** Deletes a value at once, and then its file. */
+  /** Deletes a value from memory at once, and then removes its file. */
   delete({ key, slot }: HeldSecret): void {
     this.#deleteFile(fileName(key, slot));
   }
@@ -109,7 +110,7 @@ export class HeldSecrets {
     this.#held.delete(name);
     void this.#inTurn(async () => {
       try {
-        // A write that was under way has replaced the file.
+        // Keep the file if a pending write has stored a new value in it.
         if (!this.#held.has(name)) await this.#store?.remove(name);
         this.#undeleted.delete(name);
       } catch (error) {
@@ -119,8 +120,8 @@ export class HeldSecrets {
   }
 
   /**
-   * The HMAC of a text that has secrets, in hexadecimal. The journal may store it: without the key, which
-   * the first call creates, nobody can test guesses against it.
+   * Returns the HMAC of a string that contains secrets, in hexadecimal. The journal may store it, because
+   * nobody can test guesses against it without the key. The first call creates that key.
    */
   digest(text: string): string {
     if (this.#key === undefined) {
@@ -148,7 +149,7 @@ function fileName(name: string, slot: SecretSlot): string {
   return slot === "current" ? name : `.${slot}.${name}`;
 }
 
-/** Undefined if the file is damaged. */
+/** Parses the file of a value; undefined if the file is damaged. */
 function parseFile(file: string, text: string): HeldSecret | undefined {
   const slot = SLOTS.findLast((each) => file.startsWith(fileName("", each)))!;
   const key = file.slice(fileName("", slot).length);
@@ -163,7 +164,7 @@ function parseFile(file: string, text: string): HeldSecret | undefined {
     const replaced = Number.isSafeInteger(replacedAtMs) && { replacedAtMs };
     return { ...version, slot, ...replaced, salt: Uint8Array.fromBase64(salt), value };
   } catch {
-    // The message of the parser could quote the value.
+    // Drop the error, because the parser's message could quote the value.
     return undefined;
   }
 }

@@ -1,14 +1,18 @@
 /**
- * The secrets of one member: which values it accepts, hands on and deletes.
+ * The secrets of one member: decides which values it accepts, passes on and deletes.
  *
- * A member accepts a value only if it is in the target of the entry that it holds, and the value matches
- * the entry's commitment. It gets the value from the origin of `gcheck secret set`, or else pulls it from
- * another member. Until then its checks use the version before. It deletes a value when the secret is
- * removed, when it leaves the cluster, and after `OUTSIDE_MS` outside the target, so that a mistake in a
- * tag or a target can be taken back without harm.
+ * A member gets a value from the origin of `gcheck secret set`, or else pulls it from another member. Until
+ * then, its checks use the earlier version. It keeps the last replaced value for `PREVIOUS_MS`, and a staged
+ * value until that is promoted or dropped. If an entry makes one of these current, nothing has to be sent.
  *
- * It keeps the value that was replaced last for `PREVIOUS_MS`, and a staged one until that is promoted or
- * dropped. If an entry makes one of these current, the member takes it from there.
+ * Invariants:
+ * - Values travel only in encrypted calls. They are never in a replicated map or in the journal.
+ * - A member accepts a value only if it is in the target of the entry, and the value matches the entry's
+ *   commitment.
+ * - A value is sent only to a member of the target, and only after the transfer is in the audit log.
+ * - A member deletes its values when the secret is removed, and when it leaves the cluster.
+ * - A member outside the target deletes its values only after `OUTSIDE_MS`, so that a mistake in a tag or a
+ *   target can be corrected without harm.
  * @module
  */
 import { equals } from "@std/bytes";
@@ -49,25 +53,24 @@ import { type HeldSecret, HeldSecrets, SLOTS } from "./held_secrets.ts";
 import { COMPARE_VALUE, GIVE, type Holding, HOLDINGS, PULL, PULL_STAGED } from "./methods.ts";
 import { type LackingValue, type PullerOptions, SecretPuller } from "./puller.ts";
 
-/** How often the wall clock is read while a value is to expire, or its file cannot be removed. */
+/** The interval of `review` while a value is due to expire, or its file cannot be removed. */
 const REVIEW_MS = 60_000;
-/** How long a check waits for a value that this node has no version of. */
+/** How long a check waits for a secret of which this node has no version yet. */
 const FIRST_VALUE_MS = 3_000;
 
 /** The field of a definition that has the commitment to each value. */
 const COMMITMENTS = { current: "commitment", previous: "previous", staged: "staged" } as const;
 
-/** A concurrent version that the entry with `hash` has replaced. */
+/** Records that the entry with `hash` has replaced a concurrent version, which `origin` wrote. */
 const LOSS = row<{ readonly hash: string; readonly origin: string }>({
   hash: text({ max: 64 }),
   origin: ENTRY_NAME,
 });
 
-/** Why a node without encryption takes no part. */
+/** Why a node without encryption neither accepts nor sends secrets. */
 export const NEEDS_CLUSTER_KEY =
   "secrets need a cluster key: give every member -keyring-file, without -plaintext";
 
-/** Options of a `SecretKeeper`. */
 export interface KeeperOptions extends Runtime, Pick<PullerOptions, "calls"> {
   readonly map: ReplicatedMap;
   readonly replication: Pick<Replication, "synced">;
@@ -85,22 +88,25 @@ export interface KeeperOptions extends Runtime, Pick<PullerOptions, "calls"> {
   readonly isEncrypted: () => boolean;
   /** Whether this node has run `gcheck leave`. */
   readonly isLeaving: () => boolean;
-  /** Whether the stored values are of a cluster that this node was taken out of. */
+  /** Whether the stored values belong to a cluster that this node was moved out of. */
   readonly wasMoved: boolean;
 }
 
-/** Keeps the values of one node as the replicated map wants them. */
+/** Keeps the values of one node in line with the replicated map. */
 export class SecretKeeper {
   readonly #options: KeeperOptions;
   readonly #timers: TimerSet;
   readonly #held: HeldSecrets;
   readonly #puller: SecretPuller;
   readonly #records: Records;
-  /** By name: since when a value is outside its target, in Unix milliseconds. Also in `#records`. */
+  /**
+   * By name: since when this node has been outside the secret's target, in Unix milliseconds. Also in
+   * `#records`.
+   */
   readonly #outsideSinceMs = new Map<string, number>();
   /** By name: why the last value could not be stored. */
   readonly #failures = new Map<string, string>();
-  /** By name: when this session has last got or lost a version, in Unix milliseconds. */
+  /** By name: when this session last received or lost a version, in Unix milliseconds. */
   readonly #changedAtMs = new Map<string, number>();
   /** By name: the last `LOSS`. Also in `#lossRecords`. */
   readonly #losses: Map<string, Uint8Array>;
@@ -109,7 +115,7 @@ export class SecretKeeper {
   readonly #adopting = new Set<string>();
   /** The names of the files of `-secrets-dir` at the last read. */
   #ownNames: ReadonlySet<string> = new Set();
-  /** By name: the last values that were replaced or dropped. They are only in memory, to be redacted. */
+  /** By name: the last values that were replaced or dropped. They stay in memory only, for redaction. */
   readonly #former = new Map<string, readonly string[]>();
   readonly #listeners: ((name: string) => void)[] = [];
   #cancelReview = () => {};
@@ -151,12 +157,12 @@ export class SecretKeeper {
     this.review();
   }
 
-  /** Calls back when this node has got or lost a version of a secret. */
+  /** Calls back when this node has received or lost a version of a secret. */
   onChange(listener: (name: string) => void): void {
     this.#listeners.push(listener);
   }
 
-  /** By name: the versions of the values that this node uses for a schedule which names these. */
+  /** By name: the versions that this node uses for a schedule that was sent with the versions in `named`. */
   versions(named?: readonly NamedVersion[]): ReadonlyMap<string, number> {
     return new Map(this.#listUsed(named).map(({ key, counter }) => [key, counter]));
   }
@@ -171,7 +177,10 @@ export class SecretKeeper {
     });
   }
 
-  /** Deletes and pulls what is due. Call it after a change of this node's tags, facts or policy. */
+  /**
+   * Deletes the values that must go, and pulls the missing ones. Call it after a change of this node's tags,
+   * facts or policy.
+   */
   review(): void {
     if (this.#timers.closed) return;
     this.#held.retryDeletions();
@@ -182,7 +191,7 @@ export class SecretKeeper {
       else if (secret.slot !== "current") this.#reviewSpare(secret);
     }
     for (const name of this.#former.keys()) {
-      // A staged value may have been the only one, so that no deletion has come across it.
+      // If a staged value was the only value, `#delete` has not run for this secret, so clean up here.
       if (!this.#options.map.get(name)?.value || this.#options.isLeaving()) {
         this.#former.delete(name);
       }
@@ -196,7 +205,7 @@ export class SecretKeeper {
     });
   }
 
-  /** Implements `ReadSecrets`: the files of the operator, and for other names the values of the cluster. */
+  /** Implements `ReadSecrets`. An operator's file on this node takes precedence over the cluster's value. */
   async read(names: readonly string[], named?: readonly NamedVersion[]): Promise<SecretFiles> {
     const { map, readOwnFiles, timers } = this.#options;
     const own = await readOwnFiles?.(names) ?? { directories: [], files: new Map() };
@@ -207,7 +216,7 @@ export class SecretKeeper {
     if (listMissing().some((entry) => this.#listLacking(entry).length > 0)) {
       await within(this.#puller.pullNow(), FIRST_VALUE_MS, timers);
     }
-    // An error, so that a default does not take the place of a secret that is only late.
+    // Return an error, so that a default value does not replace a secret that is only late.
     const errors = listMissing().map((entry) => {
       const why = this.#refusal(entry) ?? this.#failures.get(entry.key) ??
         'this member has not received it yet; see "gcheck secret list"';
@@ -220,7 +229,7 @@ export class SecretKeeper {
     return { ...own, files, former: new Map(this.#former), others, digest };
   }
 
-  /** A keyed hash of a text that has secrets, which the journal may store. */
+  /** A keyed hash of a string that contains secrets. The journal may store it. */
   digest(text: string): string {
     return this.#held.digest(text);
   }
@@ -241,7 +250,10 @@ export class SecretKeeper {
     return [...names].flatMap((name) => this.#findUsed(name, named) ?? []);
   }
 
-  /** The staged value if it is named, or was promoted a moment ago; else the current one. */
+  /**
+   * Returns the staged value if the schedule names it, or if it has just been promoted. Otherwise returns the
+   * current value.
+   */
   #findUsed(name: string, named: readonly NamedVersion[] | undefined): HeldSecret | undefined {
     const staged = this.#held.get(name, "staged");
     if (staged === undefined) return this.#held.get(name);
@@ -288,7 +300,7 @@ export class SecretKeeper {
     }
   }
 
-  /** Why this node accepts no value for an entry that it holds. */
+  /** Returns why this node refuses every value for an entry; undefined if it accepts one. */
   #refusal(entry: Entry): string | undefined {
     const { trust, map, isEncrypted } = this.#options;
     if (!isEncrypted()) return NEEDS_CLUSTER_KEY;
@@ -297,7 +309,7 @@ export class SecretKeeper {
       : trust.judgeEntry(entry).refusal?.toOrigin ?? "its signature is not valid";
   }
 
-  /** Stores a value if this node lacks it. Resolves with false if it is no value of that version. */
+  /** Stores a value if this node lacks it. Resolves with false if the value does not match that version. */
   async #accept(version: Version, { salt, value }: SaltedValue, from: string): Promise<boolean> {
     const { map, trust, log } = this.#options;
     const entry = map.get(version.key);
@@ -337,7 +349,7 @@ export class SecretKeeper {
     return true;
   }
 
-  /** Keeps a current value as the previous one. If that fails, there is only no way back. */
+  /** Keeps a replaced value as the previous one. If that fails, only the rollback to it is lost. */
   async #keepReplaced(replaced: HeldSecret): Promise<void> {
     const { clock, log } = this.#options;
     this.#noteFormer(replaced);
@@ -349,7 +361,7 @@ export class SecretKeeper {
     });
   }
 
-  /** A value of the newest version, for a member of its target. */
+  /** Answers a pull. Returns the value only for the newest version, and only to a member of its target. */
   #handOn({ key, hash }: Version, slot: LackingValue["slot"], to: string): SaltedValue | undefined {
     const { map, trust, members, replication, isEncrypted, log } = this.#options;
     // A node that has just started may have missed a narrower target.
@@ -370,7 +382,10 @@ export class SecretKeeper {
     }
   }
 
-  /** Each answer tests a guess, so a comparison needs all that a new value needs. */
+  /**
+   * Answers a comparison. Each answer lets the caller test a guess, so the request must be authorized like a
+   * new value.
+   */
   #compare(signed: SignedComparison): boolean | undefined {
     const { map, trust } = this.#options;
     const comparison = readComparison(signed);
@@ -421,14 +436,17 @@ export class SecretKeeper {
       : { state: "none" };
   }
 
-  /** Why a value must go now. Notes since when it is outside its target. */
+  /**
+   * Returns why a value must be deleted now, if it must. Also records since when this node is outside the
+   * target.
+   */
   #whyDelete(secret: HeldSecret): string | undefined {
     const { key, removals } = secret;
     const { map, clock, isLeaving } = this.#options;
     const entry = map.get(key);
     if (isLeaving()) return "this node leaves the cluster";
     if (isAltered(secret, entry)) return "its file was altered";
-    // The secret may have been set again since.
+    // Compare the removals, because the secret may have been set again since it was removed.
     if (entry !== undefined && entry.removals > removals) return "it was removed";
     const nowMs = Math.floor(clock.wallMs());
     const sinceMs = this.#isTargeted(entry)
@@ -440,7 +458,7 @@ export class SecretKeeper {
       : undefined;
   }
 
-  /** Records that a value was set without knowledge of another one, and has replaced it. */
+  /** Records that an entry has replaced a concurrent entry with a different value. */
   #noteLoss(entry: Entry, lost: Entry): void {
     const [kept, other] = [entry, lost].map((each) => readSecretDefinition(each)?.commitment);
     if (!kept || !other || equals(kept, other)) return;
@@ -497,7 +515,7 @@ export class SecretKeeper {
   }
 }
 
-/** Whether a stored value is not that of the entry which its file names. */
+/** Whether a stored value no longer matches the entry that its file names. */
 function isAltered(secret: HeldSecret, entry: Entry | undefined): boolean {
   const isOfEntry = secret.slot === "current" && entry?.hash === secret.hash;
   const definition = isOfEntry ? readSecretDefinition(entry) : undefined;

@@ -1,5 +1,5 @@
 /**
- * The calls by which the values of secrets travel, and by which a node learns who has them.
+ * The calls that transfer the values of secrets, and that ask which members have them.
  * @module
  */
 import { REASON_MAX_BYTES } from "../base/limits.ts";
@@ -15,23 +15,23 @@ import {
 } from "./entry.ts";
 
 const STATES = [
-  /** It is in the target, and has this version. */
+  /** The member is in the target, and has this version. */
   "held",
-  /** It is in the target, and would accept this version. */
+  /** The member is in the target, and would accept this version. */
   "lacking",
-  /** It refuses the entry or the value, or cannot delete a value. */
+  /** The member refuses the entry or the value, or cannot delete a value. */
   "refused",
-  /** It is not in the target, and still has a value. */
+  /** The member is not in the target, but still has a value. */
   "outside",
-  /** It is not in the target, and has no value. */
+  /** The member is not in the target, and has no value. */
   "none",
-  /** It has not got the entry. */
+  /** The member has not received the entry. */
   "behind",
-  /** It has a newer entry. */
+  /** The member has a newer entry. */
   "replaced",
 ] as const;
 
-/** What a member says of one version of a secret. */
+/** A member's answer about one version of a secret. */
 export interface Holding {
   readonly state: typeof STATES[number];
   /** The version of the value that it has. */
@@ -39,11 +39,13 @@ export interface Holding {
   readonly reason?: string | undefined;
   /** For `outside`: when it will delete the value, in Unix milliseconds. */
   readonly untilMs?: number | undefined;
-  /** Whether it is in the target, and its checks get a file of its `-secrets-dir` instead. */
+  /** Whether the member is in the target, but its checks use a file in its `-secrets-dir` instead. */
   readonly hasOwnFile?: boolean | undefined;
-  /** Whether it no longer uses a value whose file it cannot remove. */
+  /** Whether the member has deleted a value, but cannot remove its file. */
   readonly isUndeleted?: boolean | undefined;
-  /** When it has last got or lost a version, by its own clock. Absent if that was before its start. */
+  /**
+   * When the member last received or lost a version, by its own clock. Absent if that was before its start.
+   */
   readonly changedAtMs?: number | undefined;
   /** Whether it has the value that a rollback would restore. */
   readonly hasPrevious?: boolean | undefined;
@@ -70,7 +72,7 @@ const HOLDING = row<Holding>({
   lostOrigin: optional(ENTRY_NAME),
 });
 
-/** Asks a member about some versions. The answers are in their order. */
+/** Asks a member about some versions. The answers are in the same order. */
 export const HOLDINGS: Method<readonly Version[], readonly Holding[]> = {
   name: "secret.holdings",
   request: list(VERSION, SECRET_NAMES_MAX),
@@ -84,7 +86,10 @@ export const GIVE: Method<{ readonly version: Version; readonly salted: SaltedVa
   response: HOLDING,
 };
 
-/** A member of the target asks another one for a value. There is none if that one lacks it, or hands nothing on. */
+/**
+ * A member of the target asks another member for a value. The response is empty if that member lacks the
+ * value, or does not pass secrets on.
+ */
 export const PULL: Method<Version, SaltedValue | undefined> = {
   name: "secret.pull",
   request: VERSION,
@@ -94,7 +99,10 @@ export const PULL: Method<Version, SaltedValue | undefined> = {
 /** As `PULL`, for the staged value. */
 export const PULL_STAGED: typeof PULL = { ...PULL, name: "secret.pull_staged" };
 
-/** Whether a member's value is that of a comparison. No answer if it lacks the value, or refuses. */
+/**
+ * Asks whether a member's value matches a comparison. The response is empty if it lacks the value, or
+ * refuses.
+ */
 export const COMPARE_VALUE: Method<SignedComparison, boolean | undefined> = {
   name: "secret.compare",
   request: SIGNED_COMPARISON,

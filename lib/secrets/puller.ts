@@ -1,6 +1,6 @@
 /**
- * Pulls the values that a member lacks from other members, since it was down, is new, or has got a tag.
- * Nobody knows who has a value, so each round asks a few at random.
+ * Pulls missing values from other members, for example after this member was down, has joined, or got a new
+ * tag. No node knows which members have a value, so each round asks a few at random.
  * @module
  */
 import { supports } from "../base/features.ts";
@@ -13,11 +13,16 @@ import type { Random, Timers } from "../runtime/runtime.ts";
 import { readSecretDefinition, type SaltedValue } from "./entry.ts";
 import { PULL, PULL_STAGED } from "./methods.ts";
 
-/** The pause before the first round, in which the origin usually gives the value. It then doubles. */
+/**
+ * The delay before the first round, during which the origin usually sends the value. It doubles with each
+ * round.
+ */
 const FIRST_PAUSE_MS = 500;
 const PAUSE_MAX_MS = 15_000;
 const CALL_TIMEOUT_MS = 2_000;
-/** Members that a round asks: of the target, and others, which keep a value for a day. */
+/**
+ * How many members a round asks inside the target, and outside it. A former target keeps a value for a day.
+ */
 const [ASKED_INSIDE, ASKED_OUTSIDE] = [4, 2];
 
 /** A value that a member lacks. */
@@ -26,11 +31,10 @@ export interface LackingValue {
   readonly slot: "current" | "staged";
 }
 
-/** Options of a `SecretPuller`. */
 export interface PullerOptions {
   /** The values that this node wants now. */
   readonly lacking: () => readonly LackingValue[];
-  /** Takes a value. Resolves with false if it is a wrong one. */
+  /** Stores a value. Resolves with false if the value does not match the entry. */
   readonly accept: (entry: Entry, salted: SaltedValue, from: string) => Promise<boolean>;
   readonly members: {
     readonly alive: () => readonly string[];
@@ -54,7 +58,7 @@ export class SecretPuller {
     this.#options = options;
   }
 
-  /** Starts the rounds anew if a further value is lacking. */
+  /** Restarts the rounds with the shortest delay if another value has become missing. */
   start(): void {
     const before = this.#known;
     this.#known = this.#options.lacking().map(({ entry }) => entry.hash);

@@ -1,7 +1,9 @@
 /**
- * The side of the node that `gcheck` asks: it finds out which members have which secrets, and gives a
- * new value to those that lack it. The value stays in its memory only for that time, and goes only to a
- * member that is in the target by this node's view, and has said that it would accept the value.
+ * Runs on the node that `gcheck` talks to. It finds out which members have which secrets, and sends a new
+ * value to the members that lack it.
+ *
+ * This node keeps the value in memory only during that time. It sends the value only to a member that is in
+ * the target by this node's view, and that has answered that it would accept the value.
  * @module
  */
 import { HostError } from "../base/errors.ts";
@@ -30,13 +32,12 @@ import { COMPARE_VALUE, GIVE, type Holding, HOLDINGS } from "./methods.ts";
 
 /** The longest time that a status waits for the members. */
 const STATUS_WAIT_MS = 1_000;
-/** Members that are asked in turn to compare a value. */
+/** Maximum number of members that are asked, one after another, to compare a value. */
 const COMPARERS_MAX = 5;
 
 /** The states in which a member needs nothing. */
 const COMPLETE: readonly Holding["state"][] = ["held", "outside", "none"];
 
-/** Options of a `SecretSurvey`. */
 export interface SurveyOptions {
   readonly map: ReplicatedMap;
   readonly replication: Pick<Replication, "confirm">;
@@ -61,7 +62,7 @@ interface Question {
 /** Asks the members about secrets. */
 export class SecretSurvey {
   readonly #options: SurveyOptions;
-  /** The members that have had all their secrets since the last change of them or of the map. */
+  /** The members known to have all their secrets. A change of a member or of the map resets this. */
   #complete = new Set<string>();
 
   constructor(options: SurveyOptions) {
@@ -75,8 +76,9 @@ export class SecretSurvey {
   }
 
   /**
-   * All secrets in the order of their names, and the removed ones that a member says it still has; or
-   * the one with a name, also if it is removed. A member that has not answered within `waitMs` is unreached.
+   * Lists all secrets by name, including removed secrets that a member still has. With `name`, lists only
+   * that secret, even if it was removed. A member that has not answered within `waitMs` counts as
+   * unreachable.
    */
   async list(name?: string, waitMs?: number): Promise<SecretInfo[]> {
     const entries = name === undefined
@@ -90,7 +92,10 @@ export class SecretSurvey {
     );
   }
 
-  /** Gives the value of a stored entry to the members of its target, also after `waitMs`. */
+  /**
+   * Sends the value of a stored entry to the members of its target. Resolves after `waitMs` at the latest,
+   * while the sending continues.
+   */
   async deliver(entry: Entry, salted: SaltedValue, waitMs?: number): Promise<SecretInfo> {
     const { target } = readSecretDefinition(entry)!;
     const question = { entries: [entry], members: this.#members(), answers: new Map() };
@@ -102,7 +107,7 @@ export class SecretSurvey {
     return this.#describe(question)[0]!;
   }
 
-  /** Whether the members have the value of a comparison; undefined if none of them says. */
+  /** Whether the members' value matches a comparison; undefined if no member answers. */
   async compare(comparison: SignedComparison): Promise<boolean | undefined> {
     const { map, calls } = this.#options;
     const entry = map.get(readComparison(comparison)?.name ?? "");
@@ -131,9 +136,9 @@ export class SecretSurvey {
   }
 
   /**
-   * The lines of a status about the members of a target that lack a secret, or keep a removed one.
-   * While nothing changes and there is none, it asks nobody. It leaves out a member that is down or
-   * slow, which the status shows.
+   * Returns the status lines about selected members that lack a secret, or still have a removed one. Members
+   * that were complete are not asked again until something changes. Members that are down or slow are left
+   * out, because the status shows them anyway.
    */
   async findGaps(selection: Target = {}): Promise<string[]> {
     const [entries, complete] = [this.#entries(), this.#complete];
@@ -169,7 +174,9 @@ export class SecretSurvey {
     return [self, ...peers.peers()].filter((member) => member === self || member.runsGossipcheck);
   }
 
-  /** `next` gets the holdings of each member, and gives its answer. */
+  /**
+   * Asks the members. `next` can act on each member's holdings, and returns the final answer for that member.
+   */
   async #ask(
     { entries, members, answers }: Question,
     next?: (member: Peer, holdings: readonly Holding[]) => Answer | Promise<Answer>,
@@ -198,7 +205,7 @@ export class SecretSurvey {
     });
   }
 
-  /** A member is sent the entries that it has not got, and is then asked again. */
+  /** Asks one member. If it lacks entries, sends them to it and asks again. */
   async #askOne(name: string, entries: readonly Entry[], early?: Answer): Promise<Answer> {
     const { calls, replication } = this.#options;
     const call = async (): Promise<Answer> => {
@@ -258,7 +265,10 @@ function hasNoValue({ version, isUndeleted }: Omit<Holding, "state">): boolean {
   return version === undefined && !isUndeleted;
 }
 
-/** Undefined if a member has nothing to do with a secret. One that is removed has no target, and concerns all. */
+/**
+ * Describes a member's state for one secret; undefined if the secret does not concern it. A removed secret
+ * has no target, and concerns all members.
+ */
 function describeMember(
   member: Peer,
   holding: Omit<Holding, "state"> & { readonly state: Holding["state"] | Extract<Answer, string> },

@@ -1,6 +1,7 @@
 /**
- * Narrows and ends acknowledgements. While one lasts, the two alive members whose names come first read
- * the status of the fleet, and write what it still covers. No request of a client does that.
+ * Narrows and ends acknowledgements as their problems are resolved. While an acknowledgement lasts, the first
+ * two alive members by name read the fleet's status, and write which problems it still covers. A client's
+ * request never writes that.
  * @module
  */
 import { equals } from "@std/bytes";
@@ -12,14 +13,13 @@ import type { FleetView } from "../status/fleet_model.ts";
 import { encodeOpenProblems, narrowAck } from "./acks.ts";
 import type { Silences } from "./silences.ts";
 
-/** The members that review; the second one covers for the first. */
+/** The number of members that review. The second is a backup for the first. */
 const REVIEWERS = 2;
 /** The time between two reviews. */
 const REVIEW_MS = 2_000;
-/** A status may be older than an acknowledgement of less than this age. */
+/** A newer acknowledgement is not reviewed, because the status may be older than it. */
 const FRESH_ACK_MS = 3_000;
 
-/** Options of `AckReviews`. */
 export interface AckReviewsOptions extends Runtime {
   readonly members: {
     readonly self: string;
@@ -72,7 +72,7 @@ export class AckReviews {
 
   async #review(): Promise<void> {
     const { fleet, log, replication, silences } = this.#options;
-    // A node that lacks a schedule or a member would take its problems for resolved.
+    // A node that lacks a schedule or a member would mistake their problems for resolved.
     if (!replication.synced) return;
     const status = await fleet.status();
     if (status.collectors.length === 0 || status.unjoinedPeers || this.#timers.closed) return;

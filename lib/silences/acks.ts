@@ -1,6 +1,6 @@
 /**
- * What an acknowledgement covers. It begins with the problems that exist when it is given, and loses
- * each one that is resolved or has become more severe. All functions are pure.
+ * Computes what an acknowledgement covers. It starts with the problems that exist when it is given, and loses
+ * each problem that is resolved or has become more severe. All functions are pure.
  * @module
  */
 import { decodeMessage, encodeMessage, row } from "../base/msgpack_codec.ts";
@@ -10,7 +10,10 @@ import type { AcknowledgedProblemRecord, ListedScope, Silenced } from "../status
 import { SILENCE_INFO_FIELDS } from "./codec.ts";
 import { problemsIn } from "./scope.ts";
 
-/** What an acknowledgement lists fits in its entry. With more, it lists less and covers more. */
+/**
+ * Maximum size of an acknowledgement's lists, so that they fit in its entry. A larger one is stored in less
+ * detail, and so covers more.
+ */
 const ACK_MAX_BYTES = 12_000;
 
 /** What an acknowledgement still covers. It has ended if `problems` is empty. */
@@ -53,8 +56,8 @@ export function scopeOfAck(scope: ListedScope, found: readonly Silenced[]): List
 }
 
 /**
- * The members and problems of an acknowledgement, without those that a status of the whole fleet shows
- * to be resolved or more severe. A problem stays while the state of its member is not known.
+ * Removes from an acknowledgement the problems that a status of the whole fleet shows to be resolved or more
+ * severe. A problem stays while the state of its member is unknown.
  */
 export function narrowAck(ack: ListedScope, status: FleetStatus): OpenProblems {
   const { problems: found, unknown } = problemsIn(ack, status);
@@ -72,8 +75,8 @@ export function narrowAck(ack: ListedScope, status: FleetStatus): OpenProblems {
 }
 
 /**
- * What is open of an acknowledgement, with the severities that it was given with: a node without the
- * feature `ack_reviews` drops them when it writes `acks.open`.
+ * Restores the original severities of an acknowledgement's open problems. A node without the feature
+ * `ack_reviews` drops them when it writes `acks.open`.
  */
 export function withSeverities(open: OpenProblems, given: ListedScope): OpenProblems {
   const warnings = given.problems?.filter(isWarning) ?? [];

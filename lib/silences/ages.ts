@@ -1,10 +1,10 @@
 /**
- * The ages of silences, which no wall clock takes part in.
+ * Measures the ages of silences without any wall clock.
  *
- * Each node counts the time in which it has run since it learned of a silence, and asks its peers for
- * their counts. No count exceeds the true age, so the highest one is the best. An age is _exact_ if it
- * goes back to the node through which the silence was added. Ages outlast their silences, so that a
- * node which returns after months cannot bring one back.
+ * Each node counts how long it has been running since it learned of a silence, and asks its peers for their
+ * counts. No count exceeds the true age, so the highest count is the best estimate. An age is _exact_ if it
+ * derives from the node through which the silence was added. An age is kept after its silence has ended, so
+ * that a node which returns after months cannot bring the silence back.
  * @module
  */
 import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
@@ -22,21 +22,21 @@ import {
 import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { Clock } from "../runtime/runtime.ts";
 
-/** Ages that are kept; the highest are evicted. */
+/** Maximum number of ages to keep. The highest ages are evicted. */
 const AGES_MAX = 3 * KEYS_MAX;
 /** The key of the record that has only the running time. */
 const RUNNING = "running";
 
-/** How long ago a silence was added, at least. */
+/** A lower bound of the time since a silence was added. */
 export interface Age {
   readonly id: string;
   readonly ageMs: number;
   readonly isExact: boolean;
-  /** The age at which it has ended before its time, as an acknowledgement does. */
+  /** The age at which the silence ended early, as an acknowledgement can. */
   readonly endMs?: number | undefined;
 }
 
-/** An age when this node had run for `atMs`, over all its sessions. */
+/** An age, measured when this node's total running time over all sessions was `atMs`. */
 interface Count extends Age {
   readonly atMs: number;
 }
@@ -58,7 +58,7 @@ export class SilenceAges {
   readonly #calls: PeerCalls;
   readonly #clock: Clock;
   readonly #counts = new Map<string, Count>();
-  /** The running time at 0 of the monotonic clock. */
+  /** The total running time when the monotonic clock was 0. */
   readonly #baseMs: number;
 
   /** Raises `StoreError` and `WireError`. */
@@ -76,7 +76,7 @@ export class SilenceAges {
     calls.serve(AGES, (ids) => ids.flatMap((id) => this.get(id) ?? []));
   }
 
-  /** The age of a silence now; undefined if this node has never held it. */
+  /** The current age of a silence; undefined if this node has never had the silence. */
   get(id: string): Age | undefined {
     const counted = this.#counts.get(id);
     if (counted === undefined) return undefined;
@@ -84,7 +84,7 @@ export class SilenceAges {
     return { ...age, ageMs: age.ageMs + this.#runMs() - atMs };
   }
 
-  /** Takes an age if it is higher than the known one, or the first that is exact or has an end. */
+  /** Merges an age into the known one: the higher age wins, and exactness and an end are never lost. */
   learn({ id, ageMs, isExact, endMs }: Age): void {
     const known = this.get(id);
     const best = {
@@ -104,7 +104,7 @@ export class SilenceAges {
     void this.#records.put(oldest.id, undefined, { lazy: true });
   }
 
-  /** Records that a silence has ended now. Returns whether that is news. */
+  /** Records that a silence has ended now. Returns false if that was known, or the silence is unknown. */
   end(id: string): boolean {
     const age = this.get(id);
     if (age === undefined || age.endMs !== undefined) return false;
@@ -120,7 +120,7 @@ export class SilenceAges {
     }
   }
 
-  /** Stores the running time, and so all ages. */
+  /** Stores the running time, from which all ages follow. */
   save(): void {
     this.#store({ id: RUNNING, ageMs: 0, isExact: false });
   }

@@ -9,7 +9,9 @@ import { describeNames } from "../status/name_list.ts";
 import { coversMember, type SilenceInfo, withEffect } from "../status/silence_model.ts";
 import { silenceNotes } from "../status/text/silences.ts";
 
-/** A line for each silence that holds repairs on some of `nodes`, if the batch may change a host. */
+/**
+ * Returns a warning for each silence that blocks repairs on some of `nodes`, if the batch may change a host.
+ */
 export function silenceWarnings(
   batch: Batch,
   nodes: readonly string[],

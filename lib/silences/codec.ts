@@ -21,7 +21,7 @@ import {
 
 const NAME = text({ min: 1, max: NAME_MAX_BYTES });
 const CHECK = text({ min: 1, max: CHECK_NAME_MAX_BYTES });
-/** The latest time that a `Date` can hold. */
+/** The latest time that a `Date` can represent. */
 const TIME = count(8.64e15);
 
 /** The codecs of a silence. */

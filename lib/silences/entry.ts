@@ -1,8 +1,9 @@
 /**
- * A silence as the value of a replicated entry, and the map that it belongs in. A member without
- * `silence_kinds` ignores the fields that it does not know, and holds alerts and repairs from the
- * start. So it gets only the silences that do at least that; the others are in a map that it does
- * not have.
+ * Encodes a silence as the value of a replicated entry, and chooses its map.
+ *
+ * A member without `silence_kinds` ignores the fields that it does not know. It treats every silence as one
+ * that suppresses alerts and blocks repairs from the start. So only silences that do at least that are in the
+ * map that such a member has. All others are in a second map.
  * @module
  */
 import { UsageError, WireError } from "../base/errors.ts";
@@ -22,7 +23,7 @@ export const SILENCES = "silences";
 export const SILENCE_COLLECTIONS = [SILENCES, "silences2"] as const;
 /** Maximum size of an encoded silence. */
 const SILENCE_MAX_BYTES = 16 * 1024;
-/** The space that a silence has for names, beside its other fields. */
+/** The bytes that a silence has for names, besides its other fields. */
 const NAMES_MAX_BYTES = 14 * 1024;
 
 /** The value of an entry. */
@@ -46,7 +47,7 @@ export function chooseCollection(silence: Silence): string {
   return SILENCE_COLLECTIONS[isPlain ? 0 : 1];
 }
 
-/** Divides names into lists of which each fits in a silence. */
+/** Splits names into lists that each fit in one silence. */
 export function divideNames(names: readonly string[]): string[][] {
   const lists: string[][] = [];
   let roomBytes = 0;
@@ -100,8 +101,8 @@ export function readSilenceEntry({ collection, key, value }: Entry): StoredSilen
 }
 
 /**
- * Where a time lies among the start and the windows of a silence: see `SilenceInfo`. Undefined if no
- * window is left. Raises `UsageError` if the cron expression is invalid.
+ * Returns the next start and the end of the window of a silence at a given time, as in `SilenceInfo`.
+ * Undefined if no window is left. Raises `UsageError` if the cron expression is invalid.
  */
 export function periodAt(
   { startsAtMs = 0, windows }: Silence,

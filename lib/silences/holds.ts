@@ -1,9 +1,11 @@
 /**
- * Decides whether an incident's alert, or only its reminders, are held.
+ * Decides whether an incident's alerts, or only its reminders, are suppressed. A _hold_ is anything that
+ * suppresses them: a silence or a drain.
  *
- * What a member has found under a hold may be over when the hold ends, as after a deploy. So the member
- * names the hold in its summary until it has run its schedules again (`rechecks.ts`), and a sender keeps
- * the hold for that member so long, but for at most `RECHECK_MS` by the sender's own clock.
+ * A failure that a member found during a hold may be over when the hold ends, as after a deploy. So the
+ * member lists the hold in its summary until it has run its schedules again (`rechecks.ts`). Until then, a
+ * sender of alerts keeps applying the hold to that member, but for at most `RECHECK_MS` by the sender's own
+ * clock.
  * @module
  */
 import type { Severity } from "../model/check.ts";
@@ -19,26 +21,26 @@ import {
 
 /** After the end of a hold, its alerts wait at most this long for a member's new runs. */
 export const RECHECK_MS: number = 2 * 60_000;
-/** The id by which a member names its drain among its holds. No silence has it. */
+/** The id under which a member lists its drain among its holds. No silence can have this id. */
 export const DRAIN_ID = "drain";
 
 /** One incident: of a member itself, of its runs of a schedule, or of one check. */
 export interface HeldProblem extends Silenced {
   readonly severity: Severity;
-  /** Whether it is something that has happened, so that it waits for no further run. */
+  /** Whether the incident is a past event, which another run cannot change. */
   readonly isEvent?: boolean;
 }
 
 /** A silence, or a hold that has just ended. */
 export interface ListedHold extends SilenceInfo {
-  /** If set, it holds only the alerts of the members that still name it in `heldBy`. */
+  /** If set, the hold suppresses only the alerts of members that still list it in `heldBy`. */
   readonly hasEnded?: true;
 }
 
 /**
- * What is held of one incident: its `alerts`, only its `reminders`, or nothing. `member` is the status
- * of `problem.node`, if it has one. The answer depends only on the arguments, and on no field of
- * `member` that `fingerprintOf` leaves out.
+ * Returns what is suppressed of one incident: its `alerts`, only its `reminders`, or nothing. `member` is the
+ * status of `problem.node`, if there is one. The result is cached, so it must depend only on the arguments,
+ * and only on fields of `member` that `fingerprintOf` includes.
  */
 export function findHold(
   holds: readonly ListedHold[],
@@ -47,7 +49,7 @@ export function findHold(
 ): "alerts" | "reminders" | undefined {
   const isOfSchedule = problem.schedule !== undefined;
   if (isOfSchedule && member?.drain?.isChanging) return "alerts";
-  // The alert of a member that a job has left drained has the cause, so its checks need none.
+  // If a job has left a member drained, the member's own alert has the cause, so its checks raise none.
   if (
     problem.check !== undefined && member?.drain?.isJob &&
     member.drain.schedule === problem.schedule
@@ -65,7 +67,6 @@ export function findHold(
   return held;
 }
 
-/** Options of `SenderHolds`. */
 export interface SenderHoldsOptions {
   readonly silences: { list(): readonly SilenceInfo[] };
   readonly drains: { changing(): readonly string[] };
@@ -75,16 +76,18 @@ export interface SenderHoldsOptions {
 /** The holds that a sender of alerts passes to `findHold`. */
 export class SenderHolds {
   readonly #options: SenderHoldsOptions;
-  /** By id: the silences that held alerts, and when they last did. */
+  /** By id: the silences that have suppressed alerts, and when they last did. */
   readonly #silences = new Map<string, { readonly silence: SilenceInfo; readonly atMs: number }>();
-  /** By member: when its drain last held alerts. */
+  /** By member: when its drain last suppressed alerts. */
   readonly #drains = new Map<string, number>();
 
   constructor(options: SenderHoldsOptions) {
     this.#options = options;
   }
 
-  /** The silences, and the holds that were in effect at a call within the last `RECHECK_MS`. */
+  /**
+   * Lists the silences, and the ended holds that an earlier call saw in effect within the last `RECHECK_MS`.
+   */
   list(): ListedHold[] {
     const { silences, drains, clock } = this.#options;
     const [nowMs, all, changing] = [clock.nowMs(), silences.list(), new Set(drains.changing())];

@@ -1,6 +1,7 @@
 /**
- * A member's part in the end of a hold: it runs the `-every` schedules that the hold has covered at once,
- * and names the hold in its summary until their results are there. `holds.ts` has the part of a sender.
+ * The member's side of the end of a hold (a silence or a drain). The member immediately runs the `-every`
+ * schedules that the hold covered, and lists the hold in its summary until it has their results. `holds.ts`
+ * has the side of the sender of alerts.
  * @module
  */
 import type { Drains } from "../drains/drains.ts";
@@ -14,10 +15,9 @@ import { DRAIN_ID, RECHECK_MS } from "./holds.ts";
 import { schedulesIn } from "./scope.ts";
 import type { Silences } from "./silences.ts";
 
-/** Maximum holds that a summary names. The alerts under a further one do not wait for a new run. */
+/** Maximum number of holds in a summary. Alerts under any further hold do not wait for a new run. */
 const NAMED_MAX = 32;
 
-/** Options of `Rechecks`. */
 export interface RechecksOptions {
   /** The name of this node. */
   readonly self: string;
@@ -34,11 +34,11 @@ export class Rechecks {
   readonly #options: RechecksOptions;
   /** The holds in effect, by id. */
   #holding: ReadonlyMap<string, SilenceScope> = new Map();
-  /** One for each end of a hold whose runs have no results yet. */
+  /** One entry for each ended hold whose new runs have no results yet. */
   readonly #rechecking = new Set<{ readonly id: string }>();
-  /** By schedule whose last results wait for a repair: resolves with results that do not. */
+  /** For each schedule whose last results wait for a repair: resolves when it has final results. */
   readonly #repairing = new Map<string, PromiseWithResolvers<void>>();
-  /** The schedules whose last results have a check that was skipped for a failure of another one. */
+  /** The schedules in whose last results a check was skipped because another check failed. */
   readonly #skipping = new Set<string>();
 
   constructor(options: RechecksOptions) {
@@ -46,7 +46,7 @@ export class Rechecks {
     this.holdsChanged();
   }
 
-  /** The ids of the holds under which the present results may have been found. */
+  /** The ids of the holds during which the current results may have been found. */
   heldBy(): string[] {
     const ended = Array.from(this.#rechecking, ({ id }) => id);
     return [...new Set([...ended, ...this.#holding.keys()])].slice(0, NAMED_MAX).sort();
@@ -62,7 +62,7 @@ export class Rechecks {
       ...own.filter((each) => coversMember(each, self)).map((each) => [each.id, each] as const),
     ]);
     for (const [id, scope] of before) if (!this.#holding.has(id)) void this.#recheck(id, scope);
-    // The checks that depend on an accepted one were skipped until now.
+    // Run the dependents of a newly accepted check, which were skipped until now.
     for (const each of silences.own("accept")) {
       if (!before.has(each.id)) this.#watchDependents(each);
     }
@@ -97,7 +97,7 @@ export class Rechecks {
       .filter(({ name, timing }) => timing.type === "every" && !schedules.whyNotRun(name))
       .map(async ({ name }) => {
         await schedules.checkHealth(name);
-        // The hold may have kept a repair from starting, which then needs no alert.
+        // The hold may have blocked a repair. Wait for it, because a successful repair needs no alert.
         await this.#repairing.get(name)?.promise;
       });
     await within(Promise.all(runs), RECHECK_MS, timers);

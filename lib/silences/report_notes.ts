@@ -1,5 +1,5 @@
 /**
- * Notes in a member's report that a batch has changed it although a silence holds its repairs.
+ * Adds a note to a member's report if a batch has changed the member although a silence blocks its repairs.
  * @module
  */
 import { REPORT_NOTES_MAX } from "../base/limits.ts";

@@ -19,8 +19,8 @@ import {
 } from "../status/silence_model.ts";
 
 /**
- * The scope with `SCHEDULE/CHECK` as its check divided into both. The name of a check may have a slash
- * too, and such a check comes first.
+ * Splits a check of the form `SCHEDULE/CHECK` into a schedule and a check. A check's name may contain a slash
+ * too, so an existing check with the full name takes precedence.
  */
 export function resolveScope(
   scope: SilenceScope,
@@ -33,7 +33,7 @@ export function resolveScope(
   return agrees ? { ...scope, schedule, check } : scope;
 }
 
-/** What a scope names in vain, each as a sentence for the operator. */
+/** Returns a message for each name in a scope that matches nothing. */
 export function findUnmatchedScope(
   scope: SilenceScope,
   members: readonly MemberInfo[],
@@ -69,7 +69,7 @@ export function problemsIn(
   const infos = schedulesIn(scope, schedules).filter(({ name }) =>
     scope.problems?.some(({ schedule }) => schedule === name) ?? true
   );
-  // A member that has not run yet ends no alert, although the status tolerates the failures then.
+  // While a member has not had its first run, the status tolerates failures. That must not count as resolved.
   const awaiting = new Set(
     infos.filter(({ name }) => members.some((member) => awaitsFirstRun(member, name))),
   );
@@ -103,8 +103,8 @@ export function problemsIn(
 }
 
 /**
- * The severity of a finding. Undefined if its last outcome does not say that: it flaps, or it was
- * skipped for its dependency.
+ * The severity of a finding. Undefined if its last outcome does not show it, because the check is flapping or
+ * was skipped for a dependency.
  */
 function severityOf({ check, outcome }: Finding, info: ScheduleInfo): Severity | undefined {
   if (checkOf([info], info.name, check)?.severity === "warning") return "warning";

@@ -1,6 +1,14 @@
 /**
- * Silences: replicated maps that operators write. An id is used once. A removed silence keeps its
- * entry until its time is over, so that it does not come back and the map does not fill up.
+ * Silences, stored in replicated maps that operators write.
+ *
+ * Invariants:
+ * - An id is used only once. A removed silence keeps its entry until its time is over, so that it cannot come
+ *   back. The entry is dropped `KEPT_MS` later, so that the map does not fill up.
+ * - A silence has an effect only while this node trusts its signature.
+ * - A silence ends by its age (`ages.ts`), not by a wall clock. The exceptions are listed at `Silences`.
+ * - A daemon cannot sign, so it never rewrites a silence. It narrows acknowledgements in a separate map.
+ * - An older member never receives a silence that it would apply with more effects than intended
+ *   (`entry.ts`).
  * @module
  */
 import type { Entry } from "../cluster/replication/entry.ts";
@@ -32,15 +40,14 @@ import { periodAt, readSilenceEntry, SILENCE_COLLECTIONS, type StoredSilence } f
 export const SILENCES_MAX = 1_000;
 /** How long an entry is kept after its end. */
 const KEPT_MS = 24 * 3_600_000;
-/** The pauses between two questions for ages: the first, doubled up to the longest. */
+/** The first and the longest delay between two requests for ages. The delay doubles. */
 const ASK_FIRST_MS = 500;
 const ASK_MAX_MS = 30_000;
-/** The shortest pause before a look at a silence that begins or ends by the wall clock. */
+/** The shortest delay before a silence that begins or ends by the wall clock is evaluated again. */
 const BOUNDARY_MIN_MS = 500;
-/** A silence is listed with the times that its author gave it if this node's are within this. */
+/** If this node's times for a silence differ from its author's by less than this, the author's are shown. */
 const SAME_TIME_MS = 5_000;
 
-/** Options of `Silences`. */
 export interface SilencesOptions extends Runtime {
   readonly replication: Pick<Replication, "map">;
   /** The names of the other members that are alive. */
@@ -57,12 +64,12 @@ export interface SilencesOptions extends Runtime {
   readonly onChange: () => void;
 }
 
-/** What is kept of a valid entry. */
+/** The decoded form of a valid entry. */
 interface Held {
   readonly silence: StoredSilence;
   /** Always the same object, so that its conditions are compiled once. */
   readonly target: Target;
-  /** The last result of `periodAt`, which is costly, and the times for which it holds. */
+  /** The cached result of `periodAt`, which is expensive, and the time range in which it is valid. */
   known?: { period: ReturnType<typeof periodAt>; fromMs: number; toMs: number };
 }
 
@@ -77,14 +84,15 @@ interface Counted {
 }
 
 /**
- * The silences that one node holds. Each lasts until its age reaches its duration, while the node
- * trusts its signature. This node's wall clock counts only for one with a start or windows, and for
- * one without an exact age, as those that were added through release 0.2.0.
+ * The silences that one node stores. Each lasts until its age reaches its duration, provided that the node
+ * trusts its signature. This node's wall clock is used instead for:
+ * - a silence with a start time or with windows;
+ * - a silence without an exact age, such as one that was added through release 0.2.0.
  */
 export class Silences {
   readonly #options: SilencesOptions;
   readonly #maps: readonly ReplicatedMap[];
-  /** By the id of an acknowledgement of which some problems are resolved: what it still covers. */
+  /** For each acknowledgement of which some problems are resolved, by id: what it still covers. */
   readonly #open: ReplicatedMap;
   readonly #ages: SilenceAges;
   readonly #timers: TimerSet;
@@ -131,13 +139,13 @@ export class Silences {
     this.#countLater(ASK_FIRST_MS);
   }
 
-  /** The silences that have not ended, the one that ends first in front, by this node's clock. */
+  /** Lists the silences that have not ended, sorted by their end. Times are by this node's clock. */
   list(): SilenceInfo[] {
     const { self, others } = this.#options;
     return this.#listed(() => [self(), ...others()]);
   }
 
-  /** The silences that have this effect now. Their `matched` lists no member but this node. */
+  /** The silences that have this effect now. Their `matched` can list only this node. */
   own(effect: Effect): SilenceInfo[] {
     return withEffect(this.#listed(() => [this.#options.self()]), effect);
   }
@@ -161,14 +169,14 @@ export class Silences {
   }
 
   /**
-   * Tells all nodes what an acknowledgement still covers, which may be nothing. A daemon cannot sign a
-   * removal, so this is a map of its own. Rejects as `ReplicatedMap.announce`.
+   * Publishes what an acknowledgement still covers, which may be nothing. This is a separate map, because a
+   * daemon cannot sign a removal. Rejects as `ReplicatedMap.announce`.
    */
   async narrow(id: string, open: OpenProblems): Promise<void> {
     await this.#open.announce(id, encodeOpenProblems(open));
   }
 
-  /** Stores the ages, and asks for none from now on. */
+  /** Stores the ages, and stops asking peers for them. */
   close(): void {
     this.#timers.close();
     if (this.#maps.some((map) => map.entries().length > 0)) this.#ages.save();

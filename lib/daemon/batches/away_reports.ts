@@ -1,8 +1,8 @@
 /**
  * Reports to the origin of a batch for how long this node may be away, and what the batch waits for.
  *
- * An upgrade may take hours, and the origin must not wait as long for a host that has died
- * meanwhile. So its report names a short time, and is renewed while the daemon runs.
+ * A package upgrade may take hours, but the origin must not wait that long for a host that has died. So
+ * during an upgrade the node reports a short time, and renews it while the daemon runs.
  * @module
  */
 import { RETURN_GRACE_MS, WAIT_REASON_MAX_BYTES } from "../../base/limits.ts";
@@ -13,11 +13,13 @@ import { installsUpdates, isDetached } from "../../checks/repairs/traits.ts";
 import { isPlainReboot } from "../../run/reboots.ts";
 import type { Timers } from "../../runtime/runtime.ts";
 
-/** An upgrade may restart the daemon, or let a reboot start that has waited for it. */
+/**
+ * The absence announced during an upgrade, which may restart the daemon or be followed by a waiting reboot.
+ */
 const UPGRADE_AWAY_MS = 10 * 60_000;
 const RENEWAL_MS = 60_000;
 
-/** The reports of one batch before its last one. */
+/** The interim reports of one batch. */
 export class AwayReports {
   readonly #send: (report: LocalReport) => void;
   readonly #timers: Timers;
@@ -62,6 +64,6 @@ export class AwayReports {
 
 function awayMsOf(check: Check): number {
   if (installsUpdates(check)) return UPGRADE_AWAY_MS;
-  // The timeout of a reboot is the time for the return itself.
+  // The timeout of a reboot already is the time for the host's return.
   return check.actionTimeoutMs + (isPlainReboot(check) ? 0 : RETURN_GRACE_MS);
 }

@@ -19,7 +19,7 @@ import { Predecessors } from "../../run/predecessors.ts";
 import type { Clock, Timers } from "../../runtime/runtime.ts";
 import type { DaemonEvents } from "../events.ts";
 
-/** Asks the origin of a batch whether it has yet to end on the alive members. */
+/** Asks the origin of a batch whether it is still running on an alive member. */
 const IS_UNDERWAY: Method<BatchId, boolean> = {
   name: "batch.underway",
   request: BATCH_ID,
@@ -28,7 +28,6 @@ const IS_UNDERWAY: Method<BatchId, boolean> = {
 
 const CUTOFF = row<Cutoff>({ by: BATCH_ID, rank: count(), wallMs: count() });
 
-/** Options of `startBatchOrder`. */
 export interface BatchOrderOptions {
   readonly node: {
     readonly dissemination: Dissemination;
@@ -66,7 +65,8 @@ export function startBatchOrder(options: BatchOrderOptions): BatchOrder {
     batches,
     isUnderway: async ({ id, origin }) => {
       const result = await calls.call(origin.name, IS_UNDERWAY, id);
-      // An origin without `calls` orders no batches: if its batch started on time, later ones may overlap.
+      // An origin without `calls` does not order batches. If its batch started on time, later batches may
+      // overlap it.
       return result.ok ? result.response : result.failure === "unsupported";
     },
     cutoff: saved && decodeMessage(saved[1], { codec: CUTOFF, what: "the order of batches" }),

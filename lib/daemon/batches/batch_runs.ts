@@ -41,7 +41,6 @@ import { within } from "../../runtime/on_abort.ts";
 /** Why a run is ended early: the reason in its results. */
 type StopReason = "the batch was cancelled" | "this node is stopping";
 
-/** Options of `BatchRuns`. */
 export interface BatchRunsOptions {
   readonly events: DaemonEvents;
   /** The nodes that sent the batches, as checks see them. */
@@ -49,13 +48,13 @@ export interface BatchRunsOptions {
   readonly runner: Pick<Runner, "run" | "resume">;
   /** Orders the batches that change this host. Default: each starts at once. */
   readonly queue?: Pick<BatchQueue, "enter" | "resume">;
-  /** Objects to batches from before this session. Default: all of them run. */
+  /** Decides whether a batch from before this session may run. By default, all of them run. */
   readonly earlier?: Pick<EarlierBatches, "objection">;
   /** Default: no origin is forgotten. */
   readonly orphans?: Pick<OrphanedRollouts, "cancelIfOrphaned">;
   /** Runs the batches that have a guard. */
   readonly guarded: Pick<GuardedRuns, "run" | "resume">;
-  /** The silences that hold repairs on this node now, for the notes of reports. Default: none. */
+  /** The silences that block repairs on this node now, for the notes of reports. Default: none. */
   readonly silences?: () => readonly SilenceInfo[];
   /** The values of this node that are filled into checks. Default: none. */
   readonly values?: () => NodeValues;
@@ -71,13 +70,13 @@ export interface BatchRunsOptions {
   readonly store: Pick<BatchStore, "keep">;
   /** Passes a report of this node to dissemination. */
   readonly report: (batchId: BatchId, report: LocalReport) => void;
-  /** Tells the origin of a roll-out what this node does now. Default: nothing is told. */
+  /** Reports this node's current phase to the origin of a roll-out. By default, phases are not reported. */
   readonly enterPhase?: (batch: Batch, phase: Phase) => void;
   readonly clock: Clock;
   readonly timers: Timers;
 }
 
-/** Why a batch must not run, if that is in question. */
+/** Resolves with the outcome of a batch that must not run. Undefined if there is no doubt that it may run. */
 type Objection = ReturnType<EarlierBatches["objection"]>;
 
 /** Makes the report on a batch; `undefined` if it is left to the next session of the daemon. */
@@ -92,7 +91,7 @@ export class BatchRuns {
   readonly #runs = new Map<BatchId, { abort: AbortController; ended: Promise<void> }>();
   /** Batches whose reports the origin has not acknowledged. */
   readonly #unsettled = new Set<BatchId>();
-  /** By batch, the last check that runs again after an action that is not detached. */
+  /** By batch: the last check that is being rechecked after an attached action. */
   readonly #rechecked = new Map<BatchId, Check>();
   readonly #away = new Map<BatchId, AwayReports>();
   readonly #unstored: UnstoredReports;
@@ -120,9 +119,8 @@ export class BatchRuns {
   }
 
   /**
-   * Waits for the detached actions that an earlier session of the daemon started, and reports on
-   * their batches. Starts nothing of them. Removes the records of all other detached actions
-   * except `otherIds`.
+   * Waits for the detached actions that an earlier session started, and reports on their batches. It starts
+   * no action again. Removes the records of all other detached actions, except `otherIds`.
    */
   resume(
     runs: readonly ResumableRun[],
@@ -170,8 +168,8 @@ export class BatchRuns {
   }
 
   /**
-   * Waits until all runs have ended. Runs that take longer than `graceMs` are stopped; what the
-   * journal has not recorded `STATE_GRACE_MS` later is waited for no longer.
+   * Waits until all runs have ended. Stops the runs after `graceMs`, and waits at most `STATE_GRACE_MS` more
+   * for the journal to record them.
    */
   async drain(graceMs: number): Promise<void> {
     const { timers } = this.#options;
@@ -197,7 +195,8 @@ export class BatchRuns {
   #begin(batch: Batch, body: ReadBody, cancelled: boolean): void {
     const objection = this.#options.earlier?.objection(batch, body);
     const reportStart = () => this.#options.report(batch.id, { state: "running" });
-    // The origin must not take this report for that of an earlier session.
+    // Report the start only after the origin has answered, or it would mistake this report for an earlier
+    // session's.
     if (objection === undefined) reportStart();
     else void objection.then(reportStart);
     const work: Work = (signal) => this.#executeInOrder(batch, body, signal, { objection });
@@ -252,7 +251,8 @@ export class BatchRuns {
     const failure = await this.#record({ type: "finished", ...ended });
     if (failure === undefined) await stored();
     else {
-      // After a crash now, the node would run the batch again, or report on it as interrupted.
+      // The report is not stored. After a crash now, the node would run the batch again, or report it as
+      // interrupted.
       report(batchId, { state: "provisional", passed, report: ended.report });
       this.#unstored.add(ended, () => void stored());
     }

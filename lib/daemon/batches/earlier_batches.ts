@@ -1,6 +1,7 @@
 /**
- * Decides whether this node runs a batch that was issued before its start. Its journal may have been
- * wiped or restored since, so it asks the origin whether it has reported on that batch.
+ * Decides whether this node runs a batch that was issued before the daemon started. The node's journal may
+ * have been wiped or restored from a backup since, so it asks the origin whether it has already reported on
+ * that batch.
  * @module
  */
 import { RESULTS_COUNTS } from "../../api/origin_results.ts";
@@ -49,21 +50,22 @@ const NOT_AGAIN: Readonly<Record<Reported | "unknown", Outcome | undefined>> = {
   },
 };
 
-/** Options of `EarlierBatches`. */
 export interface EarlierBatchesOptions {
   readonly node: {
     readonly dissemination: Pick<Dissemination, "ageMs" | "progress">;
     readonly peers: PeerView;
     readonly calls: PeerCalls;
   };
-  /** Whether the cluster knew this node's name, while its state is new. */
+  /** Whether this node's state is new although the cluster already knew its name. */
   readonly hasLostState: () => boolean;
-  /** For the time of the first start; given only if this node is ephemeral. */
+  /** Stores the time of the first start. Given only if this node is ephemeral. */
   readonly firstStart?: Records | undefined;
   readonly clock: Clock;
 }
 
-/** Asks the origins for this node, and answers as an origin. */
+/**
+ * Both sides of the question: asks the origins of earlier batches, and answers for this node's own batches.
+ */
 export class EarlierBatches {
   readonly #options: EarlierBatchesOptions;
   readonly #startMs: number;
@@ -78,7 +80,7 @@ export class EarlierBatches {
     const [stored] = firstStart?.list() ?? [];
     if (firstStart === undefined) this.#lifeMs = () => Infinity;
     else if (stored === undefined) {
-      // The wall clock of a new machine may be about to step.
+      // Use the monotonic clock, because the wall clock of a new machine may be about to jump.
       this.#lifeMs = () => clock.nowMs() - this.#startMs;
       void firstStart.put("at", encodeMessage(count(), Math.floor(clock.wallMs())));
     } else {
@@ -93,8 +95,9 @@ export class EarlierBatches {
   }
 
   /**
-   * Undefined for a batch of this session's time. Otherwise it resolves with the outcome of all checks
-   * if the batch must not run. `wasQueued`: the journal says that it has not started.
+   * Returns undefined for a batch that may run without asking, such as one issued during this session.
+   * Otherwise returns a promise, which resolves with the outcome for all checks if the batch must not run.
+   * `wasQueued` means that the journal shows the batch as not started.
    */
   objection(
     batch: Batch,
@@ -103,7 +106,8 @@ export class EarlierBatches {
   ): Promise<Outcome | undefined> | undefined {
     const { node: { dissemination }, clock } = this.#options;
     const ageMs = dissemination.ageMs(batch.id) ?? 0;
-    // The origin starts a held batch only on members without a report. Every node needs the keys.
+    // No need to ask: the origin starts a held batch only on members without a report, and every node needs
+    // the keys.
     if (ageMs <= clock.nowMs() - this.#startMs || batch.held || body.type === "keys") return;
     if (ageMs > this.#lifeMs()) return Promise.resolve(TOO_OLD);
     if (body.type !== "checks") return;

@@ -1,8 +1,10 @@
 /**
- * A member's part in a roll-out with `-healthy` and `-drain`: it drains itself before its first change,
- * and reports only when it has passed the schedule and been back for the time of the drain, or has
- * failed. The member does all of this
- * by itself, so it needs neither `gcheck` nor the origin, and a later session continues after a restart.
+ * A member's part in a roll-out with `-healthy` and `-drain`. The member drains itself before its first
+ * change. It reports once it has passed the health check and has been back in service for the `-drain`
+ * period, or once it has failed.
+ *
+ * The member does all of this by itself, so it needs neither `gcheck` nor the origin. After a restart, the
+ * next session continues.
  * @module
  */
 import { formatDuration } from "../../base/duration.ts";
@@ -42,7 +44,6 @@ const STAYS_DRAINED: Outcome = {
   reason: 'stays drained until it passes a roll-out with -drain, or "gcheck maintenance end"',
 };
 
-/** Options of `GuardedRuns`. */
 export interface GuardedRunsOptions extends Runtime {
   /** The name of this node. */
   readonly self: string;
@@ -58,7 +59,7 @@ export interface GuardedRun extends Pick<Run, "checks" | "refusal"> {
   readonly target: Target;
   readonly guard: Guard;
   readonly signal: AbortSignal;
-  /** Tells the origin what this member does now. */
+  /** Reports this member's current phase to the origin. */
   readonly enter: (phase: Phase) => void;
 }
 
@@ -80,7 +81,7 @@ export class GuardedRuns {
     return this.#closing.signal;
   }
 
-  /** Runs a batch by `work`, which must ask `hold` before each action. */
+  /** Runs a batch by calling `work`, which must call `hold` before each action. */
   async run(run: GuardedRun, work: (hold: () => Promise<string | undefined>) => Ending): Ending {
     const { runner, schedules, service } = this.#options;
     const objection = schedules.whyNotRun(run.guard.schedule);
@@ -97,7 +98,7 @@ export class GuardedRuns {
         return failure;
       });
     return await this.#finish(run, async () => {
-      // The runner asks `hold` for a copy, once it knows that the file differs.
+      // A copy is not included: the runner calls `hold` for it, once it knows that the file differs.
       const alwaysChanges = (check: Check) => isRunCommand(check) && !findRepair(check);
       const commands = run.refusal === undefined ? run.checks.filter(alwaysChanges) : [];
       const allowed = await Promise.all(commands.map((check) => runner.allows(check)));
@@ -106,18 +107,21 @@ export class GuardedRuns {
     });
   }
 
-  /** Ends a run of an earlier session. `work` waits for its change, if that may have started. */
+  /** Finishes a run of an earlier session. `work` waits for the run's change, in case that has started. */
   async resume(run: GuardedRun, work: () => Ending): Ending {
     const { service } = this.#options;
     const { drain } = service;
-    // It was still waiting for the end of another change.
+    // The drain belongs to a schedule, so this run was still waiting for that change to end.
     if (isUnderWay(drain) && drain!.schedule !== undefined) return await work();
     if (!service.lock(holderOf(run), { isChanging: true })) return await work();
     const stopped = () => Promise.resolve(notChanged(run.checks, STOPPED_IN_DRAIN));
     return await this.#finish(run, drain?.state === "draining" ? stopped : work);
   }
 
-  /** Lets a drain of this node alert if no run is going to end it: the journal was lost. */
+  /**
+   * Marks this node's drain as failed if no run is going to end it, as after the journal was lost. It then
+   * alerts.
+   */
   endOrphan(): void {
     const { service } = this.#options;
     const { drain, holder } = service;
@@ -161,7 +165,7 @@ export class GuardedRuns {
     return { ...report, results };
   }
 
-  /** Takes this node out of service. Resolves with why the change must not start, if it must not. */
+  /** Takes this node out of service. Resolves with a reason if the change must not start. */
   async #takeOut(run: GuardedRun, stopping: AbortSignal): Promise<string | undefined> {
     const { target, guard, signal, enter } = run;
     const { schedules, service } = this.#options;
@@ -180,7 +184,7 @@ export class GuardedRuns {
     return signal.aborted ? undefined : await change.start();
   }
 
-  /** Runs the schedule until it passes. Resolves with a result that says why it has not. */
+  /** Runs the health check until it passes. If it never does, resolves with a result that says why. */
   async #verify(
     { guard: { schedule, timeoutMs }, signal }: GuardedRun,
     change: GuardedChange,
@@ -197,7 +201,7 @@ export class GuardedRuns {
     return { check: HEALTHY_LABEL, outcome: { status: "fail", reason }, durationMs };
   }
 
-  /** Ends the drain, unless the change has failed. Resolves with why this node stays drained. */
+  /** Ends the drain, unless the change has failed. Resolves with an outcome if this node stays drained. */
   async #endDrain(
     { id, guard, checks }: GuardedRun,
     change: GuardedChange,

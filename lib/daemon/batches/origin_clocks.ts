@@ -13,7 +13,6 @@ import { SERVICE_TIMEOUT_MS } from "../../base/limits.ts";
 import type { Answered } from "../../cluster/transport/requests.ts";
 import type { Clock } from "../../runtime/runtime.ts";
 
-/** Options of `OriginClocks`. */
 export interface OriginClocksOptions {
   /** The name of this node. */
   readonly node: string;

@@ -1,8 +1,8 @@
 /**
- * The roll-outs of forgotten origins. If such an origin returned, its next stage would undo the changes
- * that were made since. So each member notes the batches that wait for the origin's `start` when it
- * forgets the origin, and cancels one as soon as that `start` comes. To cancel at once would also kill
- * the actions that are still running.
+ * Cancels the roll-outs of forgotten origins. If such an origin returned, its next stage would overwrite the
+ * changes made since. So when a member forgets an origin, it records the batches that still wait for that
+ * origin's `start`. It cancels such a batch as soon as the `start` arrives. Cancelling at once would also
+ * kill the actions that are still running.
  * @module
  */
 import type { Dissemination } from "../../batches/dissemination.ts";
@@ -12,7 +12,6 @@ import type { Records } from "../../runtime/records.ts";
 import type { Log } from "../../runtime/runtime.ts";
 import type { DaemonEvents } from "../events.ts";
 
-/** Options of `OrphanedRollouts`. */
 export interface OrphanedRolloutsOptions {
   readonly events: DaemonEvents;
   readonly dissemination: Pick<Dissemination, "batch" | "batches" | "cancel">;
@@ -24,7 +23,7 @@ export interface OrphanedRolloutsOptions {
   readonly log: Log;
 }
 
-/** The orphaned roll-outs that one node holds. They are durable. */
+/** The orphaned roll-outs that one node has recorded. The records are durable. */
 export class OrphanedRollouts {
   readonly #options: OrphanedRolloutsOptions;
   readonly #ids: Set<BatchId>;
@@ -45,7 +44,7 @@ export class OrphanedRollouts {
     events.on("batch_expired", ({ batchId }) => this.#drop(batchId));
   }
 
-  /** To be called when a held batch is to start here. Returns whether it was cancelled for that. */
+  /** Call this before a held batch starts here. Returns whether the batch was cancelled as an orphan. */
   cancelIfOrphaned({ id, origin }: Batch): boolean {
     if (!this.#ids.has(id)) return false;
     const { dissemination, log } = this.#options;

@@ -1,8 +1,8 @@
 /**
- * Decides when a node can drop the content of a roll-out, long before its batch expires.
+ * Decides when a node can drop the artifacts of a roll-out, long before its batch expires.
  *
- * No member starts without the origin. So the origin alone keeps the content for a member that may
- * start much later, and the others keep it only while the origin waits for somebody, or cannot be asked.
+ * No member starts without the origin. So only the origin keeps the artifacts for a member that may start
+ * much later. The other nodes keep them only while the origin is waiting for a member, or cannot be asked.
  * @module
  */
 import { RESULTS_COUNTS } from "../../api/origin_results.ts";
@@ -19,7 +19,7 @@ export interface RolloutEndNode {
   readonly calls: Pick<PeerCalls, "call">;
 }
 
-/** Whether no member will ask this node for the content of a held batch. Never rejects. */
+/** Whether no member will ask this node for the artifacts of a held batch any more. Never rejects. */
 export async function hasRolloutEnded(
   { dissemination, peers, calls }: RolloutEndNode,
   batchId: BatchId,

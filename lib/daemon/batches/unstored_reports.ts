@@ -1,6 +1,6 @@
 /**
- * The reports of this node that its journal could not store, because the disk is full: they are
- * provisional until it can.
+ * The reports of this node that its journal could not store, as on a full disk. They stay provisional until
+ * they are stored.
  * @module
  */
 import type { BatchId } from "../../model/id.ts";
@@ -10,7 +10,7 @@ import { OWN_REPORTS_MAX_BYTES } from "../../base/limits.ts";
 import type { Timers } from "../../runtime/runtime.ts";
 import { TimerSet } from "../../runtime/timer_set.ts";
 
-/** Pause before the journal is asked again. */
+/** The delay before a failed write is retried. */
 const PAUSE_MS = 2_000;
 
 /** The end of a run. */
@@ -51,7 +51,7 @@ export class UnstoredReports {
     return { state: "done", passed, report, provisional: true };
   }
 
-  /** Stores nothing more. */
+  /** Stops retrying. */
   close(): void {
     this.#timers.close();
   }

@@ -1,6 +1,7 @@
 /**
- * Finds out whether a change that was rolled back is itself at fault, or its host. The old files are the
- * control: what fails with them too says little about the new ones.
+ * Decides what is at fault for a change that was rolled back: the change itself, or its host. The old files
+ * serve as the control. If a check also fails with the old files, its failure says little about the new
+ * files.
  * @module
  */
 import type { ChangeFault } from "../types.ts";
@@ -14,7 +15,7 @@ const HOST: ChangeFault = { of: "host" };
 
 /** A change after the first attempt of its rollback. */
 export interface RolledBackChange {
-  /** Absent if no step has failed, as when the change could not be recorded or was interrupted. */
+  /** Absent if no step has failed, for example if the change was interrupted or could not be recorded. */
   readonly error: StepError | undefined;
   readonly step: ChangeStep;
   readonly change: Change;
@@ -22,7 +23,7 @@ export interface RolledBackChange {
   readonly verification: Verification;
 }
 
-/** Resolves with the fault, and with what keeps the host from being as before. Never rejects. */
+/** Resolves with the fault, and with the problem that prevents a complete rollback, if any. Never rejects. */
 export async function findFault(
   failed: RolledBackChange,
 ): Promise<{ readonly fault: ChangeFault; readonly problem?: string | undefined }> {
@@ -37,14 +38,14 @@ export async function findFault(
   }
   const { check, isLockout } = error;
   const judging = check !== undefined && verification.canJudgeOldFiles(check) ? check : undefined;
-  // What keeps the old files from coming back, such as a missing disk, may have failed the change too.
+  // Whatever prevents the restore, such as a missing disk, may also have caused the change to fail.
   if (!isRestored) {
     const fault = { check: judging ?? affected[0]?.task.check.name, isInconclusive: true };
     return { fault: { of: "change", ...fault }, problem };
   }
-  // No service has read the new files, as when systemd refuses the restart.
+  // No service has read the new files, for example because systemd refused the restart.
   if (record.restarts.length === 0 && step === "restart") return { fault: HOST, problem };
-  // A partition that ends by chance does not end at the very moment of the rollback.
+  // If the change caused the lockout, the rollback ends it at once. Otherwise it is a network partition.
   const isPartition = isLockout && !await verification.isReachable();
   const regression = await verification.afterRollback();
   const found = { problem: problem ?? regression?.reason };

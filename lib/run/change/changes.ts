@@ -1,8 +1,13 @@
 /**
- * The changes of one host that have not ended: their durable records, and the driver of their rollbacks.
+ * Tracks the unfinished changes of one host: stores their records, and drives their rollbacks.
  *
- * A rollback is an obligation. It outlives its run and its session, and each of its steps is retried until
- * it has worked, or until a newer change of the same files is verified.
+ * Invariants:
+ * - A service's change is recorded durably before it writes a file or restarts a service.
+ * - A service's change that was not verified before a crash is rolled back by the next session.
+ * - A rollback outlives its run and the daemon's session. Each step is retried until it succeeds, or until a
+ *   newer change of the same files is verified.
+ * - A rollback continues even if its record cannot be stored, so every step must be safe to repeat.
+ * - The saved copies of the old files are deleted only after the end of the change is durable.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
@@ -27,15 +32,18 @@ import {
   nextChange,
 } from "./states.ts";
 
-/** By state: the first and the longest pause before a step is retried. The pauses double. */
+/** The first and the longest delay before a failed step is retried, for each state. The delay doubles. */
 const RETRY_MS = {
   restoring: { first: 2_000, max: 10_000 },
   restarting: { first: 10_000, max: 3_600_000 },
   ended: { first: 5_000, max: 5_000 },
 };
-/** As many retries of a restore take five minutes. */
+/** The number of failed restores after which a rollback counts as stuck. They take about five minutes. */
 const STUCK_FAILURES = 32;
-/** After the start of a session, a rollback that finds an edit waits this long for the service's checks. */
+/**
+ * If a rollback finds an edited file just after the daemon has started, it waits this long for a run that can
+ * check the service.
+ */
 const REVIEW_WAIT_MS = 60_000;
 
 /** The cause of a rollback after a crash. */
@@ -45,16 +53,16 @@ export const CRASH = "the daemon went down before it was verified";
 export interface UnendedChangesOptions extends RollbackParts {
   readonly clock: Clock;
   readonly serviceChanges?: Records;
-  /** Ends what is left of the processes with these ids. */
+  /** Kills the remaining processes of the actions with these ids. */
   readonly endActions?: ((ids: readonly string[]) => unknown) | undefined;
 }
 
 /** A change and the progress of its rollback. */
 export interface Change {
   readonly record: ChangeRecord;
-  /** Why the last step of its rollback has failed. It may have secrets. */
+  /** Why the last step of the rollback failed. The string is not redacted, and may contain secrets. */
   readonly problem?: string | undefined;
-  /** Set if an old file has been missing for so long that the change itself may be tried again. */
+  /** Set if the copy of an old file has been missing for so long that the change may be tried again. */
   readonly isStuck?: boolean;
 }
 
@@ -63,18 +71,18 @@ interface LiveChange extends Change {
   problem?: string | undefined;
   isStuck?: boolean;
   review?: EditReview | undefined;
-  /** How often the present step has failed. */
+  /** How often the current step has failed. */
   failures: number;
-  /** Present while its steps run. */
+  /** Set while the steps of the rollback are running. */
   attempt?: Promise<void> | undefined;
   isRetryPlanned?: boolean;
 }
 
-/** The changes of one host. Without records, they last as long as the process. */
+/** The unfinished changes of one host. Without a store, they are lost when the process ends. */
 export class UnendedChanges {
   readonly #options: UnendedChangesOptions;
   readonly #live = new Map<string, LiveChange>();
-  /** By subject: the fingerprint of the check with which a change of this session was last verified. */
+  /** For each subject: the fingerprint of its check in the last verified change of this session. */
   readonly #verified = new Map<string, string>();
   readonly #startMs: number;
   /** The changes that an earlier session has left. */
@@ -95,15 +103,16 @@ export class UnendedChanges {
     for (const change of this.#live.values()) void this.#attempt(change);
   }
 
-  /** The changes of services that are under way, and all changes whose rollback is. */
+  /** Lists the changes of services that are in progress, and all changes that are being rolled back. */
   listUnended(): Change[] {
     return [...this.#live.values()]
       .filter(({ record: { state, isAlone } }) => state === "open" ? !isAlone : state !== "ended");
   }
 
-  /** Records that a change begins. Rejects with `HostError` if its record must be stored, and cannot. */
+  /** Records that a change begins. Rejects with `HostError` if the record cannot be stored. */
   async begin(record: ChangeRecord, review?: EditReview): Promise<Change> {
-    // The next session would roll back an earlier change whose end is not durable, and this one with it.
+    // First store the end of earlier changes. Otherwise the next session would roll them back, and overwrite
+    // the files of this change.
     for (const earlier of record.isAlone ? [] : this.#live.values()) {
       if (earlier.record.state === "ended") await this.#store(earlier.record);
     }
@@ -114,7 +123,10 @@ export class UnendedChanges {
     return change;
   }
 
-  /** Makes an event of an open change durable. Rejects with `HostError`, and then changes nothing. */
+  /**
+   * Stores an event of an open change. If that fails, rejects with `HostError` and leaves the change as it
+   * was.
+   */
   async record({ record: { id } }: Change, event: ChangeEvent): Promise<void> {
     const change = this.#live.get(id)!;
     const next = nextChange(change.record, event);
@@ -122,7 +134,7 @@ export class UnendedChanges {
     change.record = next;
   }
 
-  /** Ends a change that has passed. `fingerprints` are by subject. Rejects with `HostError`. */
+  /** Ends a verified change. The keys of `fingerprints` are subjects. Rejects with `HostError`. */
   async commit(
     change: Change,
     fingerprints: ReadonlyMap<string, string> = new Map(),
@@ -132,7 +144,10 @@ export class UnendedChanges {
     await this.#attempt(this.#live.get(change.record.id)!);
   }
 
-  /** Ends a change that has failed, or rolls it back. Resolves after the first attempt. Never rejects. */
+  /**
+   * Ends a failed change or rolls it back, depending on `event`. Resolves after the first attempt. Never
+   * rejects.
+   */
   async fail({ record: { id } }: Change, event: ChangeEvent): Promise<void> {
     const change = this.#live.get(id)!;
     await this.#move(change, event);
@@ -144,7 +159,10 @@ export class UnendedChanges {
     return this.#verified.get(subject) === fingerprint;
   }
 
-  /** Gives a rollback the checks of a run, and retries the restore now. Resolves after that attempt. */
+  /**
+   * Gives a pending rollback access to the checks of a run (`review`), and retries its restore at once.
+   * Resolves after that attempt.
+   */
   async resume({ record: { id } }: Change, review: EditReview | undefined): Promise<void> {
     const change = this.#live.get(id);
     if (change === undefined || change.record.state === "open") return;
@@ -164,7 +182,7 @@ export class UnendedChanges {
   async #takeSteps(change: LiveChange): Promise<void> {
     while (change.record.state !== "ended") {
       const { record } = change;
-      // The end of the newer change continues this one.
+      // A newer change supersedes this one. If that change fails, its end resumes this rollback.
       if (this.#live.values().some((it) => it.record.supersedes?.includes(record.id))) return;
       const hasWaited = this.#options.clock.nowMs() - this.#startMs >= REVIEW_WAIT_MS;
       const review = change.review ?? (hasWaited || record.isAlone ? "none" : undefined);
@@ -178,7 +196,10 @@ export class UnendedChanges {
     await this.#finish(change);
   }
 
-  /** A rollback needs no disk: if an event is lost, the next session repeats the step. */
+  /**
+   * Applies an event to a change. A failed write is ignored, so that a full disk cannot stop a rollback: the
+   * next session then repeats the step.
+   */
   async #move(change: LiveChange, event: ChangeEvent): Promise<void> {
     const waiting = change.record.supersedes ?? [];
     Object.assign(change, {
@@ -195,7 +216,7 @@ export class UnendedChanges {
     }
   }
 
-  /** Makes the end durable, and only then removes the old files. */
+  /** Stores the end of a change, and only then deletes the saved copies of the old files. */
   async #finish(change: LiveChange): Promise<void> {
     const { record, record: { id } } = change;
     if (!this.#live.has(id)) return;

@@ -1,5 +1,5 @@
 /**
- * Runs the commands of a change, and says how one has failed.
+ * Runs the commands of a change, and describes their failures.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
@@ -14,18 +14,18 @@ import { findServiceTraits } from "./services.ts";
 /** The steps of a change, in their order. */
 export type ChangeStep = "repair" | "validate" | "restart" | "verify";
 
-/** The failure of a step. Any other error of a change is a fault of its host. */
+/** The failure of a step. Any other error during a change counts as a fault of the host. */
 export class StepError extends HostError {
-  /** What its command has written, without secrets. */
+  /** The redacted output of the command that failed. */
   output = "";
-  /** Set if that is the verdict of a `validate`. */
+  /** Set if a `validate` command has refused the files. */
   isRefusal = false;
-  /** The name of the check that has failed, or whose service has. */
+  /** The name of the check that failed, or of the check whose service failed. */
   check: string | undefined;
-  /** Whether no other member could connect any more. */
+  /** Set if other members could no longer connect to this member. */
   isLockout = false;
 
-  /** An error with some of these fields. */
+  /** Creates an error with the given fields. */
   static with(message: string, fields: Partial<StepError>): StepError {
     return Object.assign(new StepError(message), fields);
   }
@@ -34,14 +34,14 @@ export class StepError extends HostError {
 /** One command of a change. */
 export interface ChangeCommand {
   readonly call: RepairCall;
-  /** Begins the message of its failure: `the restart`. */
+  /** The name of the command in its error message, such as `the restart`. */
   readonly name: string;
-  /** As the audit log shows it. */
+  /** The command as the audit log shows it. */
   readonly line: string;
   /** The id of the change. */
   readonly id: string;
   readonly timeoutMs: number;
-  /** The reason of the failure that it repairs. */
+  /** The reason of the failed check that the command repairs. */
   readonly message?: string | undefined;
 }
 

@@ -1,5 +1,6 @@
 /**
- * Gives a rollback what it needs of a run if somebody has edited a file of the change meanwhile.
+ * Lets a rollback use the checks of a run. It needs them if somebody has edited a file since the change wrote
+ * it, to decide whether that edit has fixed the service.
  * @module
  */
 import { isWithin } from "../../base/paths.ts";
@@ -15,7 +16,7 @@ import { hasCrashedSince } from "./states.ts";
 import { SETTLE_MS } from "./units.ts";
 import type { Verification } from "./verification.ts";
 
-/** The review of edits by the `members` of a group, which are its tasks in one run. */
+/** Creates the `EditReview` for a group. `members` are the tasks of the group in the current run. */
 export function makeEditReview(
   group: ChangeGroup,
   members: readonly Task[],
@@ -40,7 +41,7 @@ export function makeEditReview(
       try {
         await restore();
       } finally {
-        // The check has not passed, so its memory of what it wanted stays as it is.
+        // Pass no `memories`: the check has not passed, so its remembered desired state must not change.
         const outcome = { status: "fail", reason: "rolled back" } as const;
         for (const { pipeline: { memories: _, ...pipeline }, ...task } of tasks) {
           await replaced?.settle({ ...task, pipeline }, { check: "", outcome, durationMs: 0 });
@@ -50,14 +51,20 @@ export function makeEditReview(
   };
 }
 
-/** The writer names a path without its links, so the last name has to do for some. */
+/**
+ * Finds the check that manages a path. The writer reports paths with their links resolved, so the fallback
+ * compares only the last component.
+ */
 function findOwner(files: readonly Task[], path: string): Task | undefined {
   const keptBy = ({ revealed }: Task) => findKeptPath(revealed.real)?.path ?? "\0";
   return files.find((task) => isWithin(path, keptBy(task))) ??
     files.find((task) => path.includes(keptBy(task).replace(/.*(?=\/)/, "")));
 }
 
-/** A service in a crash loop passes its checks between two crashes. Rejects with `HostError`. */
+/**
+ * Whether the services do not crash for `SETTLE_MS`. A service in a crash loop can pass its checks between
+ * two crashes. Rejects with `HostError`.
+ */
 async function areStable(services: readonly Task[]): Promise<boolean> {
   const { units, timers, closing } = services[0]!.pipeline;
   const names = services.flatMap(({ revealed }) => findServiceTraits(revealed.real) ?? [])

@@ -1,7 +1,9 @@
 /**
- * Takes a service and the checks that it subscribes to through the pipeline together: they run, fetch, claim
- * and ask the brakes once, and then `steps.ts` changes them as one. For the journal, the brakes and the drain,
- * the first check that differs stands for all.
+ * Takes a group through the pipeline. A group is a service and the checks that it subscribes to. Its checks
+ * run, fetch their artifacts, take their locks and ask the repair limits together, and `steps.ts` then
+ * repairs them as one change.
+ *
+ * In the journal, the repair limits and the drain, the first failing check represents the whole group.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -37,9 +39,9 @@ import {
 } from "./unfinished.ts";
 import { type RunChecks, Verification } from "./verification.ts";
 
-/** How long a run waits for a rollback of its checks before it reports that as not complete. */
+/** How long a run waits for a pending rollback before it reports that the rollback is not complete. */
 const ROLLBACK_WAIT_MS = 15_000;
-/** What the looks and the connections from other members may take beyond `recheck`. */
+/** Extra time, beyond `recheck`, for the verifying checks and the connections from other members. */
 const VERIFY_MARGIN_MS = 60_000;
 
 /** The changes of the groups of one run. */
@@ -53,7 +55,7 @@ export class GroupChanges {
     this.#changes = groups.map((group) => new GroupChange(group, run));
   }
 
-  /** As `decide`, for any check of the run. */
+  /** Like `decide` in `deciding.ts`, but lets the group decide if the check belongs to one. */
   async decide(task: Task): Promise<CheckResult | undefined> {
     const { name } = task.check;
     task.findAwaited = () => this.#changes.values().map((it) => it.findAwaited(task)).find(Boolean);
@@ -72,7 +74,7 @@ class GroupChange {
   readonly #results = new Map<string, CheckResult>();
   /** The tasks of the group, in the order of their dependencies. */
   #members: readonly Task[] = [];
-  /** The members that are no services, and those of them that may be repaired now. */
+  /** `#files`: the members of the group that are not services. `#parts`: those that may be repaired now. */
   #files: readonly Task[] = [];
   #parts: readonly Task[] = [];
   #decided: Promise<unknown> | undefined;
@@ -83,15 +85,16 @@ class GroupChange {
     this.#run = run;
   }
 
-  /** Resolves with the result of a member; with `undefined` for a service that is to run as usual. */
+  /** Resolves with the result of a check in the group; with `undefined` for a service that runs as usual. */
   async findResult(name: string): Promise<CheckResult | undefined> {
     await (this.#decided ??= this.#decide());
     return this.#results.get(name);
   }
 
   /**
-   * A file that still differs, if a service or a dependent check cannot be expected to pass before it: the
-   * service has never run here, or the check is new, such as one of a new port or a new password.
+   * Returns the name of a file's check that must be repaired before the given check can pass, if any. This
+   * applies to a service that has never run here, and to a new dependent check, such as a check of a new port
+   * or password.
    */
   findAwaited({ check: { name }, run }: Task): string | undefined {
     const isEarly = this.group.services.has(name)
@@ -102,7 +105,7 @@ class GroupChange {
       ?.check.name;
   }
 
-  /** Whether a check depends on these files while a change may still be rolled back, or is being. */
+  /** Whether a check depends on this group's files while their change or its rollback is unfinished. */
   isUnendedFor({ check: { name } }: Task): boolean {
     return this.#files.length > 0 && this.#dependents.includes(name) &&
       this.#listUnended().length > 0;
@@ -131,7 +134,8 @@ class GroupChange {
     const late = brakes?.review(subject);
     if (differing.length > 0) await this.#repair(differing, subject);
     else if (late !== undefined) this.#showLateFailure(late);
-    // Only a change or its rollback may start a service whose files are not known to be valid.
+    // If the files of a service are not known to be valid, only a change or its rollback may start it. So the
+    // service's check only reports, and does not run its own repair.
     const isUnsafe = files.some(({ check }) => owed.findRestart(check, ["unstarted"])) ||
       this.#listUnended().some(({ record }) => record.state !== "restarting");
     for (const task of isUnsafe ? this.#members : []) {
@@ -140,7 +144,7 @@ class GroupChange {
     }
   }
 
-  /** Gives the rollbacks of these files the checks of this run, and waits for their next attempt. */
+  /** Lets pending rollbacks of these files use the checks of this run, and waits for their next attempt. */
   async #resumeRollbacks(): Promise<void> {
     const { changes, timers } = this.#members[0]!.pipeline;
     const unended = this.#listUnended();
@@ -175,13 +179,16 @@ class GroupChange {
     }
   }
 
-  /** Looks after the checks outside the group that it waits for. */
+  /** Runs a check of the group without its repair, after the checks outside the group that it waits for. */
   async #examine(task: Task): Promise<CheckResult> {
     const after = task.check.after?.filter((name) => !this.group.members.has(name));
     return (await examine(task, this.#run, { ...task.check, after })).found!;
   }
 
-  /** An error may end with the repair before it, such as that of the home of a user who is yet to be made. */
+  /**
+   * Finds a check whose state is unknown, so that the group cannot change. An error does not count if an
+   * earlier repair may fix it, for example the missing home directory of a user who is yet to be created.
+   */
   #findUndecided(differing: readonly Task[]): Task | undefined {
     const names = differing.map(({ check }) => check.name);
     return differing.find((task) =>
@@ -191,7 +198,10 @@ class GroupChange {
     );
   }
 
-  /** Resolves with the services that apply here, with one that is not decided, or with a refusal. */
+  /**
+   * Resolves with the services that apply on this member. If the change cannot start, resolves instead with
+   * the task of a service whose state is unknown, or with the reason for a refusal.
+   */
   async #findServices(
     differing: readonly Task[],
   ): Promise<readonly ChangedService[] | Task | string> {
@@ -217,7 +227,9 @@ class GroupChange {
     return refusals.find((refusal) => refusal !== undefined) ?? services;
   }
 
-  /** Plans as a dry run does, and fetches the contents. Resolves with whether all can be repaired. */
+  /**
+   * Plans the repairs as a dry run does, and fetches their artifacts. Resolves with whether all can proceed.
+   */
   async #fetch(differing: readonly Task[]): Promise<boolean> {
     let projection: Projection = PRESENT;
     for (const task of differing) {
@@ -257,7 +269,8 @@ class GroupChange {
     if (claims.hasWaited && await this.#isRepaired(differing)) return;
     const held = await claims.begin(() => run.hold?.(whole));
     if (held === undefined) await run.brakes?.refresh(subject);
-    // While this member has waited, the change may have failed on another one, or an earlier change here.
+    // While this member was waiting, the same change may have failed on another member, or an earlier change
+    // may have failed here.
     const isStopped = () => {
       const block = run.brakes?.findBlock(subject);
       if (!block || retried && block.retry) {
@@ -297,7 +310,10 @@ class GroupChange {
     }
   }
 
-  /** The units that a superseded rollback has yet to start are started by this change. */
+  /**
+   * Reads the state of a service again. Adds the dependent units that a superseded rollback has not started
+   * yet, so that this change starts them.
+   */
   async #readAgain({ task, verbs }: ChangedService): Promise<ChangedService> {
     const service = await readService(task, verbs);
     const owed = this.#listUnended().flatMap(({ record }) => record.restarts)
@@ -305,7 +321,7 @@ class GroupChange {
     return { ...service, dependents: [...new Set([...service.dependents, ...owed])] };
   }
 
-  /** A service that runs has a state to go back to, whatever has failed earlier. */
+  /** Whether there is a working state to roll back to. A running service always has one. */
   #canRollBack(services: readonly ChangedService[], { differing }: ChangeSubject): boolean {
     const { run: { brakes }, pipeline: { owed } } = this.#members[0]!;
     const affected = services.filter((each) => chooseVerb(each, differing));
@@ -326,15 +342,19 @@ class GroupChange {
       const name = nameChange(subject.differing);
       return await brakes?.succeeded(subject, { name, stable, isRetry: retried !== undefined });
     }
-    // A block outlasts the problems of the rollback.
+    // The block lasts longer than the problems of the rollback, so its cause does not mention them.
     const state = failure.state === "broken" ? "rolled_back" : failure.state;
     const cause = describeFailure({ ...failure, state }, subject.differing);
     await brakes?.failed(subject, { cause, fault: failure.fault });
   }
 
   /**
-   * Refuses the change if a rollback comes first: one of other files of these services, which a restart would
-   * load, or that of this very change. A batch and any other content supersede a rollback of the same files.
+   * Refuses the change, and returns true, if a rollback must finish first. That is the case for:
+   * - a rollback of other files of these services, because a restart would load those files;
+   * - the rollback of this very change in a schedule.
+   *
+   * A batch, or a schedule with different content, does not wait for a rollback of the same files. It
+   * supersedes that rollback.
    */
   #waitForRollback(
     differing: readonly Task[],
@@ -364,10 +384,12 @@ class GroupChange {
   }
 
   /**
-   * The new checks that have to pass after the change of a service that has run here, such as one of a new
-   * port. What they replace can no longer be asked. One that may need a repair of its own is left out, and
-   * so are all while a silence keeps a new file back. A batch remembers no checks, so there a check counts
-   * as new if it shares a secret with a file that differs.
+   * Lists the new dependent checks that must pass after the change, such as the check of a new port. They
+   * take over from the checks that they replace, which no longer exist.
+   *
+   * The list is empty if the service has never run here, or if a silence blocks the repair of a new file. It
+   * leaves out checks that may need a repair of their own. A batch has no memory of earlier checks, so in a
+   * batch a check counts as new if it uses a secret that a changed file uses too.
    */
   #listExpected(differing: readonly Task[], services: readonly ChangedService[]): string[] {
     const { brakes, isAccepted } = differing[0]!.run;
@@ -392,7 +414,7 @@ class GroupChange {
     return this.#listDiffering(silenced).map(({ check }) => check.name);
   }
 
-  /** Looks again, since another change may have done the work meanwhile. */
+  /** Runs the failing checks again, because another change may have repaired them in the meantime. */
   async #isRepaired(differing: readonly Task[]): Promise<boolean> {
     for (const task of differing) {
       const found = withUnfinished(task, await this.#examine(task));
@@ -402,7 +424,7 @@ class GroupChange {
     return true;
   }
 
-  /** The checks that decide about a change are part of its content. */
+  /** Describes the change. Its digest includes the dependent checks, because they verify the change. */
   async #describe(differing: readonly Task[]): Promise<ChangeSubject> {
     const tasks = [...this.#members, ...await Promise.all(this.#dependents.map(this.#run.taskOf))];
     const { changes } = tasks[0]!.pipeline;
@@ -420,7 +442,10 @@ class GroupChange {
     };
   }
 
-  /** The rollback of this member says more than the block, as long as it is not complete. */
+  /**
+   * Reports the failing checks as blocked. While a rollback on this member is incomplete, the reason
+   * describes that rollback instead of the block.
+   */
   #block(differing: readonly Task[], { cause, hold, isLate }: ChangeBlock): void {
     differing[0]!.run.brakes?.noteBlocked(differing.map(({ check }) => check.name));
     const rollback = this.#listUnended().find(({ record }) => record.state !== "open");
@@ -433,13 +458,16 @@ class GroupChange {
     }
   }
 
-  /** The service may run at this moment, so one of its files has to show that it keeps crashing. */
+  /**
+   * Reports a late failure on the check of a file. The check of the service cannot show it reliably, because
+   * a service that keeps crashing may be running at this moment.
+   */
   #showLateFailure(cause: string): void {
     const task = this.#parts.find(({ check }) => check.severity !== "warning") ?? this.#parts[0];
     if (task) this.#results.set(task.check.name, withFailure(task, this.#found(task), cause));
   }
 
-  /** One cause is one failure, as with `depends_on`. */
+  /** Skips the other failing checks, so that one cause shows as one failure, as with `depends_on`. */
   #skipFor(cause: Task, differing: readonly Task[]): void {
     const outcome = { status: "skipped", reason: withOther(cause, "cannot change now") } as const;
     for (const task of differing.filter((each) => each !== cause && hasFailed(this.#found(each)))) {
@@ -460,7 +488,7 @@ class GroupChange {
     return tasks.filter((task) => !isSettled(this.#found(task).outcome));
   }
 
-  /** The changes of these files that are under way, or whose rollback is. */
+  /** Lists the changes of this group's files that are in progress or are being rolled back. */
   #listUnended(): Change[] {
     return this.#members[0]!.pipeline.changes.listUnended()
       .filter((change) => this.#files.some((task) => isPartOf(change, task)));
@@ -475,7 +503,7 @@ class GroupChange {
   }
 }
 
-/** Why a member keeps its group from changing, whatever it has found. */
+/** Returns why a check prevents the change of its group, whatever its outcome; undefined if it does not. */
 function findObstacle(task: Task): string | undefined {
   if (task.check.action === undefined) return withOther(task, "belongs to another run");
   const refusal = findRefusal(task);
@@ -486,7 +514,10 @@ function withOther({ check }: Task, what: string): string {
   return `it changes together with ${quote(check.name)}, which ${what}`;
 }
 
-/** A check with the time of the whole change and of its undo, for which a lease must last. */
+/**
+ * Returns a copy of a check whose timeout covers the whole change and its rollback. A lease must last that
+ * long.
+ */
 function asWholeChange(check: Check, times: { timeoutMs: number; recheckMs: number }): Check {
   const wholeMs = 2 * (times.timeoutMs + times.recheckMs + VERIFY_MARGIN_MS);
   return { ...check, actionTimeoutMs: Math.min(wholeMs, ACTION_TIMEOUT_MAX_MS) };

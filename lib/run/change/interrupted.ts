@@ -1,5 +1,5 @@
 /**
- * Decides the check that stood for a change when the daemon went down.
+ * Decides the result of the check that represented a change when the daemon went down.
  * @module
  */
 import { findChangeGroups } from "../../model/change_groups.ts";
@@ -13,7 +13,9 @@ import { asRepaired, withCause } from "./results.ts";
 import { describeUnended, findUnfinished, isPartOf } from "./unfinished.ts";
 import { type RunChecks, Verification } from "./verification.ts";
 
-/** Resolves with its result after an attempt of the rollback. `run` has all checks of its file. */
+/**
+ * Attempts the rollback, and resolves with the result of the check. `run` has all checks of the check file.
+ */
 export async function decideInterrupted(
   task: Task,
   found: CheckResult,

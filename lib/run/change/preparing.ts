@@ -1,6 +1,6 @@
 /**
- * Prepares one part of a change: plans its repair, and fetches what the plan needs. After a wait it looks
- * again, since another change may have repaired what it found.
+ * Prepares the repair of one check: makes its plan, and fetches the artifacts that the plan needs. After a
+ * wait, the check runs again first, because another change may have repaired it in the meantime.
  * @module
  */
 import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
@@ -17,7 +17,7 @@ import { makePlan } from "../planning.ts";
 import { type FailedResult, hasFailed, makeProbe, type Task } from "../task.ts";
 import { START_POLL_MS } from "./services.ts";
 
-/** What is to be done about a failure, or the result of a check that has nothing to do. */
+/** Either a failure with the plan of its repair, or the final result of a check that is not repaired. */
 export type Prepared =
   | {
     readonly found: FailedResult;
@@ -26,14 +26,14 @@ export type Prepared =
   }
   | { readonly found?: undefined; readonly plan?: undefined; readonly result: CheckResult };
 
-/** For a part of a service's change, before its turn: plans, and fetches what the plan needs. */
+/** Plans the repair of one check of a group and fetches its artifacts, before the change takes its locks. */
 export async function planAhead(task: Task, found: FailedResult): Promise<Prepared> {
   using slot = task.claims.slot;
   await slot.take(task.stopping);
   return await prepare(task, makeProbe(task, slot), found, false);
 }
 
-/** For a part of a service's change, in its turn: looks again, and plans. */
+/** Runs one check of a group again and plans its repair, when the change has reached that check. */
 export async function planAgain(task: Task): Promise<Prepared> {
   using slot = task.claims.slot;
   await slot.take(task.stopping);
@@ -46,7 +46,7 @@ export async function planAgain(task: Task): Promise<Prepared> {
   return prepared.plan?.needsNewLists ? await planWithNewLists(task, probe, found) : prepared;
 }
 
-/** Looks again if that is asked for, plans, and fetches what the plan needs. */
+/** Plans a repair and fetches its artifacts. With `looksAgain`, the check runs again first. */
 export async function prepare(
   task: Task,
   probe: Probe,
@@ -86,7 +86,10 @@ async function planRepair(
   return { result: result.action ? endAction(task, result, result.action) : result };
 }
 
-/** Resolves with why the pieces that a plan needs are not there. Meanwhile it needs no slot. */
+/**
+ * Fetches the artifacts of a plan, and releases the action slot meanwhile. Resolves with the reason if the
+ * fetch fails.
+ */
 async function fetchContents(
   task: Task,
   plan: RepairPlan | undefined,
@@ -104,8 +107,9 @@ async function fetchContents(
 }
 
 /**
- * Refreshes the package index, and plans. A repository that does not answer need not be that of the
- * package, so its failure only explains.
+ * Refreshes the package index, and then plans the repair. A failed refresh is not fatal, because the
+ * unreachable repository may not be the one with the package. It is only added to the reason if no plan can
+ * be made.
  */
 export async function planWithNewLists(
   task: Task,
@@ -121,7 +125,7 @@ export async function planWithNewLists(
   return prepared.result ? prepared : { ...prepared, found: failed };
 }
 
-/** Runs a check; again and again, up to its timeout, while it finds a service starting. */
+/** Runs a check. While the check finds its service still starting, repeats it until the check's timeout. */
 async function lookAfterStart(task: Task, probe: Probe): Promise<CheckResult> {
   const { clock, timers, prober } = task.pipeline;
   const untilMs = clock.nowMs() + (task.check.timeoutMs ?? CHECK_TIMEOUT_MS);
@@ -135,7 +139,7 @@ async function lookAfterStart(task: Task, probe: Probe): Promise<CheckResult> {
   }
 }
 
-/** The result of a check whose change is held. That is not audited. */
+/** Builds the result of a check whose repair is blocked. A blocked repair is not written to the audit log. */
 export function endHeld(task: Task, found: CheckResult, why: string): CheckResult {
   const action = refusedAction(why);
   return findRepair(task.check)?.endCommand ? endAction(task, found, action) : { ...found, action };

@@ -12,22 +12,22 @@ import { reasonWithCodes } from "../../model/outcome_code.ts";
 import { findServiceTraits } from "./services.ts";
 import type { ChangeFailure, ChangeResult } from "./steps.ts";
 
-/** A reason names this many checks, and this many steps. */
+/** Maximum number of checks, and of steps, that a reason names. */
 const NAMED_MAX = 5;
 
 /** What `describeEnd` needs beside the result. */
 export interface EndParts {
-  /** By name: what the checks that differed had found. */
+  /** The results of the failing checks before the change, by check name. */
   readonly before: ReadonlyMap<string, CheckResult>;
   readonly durationMs: number;
 }
 
-/** Names a change by the checks that differed: `the change of "conf", "index"`. */
+/** Names a change after its failing checks: `the change of "conf", "index"`. */
 export function nameChange(names: readonly string[]): string {
   return `the change of ${listSome(names.map(quote))}`;
 }
 
-/** What has become of a change that has failed, and why. `names` are the checks that differed. */
+/** Describes why a change failed and whether it was rolled back. `names` are the checks that it repaired. */
 export function describeFailure(
   failure: Omit<ChangeFailure, "fault">,
   names: readonly string[],
@@ -41,7 +41,7 @@ export function describeFailure(
   return `${subject} failed, and so did its rollback (${problem}): ${cause}${rest}`;
 }
 
-/** The results of the checks that have differed, or were changed. */
+/** Builds the results of the checks that failed before the change, or that the change has repaired. */
 export function describeEnd(
   { changed, done, failure }: ChangeResult,
   { before, durationMs }: EndParts,
@@ -68,7 +68,10 @@ export function describeEnd(
   });
 }
 
-/** What the services of a check would do after its repair, to follow the words of its plan. */
+/**
+ * For a dry run: describes what the subscribed services would do after the repair of a check, such as `, then
+ * reload nginx`.
+ */
 export function describeServiceSteps(
   { name, isFollowed }: Check,
   checks: readonly Check[],
@@ -82,12 +85,15 @@ export function describeServiceSteps(
   }).join("");
 }
 
-/** The result of a check whose repair has helped. */
+/** Marks a result as `repaired`, and keeps the reason of the failure. */
 export function asRepaired(found: CheckResult): CheckResult {
   return { ...found, outcome: { status: "repaired", ...reasonWithCodes(found.outcome) } };
 }
 
-/** All checks of a change have the same reason, so that outputs and alerts say it once. */
+/**
+ * Replaces the reason of a result. All checks of a change get the same reason, so that outputs and alerts can
+ * show it once.
+ */
 export function withCause(found: CheckResult, cause: string): CheckResult {
   const status = found.outcome.status === "warning" ? "warning" : "fail";
   return { ...found, outcome: withShortReason({ status, reason: cause }) };

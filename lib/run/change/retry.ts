@@ -1,5 +1,6 @@
 /**
- * Decides whether a change that is blocked gets another try, by the check that has caused its rollback.
+ * Decides whether a blocked change is tried again. If the check that caused the rollback also fails with the
+ * old files, the change may not have been at fault.
  * @module
  */
 import { pause } from "../../runtime/on_abort.ts";
@@ -9,7 +10,10 @@ import { findServiceTraits } from "./services.ts";
 import { SETTLE_MS } from "./units.ts";
 import type { Verification } from "./verification.ts";
 
-/** Runs that check with the old files. `members` are the tasks of the group. Never rejects. */
+/**
+ * Runs that check with the old files, and resolves with whether to retry. `members` are the tasks of the
+ * group. Never rejects.
+ */
 export async function isRetryDue(
   { check, ifPasses }: BlockRetry,
   members: readonly Task[],
@@ -24,7 +28,7 @@ export async function isRetryDue(
   // A service that is down first gets its own repair.
   const isDown = (name: string) => failing.includes(name) && !run.brakes?.hasFailedRepair(name);
   if (services.some(isDown)) return false;
-  // One failure may be chance.
+  // A single failure may be transient.
   await pause(SETTLE_MS, timers, stopping);
   return (await verification.listFailingNow()).includes(check) && !stopping.aborted;
 }

@@ -1,7 +1,7 @@
 /**
- * The two steps of a rollback: restore the files, and restart the services. Each needs only the record of
- * the change, can be repeated, and rejects with `HostError` unless it has done all its work. Nothing cancels
- * them. `changes.ts` repeats them until they succeed.
+ * The two steps of a rollback: restore the files, and restart the services. Each step needs only the record
+ * of the change, is safe to repeat, and cannot be cancelled. It rejects with `HostError` if it has not done
+ * all its work, and `changes.ts` then retries it.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
@@ -43,10 +43,13 @@ export interface RollbackParts {
   readonly replaced?: Pick<ReplacedFiles, "markUndone">;
 }
 
-/** The saved copy of an old file cannot be found. Its disk may come back, or it is gone, as from /run. */
+/**
+ * The saved copy of an old file is missing. Its disk may be mounted later, or the copy is lost, as in /run
+ * after a reboot.
+ */
 export class LostFileError extends HostError {}
 
-/** Handles the files that somebody else has edited since a change wrote them. Only a run has the checks. */
+/** Handles files that somebody has edited since a change wrote them. It needs the checks of a run. */
 export interface EditReview {
   /** Whether the service's checks pass, and its `validate` accepts the present files. */
   servicePasses(): Promise<boolean>;
@@ -55,8 +58,10 @@ export interface EditReview {
 }
 
 /**
- * Restores the old files, unless an edit has fixed the service. `review` is `undefined` while a run may still
- * bring one, and `"none"` after that: an edit that cannot be saved then stays.
+ * Restores the old files. If a file was edited since the change, `review` decides what happens:
+ * - An `EditReview`: the files stay if the service passes. Otherwise the edit is saved, and then overwritten.
+ * - `undefined`: a run may still provide a review, so the step fails and is retried later.
+ * - `"none"`: no review is coming. The files stay, because the edit cannot be saved.
  */
 export async function restoreFiles(
   record: ChangeRecord,
@@ -88,7 +93,10 @@ export async function restoreFiles(
   return { type: "restored", restarts: listRollbackRestarts(record, states, parts.boot?.id) };
 }
 
-/** Makes the services read the old files. One that was down before gets a single try. */
+/**
+ * Reloads or restarts the services, so that they read the old files. A service that was down before the
+ * change gets one attempt, and may fail.
+ */
 export async function restartServices(
   record: ChangeRecord,
   parts: RollbackParts,
@@ -118,7 +126,7 @@ function throwIfFailed(end: OrderEnd): OrderEnd {
   throw end.lost?.length ? new LostFileError(end.problem) : new HostError(end.problem);
 }
 
-/** The error has none of the program's words, which may quote a confidential file. */
+/** Runs a program. Its output is left out of the error, because it may quote a confidential file. */
 async function runProgram(
   { id, timeoutMs }: ChangeRecord,
   { host }: RollbackParts,

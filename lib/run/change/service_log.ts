@@ -1,5 +1,5 @@
 /**
- * Reads what a service has logged before it died of a change.
+ * Reads the journal of a service that has crashed after a change.
  * @module
  */
 import { truncateUtf8 } from "../../base/utf8.ts";
@@ -8,7 +8,7 @@ import type { ChangedService } from "./services.ts";
 const LINES_MAX = 20;
 const LINE_MAX_BYTES = 400;
 
-/** The rollback has ended by now, but the results of the change wait for this script. */
+/** The timeout is short, because the results of the change wait for this script. The rollback does not. */
 const LAST_LINES = `timeout -s KILL 3 journalctl -q -o cat -n ${LINES_MAX} "$@" 2>/dev/null`;
 
 /**

@@ -1,5 +1,5 @@
 /**
- * The services of a change, as the trait `service` of their type describes them.
+ * The services that take part in a change. The trait `service` of a check type describes them.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
@@ -22,13 +22,13 @@ export const START_POLL_MS: number = 1_000;
 /** A service as it was before its change. */
 export interface ChangedService extends UnitBefore {
   readonly task: Task;
-  /** By the name of each check that it subscribes to: what it does after its repair. */
+  /** For each check that the service subscribes to: whether to reload or restart after its repair. */
   readonly verbs: ReadonlyMap<string, Verb>;
-  /** Whether it is a oneshot that is to run after each change, and is inactive in between. */
+  /** Whether the service is a oneshot unit that runs after each change, and is inactive in between. */
   readonly runsOnce: boolean;
 }
 
-/** The traits of the service of a check; undefined if it has none, as a check that is not valid. */
+/** Returns the service traits of a check; undefined if the check manages no service, or is invalid. */
 export function findServiceTraits(check: Check): ServiceTraits | undefined {
   return findRepair(check)?.service?.(check.fields);
 }
@@ -59,7 +59,10 @@ export function isRunOnce({ check }: Task, { isOneshot }: UnitState): boolean {
   return isOneshot && findServiceTraits(check)!.mustRun;
 }
 
-/** What a service does after the repairs of these checks; undefined if it subscribes to none of them. */
+/**
+ * Chooses between reload and restart after the repairs of the `changed` checks. Returns undefined if the
+ * service subscribes to none of them.
+ */
 export function chooseVerb(
   { verbs }: Pick<ChangedService, "verbs">,
   changed: Iterable<string>,
@@ -68,14 +71,14 @@ export function chooseVerb(
   return all.includes("restart") ? "restart" : all[0];
 }
 
-/** Whether a crash of a service after its change would be news. */
+/** Whether a service was running stably before the change, so that a later crash points to the change. */
 export function wasStable({ task, state, restarts, uptimeMs = 0 }: ChangedService): boolean {
   const { allowsRestarts, mayRun } = findServiceTraits(task.check)!;
   return mayRun && !allowsRestarts && state === "running" &&
     (restarts === 0 || uptimeMs >= STABLE_MS);
 }
 
-/** A service for the record of its change. */
+/** Converts a service to the form that the record of a change stores. */
 export function recordService(service: ChangedService, verb: Verb): RecordedService {
   const { unit, invocation, changedAt, dependents, runsOnce } = service;
   const wasDown = !isWorking(service, service);

@@ -1,9 +1,10 @@
 /**
- * Takes a check to which no service subscribes through the pipeline, as a change with one part: claim, plan,
- * fetch, hold, act and judge.
+ * Repairs a check that no service subscribes to, as a change with a single part. The steps are: take the
+ * locks, plan, fetch, ask the repair limits, act, and run the check again.
  *
- * Its action is its verification, and may restart the daemon. So its files stay after a crash, and the writer
- * itself makes the first attempt of its rollback. If that fails, `changes.ts` continues it like any other.
+ * The check's action serves as the verification. It may restart the daemon, so the new files stay after a
+ * crash. If the action fails, the writer process makes the first attempt of the rollback. If that attempt
+ * fails too, `changes.ts` retries the rollback as it does for any other change.
  * @module
  */
 import { refusedAction } from "../../checks/outcomes.ts";
@@ -19,10 +20,13 @@ import { type FailedResult, makeProbe, type Task } from "../task.ts";
 import type { Change } from "./changes.ts";
 import { endHeld, planWithNewLists, prepare } from "./preparing.ts";
 
-/** A plan for files that is older than this, after a long fetch or a drain, is made again. */
+/** A plan that changes files is made again if it is older than this, as after a long fetch or a drain. */
 const PLAN_MAX_AGE_MS = 5_000;
 
-/** Resolves with the result; with `undefined` if that is left to the next session. Never rejects. */
+/**
+ * Repairs a check, and resolves with its result; with `undefined` if the next session must decide it. Never
+ * rejects.
+ */
 export async function changeAlone(
   task: Task,
   first: FailedResult,
@@ -45,12 +49,12 @@ export async function changeAlone(
       ? await planWithNewLists(task, probe, planned)
       : await prepare(task, probe, planned, true);
     if (prepared.result) return prepared.result;
-    // The lease must last from now on.
+    // Planning again took time, so extend the lease.
     held = await hold();
   }
   if (held !== undefined) return endHeld(task, prepared.found, held);
 
-  // A check releases its slot while a file system does not answer.
+  // The probe may have released the slot while a file system was not responding.
   await claims.slot.take(stopping);
   const change = await beginAlone(task);
   const action = await act(task, probe, prepared);
@@ -68,7 +72,7 @@ export async function resumeAlone(task: Task, action: EndedAction): Promise<void
   await endAlone(task, await beginAlone(task), action);
 }
 
-/** It supersedes the rollbacks of earlier repairs of its subject. Never rejects. */
+/** Records the start of the change, which supersedes pending rollbacks of the same subject. Never rejects. */
 function beginAlone({ pipeline: { changes }, check }: Task): Promise<Change> {
   const subject = hashSubject(check);
   const earlier = changes.listUnended().map(({ record }) => record)
@@ -86,7 +90,7 @@ function beginAlone({ pipeline: { changes }, check }: Task): Promise<Change> {
   });
 }
 
-/** An action that has not succeeded stays owed. Never rejects. */
+/** Records the end of the change. If the action has failed, it stays owed (`owed.ts`). Never rejects. */
 async function endAlone(
   { pipeline, check }: Task,
   change: Change,

@@ -1,5 +1,5 @@
 /**
- * The states of a change on its host, and the transitions between them. All of it is pure.
+ * The states of a change on its host, and the transitions between them. All functions are pure.
  *
  * ```text
  *        failed               restored               restarted
@@ -9,9 +9,11 @@
  *  └───────────────────────────────────────────────────────────────┘
  * ```
  *
- * What the `open` change of a service is about to do is durable before it is done. One that nobody has
- * verified is never trusted, so the next session treats `open` as `restoring`. The files of a repair without
- * a service stay after a crash, so its record becomes durable only with a rollback.
+ * While a service's change is `open`, it stores each step before it takes that step. An unverified change is
+ * never trusted, so the next session treats `open` as `restoring`.
+ *
+ * A repair without a service is different: its files stay after a crash. Its record is therefore stored only
+ * when a rollback begins.
  * @module
  */
 import { ACTION_TIMEOUT_MAX_MS, REASON_MAX_BYTES } from "../../base/limits.ts";
@@ -30,44 +32,49 @@ import type { UnitState } from "../../checks/repairs/units.ts";
 import type { UnrestoredFiles } from "../../runtime/writer.ts";
 import { type Verb, VERBS } from "../../model/change_groups.ts";
 
-/** A service of a change at one time. Release 0.6.0 stored only the first two fields. */
+/** The recorded state of a service in a change. Release 0.6.0 stored only the first two fields. */
 export interface RecordedService extends Pick<UnitState, "unit" | "invocation" | "changedAt"> {
-  /** How it is made to read its files. */
+  /** Whether the service is reloaded or restarted to read its files. */
   readonly verb: Verb;
   readonly wasDown?: boolean | undefined;
-  /** The running units that systemd stops with it. */
+  /** The running units that systemd stops together with the service. */
   readonly dependents?: readonly string[] | undefined;
   /** As in `ChangedService`. */
   readonly runsOnce?: boolean | undefined;
 }
 
-/** One change that has begun. Release 0.6.0 stored the fields up to `boot`. */
+/** The durable record of a change. Release 0.6.0 stored the fields up to `boot`. */
 export interface ChangeRecord {
-  /** Also the id of its processes, and by default of the old files that the writer keeps. */
+  /**
+   * The id of the change and of its processes. By default, the writer also saves the old files under this id.
+   */
   readonly id: string;
   readonly state: "open" | "restoring" | "restarting" | "ended";
-  /** Its services as they were before it. */
+  /** The services as they were before the change. */
   readonly services: readonly RecordedService[];
-  /** The services that it has reloaded or restarted. From `restarting` on: those of the rollback. */
+  /**
+   * The services that the change has reloaded or restarted. From the state `restarting` on, the services that
+   * the rollback must reload or restart.
+   */
   readonly restarts: readonly RecordedService[];
   /** Whether systemd may have read a changed unit. */
   readonly changesUnits: boolean;
-  /** The time for each step of its rollback. */
+  /** The timeout of each step of the rollback. */
   readonly timeoutMs: number;
   readonly boot?: string | undefined;
-  /** What its parts change, each as `hashSubject` names it. */
+  /** The files and other things that the change repairs, as `hashSubject` names them. */
   readonly subjects?: readonly string[] | undefined;
   /** As in `ChangeSubject`. */
   readonly digest?: string | undefined;
   /** The ids of earlier changes. Their rollbacks wait for this change, and end if it is verified. */
   readonly supersedes?: readonly string[] | undefined;
-  /** What has failed, without secrets. */
+  /** The redacted description of the failure. */
   readonly cause?: string | undefined;
-  /** Set if it has failed, and its files stay nevertheless. */
+  /** Set if the change has failed but its files were not rolled back. */
   readonly isKept?: boolean | undefined;
   /** Set for a repair without a service. */
   readonly isAlone?: boolean | undefined;
-  /** The id of its old files, if the writer has chosen that. */
+  /** The id under which the old files are saved, if the writer has chosen that id. */
   readonly filesId?: string | undefined;
 }
 
@@ -108,7 +115,7 @@ export const CHANGE_RECORD: Codec<ChangeRecord> = row<ChangeRecord>({
   filesId: optional(ID),
 });
 
-/** The record after an event. It is the same object if the event changes nothing. */
+/** Returns the record after an event. Returns the same object if the event changes nothing. */
 export function nextChange(record: ChangeRecord, event: ChangeEvent): ChangeRecord {
   if (record.state === "ended") return record;
   switch (event.type) {
@@ -142,7 +149,7 @@ export function nextChange(record: ChangeRecord, event: ChangeEvent): ChangeReco
   }
 }
 
-/** The id of the old files that the writer keeps for a change. Without one, its record is not stored. */
+/** Returns the id under which the writer has saved the old files. A change without one is not stored. */
 export function findFilesId({ id, isAlone, filesId }: ChangeRecord): string | undefined {
   return isAlone ? filesId : id;
 }
@@ -153,8 +160,9 @@ export function listUnits({ services, restarts }: ChangeRecord): string[] {
 }
 
 /**
- * The services that a rollback must reload or restart: those that may have read the new files, whoever made
- * them do so. `units` are their states after the old files are back, and `boot` is the id of this boot.
+ * Lists the services that a rollback must reload or restart: all that may have read the new files, even if
+ * somebody else restarted them. `units` has their states after the restore, and `boot` is the id of the
+ * current boot.
  */
 export function listRollbackRestarts(
   record: ChangeRecord,
@@ -181,7 +189,9 @@ export function listRollbackRestarts(
   });
 }
 
-/** Whether a service runs. One that runs once works if it has ended without an error. */
+/**
+ * Whether a service is running. A oneshot service also counts as working if it has ended without an error.
+ */
 export function isWorking(
   { runsOnce }: Pick<RecordedService, "runsOnce">,
   { state }: Pick<UnitState, "state">,
@@ -189,13 +199,16 @@ export function isWorking(
   return state === "running" || !!runsOnce && state === "stopped";
 }
 
-/** Whether a service has been started, by anybody, since `service` was recorded, and runs. */
+/** Whether a service is running, and was started by anybody since `service` was recorded. */
 export function hasStartedSince(service: RecordedService, now: UnitState): boolean {
   return now.state === "running" && now.invocation !== undefined &&
     now.invocation !== service.invocation;
 }
 
-/** Whether systemd has had to restart a service since its reload or restart, which resets the counter. */
+/**
+ * Whether systemd has restarted a service after a crash since the change. A manual restart resets systemd's
+ * counter.
+ */
 export function hasCrashedSince(before: UnitState, now: UnitState): boolean {
   return now.isAwaitingRestart || now.restarts > 0 && now.invocation !== before.invocation;
 }

@@ -1,6 +1,7 @@
 /**
- * Carries out a change that has its claims and its lease: repair, validate, restart and verify. If a step
- * fails, `changes.ts` rolls it back, and `blame.ts` finds out whose fault that was.
+ * Carries out a change that has its locks and its lease: repair, validate, restart and verify. If a step
+ * fails, `changes.ts` rolls the change back, and `blame.ts` decides whether the change or the host was at
+ * fault.
  * @module
  */
 import { quote } from "../../base/quote.ts";
@@ -37,7 +38,7 @@ import { type ChangeRecord, hasCrashedSince, type RecordedService } from "./stat
 import { type RunUnitCommand, SETTLE_MS, sortForRestart } from "./units.ts";
 import type { Verification } from "./verification.ts";
 
-/** How often the verification begins, if somebody else keeps restarting a service. */
+/** Maximum attempts of the verification, which starts over if somebody else restarts a service. */
 const VERIFICATIONS_MAX = 3;
 
 /** What to change. */
@@ -49,32 +50,37 @@ export interface ChangeOrder extends Pick<ChangeRecord, "subjects" | "digest" | 
   readonly review: EditReview;
   /** Whether there is a state to roll back to. If not, the files stay after a failure. */
   readonly canRollBack: boolean;
-  /** The time for all steps but the last, and again for each step of the rollback. */
+  /** The timeout for all steps before the verification together. Each step of a rollback gets it again. */
   readonly timeoutMs: number;
-  /** Called when a rollback begins for which the change itself may be at fault. Must not reject. */
+  /** Called when a rollback begins, if the change itself may be at fault. Must not reject. */
   onRollback(failure: Pick<ChangeFailure, "cause" | "lasting">): Promise<void> | undefined;
 }
 
 /** What a change has done for one check. */
 export interface Changed {
   readonly found: FailedResult;
-  /** What its commands have written. */
+  /** The output of its commands. */
   output: string;
 }
 
-/** Why a change has failed, and what has become of it. */
+/** Why a change has failed, and whether it was rolled back. */
 export interface ChangeFailure {
   readonly cause: string;
-  /** `left`: its service did not run before. `edited`: somebody has fixed it. `broken`: see `problem`. */
+  /**
+   * - `rolled_back`: the old state is restored.
+   * - `left`: the new files stay, because the service did not run before.
+   * - `edited`: the files stay, because somebody has edited one of them.
+   * - `broken`: the rollback is incomplete, and `problem` says why.
+   */
   readonly state: "rolled_back" | "left" | "edited" | "broken";
-  /** Why the rollback has not brought back the old state yet. */
+  /** Why the rollback has not restored the old state yet. */
   readonly problem?: string | undefined;
-  /** The steps that no rollback takes back. */
+  /** The steps that cannot be rolled back, such as the installation of a package. */
   readonly lasting: readonly string[];
   readonly fault: ChangeFault;
-  /** What a `validate` that refused the files has written. */
+  /** The output of the `validate` command that refused the files. */
   readonly validateOutput?: string | undefined;
-  /** What a restart that failed has written, or the last lines of a service that has died. */
+  /** The output of a failed restart, or the last log lines of a service that crashed. */
   readonly serviceLog?: string | undefined;
   /** As in `CheckResult`. */
   readonly errorLine?: string | undefined;
@@ -82,11 +88,14 @@ export interface ChangeFailure {
 
 /** How a change has ended. */
 export interface ChangeResult {
-  /** By name: the checks that it has repaired, or tried to, and the services that it has started. */
+  /**
+   * The checks that the change has repaired or tried to repair, and the services that it has started, by
+   * name.
+   */
   readonly changed: ReadonlyMap<string, Changed>;
-  /** What it has done, in order: `wrote /etc/a`, `reloaded nginx`. */
+  /** The completed steps in order, such as `wrote /etc/a` and `reloaded nginx`. */
   readonly done: readonly string[];
-  /** The services that subscribe to what it has changed. */
+  /** The services that subscribe to a repaired check. */
   readonly affected: readonly ChangedService[];
   readonly failure?: ChangeFailure;
 }
@@ -100,11 +109,11 @@ export class ChangeSteps {
   readonly #changed = new Map<string, Changed>();
   readonly #done: string[] = [];
   readonly #lasting: string[] = [];
-  /** The services that must run after it. */
+  /** The services that must be running after the change. */
   readonly #running = new Set<ChangedService>();
   #change!: Change;
   #step: ChangeStep = "repair";
-  /** The Unix time of its restarts. */
+  /** The Unix time at which the restarts began. */
   #restartedAtMs = 0;
 
   constructor(order: ChangeOrder) {
@@ -139,7 +148,10 @@ export class ChangeSteps {
     return { changed: this.#changed, done: this.#done, affected, ...failure && { failure } };
   }
 
-  /** A package may bring the folder of the next file, so each part is planned when its turn has come. */
+  /**
+   * Repairs the checks in order. Each is planned just before its repair, because an earlier repair can change
+   * the host: a package may create the directory of the next file.
+   */
   async #repair(): Promise<void> {
     const { changes, owed } = this.#first.pipeline;
     const withAction: Task[] = [];
@@ -148,7 +160,7 @@ export class ChangeSteps {
       const subject = hashSubject(check);
       const operations = await this.#plan(task);
       if (operations === undefined) {
-        // Only a repaired check keeps this reason, and its cause is over then.
+        // This reason is shown only once the check is repaired, so it is in the past tense.
         const outcome = { status: "fail", reason: "its service had not started with it" } as const;
         const found = { check: check.name, outcome, durationMs: 0 };
         const isOwed = this.#order.subjects?.includes(subject) && this.#order.supersedes?.length;
@@ -179,7 +191,10 @@ export class ChangeSteps {
     for (const { task } of this.#listAffected()) await validateService(task, this.#limits());
   }
 
-  /** A service that is down is left to its own repair, which knows whether it is to run. */
+  /**
+   * Reloads or restarts the affected services. A service that is down gets its own repair instead, which
+   * knows whether the service should run.
+   */
   async #restart(): Promise<void> {
     const { changes, clock, units } = this.#first.pipeline;
     const affected = sortForRestart(this.#listAffected());
@@ -201,11 +216,11 @@ export class ChangeSteps {
     for (const [index, service] of affected.entries()) {
       const recorded = {
         ...recordService(service, chooseVerb(service, this.#changed.keys())!),
-        // The change may have brought its unit, or another type for it.
+        // The change may have installed the unit, or changed its type.
         runsOnce: isRunOnce(service.task, states[index]!),
       };
       restarted.push(recorded);
-      // In a crash loop, a mere start would not reset the counter of restarts.
+      // A service in a crash loop counts as up: a start would not reset systemd's restart counter.
       const { state, isAwaitingRestart } = states[index]!;
       const isUp = state === "running" || state === "starting" || isAwaitingRestart;
       await this.#restartOne(service, recorded, isUp).catch((error) => {
@@ -237,7 +252,10 @@ export class ChangeSteps {
     if (followingAction(check)) await this.#runAction(task);
   }
 
-  /** A restart by somebody else hides a crash, and may fail a check, so the verification then begins anew. */
+  /**
+   * Verifies the change. If somebody else restarts a service meanwhile, the verification starts over, because
+   * that restart can hide a crash or make a check fail.
+   */
   async #verify(): Promise<void> {
     const { pipeline: { timers }, stopping } = this.#first;
     const started = this.#order.services.map(({ task }) => task.check.name)
@@ -261,7 +279,8 @@ export class ChangeSteps {
         const { reason, check, isLockout = false } = regression;
         throw StepError.with(`afterwards ${reason}`, { check, isLockout });
       }
-      // Its check may have failed before for another reason, such as `enabled`.
+      // The service's check is not required to pass if it failed before for another reason, such as
+      // `enabled`. The service must still be running.
       for (const [service, { state, isAwaitingRestart }] of after) {
         const isDown = state === "stopped" || state === "crashed" && !isAwaitingRestart;
         if (!isDown || !this.#running.has(service)) continue;
@@ -318,7 +337,7 @@ export class ChangeSteps {
     return { ...failed, ...end, ...error && await this.#explain(error, step, period) };
   }
 
-  /** What `validate` or the service has written about a failure. */
+  /** Collects the output of `validate` or of the service that explains a failure. */
   async #explain(
     { isRefusal, output, check }: StepError,
     step: ChangeStep,
@@ -333,7 +352,7 @@ export class ChangeSteps {
       return { validateOutput: text, errorLine };
     }
     if (step === "repair") return {};
-    // The cause of a failed command has its line already.
+    // The cause of a failed command already quotes a line of its output, so no `errorLine` is needed.
     if (step !== "verify" || !service) return { serviceLog: sort(`the ${step}`, output).text };
     const { text, errorLine } = sort(service.unit, await readServiceLog(service, period));
     return { serviceLog: text, errorLine };
@@ -413,7 +432,7 @@ export class ChangeSteps {
     await this.#run(task, call, name, command);
   }
 
-  /** Rejects with `StepError`, whose message begins with `name`. */
+  /** Runs a command of the change. Rejects with a `StepError` whose message begins with `name`. */
   async #run(
     task: Task,
     call: RepairCall,
@@ -428,7 +447,7 @@ export class ChangeSteps {
     } catch (error) {
       if (!(error instanceof StepError) || error.isRefusal) throw error;
       if (changed && this.#step === "repair") changed.output += error.output;
-      // A service that refuses a file may quote it.
+      // The output of a service may quote its files, so add it only if none of them is confidential.
       const words = this.#findAudience() === "alerts" ? failureLine(error.output) : "";
       error.message += words && `: ${words}`;
       throw error;
@@ -458,7 +477,10 @@ export class ChangeSteps {
   }
 }
 
-/** The writer keeps nothing of the files below a directory that only get another owner. */
+/**
+ * Whether an operation cannot be rolled back: a program, or a recursive change of attributes, for which the
+ * writer saves nothing.
+ */
 function isLasting(operation: Operation): boolean {
   return isProgram(operation) || operation.kind === "attributes" && !!operation.isRecursive;
 }

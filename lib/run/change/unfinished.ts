@@ -1,6 +1,6 @@
 /**
- * Lets a check fail although its file is as wanted: while its change has not ended, or while the restart of
- * its service is owed.
+ * Makes a check fail although its file is in the desired state. This happens while its change is unfinished,
+ * and while its service still needs a restart.
  * @module
  */
 import { withShortReason } from "../../checks/outcomes.ts";
@@ -9,12 +9,15 @@ import { hashSubject } from "../owed.ts";
 import type { Task } from "../task.ts";
 import type { Change } from "./changes.ts";
 
-/** Whether a check is a part of a change. A record of release 0.6.0 does not say, and so covers all. */
+/**
+ * Whether a check belongs to a change. A record of release 0.6.0 lists no subjects, and matches every check
+ * that a service subscribes to.
+ */
 export function isPartOf({ record: { subjects } }: Change, { check }: Task): boolean {
   return !!check.isFollowed && (subjects?.includes(hashSubject(check)) ?? true);
 }
 
-/** Says what a change that has not ended still waits for. */
+/** Describes what an unfinished change is waiting for. */
 export function describeUnended({ record, problem }: Change, { redactor }: Task): string {
   if (record.state === "open") return "a change of it is under way";
   const detail = problem === undefined ? "" : ` (${redactor.text(problem)})`;
@@ -29,13 +32,13 @@ export function findUnfinished(task: Task): string | undefined {
   return change ? describeUnended(change, task) : owed.findRestart(check);
 }
 
-/** The result of a check, which fails in place of a pass if something is unfinished. */
+/** Turns a passing result into a failure if the check's change or restart is unfinished. */
 export function withUnfinished(task: Task, found: CheckResult): CheckResult {
   const reason = found.outcome.status === "pass" && findUnfinished(task);
   return reason ? withFailure(task, found, reason) : found;
 }
 
-/** A result that fails with the severity of its check. */
+/** Turns a result into a failure or a warning, according to the severity of its check. */
 export function withFailure({ check }: Task, found: CheckResult, reason: string): CheckResult {
   const status = check.severity === "warning" ? "warning" : "fail";
   return { ...found, outcome: withShortReason({ status, reason }) };

@@ -12,7 +12,10 @@ import { within } from "../../runtime/on_abort.ts";
 import type { Timers } from "../../runtime/runtime.ts";
 import type { RecordedService } from "./states.ts";
 
-/** `systemctl` succeeds once a simple service is forked, and before a reload has taken effect. */
+/**
+ * How long to wait before a service is judged. `systemctl` returns as soon as a simple service is forked, and
+ * before a reload has taken effect.
+ */
 export const SETTLE_MS = 3_000;
 
 /** Runs `systemctl COMMAND UNIT`. Rejects if it fails. */
@@ -42,14 +45,17 @@ export class Units {
     return this.ask((context) => readUnit(unit, context));
   }
 
-  /** Reloads or restarts a service. systemd refuses to start a socket while its service runs. */
+  /**
+   * Reloads or restarts a unit. For a socket, stops its services first: systemd refuses to start a socket
+   * while its service is running.
+   */
   async restart({ unit, verb }: RecordedService, run: RunUnitCommand): Promise<void> {
     const triggered = isSocket(unit) ? await this.ask((it) => listTriggered(unit, it)) : [];
     for (const each of triggered) await run("stop", each);
     await run(verb, unit);
   }
 
-  /** Starts the units that have stopped with these services. */
+  /** Starts the dependent units that systemd stopped together with these services. */
   async startDependents(services: readonly RecordedService[], run: RunUnitCommand): Promise<void> {
     const all = [...new Set(services.flatMap(({ dependents = [] }) => dependents))];
     for (const unit of await this.ask((context) => listDown(all, context))) {

@@ -10,9 +10,9 @@ import { pause } from "../../runtime/on_abort.ts";
 import { isChangingCommand, lookOnly } from "../deciding.ts";
 import type { Task } from "../task.ts";
 
-/** The pause between two tries. */
+/** The delay between two attempts. */
 const RETRY_MS = 1_000;
-/** The least time for which the members are asked: busy ones must not make a good change look bad. */
+/** Minimum time for which other members try to connect. A busy member must not make a good change fail. */
 const REACH_MS = 30_000;
 /** At most this many members are asked for a connection. */
 const PEERS_MAX = 5;
@@ -27,11 +27,11 @@ export interface RunChecks {
 /** Something that worked before a change, and does not after it. */
 export interface Regression {
   readonly reason: string;
-  /** The name of the check in the reason, if it is one. */
+  /** The name of the failed check. Absent for a lockout. */
   readonly check?: string | undefined;
   /** The names of all required checks that fail. */
   readonly failing: readonly string[];
-  /** Set if it is the connection from other members. */
+  /** Set if the regression is that other members can no longer connect. */
   readonly isLockout?: boolean;
 }
 
@@ -41,11 +41,11 @@ export class Verification {
   readonly #run: RunChecks;
   readonly #task: Task;
   readonly #byName: ReadonlyMap<string, Check>;
-  /** The services, and then all that depends on the group. */
+  /** The checks of the services, followed by all checks that depend on the group. */
   readonly #names: readonly string[];
-  /** For how long a check that fails is run again, since a service may be slow to answer. */
+  /** For how long a failing check is retried, because a restarted service may be slow to respond. */
   readonly #recheckMs: number;
-  /** The newest outcome of each check, also of those that `#names` depend on. */
+  /** The latest outcome of each check in `#names`, and of the checks that they depend on. */
   readonly #outcomes = new Map<string, Promise<Outcome | undefined>>();
   #passedBefore: readonly string[] | undefined;
   #expected: readonly string[] = [];
@@ -64,7 +64,10 @@ export class Verification {
     );
   }
 
-  /** To be called just before the change. `expected` have to pass after it, whatever they find now. */
+  /**
+   * Records the baseline. Call this just before the change. The `expected` checks must pass after the change
+   * even if they fail now.
+   */
   async before(expected: readonly string[]): Promise<void> {
     const candidates = this.#task.pipeline.peers?.listAlive().slice(0, PEERS_MAX) ?? [];
     const [failing, peers] = await Promise.all([this.#listFailing(), this.#connect(candidates)]);
@@ -73,17 +76,20 @@ export class Verification {
     this.#expected = expected;
   }
 
-  /** To be called after the change. The services that it has `started` have to pass too. */
+  /** Looks for a regression after the change. The services that the change has `started` must pass too. */
   afterChange(started: readonly string[]): Promise<Regression | undefined> {
     return this.#verify([...started, ...this.#passedBefore!, ...this.#expected], this.#peers);
   }
 
-  /** To be called after the rollback. */
+  /** Looks for a check that passed before the change, and still fails after the rollback. */
   afterRollback(): Promise<Regression | undefined> {
     return this.#verify(this.#passedBefore!, []);
   }
 
-  /** Whether the checks that passed before pass now. Without `before`, all must that are not accepted. */
+  /**
+   * Whether the checks that passed before the change pass now. If `before` was not called, every check must
+   * pass whose failure is not accepted.
+   */
   async passesNow(): Promise<boolean> {
     const required = this.#passedBefore ??
       this.#names.filter((name) => !this.#task.run.isAccepted?.(name));
@@ -91,7 +97,7 @@ export class Verification {
       undefined;
   }
 
-  /** Whether one of the members that could connect before can at the first try now. */
+  /** Whether any member that could connect before the change can connect now, at the first attempt. */
   async isReachable(): Promise<boolean> {
     return (await this.#connect(this.#peers)).length > 0;
   }
@@ -100,7 +106,7 @@ export class Verification {
     return this.#passedBefore!.includes(check);
   }
 
-  /** Whether a check can be expected to pass with the old files, unlike one of a new port. */
+  /** Whether a check can be expected to pass with the old files. The check of a new port cannot. */
   canJudgeOldFiles(check: string): boolean {
     return this.hasPassedBefore(check) || this.#group.services.has(check);
   }
@@ -134,7 +140,7 @@ export class Verification {
         await pause(RETRY_MS, timers, stopping);
         continue;
       }
-      // One that has not run only waits for another.
+      // Prefer a check that has run. A check without a reason was only skipped for a dependency.
       const check = failing.find((name) => reasons.get(name) !== undefined) ?? failing[0];
       if (check !== undefined) {
         const reason = `${quote(check)} failed: ${reasons.get(check) ?? "it could not run"}`;
@@ -145,7 +151,7 @@ export class Verification {
     }
   }
 
-  /** By name: the reasons of the checks that are worse than a warning. */
+  /** Runs the checks. Resolves with the reasons of those that are worse than a warning, by check name. */
   async #listFailing(): Promise<Map<string, string | undefined>> {
     const outcomes = await Promise.all(this.#names.map((name) => this.#look(name)));
     return new Map(this.#names.flatMap((name, index) => {
@@ -157,7 +163,7 @@ export class Verification {
     }));
   }
 
-  /** Resolves with `undefined` if the check must not run, because of one that it depends on. */
+  /** Runs a check once. Resolves with `undefined` if it must not run because a dependency has failed. */
   #look(name: string): Promise<Outcome | undefined> {
     const look = async (check: Check | undefined): Promise<Outcome | undefined> => {
       if (check === undefined) return undefined;
