@@ -31,13 +31,13 @@ import {
 } from "./own_availability.ts";
 import type { OwnChecks } from "./own_state.ts";
 
-/** Asks for a bar for each schedule, and then for each of `checks` of the first schedule. */
+/** Asks for an availability bar for each schedule, and then for each of `checks` in the first schedule. */
 export interface BarsRequest extends Steps {
   readonly schedules: readonly string[];
   readonly checks: readonly string[];
 }
 
-/** Most checks have the same bar, so each row is an index into the distinct ones. */
+/** The answer. Most checks have the same bar, so each row is an index into the list of distinct bars. */
 export interface Bars {
   readonly bars: readonly Bar[];
   readonly rows: readonly number[];
@@ -56,7 +56,9 @@ export const BARS: Method<BarsRequest, Bars> = {
   response: row<Bars>({ bars: list(BAR), rows: list(count()) }),
 };
 
-/** The bars of this node. It reads the log in turns of the event loop. Raises `StoreError`. */
+/**
+ * Computes the bars of this node. It yields to the event loop while it reads the log. Raises `StoreError`.
+ */
 export async function ownBars(
   request: BarsRequest,
   { log, own, timers, nowMs }: { log: EventLog; own: OwnChecks; timers: Timers; nowMs: number },
@@ -110,7 +112,10 @@ export interface Gatherer {
   readonly downForMs: (member: string) => number;
 }
 
-/** Adds up the bars of the members that have not left. A member outside a target may have been in it. */
+/**
+ * Adds up the bars of all members that have not left. A member outside a target is included, because it may
+ * have been in the target earlier.
+ */
 export async function gatherAvailability(
   { period, schedule, check }: AvailabilityQuery,
   status: FleetStatus,

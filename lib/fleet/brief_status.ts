@@ -1,7 +1,7 @@
 /**
- * The brief form of a status, for text: it only counts the members of which the text says nothing. The
- * daemon makes it, so that a large cluster sends a few kilobytes and its problems. A client makes it of
- * each page of a daemon that cannot.
+ * The brief form of a status, for text output: the members that the text would not mention are only counted.
+ * The daemon builds it, so that a large cluster sends only its problems and a few kilobytes more. If the
+ * daemon is too old for that, the client builds it from each page.
  * @module
  */
 import { UsageError } from "../base/errors.ts";
@@ -11,9 +11,9 @@ import { receiverProblems } from "../status/receiver_model.ts";
 import { statusOfName } from "./selection.ts";
 
 /**
- * A status with the same text, for all schedules or for `SCHEDULE[/CHECK]`. Of the passing members with
- * the same schedules the first one stays, since the order of the rows follows from it. If there is no
- * such name, no member stays: `statusOfName` raises the error again.
+ * Reduces a status without changing its text, for all schedules or for `SCHEDULE[/CHECK]`. Among passing
+ * members with the same schedules, the first is kept, because it determines the order of the rows. If the
+ * name does not exist, no member is kept, and `statusOfName` raises the error later.
  */
 export function briefStatus(status: FleetStatus, name?: string): FleetStatus {
   const shown = new Map(selectMembers(status, name).map((member) => [member.name, member]));

@@ -215,7 +215,7 @@ export const AVAILABILITY_ROW: Codec<AvailabilityRow> = row<AvailabilityRow>({
 /** The period of a bar. */
 export const PERIOD: Codec<Period> = oneOf(["day", "week", "month", "hour"]);
 
-/** The first items that together take at most `maxBytes`. */
+/** Returns the longest prefix of the items that takes at most `maxBytes`. */
 export function fitting<T>(items: Iterable<T>, codec: Codec<T>, maxBytes: number): T[] {
   const kept: T[] = [];
   let bytes = 0;
@@ -227,7 +227,10 @@ export function fitting<T>(items: Iterable<T>, codec: Codec<T>, maxBytes: number
   return kept;
 }
 
-/** A result without `meta` and `description`, and with each output cut to `maxBytes`, or that of the check to `checkBytes`. */
+/**
+ * Shortens a result: drops `meta` and `description`, and cuts the output of the action to `maxBytes` and the
+ * output of the check to `checkBytes`.
+ */
 export function cutResult(
   whole: CheckResult,
   maxBytes: number,

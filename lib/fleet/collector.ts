@@ -1,6 +1,6 @@
 /**
- * The summaries that this node holds as a collector. They are stored, since a member that is down
- * cannot send its last state again.
+ * The summaries that this node keeps as a collector. They are stored on the disk, because a member that is
+ * down cannot send its last state again.
  * @module
  */
 import { encodeMessage, tryDecode } from "../base/msgpack_codec.ts";
@@ -20,7 +20,7 @@ export interface Held extends Omit<Collected, "validMs"> {
   readonly untilMs: number;
 }
 
-/** Holds the latest summary of each member that sends one. */
+/** Keeps the latest summary of each member that sends one. */
 export class Collector {
   readonly #session: string;
   readonly #records: Records;
@@ -29,7 +29,10 @@ export class Collector {
   readonly #held = new Map<string, Held & { readonly revision: number }>();
   #revision = 0;
 
-  /** Stored summaries count as last known states only. Raises `StoreError`. */
+  /**
+   * Restores the stored summaries as expired, so that they serve only as last known states. Raises
+   * `StoreError`.
+   */
   constructor(session: string, records: Records, clock: Clock) {
     this.#session = session;
     this.#records = records;
@@ -40,7 +43,7 @@ export class Collector {
     }
   }
 
-  /** Takes the summary of a member, unless a later one of its session has overtaken it. */
+  /** Stores the summary of a member, unless a later summary of the same session has already arrived. */
   receive(name: string, publication: Publication): void {
     const before = this.#held.get(name);
     if (before?.session === publication.session && before.sequence >= publication.sequence) return;
@@ -48,7 +51,7 @@ export class Collector {
     this.keep(heldOf({ ...publication, name, heardAtMs }, this.#clock.nowMs()));
   }
 
-  /** Holds and stores a summary. */
+  /** Keeps a summary in memory and on the disk. */
   keep(held: Held): void {
     this.#hold(held);
     const bytes = encodeMessage(COLLECTED, { ...held, validMs: 0 });

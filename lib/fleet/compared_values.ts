@@ -1,5 +1,5 @@
 /**
- * A member's part in `same`: the values that its summary carries, and whether they are settling.
+ * A member's part in `same` checks: the values that its summary carries, and whether they are still settling.
  * @module
  */
 import type { Clock } from "../runtime/runtime.ts";
@@ -14,11 +14,11 @@ const RUN_MARGIN_MS = 30_000;
 export const FORMER_VALUES_MAX = 3;
 
 /**
- * The values after a run. A new value settles for `alertAfter` runs, and after a change for at least
- * two, since the other members run at other times. One that changes again and again does not settle
- * anew, or it would never alert.
+ * Computes the compared values after a run. A new value is _settling_, and raises no alert, for `alertAfter`
+ * runs. After a change it settles for at least two runs, because the other members run at other times. A
+ * value that keeps changing does not start settling again, or it would never alert.
  *
- * A member in maintenance keeps the vote that it had before, whatever it finds.
+ * A member in maintenance keeps its earlier vote, whatever it finds.
  */
 export function nextCompared(
   last: readonly ComparedValue[] = [],
@@ -82,7 +82,9 @@ export class OwnJobs {
   }
 }
 
-/** Which schedules with `same` may show a roll-out of which this node is the origin. */
+/**
+ * Finds the schedules with `same` whose values may differ because of a roll-out that this node has issued.
+ */
 export class OwnRollouts {
   readonly #isUnderWay: () => boolean;
   readonly #clock: Clock;
@@ -94,7 +96,7 @@ export class OwnRollouts {
     this.#clock = clock;
   }
 
-  /** The names of those schedules. The last stage shows only in the run after its end. */
+  /** Lists the names of those schedules. The effect of the last stage shows only in the run after its end. */
   listAffected(schedules: Iterable<ScheduleInfo>): string[] {
     const compared = [...schedules].filter(({ checks }) => checks.some(({ same }) => same));
     if (compared.length === 0) return [];

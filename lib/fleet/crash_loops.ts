@@ -1,19 +1,22 @@
 /**
- * Notices a daemon that dies again and again before a run ends. Each session gives a schedule time for
- * its first run, so without a record of the earlier sessions such a daemon would never be overdue.
+ * Detects a daemon that keeps crashing before a run ends. Each session gives a schedule time for its first
+ * run, so without a record of earlier sessions such a daemon would never be overdue.
  * @module
  */
 import { count, encodeMessage, row, tryDecode } from "../base/msgpack_codec.ts";
 import type { Records } from "../runtime/records.ts";
 import type { Clock } from "../runtime/runtime.ts";
 
-/** A crash loop is this many sessions in a row that died without a run. One may be a loss of power. */
+/**
+ * A crash loop is this many consecutive sessions that died without a run. A single one may be a power
+ * failure.
+ */
 const LOOP_SESSIONS = 2;
 
 /** The sessions in a row that have not finished a run of a schedule, the present one included. */
 interface Unfinished {
   readonly sessions: number;
-  /** The start of the first, in Unix milliseconds. */
+  /** The start of the first of these sessions, in Unix milliseconds. */
   readonly sinceMs: number;
 }
 
@@ -34,7 +37,9 @@ export class CrashLoops {
     );
   }
 
-  /** Records that this session waits for a run. Returns for how long a loop has done so already, or 0. */
+  /**
+   * Records that this session waits for a run. Returns for how long a crash loop has already waited, or 0.
+   */
   begin(schedule: string): number {
     const nowMs = Math.floor(this.#clock.wallMs());
     const { sessions = 0, sinceMs = nowMs } = this.#unfinished.get(schedule) ?? {};

@@ -1,6 +1,6 @@
 /**
- * The details that summaries have no room for: both ends of the call for a member's checks, and the
- * choice of the members that are asked for a status.
+ * Fetches the details that do not fit in summaries. It has both ends of the call for a member's checks, and
+ * chooses the members to ask for a status.
  * @module
  */
 import { CHECKS_MAX } from "../base/limits.ts";
@@ -15,16 +15,16 @@ import { CHECK_STATE, fitting } from "./codec.ts";
 import { CHECKS, type ChecksPage, type ChecksRequest, PAGE_MAX_BYTES } from "./methods.ts";
 import { withoutValues } from "./summary.ts";
 
-/** A member that has still more pages counts as not answering. */
+/** A member with more pages than this counts as not answering. */
 const PAGES_MAX = 1_000;
-/** The members that are asked for the details of one status. */
+/** Maximum number of members that are asked for the details of one status. */
 const MEMBERS_MAX = 25;
-/** A status waits this long for details. Those that come later are in the next one. */
+/** A status waits this long for details. Details that arrive later appear in the next status. */
 const WAIT_MS = 1_000;
 /** Details are used for this long, unless the member's summary changes. */
 const KEPT_MS = 30_000;
 
-/** One page of runs that are in the order of their schedules. */
+/** Returns one page of runs. `runs` must be sorted by schedule. */
 export function checksPage(runs: readonly RunState[], request: ChecksRequest): ChecksPage {
   const [run, following] = runs.filter(({ schedule }) => schedule >= (request.schedule ?? ""));
   if (run === undefined) return {};
@@ -110,7 +110,10 @@ export class Details {
   }
 }
 
-/** The members to ask: first those that explain a failing check which no other one explains. */
+/**
+ * Chooses the members to ask. It prefers members that can explain a failing check that no other member
+ * explains.
+ */
 function chosen(
   members: readonly MemberStatus[],
   infos: ReadonlyMap<string, ScheduleInfo>,
@@ -149,8 +152,7 @@ function detailed(
   );
   if (omitted === 0 || source === undefined) return run;
   const { findings, isComplete } = findingsOf(run, info);
-  // The outcomes of another version, and those of a member without `summary_outcomes`, are known
-  // only from the answer.
+  // For another version, or a member without `summary_outcomes`, only the answer has the outcomes.
   if (!isComplete) return { ...source, checks: source.checks.filter(isFinding) };
   const byName = new Map(findings.map((finding) => [finding.check, finding]));
   const checks = findingsOf(source, info).findings.flatMap(({ check, outcome, ...later }) => {

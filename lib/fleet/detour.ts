@@ -1,6 +1,6 @@
 /**
- * Carries a summary to a collector through another member, if the direct way fails. Without that, the
- * collector would show the last summary of a member that is cut off from it as current.
+ * Relays a summary to a collector through another member, if the direct route fails. Otherwise a collector
+ * that is cut off from a member would show that member's last summary as current.
  * @module
  */
 import type { CallResult, PeerCalls } from "../cluster/transport/peer_calls.ts";
@@ -10,14 +10,13 @@ import { type FleetPeers } from "./members.ts";
 import { type Publication, RELAY } from "./methods.ts";
 import { isUp } from "../status/read_model.ts";
 
-/** How many members are asked at once, until one of them delivers the summary. */
+/** How many members are asked at once in each round, until one of them delivers the summary. */
 const FAN_OUTS = [1, 4, 16, 64];
 /** If this many members do not reach the collector either, it is probably down. */
 const REFUSALS_MAX = 4;
 /** Timeout of the call to a relay, and of its call to the collector. */
 const [RELAY_TIMEOUT_MS, FORWARD_TIMEOUT_MS] = [3_000, 2_000];
 
-/** Options of `Detour`. */
 export interface DetourOptions {
   readonly peers: FleetPeers;
   readonly calls: PeerCalls;
@@ -25,7 +24,7 @@ export interface DetourOptions {
   readonly random: Random;
 }
 
-/** Finds relays for this node, and is one for the others. */
+/** Finds relays for this node, and acts as a relay for other members. */
 export class Detour {
   readonly #options: DetourOptions;
   /** The member that has last delivered a summary of this node. */

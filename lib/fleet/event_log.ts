@@ -95,7 +95,7 @@ function cutEvent(event: HistoryEvent): HistoryEvent {
 
 function isSelected(event: HistoryEvent, { nodes, check, edits, timeline }: HistoryQuery): boolean {
   if (event.type === "edited") {
-    // The node that gathers the events selects the changes by their members.
+    // Filter edits only by schedule here. The node that gathers the events filters them by member.
     const pattern = event.kind === "schedule" ? event.name : event.schedule ?? "*";
     if (check === undefined) return timeline === true;
     const [schedule = "", ...rest] = check.split("/");

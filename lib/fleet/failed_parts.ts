@@ -1,5 +1,5 @@
 /**
- * Notices a further part of a failure, such as a second full disk, which is an update of its alert.
+ * Detects when a failure gets another _part_, such as a second full disk, so that its alert is updated.
  * @module
  */
 import { weightOf } from "../base/rendezvous.ts";
@@ -9,28 +9,31 @@ import { isCritical } from "../status/outcomes.ts";
 
 /** Maximum parts that a check remembers. */
 export const PARTS_MAX = 200;
-/** A part stays known for this many runs after its last failure, so one that comes and goes is news once. */
+/**
+ * A part stays known for this many runs after its last failure, so that a flapping part is reported only
+ * once.
+ */
 const KNOWN_RUNS = 20;
 
 /** A run of one check. */
 export interface PartsRun {
   readonly result: CheckResult;
   readonly atMs: number;
-  /** The runs in a row, with this one, in which the check has not passed. */
+  /** The number of consecutive runs, including this one, in which the check has not passed. */
   readonly runs: number;
   readonly alertAfter: number;
 }
 
 /**
- * The parts after a run. A part is news when it has failed in `alertAfter` runs in a row, unless it was
- * already in the reason when the failure of the check had lasted that long.
+ * Updates the parts after a run. A part is reported as new when it has failed in `alertAfter` consecutive
+ * runs. A part that was already in the reason when the check's alert was raised is not new.
  */
 export function nextParts(
   before: CheckState | undefined,
   { result: { outcome, parts: names }, atMs, runs, alertAfter }: PartsRun,
 ): Pick<CheckState, "news" | "parts"> {
   if (isSuccess(outcome) || names === undefined && before?.parts === undefined) return {};
-  // A failure is a warning too, so it is no news if it becomes one.
+  // A critical part also counts as a warning, so it is not reported again if it improves to a warning.
   const severities = isCritical(outcome) ? ["critical", "warning"] : ["warning"];
   const failing = new Set(
     names?.slice(0, PARTS_MAX / 2).flatMap((name) =>
@@ -38,7 +41,8 @@ export function nextParts(
     ),
   );
   const earlier = new Map(before?.parts?.map((part) => [part.id, part]));
-  // The alert has the parts of this run. So it is if an earlier release, which kept none, has begun it.
+  // The alert is raised now, and includes these parts. Assume the same for an alert that began under an
+  // earlier release, which did not track parts.
   const areTold = runs === alertAfter ||
     runs > alertAfter && before?.parts === undefined &&
       before?.result.outcome.status === outcome.status;

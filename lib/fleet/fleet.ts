@@ -1,6 +1,14 @@
 /**
- * The part of one node in the status of the fleet. Each node owns its state and its history, and sends
- * a summary to three collectors; any node reads these, and asks the members for details.
+ * One node's part in the status of the fleet. Each node owns its state and its history, and sends a summary
+ * to three _collectors_. Any node can read the collectors, and asks the members for details.
+ *
+ * Invariants:
+ * - Only a member itself produces its state. Collectors pass its summary on as opaque bytes.
+ * - A full summary has the outcome of every check. Size limits cut only the details.
+ * - A member with schedules is never `ok` without a current summary (`standing.ts`).
+ * - The validity of a summary is measured by the receiver's monotonic clock, never by the sender's wall
+ *   clock.
+ * - Verdicts across members never change a member's own state (`judged_view.ts`).
  * @module
  */
 import type { Target, TargetedMember } from "../model/target.ts";
@@ -68,16 +76,15 @@ import { dropWithdrawn } from "./withdrawn.ts";
 
 /** Changes of the membership are gathered for this long before the collectors are chosen again. */
 const REGROUP_MS = 100;
-/** That choice reads all members, so a large cluster waits this long for each of them. */
+/** Choosing the collectors reads all members, so the delay grows by this much for each member. */
 const REGROUP_MS_PER_MEMBER = 0.1;
 /** How often a node tests whether it is overdue. */
 const TICK_MS = 15_000;
 /** How often old events and summaries are evicted. */
 const PRUNE_MS = 3_600_000;
-/** Availability costs a call to each member, so a larger fleet keeps an answer for longer. */
+/** Availability costs a call to each member, so its answer is cached for this long per member. */
 const AVAILABILITY_MS_PER_MEMBER = 100;
 
-/** Options of `Fleet`. */
 export interface FleetOptions extends Runtime {
   readonly peers: FleetPeers;
   /** This node as targets see it. */
@@ -86,7 +93,9 @@ export interface FleetOptions extends Runtime {
   readonly unjoinedPeers: () => readonly string[];
   /** The silences that accept findings now. */
   readonly accepted: () => readonly SilenceInfo[];
-  /** The ids of the holds under which the results of this node may have been found. Default: none. */
+  /**
+   * The ids of the silences and drains during which this node's results may have been found. Default: none.
+   */
   readonly heldBy?: () => readonly string[];
   /** Whether a roll-out of which this node is the origin is under way. Default: none is. */
   readonly isRollingOut?: () => boolean;
@@ -205,8 +214,8 @@ export class Fleet implements FleetView {
   }
 
   /**
-   * Records a change of a schedule or a silence, with the time of its author, since it may arrive late.
-   * One without an author is recorded only by the node through which it was made.
+   * Records a change of a schedule or a silence. It uses the author's time, because the change may arrive
+   * late. A change without an author is recorded only by the node through which it was made.
    */
   edited({ origin: node, targets, ...edit }: PublishedEdit): void {
     const atMs = Math.min(edit.author?.atMs ?? Infinity, Math.floor(this.#options.clock.wallMs()));
@@ -240,7 +249,8 @@ export class Fleet implements FleetView {
     const state = this.#own.state();
     const counting = dropWithdrawn(this.#jobs.mark(state), [...this.#schedules.values()]);
     const runs = withAccepted(counting, this.#name, this.#options.accepted());
-    // A member without findings has nothing to hold, so a silence of all members causes few summaries.
+    // A member without failures has no alerts to suppress. It omits `heldBy`, so that a silence of all
+    // members causes few new summaries.
     const hasFindings = state.overdue.length > 0 ||
       runs.some(({ checks }) => checks.some(isFinding));
     const heldBy = hasFindings && this.#options.heldBy?.() || [];
@@ -376,7 +386,7 @@ export class Fleet implements FleetView {
     if (is && !was) void this.#takeOver(before);
   }
 
-  /** Copies the last states of members that are down from the other collectors, present and former. */
+  /** Copies the last states of members that are down from the other collectors, current and former. */
   async #takeOver(former: readonly string[]): Promise<void> {
     const { peers } = this.#options;
     if (peers.peers().every(isUp)) return;

@@ -14,15 +14,17 @@ import { EVENTS, type EventsPage, type EventsRequest } from "./methods.ts";
 import { isUp } from "../status/read_model.ts";
 import { matchesTarget, type Target, type TargetedMember } from "../model/target.ts";
 
-/** The members that may have been collectors, and so know when others failed. */
+/**
+ * The number of members that are asked because they may have been collectors, and so know when others failed.
+ */
 const WITNESSES = 16;
-/** Two members that record the same change of a third within this time have seen one event. */
+/** If two members record the same change of a third member within this time, it is one event. */
 const SAME_EVENT_MS = 120_000;
-/** A member that has still more pages counts as not answering. */
+/** A member with more pages than this counts as not answering. */
 const PAGES_MAX = 1_000;
-/** A delegate leaves a member with more events to the caller. */
+/** If a member has more events than this, the delegate leaves it to the caller. */
 const DELEGATED_EVENTS_MAX = 500;
-/** An edit that concerns more members is in the history of all. */
+/** An edit that concerns more members than this appears in the history of all members. */
 const EDIT_NODES_MAX = 100;
 
 /** The newest `HISTORY_MAX_EVENTS` events that a query selects. */
@@ -39,7 +41,7 @@ export async function gatherHistory(
     : [];
   const asked = new Set([...selected.filter(isUp).map(({ name }) => name), ...witnesses]);
   const edits = new Map<string, HistoryEvent>();
-  // Each member records an edit as it saw it, and one that was away has missed the versions between.
+  // Each member records an edit as it saw it. A member that was away has missed the versions in between.
   const isNew = (event: HistoryEvent, recorder: string) => {
     if (event.type !== "edited") return true;
     const key = `${event.id} ${event.kind === "silence" ? event.change : event.name}`;
@@ -54,7 +56,7 @@ export async function gatherHistory(
   let { sinceMs } = query;
   let more = false;
   const keepNewest = () => {
-    // Each collector records the failure of a member: only one event of it may count.
+    // Every collector records the failure of a member, but it must count as one event.
     events = mergeWitnesses(events.sort((a, b) => a.atMs - b.atMs));
     if (events.length <= HISTORY_MAX_EVENTS) return;
     events = events.slice(-HISTORY_MAX_EVENTS);
@@ -68,7 +70,7 @@ export async function gatherHistory(
   };
   const listsAll = (name: string) => name === peers.self.name || witnesses.includes(name);
   const ask = async (name: string) => {
-    // A member may fail while others are asked, and would then hold up the rest.
+    // A member may fail while others are being asked, and would then delay the rest.
     if (!isUp(peers.peer(name))) return;
     const all = listsAll(name);
     let position: Pick<EventsRequest, "before"> = {};
@@ -99,7 +101,10 @@ export async function gatherHistory(
   return { events, unanswered: sortNames(unanswered), more };
 }
 
-/** Names and patterns for the present members of some targets; undefined if they are all, many or none. */
+/**
+ * Lists the names and patterns of the current members of some targets. Undefined if that is all members, too
+ * many, or none.
+ */
 export function nameTargeted(
   targets: readonly Target[],
   listMembers: () => readonly TargetedMember[],
@@ -116,8 +121,9 @@ export function nameTargeted(
 }
 
 /**
- * Drops the edits that concern only members outside a query. `members` are those that run the
- * schedule of the query now, or all; one with an event of its own counts too, since it has run it.
+ * Drops the edits that concern only members outside a query. `members` are the members that run the query's
+ * schedule now, or all members. A member with its own event counts too, because it has run the schedule
+ * before.
  */
 export function dropUnrelatedEdits(
   events: readonly HistoryEvent[],
@@ -129,7 +135,7 @@ export function dropUnrelatedEdits(
   const named = check === undefined && nodes || [];
   const selected = [...new Set([...members, ...recorders, ...named])]
     .filter((name) => !nodes || matchesNames(nodes, name));
-  // Each member may have had silences of its own, so only a new pattern is compared with all members.
+  // Each member may have had its own silences, so cache the result for each name and pattern.
   const verdicts = new Map(selected.map((name) => [name, true]));
   const namesSelected = (pattern: string) => {
     const verdict = verdicts.get(pattern) ??
@@ -144,7 +150,10 @@ export function dropUnrelatedEdits(
   });
 }
 
-/** Makes this node a delegate that reads all pages of a member: a long log has many without an event. */
+/**
+ * Makes this node a delegate that reads all pages of a member's log. A long log has many pages without a
+ * matching event.
+ */
 export function serveHistoryAsDelegate(calls: PeerCalls): void {
   serveAsDelegate(calls, EVENTS, async (member, request) => {
     const events: HistoryEvent[] = [];
@@ -159,7 +168,7 @@ export function serveHistoryAsDelegate(calls: PeerCalls): void {
   });
 }
 
-/** Makes one event of a member's change that several collectors have recorded. */
+/** Merges the events that several collectors have recorded for the same change of a member. */
 function mergeWitnesses(events: readonly HistoryEvent[]): HistoryEvent[] {
   const latest = new Map<string, { readonly atMs: number; readonly seenBy: string[] }>();
   return events.flatMap((event): HistoryEvent[] => {

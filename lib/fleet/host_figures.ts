@@ -1,6 +1,6 @@
 /**
- * The uptime and the pending updates of members. They change all the time or rarely matter, so no
- * summary has them: each member is asked.
+ * The uptime and the pending updates of members. These values change constantly or are rarely needed, so they
+ * are not in the summaries, and each member is asked for them.
  * @module
  */
 import { ignoreHostError } from "../base/errors.ts";
@@ -18,7 +18,7 @@ import { fleetMembers, type FleetPeers } from "./members.ts";
 /** What a member knows of its host. */
 export interface HostFigures {
   readonly uptimeS?: number | undefined;
-  /** Each of these two is from the latest run of a check of the type `updates` that counts it. */
+  /** This field and the next come from the latest run of an `updates` check that counts them. */
   readonly pendingUpdates?: number | undefined;
   readonly securityUpdates?: number | undefined;
   /** The start of the earlier of those runs. */
@@ -37,7 +37,7 @@ export const HOST_FIGURES: Method<Record<never, never>, HostFigures> = {
   }),
 };
 
-/** Options of `serveHostFigures`. */
+/** What `serveHostFigures` needs of its node. */
 export interface HostFiguresService {
   readonly peers: FleetPeers;
   readonly calls: PeerCalls;
@@ -47,7 +47,7 @@ export interface HostFiguresService {
   readonly schedules: () => readonly ScheduleInfo[];
 }
 
-/** Asks those of some members that are up. The result lacks those that do not answer. */
+/** Asks the named members that are up. Members that do not answer are missing from the result. */
 export type HostFiguresReader = (names: readonly string[]) => Promise<Map<string, HostFigures>>;
 
 /** Answers other members, and returns the function that asks them. */

@@ -1,6 +1,6 @@
 /**
- * The fleet as clients see it, with the verdict across members written into each member's runs.
- * Members and their health routes keep the outcomes as they are.
+ * The fleet as clients see it, with the verdict across members written into each member's runs. The members
+ * themselves and their health endpoints use the unchanged outcomes.
  * @module
  */
 import type { FleetStatus, FleetView, MemberStatus, RunState } from "../status/fleet_model.ts";
@@ -45,7 +45,10 @@ export function judgedView(
   };
 }
 
-/** The client of a roll-out judges the runs of its stages, by the `-fail-when` that only it knows. */
+/**
+ * The runs of a staged version stay unchanged. The client of the roll-out judges them, because only it knows
+ * their `-fail-when`.
+ */
 function showRun(node: string, own: RunState, verdict: FleetVerdict): RunState {
   if (isStagedVersion(own.version)) return own;
   const run = verdict.withDifferences(node, own);

@@ -1,6 +1,6 @@
 /**
- * The status of each member, from the membership and the summaries. A sender of alerts reads it every
- * two seconds, so a member keeps its object until something that it is made of has changed.
+ * Computes the status of each member from the membership and the summaries. A sender of alerts reads it every
+ * two seconds, so a member's status object is reused until one of its inputs has changed.
  * @module
  */
 import { tryDecode } from "../base/msgpack_codec.ts";
@@ -16,7 +16,6 @@ import { fleetMembers, type FleetPeer, type FleetPeers } from "./members.ts";
 import type { Reading } from "./reader.ts";
 import { type Evidence, memberStatus } from "./standing.ts";
 
-/** Options of `MemberTable`. */
 export interface MemberTableOptions {
   readonly peers: FleetPeers;
   /** This node as targets see it. */
@@ -30,7 +29,7 @@ export interface MemberTableOptions {
   readonly clock: Clock;
 }
 
-/** The status of another member, and what it was made of. */
+/** The status of another member, and its inputs. */
 interface Row {
   readonly held: Held | undefined;
   readonly isExpired: boolean;
@@ -43,7 +42,7 @@ export class MemberTable {
   #sorted: { readonly of?: readonly FleetPeer[]; readonly members: readonly FleetPeer[] } = {
     members: [],
   };
-  /** By the reader's copy, so that they are dropped with it. */
+  /** Keyed by the reader's copy of the summaries, so that the rows are dropped with it. */
   #rows = new WeakMap<Reading["summaries"], WeakMap<FleetPeer, Row>>();
   /** What all rows depend on. */
   #context = "";

@@ -35,7 +35,7 @@ export interface FleetPeers {
   peer(name: string): FleetPeer | undefined;
 }
 
-/** Whether a member is up, and alerts only of the checks that a summary has in detail. */
+/** Whether a member is up, but so old that it alerts only on the checks that a summary has in detail. */
 export function readsOnlyDetails(peer: FleetPeer): boolean {
   return isUp(peer) && !supports(peer, "summary_outcomes");
 }
@@ -47,7 +47,10 @@ export function fleetMembers(peers: FleetPeers): FleetPeer[] {
   return [peers.self, ...others];
 }
 
-/** The first `count` candidates for collector. A suspect one keeps its rank, so that loss moves nothing. */
+/**
+ * The first `count` candidates for collector. A suspect member keeps its rank, so that packet loss does not
+ * change the collectors.
+ */
 export function rankCollectors(peers: FleetPeers, calls: PeerCalls, count: number): string[] {
   const others = peers.peers().filter((peer) => isUp(peer) && calls.supports(peer.name));
   return rendezvous("collectors", [peers.self, ...others].map(({ name }) => name), count);

@@ -28,13 +28,13 @@ export interface Publication {
   readonly session: string;
   /** Rises within a session. */
   readonly sequence: number;
-  /** How long it stays current, from its receipt. */
+  /** How long the summary stays current after it is received. */
   readonly validMs: number;
   /** An encoded `SUMMARY`; collectors pass it on as it is. */
   readonly summary: Uint8Array;
 }
 
-/** A publication as a collector passes it on; `validMs` is what is left of it. */
+/** A publication as a collector passes it on. `validMs` is the remaining validity. */
 export interface Collected extends Publication {
   readonly name: string;
   readonly heardAtMs: number;
@@ -50,12 +50,12 @@ export interface Relayed {
 
 /** How far a reader has read a collector. */
 export interface Cursor {
-  /** The session of the collector; with another one, the reader gets everything. */
+  /** The session of the collector. If the collector has another session now, the reader gets everything. */
   readonly session: string;
   readonly revision: number;
 }
 
-/** What a collector has received after a cursor. */
+/** The summaries that a collector has received after a cursor. */
 export interface CollectedPage {
   readonly collected: readonly Collected[];
   readonly cursor: Cursor;
@@ -64,7 +64,7 @@ export interface CollectedPage {
 
 /** Selects a page of the checks of a member. */
 export interface ChecksRequest {
-  /** The first schedule by name from this one on. Default: the first. */
+  /** Start at the first schedule whose name is not before this one. Default: the first schedule. */
   readonly schedule?: string;
   /** The number of its checks to skip. */
   readonly skip: number;

@@ -1,6 +1,6 @@
 /**
- * The availability of this node's checks. The events say when an outcome has changed, and the spans
- * say when a schedule has run at all: the time between two spans is unknown.
+ * The availability of this node's checks. The events show when an outcome has changed. The _spans_ show when
+ * a schedule was running at all, and the time between two spans counts as unknown.
  * @module
  */
 import {
@@ -19,11 +19,11 @@ import type { Bar } from "../status/availability.ts";
 import type { CheckState, HistoryEvent, RunState } from "../status/fleet_model.ts";
 import { CHECK_FILTER_MAX_BYTES } from "./codec.ts";
 
-/** The positions in a step of a `Bar`; `NONE` is the time before a check existed. */
+/** The indexes of the states in a step of a `Bar`. `NONE` is the time before a check existed. */
 export const [OK, WARNING, FAILING, UNKNOWN, NONE] = [0, 1, 2, 3, 4] as const;
-/** A schedule counts with the first of these that one of its checks has. */
+/** The state of a schedule is the first of these states that any of its checks has. */
 const WORST_FIRST = [FAILING, UNKNOWN, WARNING, OK];
-/** The spans of one schedule; the oldest are evicted. */
+/** Maximum spans of one schedule. The oldest are evicted. */
 const SPANS_MAX = 1_000;
 
 /** A time in which a schedule has run without a gap, in Unix milliseconds. */
@@ -43,7 +43,7 @@ const SPANS = list(row<Span>({
   isReleased: optional(boolean),
 }));
 
-/** A state that holds from a Unix time until the next mark. */
+/** A state that lasts from a Unix time until the next mark. */
 export type Mark = readonly [atMs: number, state: number];
 
 /** The steps of a bar; the first begins at the Unix time `fromMs`. */
@@ -56,9 +56,9 @@ export interface Steps {
 /** When each schedule has run on this node. */
 export class Spans {
   readonly #records: Records;
-  /** In the order in which they began, which is not that of their times if the clock was wrong. */
+  /** The spans in the order in which they began. Their times may be out of order if the clock was wrong. */
   readonly #spans = new Map<string, Span[]>();
-  /** The schedules whose last span is of this session. No span covers a time without the daemon. */
+  /** The schedules whose last span began in this session. No span covers a time when the daemon was down. */
   readonly #open = new Set<string>();
 
   /** Raises `StoreError`. */
@@ -69,7 +69,7 @@ export class Spans {
     }
   }
 
-  /** Notes a run. It continues the open span if that ends within `gapMs` of its start. */
+  /** Records a run. The run continues the open span if it starts within `gapMs` after that span's end. */
   ran({ schedule, atMs, checks }: RunState, before: RunState | undefined, gapMs: number): void {
     const known = new Set(before?.checks.map(({ result }) => result.check));
     const added = before
@@ -141,7 +141,7 @@ export class Spans {
   }
 }
 
-/** What an event says of its check. A failure that was repaired at once has lasted as long as its action. */
+/** Converts an event to marks. A failure that was repaired at once counts for as long as its action took. */
 export function listMarks(event: Extract<HistoryEvent, { readonly result: unknown }>): Mark[] {
   const { type, atMs, result: { outcome, action } } = event;
   if (type === "flapping") return [[atMs, FAILING]];
@@ -153,7 +153,7 @@ export function listMarks(event: Extract<HistoryEvent, { readonly result: unknow
 export interface Past {
   /** The checks of its last run. */
   readonly checks: readonly CheckState[];
-  /** The marks of the events of each check, also of a removed one, in the order of the log. */
+  /** The marks of each check's events, in the order of the log. Removed checks are included. */
   readonly events: ReadonlyMap<string, readonly Mark[]>;
   /** Events before this time were evicted. */
   readonly knownFromMs: number;
@@ -167,7 +167,7 @@ export function timelines(past: Past): { whole: Mark[]; of: (check: string) => M
   for (const [check, marks] of past.events) {
     if (!lines.has(check)) lines.set(check, formerLine(marks));
   }
-  // A member outside the target has no checks, and those without events have passed.
+  // A member outside the target no longer has checks. Those that left no events have passed.
   const plain: Mark[] = past.checks.length === 0 ? [[0, OK]] : [];
   const evicted: Mark[] = [[0, UNKNOWN], [past.knownFromMs, OK]];
   const known = merged([past.spans, evicted], ([ran, kept]) => Math.max(ran!, kept!));
@@ -179,7 +179,9 @@ export function timelines(past: Past): { whole: Mark[]; of: (check: string) => M
   };
 }
 
-/** The seconds of each state in each step, until `nowMs`. A failure takes at least one. */
+/**
+ * Computes the seconds of each state in each step, until `nowMs`. A failure counts for at least one second.
+ */
 export function computeBar(
   marks: readonly Mark[],
   { fromMs, stepMs, steps }: Steps,
@@ -205,12 +207,14 @@ function stateOf(outcome: Outcome): number {
   return outcome.status === "warning" ? WARNING : outcome.status === "skipped" ? UNKNOWN : FAILING;
 }
 
-/** The first event has changed the state, so before it a check was in the opposite one. */
+/**
+ * Builds the marks of one check. Its first event was a change, so before that it was in the opposite state.
+ */
 function lineOf({ result, sinceMs, flapping }: CheckState, { events, added }: Past): Mark[] {
   const marks = events.get(result.check) ?? [];
   const now = flapping ? FAILING : stateOf(result.outcome);
   const first = marks[0]?.[1];
-  // The start of a failure that lasts may be older than all events.
+  // An ongoing failure may have started before the oldest event.
   const isOld = now !== OK && sinceMs < (marks[0]?.[0] ?? Infinity);
   const line: Mark[] = [
     [0, first === OK ? FAILING : OK],
@@ -220,14 +224,14 @@ function lineOf({ result, sinceMs, flapping }: CheckState, { events, added }: Pa
   const [lastMs, last] = marks.toSorted(byTime).at(-1) ?? [0, now];
   const latest: Mark[] = last === now ? [] : [[Math.max(sinceMs, lastMs), now]];
   const startMs = added.get(result.check) ?? 0;
-  // Runs overlap, and an event has the start of its run.
+  // Sort, because runs overlap, and an event has the start time of its run.
   return [...line, ...marks, ...latest].map((
     [atMs, state],
   ): Mark => [Math.max(atMs, startMs), state])
     .sort(byTime);
 }
 
-/** The line of a check that this node no longer runs. No failure outlasts its last event. */
+/** Builds the marks of a check that this node no longer runs. A failure ends at the check's last event. */
 function formerLine(marks: readonly Mark[]): Mark[] {
   const sorted = marks.toSorted(byTime);
   if (sorted.length === 0) return [];

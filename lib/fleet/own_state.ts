@@ -1,5 +1,5 @@
 /**
- * What the schedules have found on this node, and which of it goes into the history.
+ * The state of the scheduled checks on this node, and which of its changes go into the history.
  * @module
  */
 import { type CheckResult, isFailure, isSuccess, type Outcome } from "../model/check.ts";
@@ -36,27 +36,28 @@ import { isWithdrawn } from "./withdrawn.ts";
 
 /** The runs that decide whether a check flaps. */
 const RECENT_RUNS = 20;
-/** A check flaps from this many changes in the recent runs, until there are at most `STEADY_CHANGES`. */
+/**
+ * A check starts flapping at this many changes in the recent runs, and stops at `STEADY_CHANGES` or fewer.
+ */
 const FLAPPING_CHANGES = 6;
 const STEADY_CHANGES = 1;
-/** The least time for which a failure by the lines of a log is shown: two rounds of a sender. */
+/** Minimum time for which a failure of a `log` check is shown, so that a sender of alerts polls it twice. */
 const LINES_SHOWN_MS = 5_000;
-/** A node reads its state every 15 seconds. After a gap of this length, its process has not run. */
+/** A node reads its state every 15 seconds. A gap of this length means that its process was suspended. */
 const PAUSE_MS = 30_000;
 /** The repairs that a node lists as its latest. */
 const REPAIRS_KEPT = 10;
-/** After a schedule's name, the key of the ended repairs of its unfinished run. */
+/** Appended to a schedule's name, this is the key of the finished repairs of its unfinished run. */
 const REPAIRS_SUFFIX = "/repairs";
-/** Bytes of an output in the state; the history keeps more. */
+/** Maximum bytes of an output in the state. The history keeps more. */
 const OUTPUT_MAX_BYTES = 512;
-/** Bytes of the output of a check's own command, which no summary carries. */
+/** Maximum bytes of the output of a check's own command. Summaries do not include that output. */
 const CHECK_OUTPUT_MAX_BYTES = 2 * 1024;
-/** A run that changes no outcome is stored if the stored one is older than this. */
+/** A run that changes no outcome is stored only if the stored run is older than this. */
 const STORE_EVERY_MS = 10 * 60_000;
-/** The holds that last until somebody acts or a long time has passed. */
+/** The blocks that go into the history, because they last until somebody acts or a long time has passed. */
 const RECORDED_HOLDS: readonly (HoldReason | undefined)[] = ["silence", "max_repairs", "halted"];
 
-/** Options of `OwnChecks`. */
 export interface OwnChecksOptions {
   readonly self: string;
   readonly records: Records;
@@ -65,7 +66,7 @@ export interface OwnChecksOptions {
   readonly clock: Clock;
   /** As in `ScheduleView`. */
   readonly overdueAfterMs: (schedule: string, lastRunMs?: number) => number;
-  /** Whether a further run of a schedule was due after one that began at a time. */
+  /** Whether another run of a schedule was due after the run that began at `atMs`. */
   readonly hasMissedRun: (schedule: string, atMs: number) => boolean;
   /** Whether a run of a job was due, and has not happened. */
   readonly isJobOverdue: (schedule: string) => boolean;
@@ -83,8 +84,8 @@ interface AppliedSchedule {
   /** Since when this node has had to run this version, by the monotonic clock. */
   readonly sinceMs: number;
   /**
-   * A restored run that is not the last one that was due: the disk was full, or the daemon was killed or
-   * down. It counts as no recent run.
+   * A restored run that is older than the last run that was due, because the disk was full, or the daemon was
+   * killed or down. It does not count as a recent run.
    */
   readonly outdated: RunState | undefined;
 }
@@ -94,7 +95,9 @@ export class OwnChecks {
   readonly #options: OwnChecksOptions;
   readonly #runs = new Map<string, RunState>();
   readonly #stored = new Map<string, RunState>();
-  /** The schedules whose runs are from an earlier boot, and serve only as the past of the next one. */
+  /**
+   * The schedules whose last run is from an earlier boot. That run serves only as the baseline for the next.
+   */
   #beforeBoot = new Set<string>();
   #applied = new Map<string, AppliedSchedule>();
   /** When the state was last read, by the monotonic clock. */
@@ -105,7 +108,7 @@ export class OwnChecks {
   readonly #uncounted = new Map<string, Repair[]>();
   /** By schedule: the record under `REPAIRS_SUFFIX`. */
   readonly #storedRepairs = new Map<string, readonly Repair[]>();
-  /** The states of checks whose first run waits for its repair. They have no runs to count on from. */
+  /** The states of checks whose first run is still waiting for its repair, so that no run is counted yet. */
   readonly #beforeFirstRun = new WeakSet<CheckState>();
   readonly #notes: RepairNotes;
 
@@ -129,8 +132,8 @@ export class OwnChecks {
   }
 
   /**
-   * Sets the schedules that apply to this node, and drops the state of all others. Those that are
-   * `existing` keep their availability.
+   * Sets the schedules that apply to this node, and drops the state of all others. The `existing` schedules
+   * keep their availability.
    */
   setSchedules(schedules: readonly ScheduleInfo[], existing: ReadonlySet<string>): void {
     const { clock, crashes, spans, hasMissedRun } = this.#options;
@@ -215,13 +218,13 @@ export class OwnChecks {
     record({ type: "repair", atMs, node, schedule, result });
   }
 
-  /** Records an edit that was made through this node, and has lost. */
+  /** Records that an edit made through this node has lost against a concurrent edit. */
   editLost(event: EditLost): void {
     const { self: node, clock, record } = this.#options;
     record({ ...event, atMs: Math.floor(clock.wallMs()), node });
   }
 
-  /** Takes the results of a run. */
+  /** Updates the state with the results of a run. */
   ran(event: ScheduleRan): void {
     const { schedule, version, atMs, durationMs, results, held, pending, repeated, due } = event;
     const { self: node, record } = this.#options;
@@ -257,7 +260,7 @@ export class OwnChecks {
       if (before && this.#showsNewLines(schedule, before, found, atMs)) return before;
       const run = { atMs, held: holds.get(check), repairs: repairs.get(check) ?? [] };
       const past = countsAnew || isFirst ? undefined : before;
-      // An undone change is an event too: a second run would add nothing.
+      // A rolled-back change is an event, like a log line: waiting for a second run would add nothing.
       const counted = this.#isAboutLines(schedule, result) || result.isUndone
         ? countLines(past, result, this.#runsOfLines(schedule))
         : countRun(past, result);
@@ -319,7 +322,10 @@ export class OwnChecks {
     }
   }
 
-  /** The time in which the process was stopped makes no run overdue: the others have reported that. */
+  /**
+   * Excludes the time in which the process was suspended from being overdue. Other members have already
+   * reported that time.
+   */
   #skipPause(): void {
     const nowMs = this.#options.clock.nowMs();
     const gapMs = nowMs - this.#readMs;
@@ -330,7 +336,7 @@ export class OwnChecks {
     }
   }
 
-  /** Records that the failures among checks that this node no longer runs are over. */
+  /** Records the end of the failures of checks that this node no longer runs. */
   #endFailures(schedule: string, checks: readonly CheckState[], reason: string): void {
     const { self: node, record } = this.#options;
     const outcome = { status: "skipped", planned: true, reason } as const;
@@ -341,20 +347,20 @@ export class OwnChecks {
     }
   }
 
-  /** Whether a check has read its log, and has found lines or their loss. */
+  /** Whether a `log` check has read its log, and has found matching lines or lost lines. */
   #isAboutLines(schedule: string, { check, outcome, performance }: CheckResult): boolean {
     const isLoss = outcome.status === "error" && findCode(outcome, "lines_lost");
     if (!isFailure(outcome) && !isLoss || !performance) return false;
     return countsLines(checkOf([this.#applied.get(schedule)?.info ?? []].flat(), schedule, check));
   }
 
-  /** The runs in a row that the first run with lines counts as. */
+  /** How many consecutive failing runs the first run with matching log lines counts as. */
   #runsOfLines(schedule: string): number {
     const { alertAfter } = this.#applied.get(schedule)!.info;
     return this.#options.hasDefaultAlertAfter(schedule) ? alertAfter : 1;
   }
 
-  /** Whether lines have expired so soon that no sender may have seen them. */
+  /** Whether matching log lines have expired so quickly that no sender of alerts may have seen them. */
   #showsNewLines(schedule: string, before: CheckState, next: CheckResult, atMs: number): boolean {
     return next.outcome.status === "pass" && Math.abs(atMs - before.sinceMs) < LINES_SHOWN_MS &&
       this.#isAboutLines(schedule, before.result) &&
@@ -369,7 +375,7 @@ export class OwnChecks {
     return last ? !isSuccess(last.result.outcome) : isFailure(outcome);
   }
 
-  /** Whether the last run of a schedule still says what the state is. */
+  /** Whether the last run of a schedule is recent enough to describe the current state. */
   #isCurrent(schedule: string): boolean {
     const run = this.#runOf(schedule);
     return run !== undefined && this.#wallMs() - run.atMs <= this.#validMs(schedule);
@@ -383,13 +389,16 @@ export class OwnChecks {
     return this.#beforeBoot.has(schedule) ? undefined : this.#runs.get(schedule);
   }
 
-  /** For how long a run says what the state is: not at all while its schedule is paused. */
+  /** For how long a run describes the current state. It is 0 while the schedule is paused. */
   #validMs(schedule: string): number {
     const validMs = this.#options.overdueAfterMs(schedule, this.#runs.get(schedule)?.durationMs);
     return validMs === Infinity ? 0 : validMs;
   }
 
-  /** A further repair of a run may reboot the host before a sender has told of the earlier ones. */
+  /**
+   * Stores a repair at once. Another repair of the run may reboot the host before a sender has reported this
+   * one.
+   */
   #storeRepair(repair: Repair): void {
     const { schedule } = repair;
     const repairs = [...this.#storedRepairs.get(schedule) ?? [], repair].slice(-REPAIRS_KEPT);
@@ -415,7 +424,9 @@ function verdictOf(outcome: Outcome): "success" | "failure" | "unknown" {
   return isSuccess(outcome) ? "success" : outcome.status === "skipped" ? "unknown" : "failure";
 }
 
-/** The state of a check whose failure is shown, but counts as no run: `runs` is 0 unless it failed before. */
+/**
+ * The state of a check whose failure is shown but not counted as a run. `runs` is 0 unless it failed before.
+ */
 function pendingState(
   before: CheckState | undefined,
   whole: CheckResult,
@@ -456,14 +467,14 @@ function hasSameVerdict(before: CheckState, { outcome }: CheckResult): boolean {
   return verdictOf(outcome) === verdictOf(before.result.outcome);
 }
 
-/** The counts of a check after a further run: with its warnings, and without them. */
+/** Updates the counts of a check after a run, both with and without its warnings. */
 function countRun(
   before: CheckState | undefined,
   result: CheckResult,
 ): Series & Pick<CheckState, "critical"> {
   const verdict = verdictOf(result.outcome);
   const advance = (series: Series | undefined, isBad: boolean) => {
-    // The first run counts as if all earlier ones had had its outcome.
+    // The first run counts as if all earlier runs had the same outcome.
     const earlier = series?.recent ?? (isBad ? -1 : 0);
     const shifted = verdict === "unknown" ? earlier : earlier << 1 | Number(isBad);
     const recent = shifted & (2 ** RECENT_RUNS - 1);
@@ -483,8 +494,8 @@ function countRun(
 }
 
 /**
- * As `countRun`, for a check that has found lines in its log. Lines are events, so their coming and going
- * is no flapping, and they count as at least `leastRuns`.
+ * Like `countRun`, for a check that has found lines in its log. Lines are events, so they do not count as
+ * flapping when they appear and expire. They count as at least `leastRuns` runs.
  */
 function countLines(
   before: CheckState | undefined,

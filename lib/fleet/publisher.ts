@@ -1,10 +1,11 @@
 /**
- * Sends the summary of this node to its collectors: on a change, to each new collector, and as a
- * periodic refresh.
+ * Sends the summary of this node to its collectors: on a change, to each new collector, and as a periodic
+ * refresh.
  *
- * A path may lose large packets and pass small ones. A collector would then keep the last small summary,
- * which is usually a good one. So a large summary that does not arrive is followed by smaller forms,
- * unless another collector has it: a reader would prefer the smaller form if that is the later one.
+ * A network path may lose large packets but pass small ones. A collector would then keep the last small
+ * summary, which usually shows no failure. So if a large summary does not arrive, smaller forms of it are
+ * sent. They are not sent if another collector has the large summary, because a reader would prefer the
+ * smaller form if that is the later one.
  * @module
  */
 import { backoffMs } from "../runtime/backoff.ts";
@@ -17,11 +18,11 @@ import { type Publication, PUBLISH } from "./methods.ts";
 
 /** The shortest time between two refreshes. */
 const REFRESH_MIN_MS = 120_000;
-/** The time grows by this for each member, so that the traffic of a collector does not grow. */
+/** The refresh interval grows by this for each member, so that the traffic of a collector stays constant. */
 const REFRESH_PER_MEMBER_MS = 1_200;
-/** A summary is current for this many times between refreshes. */
+/** A summary stays current for this many refresh intervals. */
 const VALID_REFRESHES = 2.5;
-/** The members spread their first summaries to a new collector over this time for each of them. */
+/** The members spread their first summaries to a new collector over this time per member. */
 const SPREAD_PER_MEMBER_MS = 1;
 
 /** The longest time between two attempts to reach a collector. */
@@ -31,15 +32,14 @@ const RETRY_MAX_MS = 10_000;
 const SMALL_BYTES = 400;
 
 /**
- * The forms of a summary, the largest first. `brief` has the outcomes without details. `empty` has
- * nothing and is expired at once: it only says that the summary before it no longer holds.
+ * The forms of a summary, largest first. `brief` has the outcomes without details. `empty` has nothing and
+ * expires at once: it only invalidates the previous summary.
  */
 const FORMS = ["full", "brief", "empty"] as const;
 
 /** One form of a summary. */
 export type SummaryForm = typeof FORMS[number];
 
-/** Options of `Publisher`. */
 export interface PublisherOptions {
   readonly peers: Pick<FleetPeers, "self">;
   readonly session: string;
@@ -54,14 +54,14 @@ export interface PublisherOptions {
   readonly random: Random;
 }
 
-/** The way to one session of a collector. At most one call is under way. */
+/** The route to one session of a collector. At most one call is in flight. */
 interface Route {
   readonly name: string;
   readonly session: string | undefined;
   isSending: boolean;
   /** Whether the summary has changed during the call. */
   isBehind: boolean;
-  /** Whether the collector is another member, and has the present summary in full. */
+  /** Whether the collector is another member, and has the current summary in full. */
   isCurrent: boolean;
   failures: number;
   cancel: () => void;
@@ -130,7 +130,7 @@ export class Publisher {
       return this.#plan(route, backoffMs({ attempt, firstMs: 500, maxMs: RETRY_MAX_MS, random }));
     }
     route.failures = 0;
-    // The jitter takes apart the members that a common change has brought into step.
+    // The jitter desynchronizes members that have all sent after the same change.
     this.#plan(route, route.isBehind ? 0 : refreshMs * (1 - random.next() / 4));
   }
 

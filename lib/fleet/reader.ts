@@ -1,6 +1,6 @@
 /**
- * Reads the collectors, and merges what they hold. It keeps a copy while it is in use, and then asks
- * only for what is new.
+ * Reads the collectors, and merges their summaries. It caches them while it is in use, and asks only for what
+ * is new.
  * @module
  */
 import { encodeMessage } from "../base/msgpack_codec.ts";
@@ -16,10 +16,9 @@ import { NO_SUMMARY } from "./standing.ts";
 const GRACE_MS = 200;
 /** The copy is dropped if nobody reads it for this long. */
 const IDLE_MS = 5 * 60_000;
-/** A collector that has still more pages counts as not answering. */
+/** A collector with more pages than this counts as not answering. */
 const PAGES_MAX = 4_000;
 
-/** Options of `Reader`. */
 export interface ReaderOptions {
   readonly peers: FleetPeers;
   readonly calls: PeerCalls;
@@ -33,7 +32,7 @@ export interface Reading {
   readonly answered: readonly string[];
 }
 
-/** The copy of one node. */
+/** One node's cached copy of the summaries. */
 export class Reader {
   readonly #options: ReaderOptions;
   #summaries = new Map<string, Held>();
@@ -61,7 +60,8 @@ export class Reader {
       this.#pulls.set(name, pull);
       if (!await pull) return;
       answered.add(name);
-      // This node always answers itself, also if it is cut off or has only just become a collector.
+      // This node's own answer does not start the grace period: it always comes, even if the node is cut off
+      // or has only just become a collector.
       if (name !== peers.self.name) timers.after(GRACE_MS, enough.resolve);
     });
     await Promise.race([Promise.all(pulls), enough.promise]);
@@ -89,13 +89,17 @@ export class Reader {
     const before = this.#summaries.get(held.name);
     if (before === undefined) return void this.#summaries.set(held.name, held);
     const [kept, other] = this.#isNewer(held, before) ? [held, before] : [before, held];
-    // A collector that has restarted holds its summaries as expired, which says nothing of the member.
+    // A restarted collector marks its summaries as expired. That says nothing about the member, so keep the
+    // longer validity.
     const isValidLonger = kept.session === other.session && other.untilMs > kept.untilMs &&
       !isEmpty(kept);
     this.#summaries.set(held.name, isValidLonger ? { ...kept, untilMs: other.untilMs } : kept);
   }
 
-  /** Of two sessions the present one wins, unless a later one has not reached the membership here. */
+  /**
+   * Compares two summaries. The member's current session wins, unless the other session is a later one that
+   * this node's membership does not know yet.
+   */
   #isNewer(held: Held, before: Held): boolean {
     if (held.session === before.session) return held.sequence > before.sequence;
     const peer = this.#options.peers.peer(held.name);
@@ -105,7 +109,7 @@ export class Reader {
   }
 }
 
-/** Whether a summary only says that the one before it no longer holds. Any content makes it longer. */
+/** Whether a summary has the form `empty`. Any content makes the encoding longer. */
 function isEmpty({ summary }: Held): boolean {
   return summary.length <= encodeMessage(SUMMARY, NO_SUMMARY).length;
 }

@@ -1,5 +1,6 @@
 /**
- * The state of all receivers. A summary has only those with a problem, so their senders are asked.
+ * The state of all receivers. Summaries include only receivers with a problem, so the senders are asked
+ * directly.
  * @module
  */
 import { list, record } from "../base/msgpack_codec.ts";
@@ -17,7 +18,7 @@ export const RECEIVER_STATES: Method<Record<never, never>, readonly ReceiverStat
 
 /** What this node knows of receivers. */
 export interface ReceiverSource {
-  /** Its own. */
+  /** The receivers of this node. */
   receivers(): ReceiverState[];
   /** By receiver of the cluster: its senders that are up. */
   listSenders(): ReadonlyMap<string, readonly string[]>;

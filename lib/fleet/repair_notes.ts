@@ -1,6 +1,6 @@
 /**
- * The last repair of each check, without its details. The list of repairs in a state is short, and is
- * lost in a restart; with these notes, a sender still tells of each repair.
+ * The last repair of each check, without its details. The list of repairs in a state is short, and is lost in
+ * a restart. With these notes, a sender of alerts can still report every repair.
  * @module
  */
 import { encodeMessage, list, tryDecode } from "../base/msgpack_codec.ts";
@@ -29,7 +29,7 @@ export class RepairNotes {
     this.#notes = stored && tryDecode(NOTES, stored) || [];
   }
 
-  /** The notes that are still news, the oldest first. */
+  /** The notes that are recent enough to be reported, oldest first. */
   list(): RepairNote[] {
     return this.#notes.filter(({ atMs }) => this.#clock.wallMs() - atMs < REPAIR_NEWS_MS);
   }

@@ -1,5 +1,5 @@
 /**
- * Gathers the differences of replaced files from the members that keep them. No other node stores them.
+ * Gathers the diffs of replaced files from the members that recorded them. No other node stores them.
  * @module
  */
 import { type Codec, count, list, optional, row } from "../base/msgpack_codec.ts";
@@ -14,11 +14,14 @@ import { isUp } from "../status/read_model.ts";
 import { QUERY } from "./codec.ts";
 import { fleetMembers, type FleetPeers } from "./members.ts";
 
-/** A page ends after this many files or characters, so that its differences do not hold up the member. */
+/** A page ends after this many files or characters, so that computing its diffs does not block the member. */
 const [PAGE_FILES, PAGE_LENGTH] = [8, 32 * 1024];
-/** A member that has still more pages counts as not answering. */
+/** A member with more pages than this counts as not answering. */
 const PAGES_MAX = 1_000;
-/** The newest files up to this many characters are gathered. Each counts for its other fields too. */
+/**
+ * The newest files are gathered up to this many characters. Each file counts `FILE_LENGTH` for its other
+ * fields.
+ */
 const [GATHERED_LENGTH, FILE_LENGTH] = [8 * 1024 * 1024, 500];
 
 /** Selects a page of the files of a member. */
@@ -40,7 +43,7 @@ const PAGE: Codec<FilesPage> = row<FilesPage>({
   next: optional(count()),
 });
 
-/** Reads the differences of the files that a member has replaced. */
+/** Reads the diffs of the files that a member has replaced. */
 export const REPLACED_FILES: Method<FilesRequest, FilesPage> = {
   name: "fleet.replaced",
   request: row<FilesRequest>({ query: QUERY, before: optional(count()) }),
@@ -52,13 +55,13 @@ export interface GatheredFiles {
   /** The oldest first. */
   readonly files: readonly ReplacedFile[];
   readonly unanswered: readonly string[];
-  /** The members whose release keeps no files. */
+  /** The members whose release does not record replaced files. */
   readonly tooOld: readonly string[];
   /** Whether older files were left out. */
   readonly more: boolean;
 }
 
-/** Options of `serveReplacedFiles`. */
+/** What `serveReplacedFiles` needs of its node. */
 export interface ReplacedFilesService {
   readonly peers: FleetPeers;
   readonly calls: PeerCalls;

@@ -1,5 +1,5 @@
 /**
- * Selects one schedule or check of a status by its name. Clients do so, since a daemon without
+ * Selects one schedule or check of a status by its name. The client does this, because a daemon without
  * `brief_status` has no such filter.
  * @module
  */
@@ -51,7 +51,7 @@ export function statusOfSchedule(status: FleetStatus, name: string): FleetStatus
   };
 }
 
-/** The status of one check, from that of its schedule. */
+/** Narrows the status of a schedule to one of its checks. */
 export function statusOfCheck(status: FleetStatus, check: string): FleetStatus {
   const whole = status.schedules[0]!;
   const only = <T extends Pick<ScheduleInfo, "checks">>(all: T): T => ({
@@ -86,7 +86,7 @@ function narrowed(member: MemberStatus, info: ScheduleInfo): MemberStatus {
     repairing: member.repairing.filter(isOfIt),
     repairs: member.repairs.filter(isOfIt),
   };
-  // A member without a current summary has that standing for every schedule.
+  // A member without a current summary has the same status for every schedule.
   if (member.stale) return own;
   const { standing, why } = judgeStanding(
     own,

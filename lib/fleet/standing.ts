@@ -1,6 +1,6 @@
 /**
- * The standing of a member. It is `ok` only on a current summary that shows a good run of every
- * schedule that applies to it.
+ * Decides the overall status (`standing`) of a member. A member is `ok` only if it has a current summary that
+ * shows a good run of every schedule that applies to it.
  * @module
  */
 import { isSuccess } from "../model/check.ts";
@@ -41,7 +41,7 @@ export interface Evidence {
     readonly summary: OwnState;
     readonly atMs: number;
     readonly stamp: SummaryStamp;
-    /** Whether it is of the member's present session. */
+    /** Whether the summary is from the member's current session. */
     readonly isOfSession: boolean;
     /** Whether its validity has ended without a refresh. */
     readonly isExpired: boolean;
@@ -56,7 +56,8 @@ export function memberStatus(evidence: Evidence): MemberStatus {
   const summary = { ...sent, runs: dropWithdrawn(sent.runs, evidence.schedules) };
   const ofMember = evidence.schedules.map((info) => scheduleOn(info, name));
   const staleness = whyStale(evidence);
-  // A current summary may have a schedule that this node lacks; an old one may have a removed one.
+  // A current summary may include a schedule that this node lacks. A stale one may include a removed
+  // schedule.
   const runs = summary.runs.filter(({ schedule }) => !staleness || schedules.includes(schedule));
   return {
     name,
@@ -72,7 +73,9 @@ export function memberStatus(evidence: Evidence): MemberStatus {
   };
 }
 
-/** A member with its drain. One that has stayed drained is not `ok`, whatever its checks say. */
+/**
+ * Adds its drain to a member's status. A member that has stayed drained is not `ok`, whatever its checks say.
+ */
 export function withDrain(member: MemberStatus, drain: Drain | undefined): MemberStatus {
   if (drain === undefined) return member;
   const fails = drain.failure !== undefined && member.standing === "ok";
@@ -102,7 +105,7 @@ function whyStale(evidence: Evidence): Judgement | undefined {
     : { standing: "unknown", why: "it has not reported since its start" };
 }
 
-/** The standing of a member with a current summary, on the schedules that apply to it. */
+/** The status of a member with a current summary, based on the schedules that apply to it. */
 export function judgeStanding(summary: OwnState, schedules: readonly ScheduleInfo[]): Judgement {
   const { runs, overdue } = summary;
   if (overdue.length > 0) {

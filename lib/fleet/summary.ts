@@ -1,5 +1,5 @@
 /**
- * The summary of a node's state: every outcome, and as many details of what does not pass as fit.
+ * Builds the summary of a node's state: every outcome, and as many details of the failures as fit.
  * @module
  */
 import { isSuccess } from "../model/check.ts";
@@ -15,12 +15,14 @@ const FLEET_DETAILS_BYTES = 512 * 1024;
 const LIST_MAX_BYTES = 6 * 1024;
 const NOTES_MAX_BYTES = 96 * 1024;
 
-/** The room for details in each summary of a cluster. */
+/** The bytes for details in each summary, for a cluster of this size. */
 export function detailsBytes(members: number): number {
   return Math.min(DETAILS_MAX_BYTES, FLEET_DETAILS_BYTES / members);
 }
 
-/** The summary of a state. The schedules take turns with their details, until `maxBytes` are full. */
+/**
+ * Builds the summary of a state. Details are added from the schedules in turn, until `maxBytes` is reached.
+ */
 export function summaryOf(
   state: OwnState,
   schedules: ReadonlyMap<string, ScheduleInfo>,
@@ -68,7 +70,7 @@ export function withoutValues({ parts: _parts, ...state }: CheckState): CheckSta
   return { ...state, result };
 }
 
-/** Critical failures, then warnings, then the rest; of each the newest first. */
+/** Sorts critical failures first, then warnings, then the rest. Within each, the newest come first. */
 function byUrgency(checks: readonly CheckState[], info: ScheduleInfo | undefined): CheckState[] {
   if (checks.length < 2) return [...checks];
   const minor = new Set(

@@ -5,14 +5,14 @@
 import type { RunState } from "../status/fleet_model.ts";
 import type { ScheduleInfo } from "../status/schedule_model.ts";
 
-/** Whether a run is from before the rollback that has restored the present version of its schedule. */
+/** Whether a run is from before the rollback that restored the current version of its schedule. */
 export function isWithdrawn({ version }: RunState, info: ScheduleInfo | undefined): boolean {
   return info?.isRollback === true && version.counter < info.version.counter;
 }
 
 /**
- * The runs without the withdrawn ones that have failures. A withdrawn run that has passed stays until the
- * next one, or a rollback would take all members out of their load balancer at once.
+ * Drops the withdrawn runs that have failures. A withdrawn run that has passed stays until the next run.
+ * Otherwise a rollback would take all members out of their load balancer at once.
  */
 export function dropWithdrawn(
   runs: readonly RunState[],

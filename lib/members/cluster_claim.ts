@@ -1,26 +1,26 @@
 /**
- * The claim of a node: the id of its cluster and how sure it is of that, as it publishes them. A node
- * with the setting `cluster-id` has a fixed claim. The rules here are for the others, which learn their
- * id from the claims of their peers.
+ * A node's _claim_ is the id of its cluster and how certain it is of that id, as the node publishes them. A
+ * node with the setting `cluster-id` has a fixed claim. The rules here are for the other nodes, which learn
+ * their id from the claims of their peers.
  *
- * Nodes that meet share a key and a label, so their ids normally merge. That proves nothing about a
- * node that has brought its state from another key or label: either its whole cluster has changed
- * them, or it was moved to another cluster. Its claim is unverified until its peers show which.
- * The rules compare no clocks.
+ * Nodes that meet share a key and a label, so their ids normally merge. That is not safe for a node whose
+ * state was written under another key or label: either its whole cluster has changed them, or the node was
+ * moved to another cluster. Its claim is _unverified_ until its peers show which is the case. The rules
+ * compare no clocks.
  * @module
  */
 
 /**
- * How firmly a node holds the id of its cluster, the weakest first. The names are stored, and the
- * positions are part of the protocol.
+ * How certain a node is of its cluster's id, weakest first. The names are stored, and the positions are part
+ * of the protocol.
  *
  * - `new`: the node has no state of value, and has not reached all of its configured peers.
- * - `upgraded`: unverified; a release without ids wrote the state, under an unknown key and label.
- * - `rekeyed`: unverified; the node was given another key or label.
+ * - `upgraded`: unverified. A release without ids wrote the state, under an unknown key and label.
+ * - `rekeyed`: unverified. The node was given another key or label.
  * - `empty`: the cluster is young, and operators have written nothing to it.
  * - `carried`: the cluster merges with no other. Its id is configured, or it has brought its state from
  *   another key or label.
- * - `native`: the cluster has always had this label, and this key or a regular successor of it.
+ * - `native`: the cluster has always had this label, and this key or a key that it was rotated from.
  */
 export const CLAIM_STATES = ["new", "upgraded", "rekeyed", "empty", "carried", "native"] as const;
 /** One of `CLAIM_STATES`. */
@@ -37,7 +37,7 @@ export interface ClusterClaim {
 export interface PeerClaim {
   /** Absent if its release publishes none, or its tags leave no room. */
   readonly claim: ClusterClaim | undefined;
-  /** Whether the member has come from another cluster, which may be that of this node. */
+  /** Whether the member has come from another cluster, which may be this node's cluster. */
   readonly wasMoved: boolean;
   /** Whether this node knew the member's name before its own claim became unverified. */
   readonly hasKnownName: boolean;
@@ -47,7 +47,7 @@ export interface PeerClaim {
 
 /** What a node knows besides the claims. */
 export interface NodeSituation {
-  /** Whether it holds an entry of an operator. */
+  /** Whether it stores any entry that an operator wrote. */
   readonly hasEntries: boolean;
   /** Whether it has left the cluster of its state by `gcheck leave`. */
   readonly hasRetired: boolean;
@@ -66,12 +66,12 @@ export type ClaimDecision =
   | { readonly isMoved: false; readonly claim: ClusterClaim }
   | { readonly isMoved: true; readonly claim: ClusterClaim | undefined };
 
-/** One word of a node's metadata: the id, the digit of the state, and `m` if the node was moved. */
+/** Formats a claim for a node's metadata: the id, the digit of the state, and `m` if the node was moved. */
 export function formatClaim({ id, state }: ClusterClaim, { wasMoved = false } = {}): string {
   return id + CLAIM_STATES.indexOf(state) + (wasMoved ? "m" : "");
 }
 
-/** Reads what `formatClaim` wrote; anything else is no claim. */
+/** Parses what `formatClaim` wrote. Any other string means that there is no claim. */
 export function parseClaim(word: string | undefined): Pick<PeerClaim, "claim" | "wasMoved"> {
   const [, id, digit, mark] = /^([0-9a-f]{16})(\d)(m?)/.exec(word ?? "") ?? [];
   const state = CLAIM_STATES[Number(digit)];
@@ -83,7 +83,10 @@ export function isUnverified(claim: ClusterClaim | undefined): boolean {
   return claim?.state === "upgraded" || claim?.state === "rekeyed";
 }
 
-/** Whether a node must exchange no batch and no call with a member: its state may be of another cluster. */
+/**
+ * Whether a node must not exchange batches or calls with a member, because their states may belong to
+ * different clusters.
+ */
 export function isForeign(own: ClusterClaim, { claim, hasKnownAddress }: PeerClaim): boolean {
   if (claim === undefined) return isUnverified(own) && !hasKnownAddress;
   if (claim.id === own.id || claim.state === "new" || own.state === "new") return false;
@@ -100,7 +103,7 @@ export function fixedClaim(id: string): ClusterClaim {
   return { id, state: "carried" };
 }
 
-/** Decides a node's next claim from those of its peers. Repeat it until the claim stays the same. */
+/** Decides a node's next claim from the claims of its peers. Repeat it until the claim stays the same. */
 export function decideClaim(
   own: ClusterClaim,
   peers: readonly PeerClaim[],
@@ -109,7 +112,7 @@ export function decideClaim(
   const adopted = findStrongest(peers.filter((peer) => mayAdopt(own, peer)));
   const isStronger = adopted !== undefined && outranks(adopted, own);
   if (isStronger && (adopted.id === own.id || !isUnverified(own))) return stayWith(adopted);
-  // Time alone settles no node that has nothing to keep: it may still be given peers.
+  // A node without entries and peers does not settle by time alone, because it may still be given peers.
   const isOld = now.hasWaited && (now.hasEntries || peers.length > 0);
   if (!isUnverified(own)) {
     return stayWith({ id: own.id, state: advanceState(own.state, now, isOld) });
@@ -127,7 +130,7 @@ export function decideClaim(
   if (isStronger) return stayWith(adopted);
   const known = formerPeers.filter(({ hasKnownName }) => hasKnownName).length;
   const hasMajority = known > 0 && 2 * (known + 1) > now.formerSize + 1;
-  // No peer could confirm a node that is upgraded as a cluster of its own.
+  // An upgraded node that is a cluster by itself has no peer that could confirm it.
   const isWhole = own.state === "upgraded" && now.wasAlone && now.reached === "all" &&
     peers.length === 0;
   // Machines that were moved together may find each other before they find their new peers.
@@ -151,7 +154,7 @@ function mayAdopt(own: ClusterClaim, peer: PeerClaim): boolean {
   if (claim === undefined) return false;
   if (claim.id === own.id || own.state === "new" || own.state === "empty") return true;
   if (own.state === "upgraded") return claim.state !== "empty" && isFormerPeer(own, peer);
-  // Parts of a cluster that were upgraded while they were cut off have made several ids.
+  // Parts of a cluster that were upgraded during a partition have chosen different ids.
   if (own.state === "carried") return peer.hasKnownAddress && !peer.wasMoved;
   return own.state === "native" && claim.state === "native";
 }
@@ -161,7 +164,7 @@ function isFormerPeer(
   own: ClusterClaim,
   { claim, hasKnownName, hasKnownAddress }: PeerClaim,
 ): boolean {
-  // An `empty` member at a known address was installed anew, as after a theft.
+  // An `empty` member at a known address was reinstalled, for example after a theft.
   if (claim === undefined || claim.state === "empty") return hasKnownAddress;
   if (claim.id === own.id) return true;
   if (own.state !== "upgraded") return false;

@@ -1,6 +1,13 @@
 /**
- * The cluster of a running node. A node without the setting `cluster-id` compares its claim
- * (`own_claim.ts`) with those of its peers, and agrees with them by the rules of `cluster_claim.ts`.
+ * Tracks which cluster a running node belongs to. A node without the setting `cluster-id` compares its claim
+ * (`own_claim.ts`) with the claims of its peers, and agrees with them by the rules of `cluster_claim.ts`.
+ *
+ * Invariants:
+ * - A node exchanges no batches and no calls with a member whose state may belong to another cluster.
+ * - A configured `cluster-id` never changes at run time, and merges with no other id.
+ * - A node that finds that it was moved excludes all members, until a new daemon starts without the old
+ *   state.
+ * - The state of a former cluster is set aside, so that `-restore-cluster` can restore it.
  * @module
  */
 import type { Address, Log, Timers } from "../runtime/runtime.ts";
@@ -18,17 +25,17 @@ import { type ClusterMember, isUpMember, type KeysAndLabel, type OwnClaim } from
 
 /** After this running time an unverified claim is settled, and a cluster is no longer young. */
 export const SETTLE_MS: number = 60 * 60_000;
-/** Time between two looks at the configured peers, as long as the claim depends on them. */
+/** The interval at which the configured peers are polled, as long as the claim depends on them. */
 const POLL_MS = 5_000;
-/** A foreign member is logged after this time: ids that merge have done so by then. */
+/** A foreign member is logged only after this time, by which ids that are going to merge have merged. */
 const FOREIGN_LOG_MS = 15_000;
 const SHORT_ID_DIGITS = 8;
 
-/** A node has found itself in another cluster than that of its state. */
+/** Describes that a node has found itself in a different cluster from the one that its state belongs to. */
 export interface ClusterMove {
-  /** The id of the cluster of its state. */
+  /** The id of the cluster that the state belongs to. */
   readonly from: string;
-  /** Absent if no member of the other cluster publishes one. */
+  /** The claim of the other cluster. Absent if none of its members publishes one. */
   readonly to: ClusterClaim | undefined;
   /** Members of the other cluster. */
   readonly addresses: readonly Address[];
@@ -46,7 +53,6 @@ export interface IdentityNode {
   updateCluster(word: string): void;
 }
 
-/** Options of `ClusterIdentity`. */
 export interface IdentityOptions {
   /** The setting `cluster-name`. */
   readonly name: string | undefined;
@@ -74,7 +80,7 @@ export class ClusterIdentity {
 
   /** The setting `cluster-name`, which a reload replaces. */
   givenName: string | undefined;
-  /** Resolves if the state turns out to be of another cluster. All members are excluded from then on. */
+  /** Resolves if the state turns out to belong to another cluster. All members are excluded from then on. */
   readonly moved: Promise<ClusterMove> = this.#moved.promise;
 
   constructor(options: IdentityOptions) {
@@ -105,14 +111,14 @@ export class ClusterIdentity {
   memberChanged(name: string): void {
     const member = this.#options.node.peers.peer(name);
     this.#own.memberChanged(name, member);
-    // A decision reads all members, and most changes concern none of its rules.
+    // A decision reads all members, so skip it for the many changes that cannot affect it.
     const { claim = this.#own.stored } = parseClaim(member?.cluster);
     const differs = formatClaim(claim) !== formatClaim(this.#own.stored);
     const matters = differs && (claim.state !== "new" || this.#own.stored.state === "new");
     if (matters || this.#hasWaited || isUnverified(this.#own.stored)) this.#scheduleDecision();
   }
 
-  /** To be called when this node has got an entry of an operator. */
+  /** Call this when this node has received an entry that an operator wrote. */
   entryAdded(): void {
     if (!isSettled(this.#own.stored)) this.#scheduleDecision();
   }
@@ -125,13 +131,13 @@ export class ClusterIdentity {
     this.#scheduleDecision();
   }
 
-  /** Changes nothing any more. */
+  /** Stops all further changes of the claim. */
   close(): void {
     this.#timers.close();
     this.#own.close();
   }
 
-  /** Decides the claim after this turn: one push/pull changes many members. */
+  /** Decides the claim in a microtask, because one push/pull changes many members at once. */
   #scheduleDecision(): void {
     if (this.#isDue) return;
     this.#isDue = true;

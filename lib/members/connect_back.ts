@@ -1,7 +1,7 @@
 /**
- * Finds out whether a member can open a TCP connection to this node, for `gcheck join` and after
- * the change of a service. An answer over
- * UDP does not show that: NAT and stateful firewalls let it in for a while after this node has sent.
+ * Tests whether a member can open a TCP connection to this node, for `gcheck join` and after the change of a
+ * service. An answer over UDP does not prove that, because NAT and stateful firewalls let UDP in for a while
+ * after this node has sent a packet.
  * @module
  */
 import { boolean } from "../base/msgpack_codec.ts";

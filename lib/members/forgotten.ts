@@ -1,8 +1,8 @@
 /**
- * `gcheck forget`: two replicated maps by the name of a member. An operator writes `forgotten`, and
- * each node then removes the member whenever it is failed or has left. A node that gets an ack from the
- * member writes `returned`, which ends that: its next failure counts again. Neither depends on sessions
- * or incarnations, which a node that was down does not know.
+ * Implements `gcheck forget` with two replicated maps, keyed by the name of a member. An operator writes
+ * `forgotten`, and each node then removes the member whenever it is failed or has left. A node that gets an
+ * ack from the member writes `returned`, which cancels the entry, so that the member's next failure counts
+ * again. Neither map depends on sessions or incarnations, because a node that was down does not know those.
  * @module
  */
 import { BoundedMap } from "../base/bounded_map.ts";
@@ -29,12 +29,20 @@ import { TimerSet } from "../runtime/timer_set.ts";
 
 /** The collection that operators write. */
 export const FORGOTTEN = "forgotten";
-/** The newest entries that are kept, for nodes that are down: by age, a wrong clock could end them all. */
+/**
+ * The number of newest entries that are kept for nodes that are down. The limit is a count and not an age,
+ * because a wrong clock could expire all entries.
+ */
 const FORGOTTEN_KEPT = MEMBER_RECORDS_MAX - 500;
-/** A member that asks to be forgotten has this long to stop: until then its acks are no return. */
+/**
+ * A member that asks to be forgotten has this long to stop. Until then, its acks do not count as a return.
+ */
 const LEAVING_MS = 60_000;
 const SWEEP_MS = 1_000;
-/** A new node learns of failed members without an event, in the seconds after others have joined. */
+/**
+ * Sweep repeatedly, because a new node learns of failed members without an event, in the seconds after a
+ * join.
+ */
 const SWEEPS_AFTER_CHANGE = 10;
 
 /** The value of an entry of `forgotten`. */
@@ -47,7 +55,7 @@ export interface ForgetRecord {
   readonly leaving?: boolean;
 }
 
-/** The value of an entry of `returned`: the time and the counter of the entry that it ends. */
+/** The value of an entry of `returned`: the time and the counter of the `forgotten` entry that it cancels. */
 export interface ReturnRecord {
   readonly atMs: number;
   readonly counter: number;
@@ -63,7 +71,6 @@ export const FORGET_RECORD: Codec<ForgetRecord> = row<ForgetRecord>({
 /** The encoding of a `ReturnRecord`. */
 export const RETURN_RECORD: Codec<ReturnRecord> = row({ atMs: count(), counter: count() });
 
-/** Options of `ForgottenMembers`. */
 export interface ForgottenOptions extends Runtime {
   readonly replication: Pick<Replication, "map">;
   readonly membership: Pick<
@@ -82,7 +89,7 @@ export class ForgottenMembers {
   readonly #returned: ReplicatedMap;
   /** The forgotten members that are listed as alive or suspect, and since when this node knows both. */
   readonly #upSinceMs = new Map<string, number>();
-  /** Removed members that this node knew only as failed: it may have missed their return. */
+  /** Removed members that this node knew only as failed. It may have missed their return. */
   readonly #neverSeenAlive = new BoundedMap<string, Member>({ max: MEMBER_RECORDS_MAX });
   /** The last result of `names`, and the digests of the maps that it was made of. */
   #names: { readonly digests?: string; readonly names: readonly string[] } = { names: [] };
@@ -147,7 +154,7 @@ export class ForgottenMembers {
 
   /** To be called when a member has changed in any way. */
   memberChanged(name: string): void {
-    // The membership is in the middle of a change when it emits an event.
+    // Deferred, because the membership is in the middle of a change when it emits an event.
     if (this.#isForgotten(name)) this.#timers.after(0, () => this.#apply(name));
     this.#keepSweeping();
   }
@@ -203,7 +210,7 @@ export class ForgottenMembers {
       if (member.incarnation === 0) this.#neverSeenAlive.set(name, member);
       membership.forget(name);
     } else if (ackedMs > sinceMs + graceMs) this.#writeReturn(name);
-    // Old gossip makes a member seem alive. Each is probed about once a second, by any node.
+    // Old gossip can make a member seem alive, so wait for an ack. Some node probes it about once a second.
     else this.#upSinceMs.set(name, sinceMs);
   }
 
@@ -235,7 +242,7 @@ export class ForgottenMembers {
   }
 }
 
-/** Why a member that is alive or suspect is not forgotten. */
+/** Explains why a member that is alive or suspect cannot be forgotten. */
 export function explainNotForgettable(
   { name, state }: { readonly name: string; readonly state: string },
 ): string {

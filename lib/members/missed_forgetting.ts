@@ -1,7 +1,7 @@
 /**
- * Members that the cluster has forgotten after `-forget-after` while this node was down. A node counts
- * only the time in which it runs, so it would list them for longer, and wait for them. It therefore
- * asks a few others about the members that it knows only from its disk or from its join.
+ * Removes the members that the cluster has forgotten after `-forget-after` while this node was down. A node
+ * counts only the time in which it runs, so it would list such members for longer, and wait for them. It
+ * therefore asks a few peers about the members that it knows only from its disk or from its join.
  * @module
  */
 import { NAME_MAX_BYTES } from "../base/limits.ts";
@@ -11,11 +11,11 @@ import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
 
-/** Time between two questions, as long as there are such members. */
+/** The interval between rounds, as long as there are such members. */
 const INTERVAL_MS = 60_000;
-/** Members that are asked each time. */
+/** The number of peers that each round asks. */
 const ASKED = 3;
-/** The names fit in one call. */
+/** Maximum names in one call. */
 const NAMES_MAX = 3_000;
 const NAMES = list(text({ max: NAME_MAX_BYTES }), NAMES_MAX);
 
@@ -38,7 +38,6 @@ export const LOOK_UP_MEMBERS: Method<readonly string[], MemberLookup> = {
   response: row({ unlisted: NAMES, seenAlive: NAMES, runningMs: count(), keptMs: count() }),
 };
 
-/** Options of `MissedForgetting`. */
 export interface MissedForgettingOptions extends Runtime {
   readonly membership: Pick<Membership, "member" | "members" | "forget">;
   /** The names of the alive members other than this node. */
@@ -71,7 +70,7 @@ export class MissedForgetting {
     }));
   }
 
-  /** Asks now, and again until no such member is left. To be called when this node has joined. */
+  /** Asks now, and repeats until no such member is left. Call this when the node has joined. */
   async start(): Promise<void> {
     const { membership, keptMs } = this.#options;
     const names = membership.members().filter(({ incarnation }) => incarnation === 0)
@@ -83,7 +82,7 @@ export class MissedForgetting {
     this.#timers.after(INTERVAL_MS, () => void this.start());
   }
 
-  /** Asks no more. */
+  /** Stops asking. */
   close(): void {
     this.#timers.close();
   }

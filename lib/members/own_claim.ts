@@ -31,13 +31,15 @@ import {
   type PeerClaim,
 } from "./cluster_claim.ts";
 
-/** The collection of records that holds the identity. */
+/** The collection of records that stores the identity. */
 export const CLUSTER_RECORDS = "cluster";
 
 /** The keys and the label of a node, which keep other clusters out. */
 export interface KeysAndLabel {
   readonly label: string;
-  /** The fingerprints of the keys that the node reads, first the one that it sends with. Plaintext is `""`. */
+  /**
+   * The fingerprints of the keys that the node can decrypt with, its sending key first. Plaintext is `""`.
+   */
   readonly keys: readonly string[];
 }
 
@@ -56,7 +58,6 @@ export interface FormerMembers {
   readonly upCount: number;
 }
 
-/** Options of `OwnClaim`. */
 export interface OwnClaimOptions {
   /** The setting `cluster-id`. The caller has set the state of any other cluster aside. */
   readonly configuredId: string | undefined;
@@ -94,12 +95,14 @@ const STORED = row<StoredIdentity>({
 });
 const NO_FORMER = { former: [], formerSize: 0 } as const;
 
-/** The claim of one node, and which members it rules out. */
+/** The claim of one node, and which members it excludes. */
 export class OwnClaim {
   readonly #options: OwnClaimOptions;
   #stored: StoredIdentity;
   #formerAddresses = new Map<string, string>();
-  /** The claims of the members that were up when a reload changed the key: they prove nothing. */
+  /**
+   * The claims of the members that were up when a reload changed the key. They predate it, and prove nothing.
+   */
   #stale = new Map<string, string | undefined>();
   #isMoved = false;
   #isClosed = false;
@@ -120,7 +123,7 @@ export class OwnClaim {
     this.#store(stored);
   }
 
-  /** The claim, with what its rules need of the past. */
+  /** The claim, with the history that the rules need. */
   get stored(): StoredIdentity {
     return this.#stored;
   }
@@ -135,7 +138,10 @@ export class OwnClaim {
     return formatClaim(this.#stored, this.#stored);
   }
 
-  /** Whether this node must exchange no batch and no call with a member, or with an unknown one. */
+  /**
+   * Whether this node must not exchange batches or calls with a member. `member` is undefined if it is
+   * unknown.
+   */
   excludes(member: ClusterMember | undefined): boolean {
     if (this.#isMoved) return true;
     if (member === undefined) return isUnverified(this.#stored);
@@ -143,7 +149,10 @@ export class OwnClaim {
       isForeign(this.#stored, this.readPeerClaim(member));
   }
 
-  /** Members from before an unverified claim must not spread. After a reload they are still listed as up. */
+  /**
+   * Which members must not be gossiped while the claim is unverified, since they may belong to the former
+   * cluster. After a reload, those members are still listed as up.
+   */
   get withheldMembers(): WithheldMembers {
     if (this.#stale.size > 0) return "all";
     return isUnverified(this.#stored) ? "inactive" : "none";
@@ -154,7 +163,10 @@ export class OwnClaim {
     return this.#stored.state === "rekeyed";
   }
 
-  /** Whether the claim of a member proves something: it is up, and is not from before a reload. */
+  /**
+   * Whether the claim of a member counts as evidence: the member is up, and its claim is not from before a
+   * reload.
+   */
   isWitness(member: ClusterMember): boolean {
     return isUpMember(member) && !this.#stale.has(member.name);
   }
@@ -166,7 +178,7 @@ export class OwnClaim {
     }
   }
 
-  /** Takes other keys or another label. `members` are those that the node lists now. */
+  /** Applies new keys or a new label. `members` are the members that the node lists now. */
   changeKeys(keysAndLabel: KeysAndLabel, members: readonly ClusterMember[]): void {
     const up = members.filter(isUpMember);
     const next = this.#afterKeyChange(this.#stored, keysAndLabel, { members, upCount: up.length });
@@ -176,19 +188,19 @@ export class OwnClaim {
     this.#change(next);
   }
 
-  /** Takes another claim. */
+  /** Replaces the claim. */
   adopt(claim: ClusterClaim): void {
     const keepsFormer = isUnverified(claim) ||
       claim.state === "carried" && this.#stored.state !== "rekeyed";
     this.#change({ ...this.#stored, ...claim, ...(!keepsFormer && NO_FORMER) });
   }
 
-  /** Excludes all members from now on: the state of this node is of another cluster. */
+  /** Excludes all members from now on, because this node's state belongs to another cluster. */
   markMoved(): void {
     this.#isMoved = true;
   }
 
-  /** Logs no more failures of the store, which is about to close. */
+  /** Stops logging failures of the store, which is about to close. */
   close(): void {
     this.#isClosed = true;
   }
@@ -210,7 +222,10 @@ export class OwnClaim {
     return { ...first, state: "upgraded", ...encodeFormer(former) };
   }
 
-  /** The identity under the present keys and label: unverified if they may be another cluster's. */
+  /**
+   * Returns the identity under the current keys and label. It is unverified if they may belong to another
+   * cluster.
+   */
   #afterKeyChange(
     stored: StoredIdentity,
     keysAndLabel: KeysAndLabel,
@@ -248,11 +263,11 @@ export class OwnClaim {
 }
 
 /**
- * What a node with a configured id does with the state that it finds at its start.
+ * Decides what a node with a configured id does with the state that it finds at its start.
  *
- * - `keep`: the state is of that cluster, or has nothing that operators wrote.
- * - `set_aside`: the state is of another cluster, or of an unknown one.
- * - `refuse`: only the id has changed. That is a wrong setting rather than a move, and on all nodes at
+ * - `keep`: the state belongs to that cluster, or contains nothing that operators wrote.
+ * - `set_aside`: the state belongs to another cluster, or to an unknown one.
+ * - `refuse`: only the id has changed. That is more likely a wrong setting than a move, and on all nodes at
  *   once it would end all schedules.
  *
  * `stored` is undefined for the state of a release without ids.
@@ -268,12 +283,15 @@ export function judgeState(
   return isSettled(stored) ? "refuse" : "keep";
 }
 
-/** A regular change of keys does not count: in it, a node has read a key before it sends with it. */
+/**
+ * A regular key rotation counts as the same key, because a node can decrypt with a key before it sends with
+ * it.
+ */
 function hasSameKeyAndLabel(before: KeysAndLabel, now: KeysAndLabel): boolean {
   return before.label === now.label && before.keys.includes(now.keys[0]!);
 }
 
-/** Reads the identity that a node's records hold. Raises `StoreError` and `WireError`. */
+/** Reads the stored identity of a node. Raises `StoreError` and `WireError`. */
 export function readIdentity(records: Records): StoredIdentity | undefined {
   const [record] = records.list();
   return record && decodeMessage(record[1], { codec: STORED, what: "the id of a cluster" });

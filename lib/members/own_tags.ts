@@ -1,7 +1,6 @@
 /**
- * The tags of this node: those of its configuration, and on top of them the durable changes of
- * `gcheck tags`. For each key the later of the two wins: a change ends when the configuration gives
- * its key another value than it had then.
+ * The tags of this node: the configured tags, overridden by the durable changes of `gcheck tags`. For each
+ * key, the later of the two wins: an override ends when the configuration changes the value of its key.
  * @module
  */
 import { UsageError } from "../base/errors.ts";
@@ -24,7 +23,7 @@ const OVERRIDES = list(
   row<Override>({ key: TEXT, value: optional(TEXT), configured: optional(TEXT) }),
 );
 
-/** Holds the tags of one node. The caller publishes them. */
+/** The tags of one node. The caller publishes them. */
 export class OwnTags {
   readonly #records: Records;
   readonly #log: Log;
@@ -46,7 +45,10 @@ export class OwnTags {
     return applyOverrides(this.#configured, this.#overrides);
   }
 
-  /** Calls `use` with the tags that a configuration gives, and names the changes in its error. */
+  /**
+   * Calls `use` with the tags that would result from a configuration. If it raises, adds the overrides to the
+   * error.
+   */
   withTags<T>(configured: Tags, use: (tags: Tags) => T): T {
     try {
       return use(applyOverrides(configured, this.#overrides));
@@ -57,7 +59,7 @@ export class OwnTags {
     }
   }
 
-  /** Takes the tags of the configuration, at the start and at each reload. */
+  /** Sets the configured tags, at the start and at each reload. */
   configure(configured: Tags): void {
     this.#configured = configured;
     const kept = selectValidOverrides(configured, this.#overrides);
@@ -75,8 +77,8 @@ export class OwnTags {
   }
 
   /**
-   * Makes changes, after those of earlier calls. `allow` gets the new tags first, and raises to prevent them.
-   * Rejects with its error, and with `StoreError`; nothing has changed then.
+   * Applies changes, in the order of the calls. `allow` gets the new tags first, and can raise to prevent the
+   * change. Rejects with that error or with `StoreError`, and has then changed nothing.
    */
   change(changes: readonly TagChange[], allow: (tags: Tags) => void): Promise<void> {
     const done = this.#lastChange.then(() => this.#change(changes, allow));

@@ -1,5 +1,6 @@
 /**
- * Chooses the line that stands for the output of an action, and cuts an output so that it keeps it.
+ * Chooses the one line that represents the output of an action, and truncates an output without losing that
+ * line.
  * @module
  */
 import { findErrorLine, namesError } from "../base/error_line.ts";
@@ -7,12 +8,12 @@ import { truncateUtf8, utf8Length } from "../base/utf8.ts";
 import type { ActionResult } from "./check.ts";
 import { splitOutput, wholeOutput } from "./excerpts.ts";
 
-/** The line in place of the dropped ones. */
+/** The line that replaces the dropped lines. */
 const GAP = "…\n";
 
 /**
- * The line that stands for the output of an action: the one that names its error, or else the last. A dry
- * run has none, since its output is a list that its words sum up.
+ * The line that represents the output of an action: the line with its error, or else the last line. A dry run
+ * has none, because its output is a list that `words` already summarizes.
  */
 export function actionLine({ end, output }: ActionResult): string {
   if (end.type === "would_run") return "";
@@ -20,19 +21,22 @@ export function actionLine({ end, output }: ActionResult): string {
   return hasRun ? lastLine(output) : failureLine(output);
 }
 
-/** As `actionLine`, for the reader of a reply: the line may be one of an excerpt. */
+/** Like `actionLine`, for a client that shows a reply. The line may come from an excerpt. */
 export function shownActionLine(action: ActionResult): string {
   return actionLine({ ...action, output: wholeOutput(action) });
 }
 
-/** The line that stands for the output of an action that has failed. */
+/** The line that represents the output of a failed action. */
 export function failureLine(output: string): string {
   if (endsWithCause(output)) return lastLine(output);
   const error = findErrorLine(splitOutput(output).output);
   return namesError(error) ? error : lastLine(output);
 }
 
-/** Whether an output ends as that of a failed `patch`: with a package manager's error, or a repeated line. */
+/**
+ * Whether an output ends like the output of a failed `patch`: with a package manager's error, or a repeated
+ * line.
+ */
 function endsWithCause(output: string): boolean {
   const [before, last = ""] = output.trim().replace(/ +/g, " ").split(/ ?\n ?/).slice(-2);
   return last === before || /^(?:dpkg: (?:error|dependency)|E:|[Ee]rror|Problem)/.test(last);
@@ -44,8 +48,8 @@ export function lastLine(output: string): string {
 }
 
 /**
- * An action with at most `maxBytes` of output: its beginning, and the line that `actionLine` chooses of
- * the whole output. Its excerpts get the room that is left.
+ * Truncates the output of an action to `maxBytes`. It keeps the beginning, and the line that `actionLine`
+ * chooses from the whole output. The excerpts get the remaining space.
  */
 export function cutAction({ excerpts, ...action }: ActionResult, maxBytes: number): ActionResult {
   const open = cutOutput(action, maxBytes);
@@ -70,7 +74,7 @@ function cutOutput(action: ActionResult, maxBytes: number): ActionResult {
   const head = truncateUtf8(start.text, room).text;
   const lines = head.slice(0, head.lastIndexOf("\n") + 1);
   const both = withOutput(lines + GAP + line, utf8Length(GAP));
-  // An earlier line that only looks like an error must not take its place.
+  // An earlier line that only looks like an error must not be chosen instead.
   const isKept = lines !== "" && actionLine(both) === line && !lines.split("\n").some(namesError);
   return isKept ? both : withOutput(line);
 }

@@ -1,11 +1,11 @@
 /**
- * A number of members or a share of them, as `-limit` and the stages of a roll-out take it.
+ * A number or a percentage of members, as in `-limit` and the stages of a roll-out.
  * @module
  */
 import { UsageError } from "../base/errors.ts";
 import { checked, type Codec, count, malformed, number, tagged } from "../base/msgpack_codec.ts";
 
-/** A number of members, at least 1, or a share of them: above 0, at most 100, rounded up to whole members. */
+/** A number of members, at least 1, or a percentage above 0 and at most 100, rounded up to whole members. */
 export type Amount =
   | { readonly type: "count"; readonly count: number }
   | { readonly type: "percent"; readonly percent: number };
@@ -23,9 +23,9 @@ export function parseAmount(text: string): Amount {
   );
 }
 
-/** How many of `total` an amount is: at least 1 where there is any, at most all. */
+/** Converts an amount to a number of members out of `total`: at most all, and at least 1 if there are any. */
 export function resolveAmount(amount: Amount, total: number): number {
-  // Rounded in between, since 7 % of 100 is 7.000000000000001 to a computer.
+  // Round first, because 7 % of 100 is 7.000000000000001 in floating point.
   const wanted = amount.type === "count"
     ? amount.count
     : Math.ceil(Number((total * amount.percent / 100).toFixed(6)));
@@ -38,7 +38,7 @@ export const AMOUNT: Codec<Amount> = tagged<Amount, "type">("type", {
   percent: { percent: checked(number, (value, at) => inRange(value, { at, max: 100 })) },
 });
 
-/** A share from 0 to 100. */
+/** A percentage from 0 to 100. */
 export const PERCENT: Codec<number> = checked(
   number,
   (value, at) => value === 0 ? value : inRange(value, { at, max: 100 }),

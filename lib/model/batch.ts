@@ -1,10 +1,9 @@
 /**
- * A batch: what an operator sent, as it travels between nodes and stands in the journal.
+ * A batch: what an operator has sent, in the form in which nodes exchange and store it.
  *
- * Its issuer encodes a batch once. These bytes, its content, are what is signed; every node hands
- * them on and keeps them as they came, also if a later version has put more into them than this one
- * reads. Beside them travel the origin's address, which may change with a restart, and the
- * signature.
+ * The issuer encodes a batch once. These bytes are its _content_, and are what is signed. Every node forwards
+ * and stores them unchanged, even if a later version has added fields that this version cannot read. The
+ * signature and the origin's address, which may change with a restart, are sent separately.
  * @module
  */
 import { ipFromBytes, ipToBytes, type NodeReference } from "../base/address.ts";
@@ -36,17 +35,20 @@ import { PRECEDENCE, type Precedence } from "./precedence.ts";
 import { SENDER, type Sender } from "./sender.ts";
 import { TARGET, type Target } from "./target.ts";
 
-/** What the issuer fixes, and what a signature is over. */
+/** The fields that the issuer sets once, and that the signature covers. */
 export interface BatchContent {
   /** Unique, made at issue. */
   readonly id: BatchId;
-  /** The name of the node that collects the results: nobody else can send the batch as theirs. */
+  /**
+   * The name of the node that collects the results. It is signed, so no other node can send the batch as its
+   * own.
+   */
   readonly originName: string;
   /** When it was issued, by the issuer's wall clock, in Unix milliseconds. */
   readonly issuedAtMs: number;
   /**
-   * When it expires; 0 for never. Nodes go by how long it lives (`expiresAtMs - issuedAtMs`) and by
-   * the age that travels with each copy, so that a clock that is off neither ends nor extends it.
+   * When the batch expires; 0 for never. Nodes use only its lifetime (`expiresAtMs - issuedAtMs`) and the age
+   * that is sent with each copy, so a wrong clock neither shortens nor extends it.
    */
   readonly expiresAtMs: number;
   /** The members that it is for. */
@@ -55,17 +57,17 @@ export interface BatchContent {
   readonly held: boolean;
   /** What the nodes are to do, encoded (`body.ts`). */
   readonly body: Uint8Array;
-  /** A node without `batch_senders` sets none, and passes it on unread. */
+  /** Who sent the batch. A node without `batch_senders` does not set it, and forwards it unread. */
   readonly sender?: Sender;
   /** Present if the batch changes hosts. A node without `batch_order` sets none, and passes it on unread. */
   readonly precedence?: Precedence;
 }
 
-/** A batch. Immutable from the moment of issue, but for the origin's address. */
+/** A batch. It is immutable from the moment of issue, except for the origin's address. */
 export interface Batch extends Omit<BatchContent, "originName"> {
   /** The node that issued it and collects its results. */
   readonly origin: NodeReference;
-  /** All of the above but the origin's address, as the issuer encoded it. */
+  /** All fields above except the origin's address, as the issuer encoded them. */
   readonly content: Uint8Array;
   /** The signer and their signature over `content`; empty if unsigned. */
   readonly signature: Uint8Array;
@@ -73,15 +75,14 @@ export interface Batch extends Omit<BatchContent, "originName"> {
 
 /** A batch on its way. */
 export interface BatchCopy {
-  /** The batch. */
   readonly batch: Batch;
   /** Milliseconds since its issue, as the sender knows them. */
   readonly ageMs: number;
 }
 
-/** States what a signature is over, so that it holds for nothing else. */
+/** A domain separator, so that the signature of a batch is not valid for anything else. */
 const CONTEXT = "gossipcheck batch 3";
-/** The latest time that a message may state: a year a hundred thousand years from now. */
+/** The latest time that a message may state: about a hundred thousand years from now. */
 export const TIME_MAX_MS = 2 ** 52;
 const PORT_MAX = 65_535;
 const IP_MAX_BYTES = 16;
@@ -127,7 +128,7 @@ const CONTENT: Codec<BatchContent & { readonly context: typeof CONTEXT }> = chec
   },
 );
 
-/** Encodes a batch's content; the issuer alone does, once. Raises `WireError` on a bad id. */
+/** Encodes a batch's content. Only the issuer does this, once. Raises `WireError` on a bad id. */
 export function encodeBatchContent(content: BatchContent): Uint8Array<ArrayBuffer> {
   return encodeMessage(CONTENT, { ...content, context: CONTEXT });
 }
@@ -153,7 +154,7 @@ export function batchOf(parts: {
   return { ...fields, origin: { name: originName, address }, content, signature };
 }
 
-/** A batch as it travels and stands in the journal. */
+/** The encoding of a batch, between nodes and in the journal. */
 export const BATCH: Codec<Batch> = mapped(
   row<Parameters<typeof batchOf>[0]>({
     content: bytes({ max: BATCH_CONTENT_MAX_BYTES }),

@@ -24,10 +24,12 @@ import { KEY_OPERATION, type KeyOperation } from "./key_operation.ts";
 import { TAG_CHANGES, type TagChange, tagsLabel } from "./tag_change.ts";
 
 /**
- * What the nodes are to do: run checks with their actions; in a dry run, checks without them; change
- * their tags; or change or list their encryption keys. A dry run is a kind of its own, and no setting
- * of `checks`, which earlier versions would ignore: a node that does not know it cannot read the
- * body. For the same reason, checks with a guard travel as the kind `guarded`.
+ * What the nodes are to do: run checks with their actions, do a dry run of checks, change their tags, or
+ * change or list their encryption keys.
+ *
+ * A dry run is a separate type and not a flag of `checks`, because earlier versions would ignore a flag and
+ * run the actions. A node that does not know the type cannot read the body. For the same reason, checks with
+ * a guard are sent as the type `guarded`.
  */
 export type BatchBody =
   | {
@@ -49,8 +51,8 @@ export type BatchBody =
 const CHECKS = checked(list(CHECK, CHECKS_MAX), withValidNames);
 
 /**
- * The `meta` of the checks follows them in a list of its own, and so does the field `enabled_as` of
- * services. Earlier releases skip these lists, but would not run a check with a further setting or field.
+ * The `meta` of the checks is sent in a separate list, and so is the field `enabled_as` of services. Earlier
+ * releases skip these lists, whereas they would refuse a check with an unknown setting or field.
  */
 interface SentChecks {
   readonly checks: readonly Check[];
@@ -105,7 +107,7 @@ const BODY: Codec<BatchBody> = mapped<BatchBody, SentBody>(
   },
 );
 
-/** Leaves out absent marks at the end, so that the same checks have the same bytes in all releases. */
+/** Omits absent flags at the end, so that the same checks have the same bytes in all releases. */
 const SHORTEST_BODY: Codec<BatchBody> = {
   ...BODY,
   encode(body) {
@@ -155,7 +157,7 @@ export function decodeBody(bytes: Uint8Array): BatchBody {
   });
 }
 
-/** What a body holds, in short: the names of its checks, or the step of a change of keys. */
+/** A summary of a body: the names of its checks, or the step of a key change. */
 export type BodySummary =
   | {
     readonly type: "checks";
@@ -167,7 +169,7 @@ export type BodySummary =
   | { readonly type: "keys"; readonly step?: KeyOperation["type"] }
   | { readonly type: "unreadable" };
 
-/** What a body holds, in short. */
+/** Summarizes a body. */
 export function summaryOf(body: ReadBody): BodySummary {
   switch (body.type) {
     case "unreadable":

@@ -1,6 +1,7 @@
 /**
- * The checks that change as one: services with `reload_after` or `restart_after`, and the checks that they
- * follow. Services that follow the same check are in one group.
+ * Finds the _groups_ of checks that are repaired as one change: services with `reload_after` or
+ * `restart_after`, and the checks that they subscribe to ("follow" in the code). Services that subscribe to
+ * the same check are in one group.
  * @module
  */
 import type { Check } from "./check.ts";
@@ -15,9 +16,11 @@ export type Verb = typeof VERBS[number];
 
 /** One group. */
 export interface ChangeGroup {
-  /** By the name of a service's check: what it does after each check that it follows. */
+  /**
+   * By the name of a service's check: whether it reloads or restarts after each check that it subscribes to.
+   */
   readonly services: ReadonlyMap<string, ReadonlyMap<string, Verb>>;
-  /** The names of the services and of the checks that they follow, in the order of the file. */
+  /** The names of the services and of the checks that they subscribe to, in the order of the file. */
   readonly members: ReadonlySet<string>;
 }
 
@@ -31,7 +34,9 @@ export function isFollower(check: Pick<Check, "fields">): boolean {
   return VERBS.some((verb) => `${verb}_after` in check.fields);
 }
 
-/** Whether a name or a pattern stands for a check. A pattern that is the name of a check is a name. */
+/**
+ * Whether a name or a pattern matches a check. A pattern that equals the name of a check is taken literally.
+ */
 export function namesCheck(pattern: string, name: string, names: ReadonlySet<string>): boolean {
   return pattern === name ||
     isPattern(pattern) && !names.has(pattern) && matchesPattern(pattern, name);
@@ -75,8 +80,8 @@ function makeGroups(checks: readonly Check[]): ChangeGroup[] {
 }
 
 /**
- * The checks as they run. Within a group `depends_on` only gives the order, and the services come last. So
- * a service is watched whatever its files say.
+ * Rewrites the dependencies for a run. Within a group, `depends_on` only sets the order, and the services
+ * come last. So a service is checked even if one of its files fails.
  */
 export function withChangeOrder(checks: readonly Check[]): readonly Check[] {
   const groups = findChangeGroups(checks);
@@ -93,7 +98,7 @@ export function withChangeOrder(checks: readonly Check[]): readonly Check[] {
   });
 }
 
-/** A circle of checks that wait for each other, in which a group counts as one; undefined if there is none. */
+/** Finds a dependency cycle, in which a group counts as one check; undefined if there is none. */
 export function findGroupCycle(checks: readonly Check[]): readonly string[] | undefined {
   const groups = findChangeGroups(checks);
   if (groups.length === 0) return undefined;
@@ -107,8 +112,8 @@ export function findGroupCycle(checks: readonly Check[]): readonly string[] | un
 }
 
 /**
- * The checks that have to wait while these are open, each with one that it waits for. A member of a group
- * waits for all others, unless `inGroups` is false.
+ * Maps each check that must wait while the `open` checks are undecided to one check that it waits for. A
+ * member of a group waits for all other members, unless `inGroups` is false.
  */
 export function findWaiting(
   checks: readonly Check[],

@@ -1,5 +1,11 @@
 /**
- * Checks, their outcomes and results: what every room reads them as, and their one encoding.
+ * Checks, their outcomes and their results: the types that all modules share, and their only encoding.
+ *
+ * Invariants:
+ * - A check that uses no newer feature has the same bytes as in earlier releases.
+ * - A node never ignores an unknown setting of a check. It refuses to run that check.
+ * - An outcome that only a later release knows is decoded as `error`, never as a success.
+ * - The fields of a check that are marked "not sent" are never encoded.
  * @module
  */
 import type { Requirement } from "../base/features.ts";
@@ -48,7 +54,7 @@ import type { Coded } from "./outcome_code.ts";
 import { packCodes, PACKED_CODES, unpackCodes } from "./outcome_code_codec.ts";
 import { TARGET, type Target } from "./target.ts";
 
-/** The value of one field. A check file holds strings only; a newer node may send anything. */
+/** The value of one field. The check's type validates it, because another node may send anything. */
 export type FieldValue =
   | string
   | number
@@ -57,23 +63,26 @@ export type FieldValue =
   | readonly FieldValue[]
   | { readonly [key: string]: FieldValue };
 
-/** What a check looks at: a type and its own fields. */
+/** What a check probes: a type and the fields of that type. */
 export type Probed = Pick<Check, "type" | "fields">;
 
-/** What must hold on a node for a check to run there. */
+/** A condition that a node must meet for a check to run there. */
 export type Condition =
   | { readonly type: "target"; readonly target: Target }
   | {
     readonly type: "check";
     readonly check: Probed;
-    /** Whether the outcome is `pass` if it does not hold. Without `passing_conditions` it is `skipped`. */
+    /**
+     * Whether the outcome is `pass` if the condition is not met. Without `passing_conditions` it is
+     * `skipped`.
+     */
     readonly passesOtherwise?: boolean;
   };
 
 /** The `meta` of a resource of a Goss file: values for programs that read results. */
 export type Meta = Readonly<Record<string, FieldValue>>;
 
-/** How often a check runs before it has failed. */
+/** How often a check is attempted before it counts as failed. */
 export interface Retry {
   /** 1 if it does not run again. */
   readonly attempts: number;
@@ -81,20 +90,20 @@ export interface Retry {
   readonly delayMs: number;
 }
 
-/** How bad a failure is: of a `warning` the outcome is `warning`, or else `fail`. */
+/** The severity of a failure. With `warning` the outcome is `warning`, and otherwise it is `fail`. */
 export type Severity = "warning" | "critical";
 
 /** One check of a batch. Its type says which further fields there are. */
 export interface Check {
   /** Its key in the check file. */
   readonly name: string;
-  /** A name in the registry; a batch may hold one that this node does not know. */
+  /** A name in the registry of types. A batch may contain a type that this node does not know. */
   readonly type: string;
   /** The type's own fields by name, validated if the check came from a file. */
   readonly fields: Readonly<Record<string, FieldValue>>;
   /** Shell command that runs if the check fails. */
   readonly action?: string;
-  /** The name of the user that the action runs as. Default: that of the daemon. */
+  /** The name of the user that the action runs as. Default: the daemon's user. */
   readonly actionUser?: string;
   /** How long the action may run. */
   readonly actionTimeoutMs: number;
@@ -103,9 +112,11 @@ export interface Check {
    * not run again.
    */
   readonly recheckMs?: number;
-  /** Actions with the same name run one after another on a node, whatever batch they are of. */
+  /** Actions with the same `serial` run one after another on a node, even across batches. */
   readonly serial?: string;
-  /** Whether the action, or else the command, outlives the daemon. Nodes ask `isDetached`. */
+  /**
+   * Whether the action, or else the command, survives a restart of the daemon. Use `isDetached` to test it.
+   */
   readonly detach?: boolean;
   /** How long one attempt may take. Default: `CHECK_TIMEOUT_MS`. */
   readonly timeoutMs?: number;
@@ -129,34 +140,46 @@ export interface Check {
   readonly after?: readonly string[] | undefined;
   /** Whether a service names it in `reload_after` or `restart_after`. Older members then refuse it. */
   readonly isFollowed?: boolean;
-  /** Whether it also runs if a check that it depends on is skipped as its file says. Older members refuse it. */
+  /**
+   * Whether the check also runs if a dependency is skipped as the check file intends. Older members refuse
+   * it.
+   */
   readonly ignoresSkips?: boolean;
-  /** In the dry run of a new version of a schedule: its name. `purge` then ignores the present version. */
+  /**
+   * In the dry run of a new version of a schedule: the schedule's name. `purge` then ignores the current
+   * version.
+   */
   readonly previews?: string;
   /**
-   * The fields whose texts have names such as `{{tags.role}}`, which each node fills in: `action`, those
-   * of the type, and `only_if.path` for the field `path` of the check of `only_if`.
+   * The fields that contain variables such as `{{tags.role}}`, which each node fills in. They can be
+   * `action`, the fields of the type, and fields of the condition, such as `only_if.path`.
    */
   readonly templates?: readonly string[];
   /**
-   * Present if its sender has the role `check`: it may name only these paths and those below them, and
-   * no file, variable or secret of the daemon.
+   * Set if the sender has the role `check`. The check may then name only these paths and the paths below
+   * them, and no file, variable or secret of the daemon.
    */
   readonly confinedTo?: readonly string[];
-  /** Whether this node keeps its output although its file does not ask for that; not sent. */
+  /** Whether this node keeps the check's output although the check file does not ask for that; not sent. */
   readonly isOutputUnasked?: boolean;
-  /** In a schedule: what an earlier release has meant by it; not sent. */
+  /** In a schedule: how the release that sent the check interpreted it; not sent. */
   readonly sentWith?: {
-    /** The release whose meaning it has. */
+    /** The release whose meaning the check has. */
     readonly release: string;
-    /** A fact that it uses, and whose value may have changed since that release. */
+    /** A fact that the check uses, and whose value may have changed since that release. */
     readonly correctedFact?: FactCorrection;
-    /** Set if its content is the template as release 0.5.0 rendered it, since the file has that. */
+    /**
+     * Set if the content is the template as release 0.5.0 rendered it, because the file still has that
+     * content.
+     */
     readonly hasFirstRendering?: boolean;
   };
   /** Why this node cannot run it; not sent. */
   readonly problem?: string;
-  /** What this node has made it of, if it names secrets or variables of the daemon; not sent. */
+  /**
+   * If the check uses secrets or variables of the daemon: the original check, and the values to fill in; not
+   * sent.
+   */
   readonly source?: {
     readonly check: Check;
     readonly values: Readonly<Record<string, ReadonlyMap<string, string>>>;
@@ -187,10 +210,14 @@ export function namesOf(
 }
 
 /**
- * What a check found. `fail`: it is not as the check says. `warning`: the same, but less bad. Only
- * then an action runs. `repaired`: it failed, for the reason, and passed after its action. `error`:
- * it could not be decided. `skipped`: it did not run, or was not decided. The reason is one line;
- * for a `pass` it is what a plugin says. `codes` say the same as data, for some reasons.
+ * What a check has found:
+ * - `pass`: the host is as the check says. The reason, if any, is the output of a plugin.
+ * - `fail`, `warning`: the host is not as the check says. Only these two outcomes start an action.
+ * - `repaired`: the check failed for the given reason, and passed after its action.
+ * - `error`: the check could not be decided.
+ * - `skipped`: the check did not run, or was stopped.
+ *
+ * The reason is one line. For some reasons, `codes` has the same information as data.
  */
 export type Outcome = Pick<Coded, "codes"> & PlainOutcome;
 
@@ -199,7 +226,7 @@ type PlainOutcome =
   | {
     readonly status: "warning";
     readonly reason: string;
-    /** Set if no action can help: none runs, and the checks that depend on this one go on. */
+    /** Set if no action can help. No action runs, and the dependent checks continue. */
     readonly noAction?: boolean;
   }
   | { readonly status: "fail"; readonly reason: string }
@@ -207,13 +234,13 @@ type PlainOutcome =
   | {
     readonly status: "skipped";
     readonly reason: string;
-    /** Set if it is a success: the check file says so, or it is `accepted`. */
+    /** Set if the skip counts as a success: the check file asks for it, or the failure is `accepted`. */
     readonly planned?: boolean;
     /** Set in the status, for a failure that an operator has accepted. */
     readonly accepted?: boolean;
     /** Set in the status, for a failure that a job is going to repair. */
     readonly due?: boolean;
-    /** Set in the status, beside `accepted`, for a failure that stays below `-fail-when`. */
+    /** Set in the status, together with `accepted`, for a failure that stays below `-fail-when`. */
     readonly tolerated?: boolean;
   }
   | { readonly status: "repaired"; readonly reason: string };
@@ -222,14 +249,18 @@ type PlainOutcome =
 export type Failure = Extract<Outcome, { readonly status: "fail" | "warning" }>;
 
 /**
- * How an action ended. `exited`: by itself, with its exit status. `signaled`: by a signal that
- * gossipcheck did not send, such as `SIGKILL`. `timed_out`: ended with all that it started after its
- * check's `action_timeout`. `aborted`: ended so by `gcheck cancel` or by the daemon's stop.
- * `interrupted`: it ran when the node went down, and nothing says how it ended; what still ran was
- * ended when the node came back, and it is never started again. `survivors` names the processes that
- * could not be ended. `refused`: policy, permissions or a cancellation did not let it start.
- * `would_run`: in a dry run, the node would have started this command; `words` are the steps of a repair.
- * `unknown`: the node that reports has a later version, in which this end has that name.
+ * How an action ended:
+ * - `exited`: by itself, with an exit code.
+ * - `signaled`: by a signal that gossipcheck did not send, such as `SIGKILL`.
+ * - `timed_out`: killed with all its child processes after the check's `action_timeout`.
+ * - `aborted`: killed in the same way by `gcheck cancel` or by the daemon's stop.
+ * - `interrupted`: it was running when the node went down, and its end is unknown. Its remaining processes
+ *   were killed when the node came back, and it is never started again.
+ * - `refused`: the policy, permissions or a cancellation did not let it start.
+ * - `would_run`: in a dry run, the node would have started this command. `words` are the steps of a repair.
+ * - `unknown`: the reporting node has a later version, which calls this end `name`.
+ *
+ * `survivors` names the processes that could not be killed.
  */
 export type ActionEnd =
   | { readonly type: "exited"; readonly code: number }
@@ -245,7 +276,10 @@ export interface ActionResult {
   readonly end: ActionEnd;
   /** The first 64 KiB of its output. After a failure, up to 16 KiB of these are its last lines, after a line `…`. */
   readonly output: string;
-  /** The texts that may quote a file, for `admin` only. `wholeOutput` joins them with the output. */
+  /**
+   * The parts of the output that may quote a file, for `admin` only. `wholeOutput` joins them with the
+   * output.
+   */
   readonly excerpts?: readonly Excerpt[] | undefined;
   /** How many bytes of output were cut. */
   readonly droppedBytes: number;
@@ -278,7 +312,9 @@ export interface CheckResult {
   readonly action?: ActionResult;
   /** The title of the check. */
   readonly title?: string;
-  /** The description of the check, if that did not succeed at once: it may be long. */
+  /**
+   * The description of the check. It may be long, so it is included only if the check did not pass at once.
+   */
   readonly description?: string;
   /** What it measured last, in the format of the performance data of a plugin. */
   readonly performance?: string;
@@ -286,15 +322,15 @@ export interface CheckResult {
   readonly output?: CommandOutput;
   /** The `meta` of the check. */
   readonly meta?: Meta;
-  /** The value that `same` compares. It is not sent: a summary has it apart. */
+  /** The value that `same` compares. It is not sent here, because a summary has a separate field for it. */
   readonly compared?: string;
   /** The names of the things that its outcome is about, such as the full disks. They are not sent. */
   readonly parts?: readonly string[];
   /** In the status, the file that `same` compares. It is not sent. */
   readonly comparedPath?: string | undefined;
-  /** Present if `validate` has refused its file: what that command wrote, which may quote the file. */
+  /** Set if `validate` has refused the check's file: the output of that command, which may quote the file. */
   readonly validateOutput?: string;
-  /** Set if it fails because the change of its service was undone, in this run or before. */
+  /** Set if the check fails because the change of its service was rolled back, in this run or before. */
   readonly isUndone?: boolean;
   /**
    * In a schedule: the line of `validateOutput`, or of the log of its service, that its alert quotes. Absent
@@ -313,7 +349,7 @@ export interface CommandOutput {
   readonly end?: string;
   /** Equal only for commands that wrote the same bytes to stdout, and to stderr. */
   readonly digest?: string;
-  /** The exit status; absent if the command was killed. */
+  /** The exit code; absent if the command was killed. */
   readonly status?: number;
   /** Present if the output is not text, which `text` then only approximates. */
   readonly binary?: BinaryOutput;
@@ -326,7 +362,7 @@ export interface BinaryOutput {
   readonly droppedBytes: number;
 }
 
-/** The result of a check, with what the check says about itself. */
+/** Builds the result of a check, and copies the check's title, description and `meta` into it. */
 export function resultOf(
   { name, title, description, meta }: Check,
   found: Omit<CheckResult, "check" | "title" | "description" | "meta">,
@@ -410,7 +446,9 @@ const checkName = text({ min: 1, max: CHECK_NAME_MAX_BYTES });
 const title = optional(text({ max: TITLE_MAX_BYTES }));
 const description = optional(text({ max: DESCRIPTION_MAX_BYTES }));
 
-/** Anything that JSON could hold: no bytes, dates or extensions. Only the check's type knows more. */
+/**
+ * Any value that JSON can represent: no bytes, dates or extensions. The check's type validates it further.
+ */
 const FIELD_VALUE: Codec<FieldValue> = {
   encode: (value) => value as ReturnType<Codec<FieldValue>["encode"]>,
   decode: (value, at) => {
@@ -442,9 +480,9 @@ const PROBED = {
 };
 
 type SentCheck = Omit<Check, "problem" | "meta" | "source" | "isOutputUnasked" | "sentWith"> & {
-  /** Earlier releases refuse a check with this item. They would take a placeholder for the value. */
+  /** Makes earlier releases refuse the check. They would use the placeholder of a secret as its value. */
   readonly hasSecrets?: boolean;
-  /** Likewise: they would not detach a command. */
+  /** Also makes earlier releases refuse the check. They would not detach a command. */
   readonly detachesCommand?: boolean;
 };
 
@@ -505,7 +543,7 @@ export const CHECK: Codec<Check> = {
     );
     const further = Array.isArray(value) ? value.slice(Object.keys(CHECK_FIELDS).length) : [];
     if (further.every((item) => item === null)) return check;
-    // It would not do what was asked.
+    // Ignoring the unknown setting would not do what the operator asked for.
     const problem = "unsupported: the check has a setting that this node's version does not know";
     return { ...check, problem };
   },
@@ -524,7 +562,9 @@ type SentOutcome = PlainOutcome & { readonly codes?: ValueType | undefined };
 
 const codes = PACKED_CODES;
 
-/** One outcome as it travels in a report. One that only a later version knows decides nothing here. */
+/**
+ * The encoding of an outcome in a report. An outcome that only a later version knows is decoded as `error`.
+ */
 export const OUTCOME: Codec<Outcome> = tolerant(
   mapped<Outcome, SentOutcome>(
     taggedRow<SentOutcome, "status">("status", {

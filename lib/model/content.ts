@@ -1,9 +1,10 @@
 /**
- * Content: a large file or a folder, as pieces that are named by their SHA-256.
+ * An artifact ("content" in the code): a large file or a folder, split into chunks ("pieces") that are named
+ * by their SHA-256.
  *
- * A check holds only the digest of the root piece, so a signature covers every byte. The root names the
- * pieces of the index. The index names all others: first the parts of the list, which has an entry for
- * each path, and then the data. A large file has pieces of its own, and small files share one.
+ * A check contains only the digest of the root chunk, so its signature covers every byte. The root names the
+ * chunks of the index. The index names all other chunks: first the parts of the file list, which has an entry
+ * for each path, and then the data. A large file has its own chunks, and small files share a chunk.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -29,42 +30,42 @@ import { Encoder } from "../std/msgpack_encode.ts";
 import type { Check, FieldValue } from "./check.ts";
 import { PACKED_ENTRY_MAX_BYTES, readPackedEntry, writePackedEntry } from "./packed_entry.ts";
 
-/** The size of each piece of a large file but the last, and the maximum size of any piece. */
+/** The maximum size of a chunk. Every chunk of a large file except the last has this size. */
 export const PIECE_BYTES: number = 256 * 1024;
-/** Files up to this size share a piece. */
+/** Files up to this size share a chunk. */
 export const PACKED_MAX_BYTES: number = 32 * 1024;
 /** Maximum number of files, links and folders in a folder. */
 export const FOLDER_ENTRIES_MAX = 100_000;
-/** The default bound on the size of a content. */
+/** The default limit of the size of an artifact. */
 export const CONTENT_DEFAULT_MAX_BYTES: number = 2 ** 30;
-/** Maximum size of a content, whatever `-max-size` says. */
+/** Maximum size of an artifact, whatever `-max-size` says. */
 export const CONTENT_MAX_BYTES: number = 64 * 2 ** 30;
 /** Maximum size of an encoded list. */
 export const LIST_MAX_BYTES: number = 64 * 2 ** 20;
-/** Maximum number of pieces of a content. */
+/** Maximum number of chunks of an artifact. */
 export const PIECES_MAX = 400_000;
 /** Length of a SHA-256. */
 export const DIGEST_BYTES = 32;
-/** Length of one piece's record in the index: its digest and its size. */
+/** Length of one chunk's record in the index: its digest and its size. */
 export const INDEX_RECORD_BYTES: number = DIGEST_BYTES + 4;
 
-/** A content as a field of a check names it. */
+/** The reference to an artifact in a field of a check. */
 export type ContentName = {
-  /** The digest of the root piece. */
+  /** The digest of the root chunk. */
   readonly list: string;
-  /** Of all files, in bytes. */
+  /** The total size of all files, in bytes. */
   readonly size: number;
 };
 
-/** The root piece. */
+/** The root chunk. */
 export interface ContentRoot {
   readonly type: "file" | "folder";
-  /** How many pieces at the start of the index are parts of the list. */
+  /** How many chunks at the start of the index are parts of the file list. */
   readonly parts: number;
   readonly index: readonly string[];
 }
 
-/** A piece with its size in bytes. */
+/** A chunk with its size in bytes. */
 export interface PieceRecord {
   readonly digest: string;
   readonly size: number;
@@ -76,9 +77,9 @@ export interface FileEntry {
   readonly path: string;
   readonly mode: number;
   readonly size: number;
-  /** Of each `PIECE_BYTES` of the file; none if it is empty. */
+  /** The digest of each `PIECE_BYTES` of the file; none if the file is empty. */
   readonly digests: readonly string[];
-  /** Present if the file shares a piece with others. Otherwise its digests name its pieces. */
+  /** Set if the file shares a chunk with other files. Otherwise its digests name its chunks. */
   readonly pack?: { readonly piece: string; readonly offset: number } | undefined;
 }
 
@@ -94,7 +95,7 @@ export const PIECE_DIGEST: Codec<string> = mapped(bytes({ min: DIGEST_BYTES, max
   write: (digest) => Uint8Array.fromHex(digest),
 });
 
-/** How far a member is with the pieces that it needs. */
+/** A member's progress in fetching the chunks that it needs. */
 export interface MemberPull {
   readonly node: string;
   readonly bytes: number;
@@ -146,17 +147,20 @@ const LIST_ENTRY = taggedRow<ListEntry, "type">("type", {
   },
 });
 
-/** The name of a piece. */
+/** The digest that names a chunk. */
 export function digestOfPiece(piece: Uint8Array): string {
   return createHash("sha256").update(piece).digest("hex");
 }
 
-/** The digest of a file from those of its pieces. For at most one piece it is the file's SHA-256. */
+/**
+ * Computes the digest of a file from the digests of its chunks. For at most one chunk, it is the file's
+ * SHA-256.
+ */
 export function joinDigests(digests: readonly string[]): string {
   return digests.length === 1 ? digests[0]! : digestOfPiece(encodeUtf8(digests.join("")));
 }
 
-/** The content that the value of a field names; undefined if it names none. */
+/** The artifact that the value of a field refers to, if any. */
 export function readContentName(value: FieldValue | undefined): ContentName | undefined {
   if (typeof value !== "object" || value === null || Object.keys(value).length !== 2) {
     return undefined;
@@ -167,7 +171,7 @@ export function readContentName(value: FieldValue | undefined): ContentName | un
   return isValid ? { list, size } : undefined;
 }
 
-/** The contents that checks name. */
+/** The artifacts that checks refer to. */
 export function listContents(checks: readonly Check[]): ContentName[] {
   return checks.flatMap(({ fields, onlyIf }) =>
     [fields, ...onlyIf?.type === "check" ? [onlyIf.check.fields] : []]
@@ -177,28 +181,28 @@ export function listContents(checks: readonly Check[]): ContentName[] {
   );
 }
 
-/** The content that holds the text of a large template, if the value of a field has one. */
+/** The artifact that contains the text of a large template, if the value of a field has one. */
 export function readTemplateText(value: FieldValue | undefined): ContentName | undefined {
   const isTemplate = typeof value === "object" && value !== null && "template" in value;
   return isTemplate ? readContentName(value.text) : undefined;
 }
 
-/** The pieces that hold the bytes of a file, in order. */
+/** The chunks that contain the bytes of a file, in order. */
 export function listFilePieces({ pack, digests }: FileEntry): readonly string[] {
   return pack === undefined ? digests : [pack.piece];
 }
 
-/** Encodes a root piece. */
+/** Encodes a root chunk. */
 export function encodeRoot(root: ContentRoot): Uint8Array {
   return encodeMessage(ROOT, root);
 }
 
-/** Decodes a root piece. Raises `WireError`. */
+/** Decodes a root chunk. Raises `WireError`. */
 export function decodeRoot(piece: Uint8Array): ContentRoot {
   return decodeMessage(piece, { codec: ROOT, what: "the root of an artifact" });
 }
 
-/** Encodes a piece of the index. */
+/** Encodes a chunk of the index. */
 export function encodeIndex(records: readonly PieceRecord[]): Uint8Array {
   const piece = new Uint8Array(records.length * INDEX_RECORD_BYTES);
   const view = new DataView(piece.buffer);
@@ -209,7 +213,7 @@ export function encodeIndex(records: readonly PieceRecord[]): Uint8Array {
   return piece;
 }
 
-/** Decodes a piece of the index. Raises `WireError`. */
+/** Decodes a chunk of the index. Raises `WireError`. */
 export function decodeIndex(piece: Uint8Array): PieceRecord[] {
   const what = "the index of an artifact";
   if (piece.length % INDEX_RECORD_BYTES !== 0) throw malformed(what, "whole records");
@@ -224,7 +228,7 @@ export function decodeIndex(piece: Uint8Array): PieceRecord[] {
 
 /** Encodes consecutive entries of a list, each with its length in front. */
 export function encodeListEntries(entries: readonly ListEntry[]): Uint8Array {
-  // To allocate the buffers of each entry would take longer than to encode it.
+  // Reuse the buffers: allocating them for each entry would take longer than the encoding.
   const encoder = new Encoder();
   let [encoded, at] = [new Uint8Array(16 * 1024), 0];
   let view = new DataView(encoded.buffer);
@@ -254,8 +258,8 @@ function decodeListEntry(bytes: Uint8Array, what: string): ListEntry {
 }
 
 /**
- * Yields the entries of a list. Each path comes once, and after its folder: so no entry lies behind a
- * link of the list. Raises `WireError`.
+ * Yields the entries of a list. It enforces that each path comes once and after its folder, so no entry can
+ * be reached through a symbolic link in the list. Raises `WireError`.
  */
 export function* decodeList(encoded: Uint8Array): Generator<ListEntry, void, undefined> {
   const what = "the file list of an artifact";
@@ -308,7 +312,7 @@ export function joinEntryPath(folder: string, name: string): string {
   return folder === "" || name === "" || folder.endsWith("/") ? folder + name : `${folder}/${name}`;
 }
 
-/** The default timeout of a check that compares a content: five minutes, and a second for each 5 MB. */
+/** The default timeout of a check that compares an artifact: five minutes, plus a second for each 5 MB. */
 export function timeToCompare({ size }: ContentName): number {
   return 300_000 + 1_000 * Math.floor(size / 5e6);
 }

@@ -5,18 +5,18 @@
  */
 import type { Check } from "./check.ts";
 
-/** What of a check its dependencies are read from. */
+/** The fields of a check that define its dependencies. */
 export type Dependent = Pick<Check, "name" | "dependsOn" | "after">;
 
 /** Checks in the order in which they can run. */
 export interface DependencyOrder {
   /** The numbers of the checks, from 0; the order of the batch is kept where it can be. */
   readonly order: readonly number[];
-  /** Checks that depend on each other in a circle, the first one again at the end. */
+  /** The checks of a dependency cycle. The first is repeated at the end. */
   readonly cycle?: readonly string[];
 }
 
-/** The names of the checks that run before one. */
+/** The names of the checks that run before a check. */
 export function listAwaited({ dependsOn = [], after = [] }: Dependent): readonly string[] {
   return after.length === 0 ? dependsOn : [...dependsOn, ...after];
 }
@@ -33,7 +33,9 @@ export function unknownDependencies(
 export function dependencyOrder(checks: readonly Dependent[]): DependencyOrder {
   const indexes = new Map(checks.map(({ name }, index) => [name, index]));
   const order = new Set<number>();
-  /** From a check to one that it depends on, and so on; each with the names that are left. */
+  /**
+   * The current path of the depth-first search. Each check has an iterator over its remaining dependencies.
+   */
   const path = new Map<number, Iterator<string>>();
   const steps: number[] = [];
   const enter = (index: number) => {

@@ -57,8 +57,9 @@ export function describeBatch(batch: Batch): BatchDescription {
 }
 
 /**
- * `gcheck run` and the `copy` of a file send one check, named `command`, that keeps its output. The `copy`
- * of a folder sends one named `folder`, which lacks the name of its source.
+ * Recognizes the command of a batch. `gcheck run` and the `copy` of a file send one check, named `command`,
+ * that keeps its output. The `copy` of a folder sends one check named `folder`, which lacks the name of its
+ * source.
  */
 function commandOf(body: ReadBody): string | undefined {
   if (!("checks" in body) || body.checks.length !== 1) return undefined;

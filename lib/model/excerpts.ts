@@ -1,16 +1,17 @@
 /**
- * Excerpts: the texts in the result of an action that may quote a managed file. Only the role `admin`
- * gets them, so code that reads `output` alone, as that of notifications does, cannot show them.
+ * Excerpts are the parts of an action's output that may quote a managed file. Only the role `admin` gets
+ * them. They are separate from `output`, so code that reads only `output`, such as notifications, cannot show
+ * them.
  *
- * An excerpt travels and is stored at the end of the output, after a head line. A daemon of release 0.6.0
- * hides what follows these lines from other roles, but would pass an unknown field on to them.
+ * When an action is encoded, each excerpt is appended to the output after a heading line. A daemon of release
+ * 0.6.0 hides what follows these lines from other roles, but it would pass an unknown field on to them.
  * @module
  */
 
 /** Precedes the log of a service in an encoded output. */
 export const SERVICE_LOG_HEAD = "--- the last lines of its service\n";
 const DIFFERENCE_HEAD = "--- old\n+++ new\n";
-/** Finds the head of a difference, which `copy -dry-run` prints too. */
+/** Matches the heading of a diff, which `copy -dry-run` prints too. */
 export const DIFFERENCE = /^--- old\n\+\+\+ new$/m;
 
 /** `difference`: the changed lines of a file. `service_log`: what a service or its restart has written. */
@@ -19,7 +20,7 @@ export interface Excerpt {
   readonly text: string;
 }
 
-/** The texts of an action. */
+/** The output of an action, and its excerpts. */
 export interface ActionTexts {
   readonly output: string;
   readonly excerpts?: readonly Excerpt[] | undefined;
@@ -35,7 +36,7 @@ export function wholeOutput({ output, excerpts = [] }: ActionTexts): string {
   );
 }
 
-/** Decodes the output of an action: divides it into its open part and its excerpts. */
+/** Splits the encoded output of an action into its public part and its excerpts. */
 export function splitOutput(whole: string): ActionTexts {
   const logAt = whole.indexOf(SERVICE_LOG_HEAD);
   const before = logAt === -1 ? whole : whole.slice(0, logAt);
@@ -54,7 +55,7 @@ export function splitOutput(whole: string): ActionTexts {
   return { output: differenceAt === -1 ? before : before.slice(0, differenceAt), excerpts };
 }
 
-/** A text to which a line can be added. */
+/** Appends a newline to a string, unless it is empty or already ends with one. */
 export function withLineEnd(text: string): string {
   return text === "" || text.endsWith("\n") ? text : `${text}\n`;
 }

@@ -51,7 +51,7 @@ export const FACT_RELEASES: Readonly<Record<FactName, Release>> = {
   os_base_codename: "0.7.0",
 };
 
-/** A release that finds another value of a fact than the release before it. */
+/** A release that detects a different value for a fact than the release before it. */
 export interface FactCorrection {
   readonly fact: FactName;
   readonly since: Release;
@@ -72,8 +72,8 @@ export const FACT_CORRECTIONS: readonly FactCorrection[] = [
 export const FACT_NAMES = Object.keys(FACTS) as readonly FactName[];
 
 /**
- * The facts of 0.6.0. Only these have a short name in conditions, and a column by default. A later one is
- * `facts.NAME`, since a stored condition may mean a tag of its name.
+ * The facts of 0.6.0. Only these have a short name in conditions, and a column by default. A later fact must
+ * be written `facts.NAME`, because in a stored condition the short name may mean a tag.
  */
 export const BASIC_FACTS: readonly FactName[] = FACT_NAMES.slice(0, 11);
 
@@ -87,7 +87,7 @@ export function findFact(name: string): FactName | undefined {
 /** The facts of one node, by name. What a node cannot find out is absent. */
 export type Facts = ReadonlyMap<string, string>;
 
-/** Whether a text can be the value of a fact: one word of ASCII. */
+/** Whether a string is a valid value of a fact: one word of ASCII. */
 export function isFactValue(text: string): boolean {
   return /^[\w.+:~/-]{1,64}$/.test(text);
 }

@@ -1,6 +1,6 @@
 /**
- * What `gcheck fetch` asks for, and how it ends on a member. The request is the body of an order, so
- * it is signed and verified as a batch is. No node accepts that body as a batch, or the reverse.
+ * The request of `gcheck fetch`, and how it ends on a member. The request is the body of an order, so it is
+ * signed and verified like a batch. A node never accepts a fetch as a batch, or a batch as a fetch.
  * @module
  */
 import { PATH_MAX_BYTES, REASON_MAX_BYTES } from "../base/limits.ts";
@@ -22,7 +22,7 @@ import {
 
 /** The bytes of a file in one call between nodes, and in one reply to `gcheck`. */
 export const FETCH_PART_BYTES: number = 512 * 1024;
-/** The bytes of one file that are on their way, and that its member holds in memory. */
+/** Maximum bytes of one file that are in flight, and that its member keeps in memory. */
 export const FETCH_WINDOW_BYTES: number = 4 * FETCH_PART_BYTES;
 
 /** The file to fetch. */

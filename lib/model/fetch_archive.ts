@@ -1,5 +1,6 @@
 /**
- * The bytes in which a fetch brings several files: records, each a kind, a length of 4 bytes and a body.
+ * The stream format in which a fetch transfers several files. Each record is a kind, a 4-byte length and a
+ * body.
  * @module
  */
 import { PATH_MAX_BYTES } from "../base/limits.ts";
@@ -52,7 +53,7 @@ export class ArchiveDecoder {
   #buffer = new Uint8Array(HEAD_BYTES);
   #filled = 0;
 
-  /** Whether the bytes so far end with a record. */
+  /** Whether the bytes so far end at a record boundary. */
   get isWhole(): boolean {
     return this.#filled === 0;
   }

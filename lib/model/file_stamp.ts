@@ -1,8 +1,9 @@
 /**
- * The stamp of a file: its inode, size and modification time. One repair looks at its file up to four
- * times, and each read starts a helper process. So it reads the file again only if the stamp has changed.
+ * The stamp of a file: its inode, size and modification time. One repair reads its file up to four times, and
+ * each read starts a helper process. So it reads the file again only if the stamp has changed.
  *
- * A program can set that time back. So a stamp never carries over to another run, or across the check's action.
+ * A program can set the modification time back. So a stamp is never reused in another run, or after the
+ * check's action.
  * @module
  */
 import type { FileStatus } from "../runtime/host.ts";
@@ -13,7 +14,7 @@ export interface StampedBytes {
   readonly bytes: Uint8Array;
 }
 
-/** Undefined if the file system does not say enough. */
+/** Returns the stamp of a file; undefined if the file system does not report its inode or time. */
 export function stampOf({ identity, sizeBytes, modifiedMs }: FileStatus): string | undefined {
   return identity && modifiedMs ? `${identity} ${sizeBytes} ${Math.floor(modifiedMs)}` : undefined;
 }

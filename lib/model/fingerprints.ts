@@ -1,22 +1,24 @@
 /**
- * The digests of the files of a folder from earlier runs, as in the index of git.
+ * Caches the digests of a folder's files between runs, like the index of git.
  *
- * A digest holds for as long as its file has the same inode, size and times. No program can set the time
- * of the last change of an inode (ctime), so an edit that keeps the size and the other time is found too.
+ * A digest stays valid while its file has the same inode, size and times. No program can set an inode's
+ * change time (ctime), so even an edit that keeps the size and the modification time is detected.
  * @module
  */
 import type { EntryStatus, FolderCache } from "../runtime/folders.ts";
 
-/** A file that was changed less long ago may change again without a new time. */
+/** A file that was changed more recently than this may change again without getting a new timestamp. */
 export const SETTLED_MS = 2_000;
-/** Fewer digests than these, of 64 small files or of 16 MiB, are computed again sooner than all are saved. */
+/**
+ * Below this many new digests (64 small files, or 16 MiB), recomputing them is faster than saving the cache.
+ */
 export const WORTH_DIGESTS = 64;
 const WORTH_LENGTH = WORTH_DIGESTS * 64;
 
 /** The part of a status that makes a fingerprint. */
 export type FileStamp = Pick<EntryStatus, "identity" | "sizeBytes" | "modifiedMs" | "changedMs">;
 
-/** Where fingerprints are kept, and the time before any file was looked at, in Unix milliseconds. */
+/** Where fingerprints are cached, and the Unix time in milliseconds before any file was read. */
 export interface FingerprintOptions {
   readonly cache?: FolderCache | undefined;
   readonly nowMs?: number;
@@ -50,14 +52,14 @@ export class Fingerprints {
       : undefined;
   }
 
-  /** What was noted for a key. */
+  /** Returns the cached value for a key. */
   find(key: string | undefined): string | undefined {
     const value = key === undefined ? undefined : this.#earlier.get(key);
     if (value !== undefined) this.#found.push(key!);
     return value;
   }
 
-  /** Notes a value. The key of a file must be from before the file was read. */
+  /** Caches a value. The key of a file must be computed before the file is read. */
   note(key: string | undefined, value: string): void {
     if (key === undefined) return;
     this.#noted.set(key, value);
@@ -84,7 +86,7 @@ function parse(text: string | undefined): ReadonlyMap<string, string> {
   try {
     return new Map(JSON.parse(text ?? "[]"));
   } catch {
-    // A crash has cut it short: the files are read again.
+    // A crash has truncated the cache, so the files are read again.
     return new Map();
   }
 }

@@ -9,7 +9,7 @@ export const LANGUAGES = ["json", "jsonc", "yaml", "toml"] as const;
 /** The name of a language. */
 export type Language = typeof LANGUAGES[number];
 
-/** All formats; `goss` is that of another program, in YAML or JSON. */
+/** All formats. `goss` is the format of the tool Goss, in YAML or JSON. */
 export const FORMAT_NAMES = [...LANGUAGES, "goss"] as const;
 
 /** The name of a format. */

@@ -14,7 +14,7 @@ export const HEALTHY_TIMEOUT_MS: number = 5 * 60_000;
 export interface Guard {
   /** The schedule that it must pass after the change; see `healthSchedules`. */
   readonly schedule: string;
-  /** The time that it has for that. */
+  /** The time that the member has to pass that schedule. */
   readonly timeoutMs: number;
   /** How long it is drained before the change; absent if it is not drained. */
   readonly drainMs?: number;

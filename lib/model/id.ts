@@ -1,6 +1,6 @@
 /**
- * Batch ids: ULIDs, 48 bits of time and 80 of chance, as 26 characters for people and 16 bytes on
- * the wire and in memory.
+ * Batch ids are ULIDs: 48 bits of time and 80 random bits. They are 26 characters as a string, and 16 bytes
+ * on the wire and in memory.
  * @module
  */
 import type { Random } from "../runtime/runtime.ts";
@@ -19,7 +19,7 @@ const ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const CANONICAL = new RegExp(`^[0-7][${ALPHABET}]{${ID_CHARACTERS - 1}}$`);
 /** The codes of the alphabet. */
 const CODES: readonly number[] = Array.from(ALPHABET, (character) => character.charCodeAt(0));
-/** What each character is worth, by its code; -1 for those that are none. */
+/** The value of each character, by its code; -1 if it is not in the alphabet. */
 const VALUES: readonly number[] = Array.from(
   { length: 128 },
   (_, code) => ALPHABET.indexOf(String.fromCharCode(code)),
@@ -29,8 +29,8 @@ const VALUES: readonly number[] = Array.from(
 const TIME_MAX_MS = 2 ** 48 - 1;
 
 /**
- * A new id, `wallMs` being its time of issue. It sorts after `after`, also if that comes from a clock
- * that is ahead.
+ * Creates an id for a batch issued at `wallMs`. It sorts after `after`, even if that id is from a clock that
+ * is ahead.
  */
 export function newBatchId(
   options: { readonly wallMs: number; readonly random: Random; readonly after?: BatchId },
@@ -46,18 +46,21 @@ export function newBatchId(
   return idFromBytes(bytes);
 }
 
-/** When the batch of this id was issued, in Unix milliseconds. Raises `WireError` on what is no id. */
+/** When the batch with this id was issued, in Unix milliseconds. Raises `WireError` for an invalid id. */
 export function issueTimeOf(id: BatchId): number {
   const bytes = idToBytes(id);
   return bytes.subarray(0, 6).reduce((timeMs, byte) => timeMs * 256 + byte, 0);
 }
 
-/** Whether a text is an id in its one canonical form. */
+/** Whether a string is an id in its canonical form. */
 export function isBatchId(text: string): boolean {
   return CANONICAL.test(text);
 }
 
-/** The id's 16 bytes, or their place in `into` from `offset`. Raises `WireError` on what is no id. */
+/**
+ * Converts an id to its 16 bytes, optionally writing them to `into` at `offset`. Raises `WireError` for an
+ * invalid id.
+ */
 export function idToBytes(
   id: BatchId,
   options: { into?: Uint8Array; offset?: number } = {},
@@ -95,6 +98,7 @@ export function idFromBytes(bytes: Uint8Array, offset = 0): BatchId {
       codes.push(CODES[(held >>> bits) & 31]!);
     }
   }
-  // In one go: digests bring ids by the thousand, and a text built of pieces has to be joined later.
+  // Build the string in one call: digests contain thousands of ids, and concatenated strings must be
+  // flattened later.
   return String.fromCharCode(...codes);
 }

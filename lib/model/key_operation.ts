@@ -1,15 +1,17 @@
 /**
- * Changes of the cluster's encryption keys while it runs: the operation that a batch's body holds,
- * and the keys that a node's report lists.
+ * Changes of the cluster's encryption keys while it runs: the operation in a batch's body, and the keys that
+ * a node's report lists.
  * @module
  */
 import { isFingerprint, KEY_SIZES } from "./key_format.ts";
 import { bytes, checked, type Codec, malformed, taggedRow, text } from "../base/msgpack_codec.ts";
 
 /**
- * What every node is to do with its keyring. `install`: keep a key of 16, 24 or 32 bytes, to decrypt
- * with. `use`: encrypt with a key that is installed. `remove`: forget a key that is not encrypted
- * with. `list`: report which keys there are.
+ * What every node is to do with its keyring:
+ * - `install`: add a key of 16, 24 or 32 bytes for decryption.
+ * - `use`: encrypt with an installed key.
+ * - `remove`: delete a key that is not used for encryption.
+ * - `list`: report the installed keys.
  */
 export type KeyOperation =
   | { readonly type: "install"; readonly key: Uint8Array }
@@ -25,7 +27,7 @@ export interface KeyListing {
   readonly held: readonly string[];
 }
 
-/** Keys in a listing; a keyring file may hold more than operations fill it with. */
+/** Maximum keys in a listing. A keyring file may contain more keys than operations would install. */
 export const KEYS_LISTED_MAX = 1_000;
 
 const FINGERPRINT_MAX_BYTES = 64;

@@ -1,8 +1,9 @@
 /**
- * The lines of a log in the reason of a check: how they are written, and which change of them is news.
+ * Formats the lines of a log in the reason of a check, and decides which change of them is worth an update of
+ * the alert.
  *
- * The member decides which lines have new words (`lib/checks/probes/logs/wordings.ts`), and quotes the first of
- * them first. A sender only notices that the words of the first quote have changed.
+ * The member decides which lines have new words (`lib/checks/probes/logs/wordings.ts`), and puts the first
+ * such line first. A sender of alerts only notices that the words of the first quoted line have changed.
  * @module
  */
 import type { Coded, OutcomeCode } from "./outcome_code.ts";
@@ -18,7 +19,10 @@ const UNSPACED_NUMBER =
 /** The lines that a reason quotes. */
 export interface QuotedLines {
   readonly lines: readonly string[];
-  /** Whether the first of `lines` has the words that appeared last. If not, that line has expired. */
+  /**
+   * Whether the first of `lines` has the most recent new words. If not, the line with those words has
+   * expired.
+   */
   readonly hasNews: boolean;
   /** The number of lines with new words for which the reason has no room. */
   readonly omitted: number;
@@ -30,8 +34,8 @@ export function isVarying(word: string): boolean {
 }
 
 /**
- * The words of a line, without numbers, ids and dates. Senders of all releases must agree on them, or
- * each would send an update for the words of the other.
+ * The words of a line, without numbers, ids and dates. Senders of all releases must compute the same words,
+ * or each would send an update after the other.
  */
 export function extractWords(line: string): string {
   const words = line.replace(UNSPACED_NUMBER, " ").match(/[\p{L}\d]+/gu) ?? [];
@@ -56,9 +60,9 @@ export function describeLines(
 }
 
 /**
- * What is new in an outcome of `describeLines`. It changes with a line that has new words, but not with
- * the count, a time or a name. Empty if the reason has no line, or if the line with the last new words
- * has expired: the earlier news then stands.
+ * Returns the new words in an outcome of `describeLines`. The result changes with a line that has new words,
+ * but not with the count, a time or a name. It is empty if the reason quotes no line, or if the line with the
+ * last new words has expired. The earlier result then still applies.
  */
 export function findNews(outcome: Coded): string {
   const { text = "", news = "" } = findCode(outcome, "log_lines") ?? {};
@@ -66,7 +70,7 @@ export function findNews(outcome: Coded): string {
   return outcome.reason?.startsWith(text) ? extractWords(news) : "";
 }
 
-/** A reason, followed by the lines with other words from an earlier one that nobody has been told. */
+/** Appends to a reason the lines of an earlier, unreported reason that have different words. */
 export function withUntoldLines(reason: string, untold: string): string {
   const known = new Set(listQuotes(reason).map(extractWords));
   const lines = listQuotes(untold).filter((line) => !known.has(extractWords(line)));

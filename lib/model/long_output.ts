@@ -6,13 +6,13 @@ import { concat } from "@std/bytes";
 import { encodeUtf8 } from "../base/utf8.ts";
 import type { BinaryOutput, CommandOutput } from "./check.ts";
 
-/** A cut moves up to this far to be between two lines. */
+/** A cut may move by up to this many bytes, so that it falls between two lines. */
 const LINE_SEARCH_BYTES = 512;
 const LINE_FEED = 0x0a;
 
 /**
- * The output with at most `maxBytes` of text and as many of binary data, without its middle. A part
- * that was dropped earlier must be in that middle.
+ * Drops the middle of an output, so that at most `maxBytes` of text and as many of binary data remain. If a
+ * part was dropped earlier, it must lie within that middle.
  */
 export function shortenOutput(output: CommandOutput, maxBytes: number): CommandOutput {
   const { binary } = output;

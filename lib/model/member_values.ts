@@ -1,11 +1,11 @@
 /**
- * A variable with values by target as it travels in the text of a field, where each member picks its own:
- * `{{vars.port ("default": 80, "target env=staging": 8080)}}`. Earlier releases refuse that form.
+ * Encodes a variable with values by target inside the string of a field, where each member picks its own
+ * value: `{{vars.port ("default": 80, "target env=staging": 8080)}}`. Earlier releases refuse that form.
  * @module
  */
 import type { FieldValue } from "./check.ts";
 
-/** The values by the key of their section; the last that names a member counts. Null is no value. */
+/** The values by the key of their section. The last key that matches a member wins. Null means no value. */
 export type MemberValues = Readonly<Record<string, FieldValue>>;
 
 /** The key of the value for all members. */
@@ -20,7 +20,10 @@ const TERM = new RegExp(`${MEMBER_VALUES_PATTERN}|${STRING}`, "g");
 const SPACED_TERM = new RegExp(` ?${MEMBER_VALUES_PATTERN}|(${STRING})`, "g");
 const EXPRESSION = new RegExp(String.raw`\{\{(?:${TERM.source}|[^"(){}\\])*\}\}`, "g");
 
-/** The values as they follow their name. No search for names finds double braces in them. */
+/**
+ * Formats the values for the place after the variable's name. Double braces in them are escaped, so that they
+ * are not mistaken for variables.
+ */
 export function writeMemberValues(values: MemberValues): string {
   const entries = Object.entries(values)
     .map(([key, value]) => `${JSON.stringify(key)}: ${JSON.stringify(value)}`);
@@ -36,7 +39,7 @@ export function readMemberValues(text: string): MemberValues | undefined {
   }
 }
 
-/** A text for a heading: each variable has its name alone, as in `/etc/{{vars.version}}/main`. */
+/** Reduces each variable in a string to its name, for a heading such as `/etc/{{vars.version}}/main`. */
 export function withoutMemberValues(text: string): string {
   return text.replace(EXPRESSION, (all) => all.replace(SPACED_TERM, "$2"));
 }
@@ -49,7 +52,10 @@ export function listKeys(value: FieldValue): string[] {
     .flatMap(([, inside = ""]) => Object.keys(readMemberValues(inside) ?? {}));
 }
 
-/** Forms of a value that together have each of its values by target; none if it has no such values. */
+/**
+ * Yields variants of a value that together contain each of its values by target; nothing if it has no such
+ * values.
+ */
 export function* listForms(value: FieldValue): Generator<FieldValue, void, undefined> {
   if (typeof value === "string" && value.includes("{{")) yield* listTextForms(value);
   if (value === null || typeof value !== "object") return;

@@ -16,8 +16,8 @@ export function isPattern(name: string): boolean {
 export function matchesPattern(pattern: string, name: string): boolean {
   let at = 0;
   let position = 0;
-  // Where to go back to: after the last star, which then swallows one character more. One star is
-  // enough to remember, so hostile patterns take at most pattern times name.
+  // The position for backtracking: after the last star, which then matches one more character. Remembering
+  // one star is enough, so even a hostile pattern takes at most pattern length times name length.
   let star = -1;
   let starPosition = 0;
   while (position < name.length) {
@@ -61,7 +61,7 @@ export function parseNodePatterns(text: string): string[] {
   return limitedPatterns(patterns);
 }
 
-/** The names and patterns. Raises `UsageError` if there are more than a target may have. */
+/** Returns the names and patterns unchanged. Raises `UsageError` if there are more than a target may have. */
 export function limitedPatterns<T extends readonly string[]>(patterns: T): T {
   if (patterns.length > TARGET_MAX_NODES) {
     throw new UsageError(
@@ -94,9 +94,9 @@ export function splitNames(text: string): string[] {
 }
 
 /**
- * The names that a name with ranges stands for, in order; itself if it has none. A range has the
- * width of its first number: `[08-10]` is 08, 09, 10. Raises `UsageError` if the brackets hold
- * anything but numbers and ranges, or if there are more names than a target may have.
+ * Expands the ranges in a name, in order. A range has the width of its first number: `[08-10]` is 08, 09, 10.
+ * Raises `UsageError` if the brackets contain anything but numbers and ranges, or if there are more names
+ * than a target may have.
  */
 export function expandRanges(name: string): string[] {
   const open = name.search(/[[\]]/);

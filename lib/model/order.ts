@@ -13,8 +13,8 @@ import { SENDER, type Sender } from "./sender.ts";
 import { TARGET, type Target } from "./target.ts";
 
 /**
- * What the nodes are to do and for whom. `unsigned`: to be issued by the node that receives the
- * order. `signed`: issued by the operator who signed it, so that nobody can change anything of it.
+ * What the nodes are to do, and which nodes. The node that receives an `unsigned` order issues the batch. A
+ * `signed` order is a batch that the operator has issued and signed, so that nobody can change it.
  */
 export type Order =
   | {

@@ -1,9 +1,9 @@
 /**
- * The codes of an outcome: what the clauses of its reason say, as data.
+ * The _codes_ of an outcome: the information in its reason, as structured data.
  *
- * Each text of a code is a part of the reason, and travels as its position there. If a reason is cut,
- * redacted or hidden so that it lacks such a text, the outcome has no codes. So a code can never show
- * what its reason does not.
+ * Each string in a code is a substring of the reason, and is sent as its position there. If a reason is
+ * truncated, redacted or hidden so that it lacks such a string, the outcome has no codes. So a code can never
+ * reveal anything that its reason does not.
  * @module
  */
 
@@ -29,7 +29,7 @@ export type CodeData =
   | { readonly type: "not_installed"; readonly names: string; readonly count: number }
   /** A package that must be absent is installed. `name` is quoted. */
   | { readonly type: "installed"; readonly name: string; readonly versions?: string | undefined }
-  /** A command has ended with another status than 0, and `line` says why. `command` is quoted. */
+  /** A command has ended with an exit code other than 0, and `line` says why. `command` is quoted. */
   | {
     readonly type: "command_failed";
     readonly command: string;
@@ -44,7 +44,9 @@ export type CodeData =
     readonly removed: number;
     readonly missing: boolean;
   }
-  /** A log has too many lines. `news` is the one whose words appeared last, escaped as in JSON. */
+  /**
+   * A log has too many matching lines. `news` is the line with the most recent new words, escaped as in JSON.
+   */
   | { readonly type: "log_lines"; readonly news?: string | undefined }
   | { readonly type: "lines_lost" }
   /** An error that another run may not have: a timeout, or a member that has not caught up yet. */
@@ -68,7 +70,7 @@ export interface Coded {
   readonly codes?: readonly OutcomeCode[] | undefined;
 }
 
-/** The codes that an outcome carries, if its reason still has all of their texts. */
+/** The codes that an outcome carries, if its reason still contains all of their strings. */
 export function carriedCodes({ reason = "", codes }: Coded): readonly OutcomeCode[] | undefined {
   const isShown = (value: unknown) => typeof value !== "string" || reason.includes(value);
   return codes?.every(({ type: _, ...data }) => Object.values(data).every(isShown))
@@ -76,14 +78,16 @@ export function carriedCodes({ reason = "", codes }: Coded): readonly OutcomeCod
     : undefined;
 }
 
-/** An outcome without the codes that its reason no longer has; the same object if there are none. */
+/**
+ * Removes the codes that an outcome's reason no longer contains. Returns the same object if there are none.
+ */
 export function withoutStaleCodes<T extends Coded>(outcome: T): T {
   if (carriedCodes(outcome) === outcome.codes) return outcome;
   const { codes: _, ...rest } = outcome;
   return rest as T;
 }
 
-/** The reason of an outcome with its codes, for an outcome that follows from it. */
+/** Copies the reason and the codes of an outcome, for another outcome that is derived from it. */
 export function reasonWithCodes(
   { reason = "", codes }: Coded,
 ): Coded & { readonly reason: string } {

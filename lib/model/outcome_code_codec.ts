@@ -1,5 +1,5 @@
 /**
- * The encoding of the codes of an outcome. Each text is sent as its start and length in the reason.
+ * The encoding of the codes of an outcome. Each string is sent as its start and length in the reason.
  * @module
  */
 import { WireError } from "../base/errors.ts";
@@ -52,7 +52,7 @@ export function packCodes(outcome: Coded): ValueType | undefined {
   return (CODES.encode(codes) as ValueType[][]).map((items) => items.map(pack));
 }
 
-/** Reads what `packCodes` has written. The codes of a later version count as none: the reason remains. */
+/** Reads what `packCodes` has written. Codes of a later version are dropped, and the reason remains. */
 export function unpackCodes(packed: ValueType, reason = ""): readonly OutcomeCode[] | undefined {
   if (!Array.isArray(packed) || packed.length === 0 || !packed.every(Array.isArray)) {
     return undefined;

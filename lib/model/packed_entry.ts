@@ -99,7 +99,7 @@ class FormWriter {
   }
 }
 
-/** After a byte that does not match, its results mean nothing. */
+/** Reads the fixed form. After a byte that does not match, its results are meaningless. */
 class FormReader {
   readonly #bytes: Uint8Array;
   #at = 0;

@@ -1,10 +1,10 @@
 /**
- * Finds the passwords among the arguments of a program that no name gives away: `-p` is a port, a
- * priority or a password, and only the user name beside it says which.
+ * Finds passwords in the arguments of a program when the flag's name does not reveal them. For example, `-p`
+ * may be a port, a priority or a password, and only a user name next to it shows which.
  * @module
  */
 
-/** Gives what is shown in place of a password. */
+/** Returns the replacement for a password. */
 type Replace = (password: string) => string;
 
 /** How deep a command may be quoted within others. */
@@ -22,7 +22,7 @@ const OWN_FLAGS: readonly (readonly [RegExp, string])[] = [
 /** The flags that take `user:password`. */
 const CREDENTIALS_FLAG = /^(?:-[uUa]|--(?:[a-z]+-)?(?:user|auth|authorization|credentials))$/;
 const CREDENTIALS = /^(['"]?)([\w.@-]+):(.+)\1$/s;
-/** `user:password@host`, which is no URL, mail address or image. */
+/** `user:password@host`, if it is not a URL, a mail address or a container image. */
 const DATA_SOURCE = /^(['"]?(?!mailto:|sip:)[\w.-]+:)([^\s/]+)(@(?!sha\d+:)[^@]+)$/;
 /** A port, a range or a mapping of ports, a flag, a path or an expansion. */
 const NO_PASSWORD =

@@ -14,11 +14,11 @@ export const HIDDEN = "(hidden)";
 export interface PrivateValue {
   readonly field: string;
   readonly text: string;
-  /** Whether its place says that it is a password or a token. Others may be one. */
+  /** Whether its position shows that it is a password or a token. Other private values may be one too. */
   readonly isPassword: boolean;
 }
 
-/** Gives what is shown in place of a private value. */
+/** Returns the replacement for a private value. */
 type Replace = (text: string, isPassword: boolean) => string;
 
 const PASSWORD = "(?:pass(?:word|wd|phrase)|_pass|_pwd|secret|token|(?:api|access|secret)[_-]?key)";
@@ -26,16 +26,19 @@ const PASSWORD_NAME = new RegExp(`(?:${PASSWORD}|[_-]key|auth|authorization|^coo
 const PASSWORD_FLAG = new RegExp(`^--?[\\w-]*${PASSWORD}$`, "i");
 /** The flags of curl, wget and `check_http` for a header. */
 const HEADER_FLAG = String.raw`(?:-[a-z]{0,9}H|-k|--(?:proxy-)?header)`;
-/** The start of a header with a password. Authorization has a form of its own, which keeps the scheme. */
+/**
+ * The start of a header with a password. `Authorization` has a separate pattern, which keeps the scheme
+ * visible.
+ */
 const HEADER = String.raw`(?:[\w-]{0,40}(?:${PASSWORD}|[_-]key|auth)|cookie): *`;
-/** Such a header in quotes: what comes before the value, the quote, and a value that is no expansion. */
+/** Such a header in quotes. It captures the prefix, the quote, and a value that is not a shell expansion. */
 const QUOTED_HEADER = new RegExp(
   String.raw`(\s${HEADER_FLAG}[ =]*(\\?['"])${HEADER})(?!\s|(?:[\w-]+[= ])?[$\x60])((?:(?!\2).)+)`,
   "gi",
 );
 /** A flag, a blank or `=`, and such a header, where no shell reads them. */
 const HEADER_ARGUMENT = new RegExp(`^${HEADER_FLAG}[ =]?${HEADER}(\\S.*)$`, "i");
-/** A word of the shell that is no flag, path or expansion. */
+/** A shell word that is not a flag, a path or an expansion. */
 const WORD = String.raw`(?![-/(]|"?[$\x60])` +
   String.raw`((?:'[^']*'|\\')+|"(?:[^"\\]|\\.)*"|(?:\\.|[^\s;&|'"\\])+)`;
 /** What comes before a password in a command or a request, and the password. */
@@ -48,15 +51,15 @@ const IN_COMMAND = [
 ].map((before) => new RegExp(`(${before})${WORD}`, "gi"))
   .concat(new RegExp(String.raw`(\b(?:mysql|mariadb)\w* (?:[^\n;|]{0,200}? )?-p)${WORD}`, "g"));
 const URL_PASSWORD = /(:\/\/[^\s/:@]{0,200}:)([^\s/]{1,2000})(?=@)/g;
-/** A query in a text ends before the punctuation that follows its URL. */
+/** The query of a URL in free text. It ends before any punctuation that follows the URL. */
 const URL_QUERY = /(:\/\/[^\s?"']{1,2000}\?)([^\s"']+?)(?=[:;,)\\]{0,4}(?:[\s"']|$))/g;
 /** A value that each node fills in, or one that is hidden already. */
 const REFERENCE = /\{\{(?:secrets|env)\.[^\s}|]+(?: *\| *(?:json|url))?(?:\}\}|$)|^\(hidden\)?$/;
 
-/** How many times its own length the forms of a value may have, which are searched for passwords. */
+/** Limits the search for passwords in the variants of a value to this multiple of the value's length. */
 const FORMS_LENGTH_FACTOR = 20;
 
-/** The fields whose texts are read by a shell or a server. */
+/** The fields whose strings are read by a shell or a server. */
 const COMMANDS = ["command", "script", "action", "validate", "request_body"];
 /** The fields that `secret: true` hides. */
 const SECRET_FIELDS = ["command", "script", "stdout", "stderr", "content", "values"];
@@ -77,7 +80,10 @@ export function listPrivateValues(check: Check, findPrivate: FindPrivateFields):
   return found;
 }
 
-/** Warnings of a password that would travel: in the name of a check, and in its first such field. */
+/**
+ * Warns of passwords that would be sent to all members: in the name of a check, and in its first field with
+ * one.
+ */
 export function passwordWarnings(
   checks: readonly Check[],
 ): { check: string; field?: string; message: string }[] {
@@ -93,7 +99,10 @@ export function passwordWarnings(
   });
 }
 
-/** A name without the passwords of its URLs and of its check. A short one may equal a part by chance. */
+/**
+ * Hides in a name the passwords of its URLs and of its check. Very short passwords are ignored, because they
+ * may match by chance.
+ */
 function hiddenName(name: string, passwords: readonly PrivateValue[]): string {
   return passwords.filter(({ text }) => text.length >= 4).reduce(
     (hidden, { text }) => hidden.replaceAll(text, HIDDEN),
@@ -101,12 +110,12 @@ function hiddenName(name: string, passwords: readonly PrivateValue[]): string {
   );
 }
 
-/** A shell command without the passwords and queries that it can be seen to have. */
+/** Hides the recognizable passwords and URL queries in a shell command. */
 export function hiddenCommand(command: string): string {
   return inCommand(command, unlessReference(() => HIDDEN));
 }
 
-/** A text without the passwords and the values in the queries of its URLs. */
+/** Hides the passwords and the query values of the URLs in a string. */
 export function hiddenUrls(text: string): string {
   return inUrls(text, unlessReference(() => HIDDEN));
 }
@@ -126,7 +135,7 @@ export function mapCheck(
         (fields.secret === true && SECRET_FIELDS.includes(field));
       const mapped = mapForms(value, replace, (form, replace) => mapField(field, form, replace));
       if (!isWhole) return mapped;
-      // The text may have a reference beside a password.
+      // The string may contain a password next to a reference to a secret.
       const text = typeof value === "string" ? value : JSON.stringify(value);
       return replaceIn(prefix + field)(text, false);
     });
@@ -152,7 +161,10 @@ export function mapCheck(
   };
 }
 
-/** Applies `map`. A value that differs by target is private as a whole if any of its forms has such a part. */
+/**
+ * Applies `map`. A value that differs by target is private as a whole if any of its variants has a private
+ * part.
+ */
 function mapForms(
   value: FieldValue,
   replace: Replace,
@@ -163,14 +175,14 @@ function mapForms(
   let leftLength: number | undefined;
   for (const form of listForms(value)) {
     map(form, collect);
-    // Many values in a long text would take long: it then counts as private.
+    // Searching many variants of a long string would be slow, so the value then counts as private.
     leftLength ??= FORMS_LENGTH_FACTOR * JSON.stringify(value).length;
     if ((leftLength -= JSON.stringify(form).length) < 0) found.push(false);
     if (found.length > 0) break;
   }
   if (found.length === 0) return map(value, replace);
   const text = typeof value === "string" ? value : JSON.stringify(value);
-  // A reference beside the values must not keep them open.
+  // Mask references, so that a reference next to the values does not prevent hiding them.
   const masked = text.replaceAll("{{", "{");
   const replaced = replace(masked, found.includes(true));
   return replaced === masked ? value : replaced;
@@ -226,7 +238,7 @@ function inUrls(text: string, replace: Replace): string {
     .replace(URL_QUERY, (_, before, query) => before + inQuery(query, replace));
 }
 
-/** The names of the parameters stay. */
+/** Replaces the values in a query, and keeps the names of the parameters. */
 function inQuery(query: string, replace: Replace): string {
   return query.split("&").map((parameter) => {
     const [, name = "", value = ""] = /^((?:[\w.[\]-]{1,30}=(?!=*$))?)([^]*)$/.exec(parameter)!;
@@ -239,7 +251,7 @@ function unlessReference(replace: Replace): Replace {
     text === "" || REFERENCE.test(text) ? text : replace(text, isPassword);
 }
 
-/** Shows each value to `replace`, and changes none. */
+/** Wraps `replace` so that it sees each value, but changes none. */
 function keeping(replace: Replace): Replace {
   return (text, isPassword) => (replace(text, isPassword), text);
 }

@@ -16,18 +16,21 @@ export const RANK_MAX: number = 2 ** 52;
 export interface Predecessor {
   readonly id: BatchId;
   readonly rank: number;
-  /** Time from the issue of the later batch until this one expires; 0 for never. */
+  /** Time from the issue of the later batch until this predecessor expires; 0 for never. */
   readonly expiresInMs: number;
 }
 
-/** The place of a batch among those that change hosts. */
+/** The position of a batch in the order of the batches that change hosts. */
 export interface Precedence {
   /**
    * A hybrid logical clock: the origin's time in Unix milliseconds, but higher than the rank of every
    * batch that the origin has. Nodes start batches in the order of their ranks.
    */
   readonly rank: number;
-  /** With their own predecessors, all unexpired batches that the origin has, except held ones. */
+  /**
+   * The direct predecessors. Together with their own predecessors, they cover all unexpired batches that the
+   * origin has, except held batches.
+   */
   readonly after: readonly Predecessor[];
   /** The origin's own batches with a higher rank than this had not ended when it issued this one. */
   readonly endedRank: number;
@@ -43,7 +46,7 @@ export const PRECEDENCE: Codec<Precedence> = row<Precedence>({
   endedRank: count(RANK_MAX),
 });
 
-/** The fields of a batch that decide its place. */
+/** The fields of a batch that decide its position in the order. */
 export interface Ranked {
   readonly id: BatchId;
   readonly issuedAtMs: number;

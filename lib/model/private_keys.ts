@@ -11,8 +11,8 @@ export const PRIVATE_KEY_WARNING =
   "{{secrets.NAME}} in a check";
 
 /**
- * A key in PEM (RFC 7468), in the armor of OpenPGP, of PuTTY or of age. The label alone is none: a check
- * may look for it. In JSON, as in the key of a service account, the line ends are escaped.
+ * A private key in PEM (RFC 7468), or in the format of OpenPGP, PuTTY or age. The label alone does not match,
+ * because a check may search for it. In JSON, as in the key of a service account, the line ends are escaped.
  */
 const PRIVATE_KEY = new RegExp(
   String.raw`-----BEGIN [A-Z0-9 ]{0,30}PRIVATE KEY(?: BLOCK)?-----(?:\s|\\+[rn])+` +
@@ -20,7 +20,7 @@ const PRIVATE_KEY = new RegExp(
     String.raw`PuTTY-User-Key-File-\d: \S|AGE-SECRET-KEY-1[A-Z0-9]{58}`,
 );
 
-/** Whether a text or the content of a file has a private key. */
+/** Whether a string or the content of a file contains a private key. */
 export function hasPrivateKey(content: string | Uint8Array): boolean {
   return PRIVATE_KEY.test(
     typeof content === "string" ? content : new TextDecoder().decode(content),

@@ -1,5 +1,5 @@
 /**
- * How far a batch is at its origin: each member's progress, and the stages of a roll-out.
+ * The progress of a batch at its origin: each member's progress, and the stages of a roll-out.
  * @module
  */
 import type { Amount } from "./amount.ts";
@@ -10,11 +10,12 @@ export const MEMBER_STATES = ["alive", "suspect", "dead", "left"] as const;
 export type MemberState = typeof MEMBER_STATES[number];
 
 /**
- * Why a member does not run a batch (any more). `rollout_stopped`: too many members of the stages
- * before its own failed, or the roll-out was paused. `cancelled`: the batch was cancelled before its stage. `expired`: the batch
- * expired before the member answered, or before its stage. `not_targeted`: its tags changed, and the
- * target no longer names it. `not_alive`: it was failed or suspect at issue, and the operator left
- * such members out.
+ * Why a member does not run a batch, or no longer runs it:
+ * - `rollout_stopped`: too many members of earlier stages have failed, or the roll-out was paused.
+ * - `cancelled`: the batch was cancelled before the member's stage.
+ * - `expired`: the batch expired before the member answered, or before its stage.
+ * - `not_targeted`: the member's tags have changed, and the target no longer matches it.
+ * - `not_alive`: the member was failed or suspect at issue, and the operator left such members out.
  */
 export const SKIP_REASONS = [
   "rollout_stopped",
@@ -28,9 +29,10 @@ export const SKIP_REASONS = [
 export type SkipReason = typeof SKIP_REASONS[number];
 
 /**
- * What a member of a roll-out does, in the order of time. `waiting`: for the end of another change, or
- * for another member that serves. `verifying`: it runs the schedule of `-healthy` until that passes.
- * `returning`: it serves again, and waits until the load balancer has noticed.
+ * The phases of a member in a roll-out, in order.
+ * - `waiting`: for the end of another change, or for another member that is serving.
+ * - `verifying`: it runs the `-healthy` schedule until that passes.
+ * - `returning`: it is serving again, and waits until the load balancer has noticed.
  */
 export const PHASES = [
   "waiting",
@@ -45,12 +47,16 @@ export const PHASES = [
 export type Phase = typeof PHASES[number];
 
 /**
- * The origin's view of one member's part of a batch. `pending`: nothing came from it yet. `running`:
- * it has said that it runs the batch; with `awayMs`, that it runs a detached action and may be away
- * for so long; with `waitsFor`, what keeps its change from starting. `done`: its report is in. `unreached`: SWIM holds it failed, or it left, before it
- * answered. `skipped`: it does not run the batch. `refused`: it has said that it refuses the batch,
- * and why. A report that comes late replaces all of these with `done`, and a final report replaces a
- * provisional one.
+ * The origin's view of one member's part of a batch:
+ * - `pending`: the member has not answered yet.
+ * - `running`: it has reported the start. `awayMs` means that it runs a detached action and may be away for
+ *   that long. `waitsFor` is what its change is waiting for.
+ * - `done`: its report has arrived.
+ * - `unreached`: it failed or left before it answered.
+ * - `skipped`: it does not run the batch.
+ * - `refused`: it has refused the batch, with a reason.
+ *
+ * A late report replaces any of these with `done`, and a final report replaces a provisional one.
  */
 export type MemberProgress =
   | { readonly state: "pending" }
@@ -68,16 +74,14 @@ export type MemberProgress =
   | { readonly state: "skipped"; readonly reason: SkipReason }
   | { readonly state: "refused"; readonly reason: string };
 
-/** The member's report is in. */
+/** The member's report has arrived. */
 export interface DoneProgress {
   readonly state: "done";
   /** Whether everything passed or was repaired there. */
   readonly passed: boolean;
   /** The report, encoded (`report.ts`). */
   readonly report: Uint8Array;
-  /**
-   * True if the member could not store the report: its next one, which may differ, replaces it.
-   */
+  /** True if the member could not store the report. Its next report, which may differ, replaces this one. */
   readonly provisional?: boolean;
 }
 
@@ -87,7 +91,7 @@ export interface RolloutOptions {
   readonly size: Amount;
   /** The sizes of the first stages, if they differ from `size`. */
   readonly firstSizes?: readonly Amount[];
-  /** Replaces `maxFailures` with a share of the members. */
+  /** Replaces `maxFailures` with a percentage of the members. */
   readonly maxFailuresPercent?: number;
   /** Time between the end of a stage and the start of the next. */
   readonly delayMs?: number;
@@ -97,7 +101,7 @@ export interface RolloutOptions {
   readonly reboots?: boolean;
   /** Whether it installs updates; members that cannot do that are not changed. */
   readonly patches?: boolean;
-  /** The roll-out stops if more members than this failed or were unreached. */
+  /** The roll-out stops if more members than this have failed or were unreachable. */
   readonly maxFailures: number;
 }
 
@@ -109,7 +113,7 @@ export interface Rollout {
   readonly firstSizes?: readonly number[];
   /** Time between the end of a stage and the start of the next. */
   readonly delayMs?: number;
-  /** The schedule by which no stage may take down the last healthy member. */
+  /** The `-healthy` schedule. No stage may take down the last member that passes it. */
   readonly healthy?: string;
   /** Whether an operator or an objection has paused it. */
   readonly paused?: boolean;
@@ -117,19 +121,21 @@ export interface Rollout {
   readonly objection?: string;
   /** The members that come first, in this order, if the order has changed since the issue. */
   readonly first?: readonly string[];
-  /** The failures of this many members, from the first, do not count: it was resumed after them. */
+  /**
+   * The failures of this many members at the start do not count, because the roll-out was resumed after them.
+   */
   readonly excused?: number;
-  /** The roll-out stops if more members than this failed or were unreached. */
+  /** The roll-out stops if more members than this have failed or were unreachable. */
   readonly maxFailures: number;
 }
 
-/** How far a staged roll-out is, for people. */
+/** The progress of a staged roll-out, for display. */
 export interface RolloutStanding {
   /** The stage that runs now or was the last to run; the first is 1. */
   readonly stage: number;
   /** How many stages there are. */
   readonly stages: number;
-  /** Members of the stages so far that failed or were unreached. */
+  /** Members of the stages so far that have failed or were unreachable. */
   readonly failures: number;
   /** The roll-out stops if there are more failures than this. */
   readonly maxFailures: number;
@@ -143,22 +149,24 @@ export interface RolloutStanding {
 
 /** What decides whether members may still start a batch. */
 export interface BatchStanding {
-  /** Whether members wait for the origin's `start`: then only while it collects other reports. */
+  /**
+   * Whether members wait for the origin's `start`. The origin sends that only while it awaits other reports.
+   */
   readonly held: boolean;
   readonly cancelled: boolean;
   readonly expired: boolean;
   readonly stopped: boolean;
 }
 
-/** What of a member's progress decides whether it may still start a batch. */
+/** The fields of a member's progress that decide whether it may still start a batch. */
 export type PartProgress = Pick<MemberProgress, "state"> & {
   readonly memberState?: MemberState;
   readonly reason?: string;
 };
 
 /**
- * The members that have not started a batch and are still to run it: as soon as they return, or
- * before they have answered.
+ * Lists the members that have not started a batch but will still run it: those that have not answered yet,
+ * and those that run it when they return.
  */
 export function owedMembers(
   members: Iterable<readonly [string, PartProgress]>,
@@ -166,7 +174,7 @@ export function owedMembers(
 ): string[] {
   if (cancelled || expired || stopped) return [];
   const all = [...members];
-  // The origin tells nobody to start after the last report.
+  // After the last report, the origin sends no more `start`.
   if (held && !all.some(([, progress]) => isAwaited(progress))) return [];
   return all.filter(([, progress]) => isOwed(progress, held)).map(([name]) => name);
 }

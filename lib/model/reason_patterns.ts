@@ -1,6 +1,7 @@
 /**
- * The only place that reads the product's own sentences. Stored results, the records of alerts and older
- * members have no codes (`outcome_code.ts`), so these patterns, and the sentences that they match, must stay.
+ * The only module that parses the product's own messages. Stored results, the records of alerts and older
+ * members have no codes (`outcome_code.ts`), so these patterns, and the messages that they match, must not
+ * change.
  * @module
  */
 import { type ErrorKind, NOT_SIGNED_BY } from "../base/errors.ts";
@@ -14,7 +15,10 @@ export const LOSS_TEXT = "lines may be lost";
 /** Follows the count of lines if the line with the last new words has expired. */
 export const NO_NEWS = ", none with new words";
 
-/** The groups of a pattern are the data of its code. A clause after the first has no subject. */
+/**
+ * The named groups of a pattern become the data of its code. In a reason, only the first clause names the
+ * subject.
+ */
 const CLAUSES: readonly (readonly [OutcomeCode["type"], RegExp])[] = [
   [
     "command_failed",
@@ -47,7 +51,7 @@ const CLAUSES: readonly (readonly [OutcomeCode["type"], RegExp])[] = [
   ],
 ];
 
-/** The codes of an outcome: those that it carries, or else those that its reason has the form of. */
+/** The codes of an outcome: those that it carries, or else those that can be parsed from its reason. */
 export function findCodes(outcome: Coded): readonly OutcomeCode[] {
   const { reason } = outcome;
   if (reason === undefined) return [];
@@ -91,7 +95,7 @@ export function listQuotes(reason: string): string[] {
   return reason.match(/"(?:[^"\\]|\\.)*"/g) ?? [];
 }
 
-/** A text in JSON. One that is cut off, or whose escape a redaction has broken, does not match. */
+/** A JSON string. It does not match if it is truncated, or if a redaction has broken an escape. */
 const JSON_TEXT = String.raw`"(?:[^"\\\0-\x1f]|\\["\\bfnrt]|\\u[\da-f]{4})*"`;
 const QUOTED_LINES = new RegExp(`^([^"]*): (${JSON_TEXT}(?:, ${JSON_TEXT})*)(?:[,;] )?(.*)$`, "s");
 
@@ -104,10 +108,13 @@ export function splitLogLines(
   return { head, lines: JSON.parse(`[${quotes}]`), rest };
 }
 
-/** Begins the reason of an action that a brake or a silence has held; no field tells it from a refusal. */
+/**
+ * The prefix of the reason if a repair limit or a silence blocks an action. Only this prefix distinguishes a
+ * block from a refusal.
+ */
 const HELD = "held: ";
 
-/** The reason of a refused action, for one that is held. */
+/** Builds the reason of a blocked action. */
 export function heldReason(why: string): string {
   return HELD + why;
 }
@@ -147,7 +154,10 @@ export function readCopyOutput(output: string): "changed" | "planned" | undefine
   return /^(?:changed|created): /m.test(output) ? "changed" : undefined;
 }
 
-/** What the repair of a whole file has done. Its output lacks the path, with which its reason begins. */
+/**
+ * Parses what the repair of a whole file has done. The path is not in its output, but at the start of its
+ * reason.
+ */
 export function readFileRepair(
   reason: string,
   output: string,
@@ -170,17 +180,17 @@ export function readRefusedCaller(message: string): { token?: string; role?: str
   return /^token "(?<token>.*)" has the role (?<role>\w+)/.exec(message)?.groups ?? {};
 }
 
-/** The kind of an error that a daemon sends without that field. */
+/** Derives the kind of an error from its message, for a daemon that does not send the kind. */
 export function readErrorKind(message: string): ErrorKind | undefined {
   if (message.includes(NOT_SIGNED_BY)) return "unsigned";
   return message.startsWith("no member is named ") ? "unknown_member" : undefined;
 }
 
-/** The first of these in the text of a silence is its period. */
+/** Matches the period in the description of a silence. The first match counts. */
 const SPAN =
   /(?: until it is resolved, at most|, next|, now)?(?: from (?<from>\d\S+Z))? until (?<until>\d\S+Z)/;
 const WINDOWS = / (for \S+ at "[^"]*" \([^)]*\))/;
-/** By the first word of such a text. */
+/** The kind of a silence, by the first word of its description. */
 const SILENCE_VERBS: Readonly<Record<string, SilenceEdit["kind"]>> = {
   keeps: "maintenance",
   ends: "drain_end",
@@ -189,7 +199,7 @@ const SILENCE_VERBS: Readonly<Record<string, SilenceEdit["kind"]>> = {
   accepts: "accept",
 };
 
-/** The silence of an edit in the history that was stored with only its text. */
+/** Parses the silence of a history edit that was stored with only its description. */
 export function readSilenceEdit(detail: string): SilenceEdit {
   const [span, windows] = [SPAN.exec(detail), WINDOWS.exec(detail)];
   const { from, until } = span?.groups ?? {};
@@ -226,23 +236,23 @@ export const OLD_REFUSALS = {
 const QUOTED_CONTENT = /(?<=[:;] content is )"(?:[^"\\]|\\.)*?(?:"|\\?\u2026(?=, expected)|\\?$)/gs;
 /** What a matcher says of a content that it cannot read. */
 const MATCHER_ERROR = /(?<=: content cannot be compared: ).*/s;
-/** The words of `validate` in a result without `validateOutput`, from before that field. */
+/** The output of `validate` in the reason of an older result, which has no `validateOutput`. */
 const VALIDATE_WORDS = /(?<=not written: validate exited with \d+: ).*/s;
 /**
- * Why a template has failed, which may quote any of its values. Only the messages about a missing name and
- * about the list of members are known to have none.
+ * The error of a template, which may quote any of its values. Only the messages about a missing name and
+ * about the list of members are known to quote none.
  */
 const TEMPLATE_ERROR =
   /(?<=\btemplate [^\n]{1,255}, line \d+: )(?!has \{\{[\w.]|no member is in the target |this (?:member has not caught up|node has -trusted-keys)|only a daemon knows).*/s;
-/** The target in such a message, which a template may have made of a value. */
+/** The target in such a message, which a template may have built from a value. */
 const EMPTY_TARGET =
   /(?<=, line \d+: no member is in the target ).*?(?=; if the list may be empty|$)/s;
 /** The digest of an input or of a managed file, against which a short content could be guessed. */
 const DIGEST = /(?<=\b(?:stdin|script|folder):)[0-9a-f]{16,64}/g;
 
 /**
- * A reason, or a command in a result, without the content of a file, its digest and its values: for every
- * role but `admin`, and for notifications.
+ * Hides the content of a file, its digest and its values in a reason or in the command of a result. This
+ * applies to every role except `admin`, and to notifications.
  */
 export function withoutContent(reason: string): string {
   if (!/content |stdin:|script:|folder:|validate |template /.test(reason)) return reason;
@@ -256,7 +266,10 @@ export function withoutQuotedContent(reason: string): string {
   return reason.replace(QUOTED_CONTENT, HIDDEN).replace(MATCHER_ERROR, HIDDEN);
 }
 
-/** An output without its color codes (SGR). Those in the difference of a file are content, and stay. */
+/**
+ * Removes the color codes (SGR) from an output. Codes in the diff of a file are part of its content, and
+ * stay.
+ */
 export function withoutColors(output: string): string {
   if (!output.includes("\x1b")) return output;
   const end = DIFFERENCE.exec(output)?.index ?? output.length;
@@ -265,8 +278,8 @@ export function withoutColors(output: string): string {
 }
 
 /**
- * An output up to what may quote a file: its difference, the words of `validate`, or the log of its
- * service. The same text without these.
+ * Cuts an output before anything that may quote a file: its diff, the output of `validate`, or the log of its
+ * service. An output without these is unchanged.
  */
 export function withoutDifference(whole: string): string {
   const [output = ""] = whole.split(SERVICE_LOG_HEAD, 1);

@@ -3,13 +3,13 @@
  * @module
  */
 
-/** A member keeps, and compares in a dry run, files of up to this size. */
+/** Maximum size of a file that a member records, or shows a diff of in a dry run. */
 export const KEPT_FILE_MAX_BYTES: number = 64 * 1024;
 
-/** Why the lines of a file are not known. */
+/** Why the content of a file is not shown. */
 export type WithheldContent = "secret" | "large" | "binary" | "unreadable";
 
-/** Each of them in words. */
+/** The message for each of those reasons. */
 export const WITHHELD_WORDS: Readonly<Record<WithheldContent, string>> = {
   secret: "it is secret",
   large: `it is larger than ${KEPT_FILE_MAX_BYTES / 1024} KiB`,
@@ -32,9 +32,9 @@ export interface FileReplacement {
   readonly isUndone?: boolean | undefined;
 }
 
-/** A replacement on a member, with its difference. */
+/** A replacement on a member, with its diff. */
 export interface ReplacedFile extends FileReplacement {
   readonly node: string;
-  /** In the unified format, without a head. It is empty if the old text is withheld. */
+  /** A unified diff without its header. It is empty if the old content is withheld. */
   readonly difference: string;
 }

@@ -27,7 +27,9 @@ export const FILE_REPLACEMENT: Fields<FileReplacement> = {
   isUndone: optional(boolean),
 };
 
-/** A `ReplacedFile` as it travels. A difference has both texts, and a sign for each of their lines. */
+/**
+ * The encoding of a `ReplacedFile`. A diff can contain both versions, plus a sign for each of their lines.
+ */
 export const REPLACED_FILE: Codec<ReplacedFile> = row<ReplacedFile>({
   node: MEMBER,
   difference: text({ max: 5 * KEPT_FILE_MAX_BYTES }),

@@ -40,9 +40,10 @@ import { FINGERPRINT, type KeyListing, KEYS_LISTED_MAX } from "./key_operation.t
 import { cutAction } from "./action_line.ts";
 
 /**
- * What a node reports. `checks`: one result for each check, in the order of the batch. `keys`: the
- * outcome of a key operation, with the node's keys if it was to list them. `batch`: an outcome of the
- * batch as a whole, which the node could not read.
+ * What a node reports:
+ * - `checks`: one result for each check, in the order of the batch.
+ * - `keys`: the outcome of a key operation, with the node's keys if it was asked to list them.
+ * - `batch`: one outcome for the whole batch, if the node could not read it.
  */
 export type Report =
   | {
@@ -79,7 +80,7 @@ export const REPORT: Codec<Report> = tolerant(
   },
 );
 
-/** Whether nothing is worse than a warning: a roll-out goes on then. */
+/** Whether nothing is worse than a warning, so that a roll-out continues. */
 export function reportPassed(report: Report): boolean {
   const outcomes = report.type === "checks"
     ? report.results.map(({ outcome }) => outcome)
@@ -88,10 +89,9 @@ export function reportPassed(report: Report): boolean {
 }
 
 /**
- * A report's bytes, at most `REPORT_BODY_MAX_BYTES`: if the outputs of its actions and
- * checks and their performance data are over `RESULTS_OUTPUT_MAX_BYTES` together, each is cut to an
- * even share, and what was cut of an output is added to its `droppedBytes`. So are reasons that are
- * over `RESULTS_REASONS_MAX_BYTES` together.
+ * Encodes a report in at most `REPORT_BODY_MAX_BYTES`. If all outputs and performance data together exceed
+ * `RESULTS_OUTPUT_MAX_BYTES`, each is cut to an equal share, and the bytes cut from an output are added to
+ * its `droppedBytes`. The reasons are cut in the same way if they exceed `RESULTS_REASONS_MAX_BYTES`.
  */
 export function encodeReport(report: Report): Uint8Array<ArrayBuffer> {
   return encodeMessage(REPORT, bounded(report));
@@ -113,7 +113,7 @@ export function decodeResult(bytes: Uint8Array): CheckResult {
   return decodeMessage(bytes, { codec: CHECK_RESULT, what: "a result" });
 }
 
-/** What one output or reason may take. */
+/** The maximum size of one output, and of one reason. */
 interface Shares {
   readonly outputMaxBytes: number;
   readonly reasonMaxBytes: number;
@@ -171,7 +171,7 @@ function boundedEnd(end: ActionEnd, maxBytes: number): ActionEnd {
   const short = (text: string) => truncateUtf8(text, maxBytes).text;
   if (end.type === "would_run") {
     if (end.words === undefined) return { ...end, command: short(end.command) };
-    // In a large report, the two share the room of one reason.
+    // In a large report, the command and its description share the space of one reason.
     const half = maxBytes < REASON_MAX_BYTES ? maxBytes >> 1 : maxBytes;
     const [command, words] = [truncateUtf8(end.command, half), truncateUtf8(end.words, half)];
     return { ...end, command: command.text, words: words.text };

@@ -1,5 +1,6 @@
 /**
- * What members, the verdict and clients share of the comparison of a check across members.
+ * The types and limits for comparing a check across members (`same`), shared by members, the verdict and
+ * clients.
  * @module
  */
 import type { Probed } from "./check.ts";
@@ -11,7 +12,7 @@ export const SAME_VALUE_MAX_BYTES = 40;
 export const SAME_PATH_MAX_BYTES = 256;
 /** Maximum checks with `same` in a schedule: each is a part of every summary. */
 export const SAME_CHECKS_MAX = 100;
-/** How a compared value begins that is a digest. No client gets such a value. */
+/** The prefix of a compared value that is a digest. Such a value is never sent to a client. */
 export const DIGEST_MARK = "#";
 
 /** How a check is compared across members. */

@@ -33,7 +33,7 @@ export interface Brakes {
   readonly repairWindowMs: number;
   /** All repairs halt when repairs have failed on this many members. Default: they never halt. */
   readonly maxFailures?: number;
-  /** The members that enforce `maxRepairing` and `maxFailures`; empty without both. */
+  /** The voters that enforce `maxRepairing` and `maxFailures`; empty if neither is set. */
   readonly arbiters: readonly string[];
 }
 
@@ -63,7 +63,10 @@ export function between(least: number, most: number): Codec<number> {
   });
 }
 
-/** A row without further items: a node must not run a schedule without a setting of a later release. */
+/**
+ * A row that refuses unknown items, so that a node never runs a schedule while ignoring a setting of a later
+ * release.
+ */
 export function exactRow<T extends object>(fields: Fields<T>): Codec<T> {
   const codec = row(fields);
   return {
@@ -76,7 +79,7 @@ export function exactRow<T extends object>(fields: Fields<T>): Codec<T> {
   };
 }
 
-/** The brakes of a schedule. */
+/** The encoding of the repair limits of a schedule. */
 export const BRAKES: Codec<Brakes> = checked(
   exactRow<Brakes>({
     maxRepairing: optional(AMOUNT),
@@ -111,7 +114,7 @@ export function needsArbiters({ maxRepairing, maxFailures }: Omit<Brakes, "arbit
   return maxRepairing !== undefined || maxFailures !== undefined;
 }
 
-/** Why a text cannot be the name of a schedule; `undefined` if it can. */
+/** Why a string is not a valid schedule name; `undefined` if it is valid. */
 export function nameProblem(name: string): string | undefined {
   if (NAME_PATTERN.test(name)) return undefined;
   return `${

@@ -1,6 +1,7 @@
 /**
- * The settings of a schedule, as one list. Their stored form, the replies of the API, the difference
- * between two versions, `show`, `export`, JSON, roll-outs and the gate for older members follow from it.
+ * The table of a schedule's settings. Everything else is derived from it: the stored form, the replies of the
+ * API, the diff between two versions, `show`, `export`, JSON, roll-outs, and the test whether older members
+ * support them.
  * @module
  */
 import { formatDuration } from "../base/duration.ts";
@@ -25,7 +26,9 @@ export interface ScheduleSettings {
   readonly guard?: Guard;
   /** Members on which a check must fail before it fails in the status, or alerts. Default: one. */
   readonly failWhen?: Amount;
-  /** True if its repairs are planned work: a check that awaits one is due, which is no problem. */
+  /**
+   * True if the repairs are planned work. A check that waits for its repair is then _due_, and not a problem.
+   */
   readonly job?: boolean;
 }
 
@@ -34,7 +37,10 @@ interface Setting<T> {
   /** Its index in a stored definition. An index never changes; a new setting takes the next one. */
   readonly at: number;
   readonly codec: Codec<T>;
-  /** Whether the members of a stage use the new value. Otherwise all change when the roll-out ends. */
+  /**
+   * Whether the members of a stage use the new value. Otherwise all members switch to it when the roll-out
+   * ends.
+   */
   readonly isStaged: boolean;
   /** Its values by the names of their flags. Different values must give different results. */
   readonly flags: (value: NonNullable<T>) => Readonly<Record<string, unknown>>;
@@ -155,7 +161,7 @@ export function storedFields<C>(checks: Codec<C>): Fields<ScheduleSettings & { c
   return Object.fromEntries(all);
 }
 
-/** What the settings that are set give for one column of the list, merged. */
+/** Merges the values of one column of the table for all settings that are set. */
 export function describeSettings<C extends "flags" | "record" | "needs">(
   settings: ScheduleSettings,
   column: C,
@@ -164,7 +170,10 @@ export function describeSettings<C extends "flags" | "record" | "needs">(
   return Object.assign({}, ...parts);
 }
 
-/** The settings of the members of a stage: those of `shared`, with the staged ones of `staged`. */
+/**
+ * The settings for the members of a stage: `shared`, with the settings that are `isStaged` taken from
+ * `staged`.
+ */
 export function withStagedSettings<T extends ScheduleSettings>(shared: T, staged: T): T {
   const merged = { ...shared };
   for (const [key, { isStaged }] of LIST) {

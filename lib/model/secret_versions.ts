@@ -1,5 +1,5 @@
 /**
- * The versions that a schedule names of its secrets, and that a secret names of what was sent with it.
+ * Named versions, by which a schedule refers to its secrets, and a secret refers to what was sent with it.
  * @module
  */
 import { type Codec, count, list, row, text } from "../base/msgpack_codec.ts";
@@ -10,7 +10,7 @@ export interface NamedVersion {
   readonly version: number;
 }
 
-/** A list of them as it is stored. */
+/** The stored encoding of a list of named versions. */
 export const NAMED_VERSIONS: Codec<readonly NamedVersion[]> = list(
   row<NamedVersion>({ name: text({ min: 1, max: 255 }), version: count() }),
   1_000,
@@ -34,7 +34,7 @@ export interface SecretUser extends NamedVersion {
 /** Why a member must not use a secret for a schedule yet. */
 export interface AwaitedSecret {
   readonly secret: string;
-  /** Follows "waits for", such as `version 3 of secret db`. */
+  /** What the member waits for, such as `version 3 of secret db`. */
   readonly what: string;
   /** Whether the member has some value of the secret, which it could mix with new files. */
   readonly hasValue: boolean;

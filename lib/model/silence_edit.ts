@@ -15,6 +15,6 @@ export interface SilenceEdit {
   readonly recurrence?: string | undefined;
   /** When it takes effect, if that is later. */
   readonly fromMs?: number | undefined;
-  /** Its end, or that of its present or next window. */
+  /** The end of the silence, or of its current or next window. */
   readonly untilMs?: number | undefined;
 }

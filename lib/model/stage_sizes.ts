@@ -8,7 +8,7 @@ import type { Rollout, RolloutOptions } from "./progress.ts";
 /** Maximum number of sizes in `-batch-size`. */
 export const STAGE_SIZES_MAX = 32;
 
-/** The stages for `total` members. A share of failures is rounded down. */
+/** Computes the stages for `total` members. A percentage of failures is rounded down. */
 export function resolveRollout(options: RolloutOptions, total: number): Rollout {
   const { size, firstSizes, maxFailures, maxFailuresPercent: percent, delayMs } = options;
   return {

@@ -1,5 +1,5 @@
 /**
- * A change of the tags of nodes, as the body of a batch holds it.
+ * A change of the tags of nodes, as the body of a batch contains it.
  * @module
  */
 import { CHECK_NAME_MAX_BYTES, META_MAX_BYTES } from "../base/limits.ts";
@@ -23,7 +23,7 @@ export const TAG_CHANGES: Codec<readonly TagChange[]> = list(
   META_MAX_BYTES,
 );
 
-/** Stands in place of a check's name: `tags role=web, -zone`. */
+/** The label that is shown instead of a check's name: `tags role=web, -zone`. */
 export function tagsLabel(changes: readonly TagChange[]): string {
   const words = changes.map(({ key, value }) =>
     value === undefined ? `-${key}` : `${key}=${value}`
@@ -36,7 +36,9 @@ export function isTagsLabel(name: string): boolean {
   return /^tags (-\S|[^\s=]+=)/.test(name);
 }
 
-/** The report on a change. It has the form of one check's, which every release can show. */
+/**
+ * Builds the report on a change of tags. It looks like the report on one check, which every release can show.
+ */
 export function tagsReport(changes: readonly TagChange[], outcome: Outcome): Report {
   return { type: "checks", results: [{ check: tagsLabel(changes), outcome, durationMs: 0 }] };
 }

@@ -1,5 +1,5 @@
 /**
- * Targets: the members that a batch is for. Every node decides by itself whether a target names it.
+ * Targets: the members that a batch is for. Every node decides by itself whether a target matches it.
  * @module
  */
 import { UsageError } from "../base/errors.ts";
@@ -24,7 +24,7 @@ import {
 } from "./target_expression.ts";
 import { compareValues } from "./target_values.ts";
 
-/** The members that a batch is for. Absent fields do not restrict; if both are given, both must hold. */
+/** The members that a batch is for. An absent field does not restrict. If both are given, both must match. */
 export interface Target {
   /** Conditions on tags and facts, as `parseExpression` reads them. */
   readonly where?: string;
@@ -32,11 +32,9 @@ export interface Target {
   readonly nodes?: readonly string[];
 }
 
-/** What of a member a target is compared with. */
+/** The fields of a member that a target is matched against. */
 export interface TargetedMember {
-  /** Its name. */
   readonly name: string;
-  /** Its tags. */
   readonly tags: ReadonlyMap<string, string>;
   /** What is known of its machine. Default: nothing. */
   readonly facts?: Facts;
@@ -61,7 +59,7 @@ export const TARGET: Codec<Target> = record<Target>({
   nodes: optional(NODE_PATTERNS),
 });
 
-/** Whether the target names this member. Conditions that cannot be compiled name none. */
+/** Whether the target matches this member. Conditions that cannot be compiled match no member. */
 export function matchesTarget(target: Target, member: TargetedMember): boolean {
   const { nodes = [] } = target;
   if (nodes.length > 0 && !matchesNames(nodes, member.name)) return false;
@@ -69,15 +67,15 @@ export function matchesTarget(target: Target, member: TargetedMember): boolean {
 }
 
 /**
- * Raises `UsageError` if the conditions of a target cannot be compiled: its regular expressions too,
- * which `parseExpression` leaves alone.
+ * Raises `UsageError` if the conditions of a target cannot be compiled. Unlike `parseExpression`, this also
+ * compiles the regular expressions.
  */
 export function mustCompile(target: Target): void {
   const { problem } = conditionsOf(target);
   if (problem !== undefined) throw problem;
 }
 
-/** Whether a member is as the conditions want it, or why they cannot be compiled. */
+/** The compiled conditions of a target, or why they cannot be compiled. */
 interface Conditions {
   readonly match?: Predicate;
   readonly problem?: UsageError;
@@ -118,7 +116,7 @@ function compile(expression: TargetExpression): Predicate {
     : (member) => parts.some((match) => match(member));
 }
 
-/** A condition on a value that a member does not have holds only if it is negated: `!=`, `!~`. */
+/** If a member lacks the tag or fact, only the negated operators `!=` and `!~` match. */
 function compileCondition({ name, operator, value }: TargetCondition): Predicate {
   const holds = comparison(operator, value);
   const isNegated = operator.startsWith("!");
@@ -150,12 +148,14 @@ function comparison(operator: Operator, value: string): (actual: string) => bool
   }
 }
 
-/** A tag hides the fact of its name, which `facts.NAME` then still names. */
+/**
+ * Looks up a tag or a fact. A tag hides the fact with the same name, which is then available as `facts.NAME`.
+ */
 function valueOf({ tags, facts }: TargetedMember, name: string): string | undefined {
   return tags.get(name) ?? facts?.get(findFact(name) ?? "");
 }
 
-/** Whether a target names each of its members: no member that is not known yet can be meant. */
+/** Whether a target lists all its members by name, so that it cannot match a member that joins later. */
 export function namesAll({ nodes = [] }: Target): boolean {
   return nodes.length > 0 && !nodes.some(isPattern);
 }

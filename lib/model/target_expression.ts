@@ -31,7 +31,7 @@ export interface TargetCondition {
   readonly value: string;
 }
 
-/** What must hold for a node to be selected. */
+/** A condition that a node must meet to be selected. */
 export type TargetExpression =
   | TargetCondition
   | { readonly type: "all" | "any"; readonly of: readonly TargetExpression[] }
@@ -55,8 +55,8 @@ export function parseExpression(text: string): TargetExpression {
 }
 
 /**
- * The expression with its sizes as nodes read them: `4 GB` becomes `4GB`, and `4Gi` becomes `4GiB`. One
- * that is valid stays as it is.
+ * Normalizes the sizes in an invalid expression: `4 GB` becomes `4GB`, and `4Gi` becomes `4GiB`. A valid
+ * expression is returned unchanged.
  */
 export function withPlainSizes(text: string): string {
   try {
@@ -148,7 +148,7 @@ class Parser {
     }
   }
 
-  /** A text in quotes; `undefined` if none begins here. */
+  /** Reads a quoted string; `undefined` if none begins here. */
   #quoted(): string | undefined {
     this.#skipBlanks();
     const quote = /["']/y;

@@ -7,7 +7,7 @@ import { unitBytes } from "../base/byte_size.ts";
 const VERSION = /^v?(\d+(?:\.\d+)*)/;
 const SIZE = /^(\d+(?:\.\d+)?)([KMGTP](?:i?B)?)$/i;
 
-/** Whether something can be smaller or greater than this text: a number, a version or a size. */
+/** Whether a string can be compared by size: it is a number, a version or a size. */
 export function isComparable(text: string): boolean {
   return VERSION.exec(text)?.[0] === text || SIZE.test(text);
 }

@@ -1,11 +1,11 @@
 /**
- * The one sentence about a member that no other member reaches, for the log, errors and lists.
+ * The message about a member that no other member can reach, for the log, errors and lists.
  * @module
  */
 import { formatAddress } from "../base/address.ts";
 import type { Address } from "../runtime/runtime.ts";
 
-/** Says that no member reaches `who`, and what to do. Without an address, `who` names several. */
+/** Says that no member reaches `who`, and what to do. If there is no address, `who` names several members. */
 export function unreachableText(who: string, address: Address | undefined): string {
   const where = address ? `its published address ${formatAddress(address)}` : "their addresses";
   return `no member reaches ${who} at ${where}, so schedules, status and results do not get ` +

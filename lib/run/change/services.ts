@@ -35,7 +35,7 @@ export function findServiceTraits(check: Check): ServiceTraits | undefined {
 
 /**
  * Reads the state of a service. If the service is starting, waits for that up to the timeout of its
- * check. Rejects with `HostError` if it cannot be a part of a change now.
+ * check. Rejects with `HostError` if the service cannot take part in a change now.
  */
 export async function readService(
   task: Task,
