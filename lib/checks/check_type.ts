@@ -1,6 +1,18 @@
 /**
- * Defines check types: their fields, from which parsing, validation, help, the reference in docs/ and
- * the JSON Schema are derived, and their probe.
+ * Defines check types. A type has a probe, and field definitions from which parsing, validation, help, the
+ * reference in docs/ and the JSON Schema are derived. This is the main file of `lib/checks`.
+ *
+ * Invariants:
+ * - A probe reaches the machine only through `context.host`, so tests can replace the host, and a token's
+ *   confinement applies.
+ * - A probe is called only with valid fields. It does not change the host, apart from the effects of a
+ *   command or an HTTP request that the user wrote.
+ * - `fail` means that the state is known to differ. If the state cannot be read, the probe rejects with
+ *   `HostError`, and the outcome is `error`.
+ * - Each type and field records the release that added it (`since`, `addedFields`, `findAddedValue`), so that
+ *   clients can tell which members support a check.
+ * - If a release corrects a verdict, the outcome has `correctedIn`, so that an upgrade alone changes no host
+ *   (`corrections.ts`).
  * @module
  */
 import { AsyncLocalStorage } from "node:async_hooks";
@@ -18,21 +30,24 @@ export type * from "./probe_context.ts";
 export interface FieldDefinition<T = unknown> {
   readonly kind: Kind<T>;
   readonly required: boolean;
-  /** One sentence, for help and the reference. */
+  /** The description for help and the reference. */
   readonly summary: string;
   /** The value of an absent field. */
   readonly default?: FieldValue;
 }
 
-/** How `gcheck add` makes a check of a thing as it is now. */
+/** How `gcheck add` generates a check from the current state of the host. */
 export interface Addition {
   /** What `gcheck add` calls the type, if it is not its name. */
   readonly word?: string;
-  /** The fields that name a thing, from how it is typed. Raises `AddressError`. */
+  /** Converts the command-line argument to the fields that identify the subject. Raises `AddressError`. */
   fieldsOf(named: string): FieldValues;
-  /** The fields that expect the value of now; each must be read as a `Matcher`. */
+  /** The fields that are set to their current values. Each must be read as a `Matcher`. */
   readonly observed: readonly string[];
-  /** Further fields if the thing does not exist; without them there is no check of it then. */
+  /**
+   * The fields to add if the subject does not exist. Without them, `gcheck add` reports an error in that
+   * case.
+   */
   readonly missing?: FieldValues;
 }
 
@@ -52,7 +67,7 @@ export interface RebootOptions {
   readonly inhibitors: boolean;
 }
 
-/** Names, by the release that introduced them. */
+/** Field names, grouped by the release that introduced them. */
 export type AddedNames = { readonly [R in Release]?: readonly string[] };
 
 /** One check type. Other code asks for its traits, and never for its name. */
@@ -61,7 +76,7 @@ export interface CheckType {
   readonly name: string;
   /** The release that introduced the type. */
   readonly since: Release;
-  /** When the check passes, one sentence, for help and the reference. */
+  /** The description for help and the reference. Its first sentence says when the check passes. */
   readonly summary: string;
   /** Fields beside the `COMMON_FIELDS`, by name, in the order of the reference. */
   readonly fields: Readonly<Record<string, FieldDefinition>>;
@@ -69,65 +84,71 @@ export interface CheckType {
   readonly addedFields?: AddedNames;
   /** Names of fields of which at least one is required. */
   readonly atLeastOneOf?: readonly string[];
-  /** A field that the others exclude or need, with a message that follows its name. */
+  /**
+   * Finds a field that conflicts with the others, or that they require. The message follows the field's name.
+   */
   conflictIn?(
     fields: FieldValues,
   ): { readonly field: string; readonly message: string } | undefined;
   /**
-   * Why a field has no effect beside the others, such as `with "open: false"`; `undefined` if it has
-   * one. Default: no attribute has an effect with `absent`.
+   * Why a field has no effect in combination with the others, such as `with "open: false"`; `undefined` if it
+   * has an effect. By default, all attributes are ignored with `absent`.
    */
   whyIgnored?(field: string, fields: FieldValues): string | undefined;
   /** Warnings about values that are accepted, but mean something else in other tools. */
   findWarnings?(fields: FieldValues): readonly Required<FieldProblem>[];
-  /** A form of a value that is newer than its field, such as `a list of packages`. */
+  /** Finds a form of a value that needs a newer release than its field does, such as `a list of packages`. */
   findAddedValue?(fields: FieldValues): Requirement | undefined;
   /** Set if the probe may start processes: its node then needs `--allow-run`. */
   readonly needsProcesses?: true;
-  /** The command that a check with these fields runs: it needs the same rights as an action. */
+  /** The command that the check runs. It needs the same permissions as an action. */
   commandOf?(fields: FieldValues): string;
-  /** A digest of the environment, directory and user that the check sets for it; undefined if none. */
+  /** A digest of the command's environment, directory and user; undefined if the check sets none of them. */
   setupOf?(fields: FieldValues): string | undefined;
-  /** The user that it runs as; undefined for root, and for the user of the daemon. */
+  /** The user that the command runs as; undefined for root, and for the daemon's user. */
   userOf?(fields: FieldValues): string | undefined;
-  /** A warning about the action of the check, which gets neither that directory nor that environment. */
+  /** A warning if the check's action seems to rely on the command's directory or environment. */
   warnOfAction?(fields: FieldValues, action: string): string | undefined;
-  /** The script of such a command, which the audit log records after it. */
+  /** The command's script, which the audit log records after the command. */
   scriptOf?(fields: FieldValues): string | undefined;
-  /** Present if that command can outlive the daemon. */
+  /** Present if the command can be detached, so that it keeps running when the daemon stops. */
   readonly detached?: {
     /** The command with its input. Rejects with `HostError`. */
     prepare(fields: FieldValues, context: ProbeContext): Promise<DetachedStart>;
     /** The command as a reason quotes it. */
     describe(fields: FieldValues): string;
   };
-  /** Whether that command is meant to change the host, as that of `gcheck run` is. */
+  /** Whether the command is meant to change the host, as with `gcheck run`. */
   changesHost?(fields: FieldValues): boolean;
-  /** The fields with which the result has the output of that command; undefined if it has it anyway. */
+  /** The fields, changed so that the result includes the command's output; undefined if it already does. */
   withOutput?(fields: FieldValues): FieldValues | undefined;
   /**
-   * What the probe does beside reading and running a command, to follow the check's name: `sends a
-   * request with the method "POST"`. The role `check` may not send such a check. The fields may be invalid.
+   * Describes a side effect of the probe other than running a command, such as `sends a request with the
+   * method "POST"`. The text follows the check's name. A token with `check` permissions may not send such a
+   * check. The fields may be invalid.
    */
   findEffect?(fields: FieldValues): string | undefined;
-  /** Why a schedule cannot have the check, and what to do, to follow the check's name. */
+  /** Why the check cannot be used in a schedule, and what to do. The text follows the check's name. */
   whyUnschedulable?(fields: FieldValues): string | undefined;
-  /** Set if only a command of `gcheck` sends it. It reads nothing, so only the policy for actions applies. */
+  /**
+   * Set if only a `gcheck` subcommand sends this type. It reads nothing, so only the policy for actions
+   * applies.
+   */
   readonly isInternal?: true;
-  /** Whether the check wants packages absent, so that no installation of its file may bring them. */
+  /** Whether the check declares packages absent. Other checks in its file must then not install them. */
   excludesPackages?(fields: FieldValues): boolean;
   /** Present for a check whose action counts as a reboot. */
   reboots?(fields: FieldValues): RebootOptions | undefined;
   /**
-   * Whether it reads files or processes that no field of the kind `path` names. If so, the `-paths` of
+   * Whether the check reads files or processes other than those in its `path` fields. If so, the `-paths` of
    * a `check` token apply to it.
    */
   readsFiles(fields: FieldValues): boolean;
-  /** The fields that only the role `admin` sees. */
+  /** The fields that only tokens with `admin` permissions can see. */
   privateFields?(fields: FieldValues): readonly string[];
   /** Present if `gcheck` reads a local `source`, and sends it as `content`. A file may be a `template`. */
   readonly source?: "file" | "folder";
-  /** Present if that source is a package: the fields to send for it. Raises `UsageError`. */
+  /** Present if the source is a package file: returns the fields to send for it. Raises `UsageError`. */
   withPackage?(fields: FieldValues, found: PackageIdentity): FieldValues;
   /** What `repair: true` does. */
   readonly repair?: RepairType;
@@ -138,13 +159,13 @@ export interface CheckType {
   /** Fields of an example, for help and the reference. */
   readonly example: FieldValues;
   /**
-   * Decides the outcome of a check whose `fields` are valid. If it rejects, the outcome is `error`:
-   * with the message of a `HostError`, or as an internal error.
+   * Decides the outcome of a check whose `fields` are valid. If it rejects, the outcome is `error`. The
+   * reason is then the message of a `HostError`; any other exception is reported as an internal error.
    */
   probe(fields: FieldValues, context: ProbeContext): Promise<ProbeOutcome>;
 }
 
-/** A field without which a check is not valid. */
+/** Defines a required field. */
 export function required<T>(
   kind: Kind<T>,
   summary: string,
@@ -152,7 +173,7 @@ export function required<T>(
   return { kind, summary, required: true };
 }
 
-/** A field that a check may leave out. */
+/** Defines an optional field without a default. */
 export function optional<T>(
   kind: Kind<T>,
   summary: string,
@@ -160,7 +181,7 @@ export function optional<T>(
   return { kind, summary, required: false };
 }
 
-/** A field with a value of its own if a check leaves it out. */
+/** Defines an optional field with a default. */
 export function withDefault<T>(
   kind: Kind<T>,
   options: { readonly default: FieldValue; readonly summary: string },
@@ -168,19 +189,19 @@ export function withDefault<T>(
   return { kind, required: false, ...options };
 }
 
-/** What the probe of a type with these fields gets. */
+/** The parsed values of these fields, as the probe receives them. */
 export type ReadFields<F> = {
   readonly [N in keyof F]: F[N] extends FieldDefinition<infer T>
     ? F[N] extends { required: true } | { default: FieldValue } ? T : T | undefined
     : never;
 };
 
-/** A check type whose probe gets the values of its fields as their kinds read them. */
+/** The definition of a check type whose probe receives parsed field values. */
 export interface TypeDefinition<F> extends Omit<CheckType, "fields" | "probe"> {
   readonly fields: F;
   /**
-   * Looks at the node. `given` has the fields as they are written. Raises `HostError` if the state cannot be
-   * read, which is no failed check.
+   * Inspects the host. `given` has the fields as they were written. If the state cannot be read, it must
+   * raise `HostError` and not return a failure.
    */
   probe(fields: ReadFields<F>, context: ProbeContext, given: FieldValues): Promise<ProbeOutcome>;
 }
@@ -211,7 +232,7 @@ export function defineCheckType<F extends Readonly<Record<string, FieldDefinitio
   };
 }
 
-/** What absent fields are read as: the same for all checks. */
+/** Caches the parsed defaults of each type's fields. */
 const ABSENT = new WeakMap<object, Readonly<Record<string, unknown>>>();
 
 /** Reads the values of fields, which must be valid; an absent one has its default. */
@@ -238,7 +259,9 @@ function absentFields(definitions: CheckType["fields"]): Readonly<Record<string,
   return absent;
 }
 
-/** What a package file says of itself. The version has the revision, and the epoch if there is one. */
+/**
+ * The name and version in a package file. The version includes the revision, and the epoch if there is one.
+ */
 export interface PackageIdentity {
   readonly name: string;
   readonly version: string;

@@ -1,10 +1,10 @@
 /**
- * The host as a check of the role `check` sees it: without the files of the daemon, and with only the
- * paths of its token.
+ * Restricts the host for checks that a token with `check` permissions has sent. Such a _confined_ check
+ * cannot see the daemon's files, and can read only the paths that its token allows.
  *
- * A path is resolved one name at a time, and each step is compared with the daemon's files by path and
- * by inode. So links, hard links and bind mounts lead to none of them, and the refusal is the same
- * whether or not a name exists in a protected directory.
+ * A path is resolved one component at a time, and each step is compared with the daemon's files by path and
+ * by inode. Symbolic links, hard links and bind mounts therefore cannot reach those files. The refusal is the
+ * same whether or not a name exists in a protected directory.
  * @module
  */
 import { DeniedError, HostError } from "../base/errors.ts";
@@ -26,14 +26,14 @@ const OPEN_IN_PROC = /^(?!\d|self|thread-self|k)/;
 /** Where `gcheck` has the tokens and keys of named clusters. */
 const CLIENT_FILES = /\/\.config\/gossipcheck$/;
 
-/** A walk uses what it has seen of the daemon's files and of directories for this time. */
+/** How long a directory walk caches the daemon's files and the directories that it has resolved. */
 const WALK_MEMORY_MS = 1_000;
 
 /** The files of a daemon as they are now. */
 interface OwnFiles {
   readonly paths: ReadonlySet<string>;
   readonly identities: ReadonlySet<string | undefined>;
-  /** The directories that paths have led through since these were read. */
+  /** A cache of the directories that have been resolved since the daemon's files were read. */
   readonly passed: Map<string, FileStatus>;
 }
 
@@ -43,21 +43,21 @@ interface ResolvedPath {
   readonly status?: FileStatus | undefined;
 }
 
-/** A path leads to a file of the daemon, or of a process. */
+/** The error for a path that leads to a file of the daemon, or to a process's files in /proc. */
 export class OwnFileError extends HostError {}
 
 /** Makes the confined views of one host. */
 export class Confinement {
   readonly #host: Host;
   readonly #roots: () => readonly string[];
-  /** Shared by the checks that ask while it is read. */
+  /** The read in progress, which concurrent checks share. */
   #reading: Promise<OwnFiles> | undefined;
   readonly #walkClock: Clock | undefined;
   #readMs = 0;
 
   /**
-   * `roots` returns the absolute paths of the daemon's files and directories. With `walkClock` it serves
-   * one walk over many files, and does not look at those and at the directories again for each.
+   * `roots` returns the absolute paths of the daemon's files and directories. Pass `walkClock` for a walk
+   * over many files: the daemon's files and resolved directories are then cached for `WALK_MEMORY_MS`.
    */
   constructor(host: Host, roots: () => readonly string[], walkClock?: Clock) {
     this.#host = host;
@@ -88,7 +88,8 @@ export class Confinement {
       async openFile(path, call) {
         // Every check that looks up a name reads this file.
         const real = path === RESOLV_CONF ? path : await resolve(path, call);
-        // A user of the host could replace a name by a link after it was resolved.
+        // `isReal` forbids links when the file is opened: a user could swap one in after the path was
+        // resolved.
         const isReal = path !== RESOLV_CONF && !isWithin(real, "/proc");
         return await host.openFile(real, { ...call, isReal });
       },
@@ -96,7 +97,7 @@ export class Confinement {
       fileSystem: guarded(host.fileSystem),
       realPath: guarded(host.realPath),
       processes: async (call) => withoutOwnArguments(await host.processes(call)),
-      // Check types give these calls no path of a check that they have not looked at before.
+      // These calls are not guarded. A check type must pass them only paths that a guarded call has accepted.
       kernelText: (path, call) => host.kernelText(path, call),
       inspect: (script, call) => host.inspect(script, call),
       runShell: (command, options) => host.runShell(command, options),
@@ -114,7 +115,7 @@ export class Confinement {
     const outside = () =>
       new HostError(`${path} is outside the paths of this token: ${allowed.join(", ")}`);
     const isFree = allowed.includes("/");
-    const names = namesOf(path);
+    const names = splitPath(path);
     const isNamed = !names.includes("..") &&
       allowed.some((each) => isWithin(`/${names.join("/")}`, each));
     if (!isFree && !isNamed) throw outside();
@@ -146,7 +147,7 @@ export class Confinement {
         `${path} is among the daemon's own files, or is that of a process: a check of it needs ` +
           "the role admin",
       );
-    const rest = namesOf(path);
+    const rest = splitPath(path);
     let [real, links] = ["", 0];
     for (let name; (name = rest.shift()) !== undefined;) {
       const next = name === ".." ? real.replace(/\/[^/]*$/, "") : `${real}/${name}`;
@@ -161,7 +162,7 @@ export class Confinement {
       if (
         next === "/proc" || PROC_ROOT.test(file.identity ?? "") && await this.#isProc(next, call)
       ) {
-        // Its links name open files and other roots, and cannot be resolved as text.
+        // Links in /proc lead to open files and other root directories, and cannot be resolved by their text.
         if (rest.includes("..") || !OPEN_IN_PROC.test(rest[0] ?? "")) throw refused();
         return { real: [next, ...rest].join("/") };
       }
@@ -173,7 +174,7 @@ export class Confinement {
       }
       if (++links > LINKS_MAX) throw new HostError(`${path} has too many levels of symbolic links`);
       if (file.linkTarget.startsWith("/")) real = "";
-      rest.unshift(...namesOf(file.linkTarget));
+      rest.unshift(...splitPath(file.linkTarget));
     }
     return { real: real || "/" };
   }
@@ -183,7 +184,7 @@ export class Confinement {
     return self?.type === "symlink";
   }
 
-  /** Follows links, so that a secret which is a link to another place is protected there too. */
+  /** Lists the daemon's files. It follows links, so that the target of a linked secret is protected too. */
   async #readOwn(): Promise<OwnFiles> {
     const host = this.#host;
     const paths = new Set(this.#roots());
@@ -194,13 +195,13 @@ export class Confinement {
       if (identities.add(file.identity ?? path).size > OWN_FILES_MAX) {
         throw new RangeError(`the daemon's directories have over ${OWN_FILES_MAX} files`);
       }
-      // The store has many files, and only the daemon can link to them.
+      // Skip the artifact cache: it has many files, and only the daemon can link to them.
       if (file.type !== "directory" || path.endsWith(`/${PIECE_DIRECTORY}`)) return;
       await Promise.all(
         (await host.list(path) ?? []).map((name) => visit(`${path}/${name}`).catch(unlessDenied)),
       );
     };
-    // What the daemon cannot read, such as the credentials of other units, no check can read.
+    // Ignore files that the daemon may not read, such as other units' credentials: no check can read them.
     const unlessDenied = (error: unknown) => {
       if (error instanceof DeniedError) return;
       throw new HostError("cannot determine which files belong to the daemon", {
@@ -210,7 +211,7 @@ export class Confinement {
     await Promise.all(
       [...paths].map(async (root) => {
         await visit(root);
-        // A file that is replaced meanwhile has another inode.
+        // Protect the real path too, because a file that is replaced later gets a new inode.
         paths.add(await host.realPath(root) ?? root);
       }).map((done) => done.catch(unlessDenied)),
     );
@@ -218,11 +219,11 @@ export class Confinement {
   }
 }
 
-function namesOf(path: string): string[] {
+function splitPath(path: string): string[] {
   return path.split("/").filter((name) => name !== "" && name !== ".");
 }
 
-/** The arguments of a daemon, of what started it and of its actions may hold a key or a secret. */
+/** Hides the arguments of the daemon, its parent processes and its actions, which may contain secrets. */
 function withoutOwnArguments(list: ProcessList): ProcessList {
   const roles = new ProcessRoles(list);
   const processes = list.processes.map((process) =>

@@ -1,5 +1,6 @@
 /**
- * What checks can do with the large files and folders that they name. `lib/content` implements it.
+ * The interface through which checks access artifacts (large files and directories). `lib/content` implements
+ * it.
  * @module
  */
 import { HostError } from "../base/errors.ts";
@@ -7,14 +8,14 @@ import type { ContentName, FileEntry } from "../model/content.ts";
 import type { Ownership } from "../runtime/folders.ts";
 import type { FolderChanges } from "../writer/operations.ts";
 
-/** A folder that is to have a content. */
+/** A request to compare a directory with an artifact. */
 export interface FolderRequest {
   readonly content: ContentName;
   /** Absolute, and without links. */
   readonly path: string;
   readonly exclude: readonly string[];
   readonly deletes: boolean;
-  /** Paths from its top that are not removed, since other checks keep them. */
+  /** Relative paths that must not be removed, because other checks manage them. */
   readonly spared: readonly string[];
   readonly owner: Ownership;
   /** Whether the findings are to have the `changes`. */
@@ -26,10 +27,10 @@ export interface FolderRequest {
 /** What is to be done to a path. */
 export type FolderStep = "add" | "change" | "remove";
 
-/** How a folder differs from a content. */
+/** How a directory differs from an artifact. */
 export interface FolderFindings {
   readonly counts: Readonly<Record<FolderStep, number>>;
-  /** How many of the paths to add or change are no directories. */
+  /** How many of the paths to add or change are not directories. */
   readonly files: number;
   /** The first differences; none if it is equal. `what` says what is to change. */
   readonly lines: readonly {
@@ -43,34 +44,36 @@ export interface FolderFindings {
   readonly changes?: FolderChanges & Omit<ContentPull, "content">;
 }
 
-/** The pieces of a content that a node needs. */
+/** The chunks of an artifact that a node needs. */
 export interface ContentPull {
   readonly content: ContentName;
   readonly pieces: readonly string[];
-  /** Local files that may have some of these pieces already. */
+  /** Local files that may already contain some of these chunks. */
   readonly similar: readonly { readonly path: string; readonly digests: readonly string[] }[];
 }
 
-/** The contents that a node can get. The methods reject with `HostError`, also if the signal aborts. */
+/** Access to artifacts. The methods reject with `HostError`, including when the signal aborts. */
 export interface ContentAccess {
-  /** The one entry of a content that is a file. */
+  /** The entry of an artifact that is a single file. */
   describeFile(content: ContentName, signal: AbortSignal): Promise<FileEntry>;
-  /** Pulls a content that is a small file, and resolves with its bytes. */
+  /** Fetches an artifact that is a small file, and resolves with its bytes. */
   readFile(content: ContentName, signal: AbortSignal): Promise<Uint8Array>;
-  /** Pulls those of some paths in a folder that are files of up to `maxBytes`, and resolves with their bytes. */
+  /**
+   * Fetches the given paths of a directory artifact. It skips those that are not files, or exceed `maxBytes`.
+   */
   readSmallFiles(
     content: ContentName,
     wanted: { readonly paths: readonly string[]; readonly maxBytes: number },
     signal: AbortSignal,
   ): Promise<Map<string, Uint8Array>>;
   compareFolder(request: FolderRequest, signal: AbortSignal): Promise<FolderFindings>;
-  /** The pieces of the list of a content; none where checks only look. */
+  /** The chunks that store an artifact's file list; none if this node only runs checks without repairs. */
   listParts(content: ContentName, signal: AbortSignal): Promise<readonly string[]>;
-  /** Brings pieces into the store of this node. */
+  /** Fetches chunks into this node's cache. */
   pull(pull: ContentPull, signal: AbortSignal): Promise<void>;
 }
 
-/** The contents of a probe. Raises `HostError` if its node keeps none. */
+/** The probe's access to artifacts. Raises `HostError` if the node has no state directory. */
 export function requireContents(
   { contents }: { readonly contents?: ContentAccess | undefined },
 ): ContentAccess {

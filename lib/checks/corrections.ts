@@ -1,13 +1,15 @@
 /**
- * Keeps a corrected result from changing a host before an operator has asked for that.
+ * Keeps an upgrade from changing hosts when a new release corrects the verdict of a check.
  *
- * A release may find a fault where the release before it passed. In a schedule that was sent with the
- * earlier release, such a failure is a warning without a repair or an action, and the member stays healthy.
- * When the schedule is sent again, it is a failure like any other. A release may also pass where the one
- * before it failed. The checks that have it as `only_if` or `depends_on` then stay skipped for as long.
+ * A new release may fail a check that the previous release passed. If the schedule was sent with the earlier
+ * release, that failure is reported as a warning: no repair or action runs, and the member stays healthy.
+ * Once the operator sends the schedule again, it is an ordinary failure.
  *
- * To correct a type, give the outcome `correctedIn`, but only if the earlier release had another verdict.
- * To correct a fact, add a row to `FACT_CORRECTIONS` in `lib/model/facts.ts`.
+ * A new release may also pass a check that the previous release failed. The checks that use it in `only_if`
+ * or `depends_on` then stay skipped until the schedule is sent again.
+ *
+ * To correct a type, set `correctedIn` on the outcome, but only if the earlier release had a different
+ * verdict. To correct a fact, add a row to `FACT_CORRECTIONS` in `lib/model/facts.ts`.
  * @module
  */
 import { isOlder, type Release } from "../base/features.ts";
@@ -17,17 +19,17 @@ import { FACT_CORRECTIONS } from "../model/facts.ts";
 import { matchesTarget, type Target, type TargetedMember } from "../model/target.ts";
 import { listNamedFacts, listTargetFacts } from "./named_facts.ts";
 
-/** A check of a schedule with the release whose meaning it has on a member. */
+/** Marks a check with the release that sent its schedule, and with any corrected fact that the check uses. */
 export function withSentRelease(
   check: Check,
   { release, target, member }: {
     readonly release: string;
-    /** That of the schedule. */
+    /** The target of the schedule. */
     readonly target: Target;
     readonly member: TargetedMember;
   },
 ): Check {
-  // The text of a large template is not here, and may use any fact.
+  // The text of a large template is not available here, so assume that it uses every fact.
   const usesFact = (fact: string) =>
     readTemplateText(check.fields.content) !== undefined ||
     [...listTargetFacts(target), ...listNamedFacts(check)].some((each) => each === fact);
@@ -39,7 +41,10 @@ export function withSentRelease(
   return { ...check, sentWith: { release, ...corrected && { correctedFact: corrected } } };
 }
 
-/** The outcome of a check, or a warning if only a correction makes the check want its repair. */
+/**
+ * Downgrades a failure to a warning without an action, if it is caused only by a correction that is newer
+ * than the schedule. A corrected pass is marked with `awaits_resend`.
+ */
 export function holdCorrection(
   { action, sentWith }: Check,
   outcome: Outcome,
@@ -69,7 +74,7 @@ export function holdCorrection(
   return { status: "warning", reason, noAction: true, codes: [{ type: "awaits_resend", text }] };
 }
 
-/** The outcome of a check that only a corrected pass of its condition would let run; else `undefined`. */
+/** Skips a check whose condition passes only because of a correction. Otherwise returns `undefined`. */
 export function holdDependent(condition: string, passed: Outcome): Outcome | undefined {
   if (passed.status !== "pass" || !passed.codes?.some(({ type }) => type === "awaits_resend")) {
     return undefined;

@@ -6,14 +6,14 @@ import type { ReadBody } from "../model/body.ts";
 import type { Check, Probed } from "../model/check.ts";
 import { checkType } from "./registry.ts";
 
-/** Whether a check runs a command of its sender. */
+/** Whether a check runs a command that the user wrote. */
 export function runsCommand({ type }: Probed): boolean {
   return checkType(type)?.commandOf !== undefined;
 }
 
 /** Whether a check has an action, or is the command of `gcheck run` or the `copy` of a file. */
 export function mayChangeHost({ action, type, fields }: Check): boolean {
-  // Not `findType`: the type of a `copy` changes the host by its repair, but the check has no action.
+  // Do not use `findType`: it reports that a `copy` changes nothing, because its repair makes the change.
   return action !== undefined || checkType(type)?.changesHost?.(fields) === true;
 }
 

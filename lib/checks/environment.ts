@@ -4,16 +4,16 @@
  */
 import type { Check } from "../model/check.ts";
 
-/** What a command is for. */
+/** The check and the batch that a command runs for. */
 export interface Purpose {
   readonly check: Pick<Check, "name">;
-  /** Why the check failed; absent before it is decided. */
+  /** Why the check failed; absent while the check is still running. */
   readonly message?: string;
   /** Both are empty without a daemon. */
   readonly options: { readonly node: string; readonly batchId: string };
 }
 
-/** The environment variables that tell a command what it is for. */
+/** The `GOSSIPCHECK_*` environment variables of a command or an action. */
 export function environmentOf(
   { check, message, options }: Purpose,
 ): Readonly<Record<string, string>> {

@@ -35,7 +35,7 @@ export function transientOutcome(reason: string): Outcome {
   return { status: "error", reason, codes: [{ type: "transient", text: reason }] };
 }
 
-/** What an error says, for a result. */
+/** The message of an error, for use in a result. */
 export function messageOf(error: unknown): string {
   if (error instanceof GossipcheckError) return error.message;
   return error instanceof Error ? `${error.name}: ${error.message}` : String(error);

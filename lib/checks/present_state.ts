@@ -1,6 +1,6 @@
 /**
- * Makes checks from the present state of this machine, for `gcheck add`. The check types look at the
- * machine as always; matchers that accept and keep each value stand in for what they would compare.
+ * Generates checks from the current state of this machine, for `gcheck add`. It runs the normal probes, but
+ * replaces their matchers with observers that accept and record each value.
  * @module
  */
 import { quote } from "../base/quote.ts";
@@ -14,13 +14,13 @@ import type { Prober } from "./probe.ts";
 import { CHECK_TYPES } from "./registry.ts";
 import { Slots } from "./slots.ts";
 
-/** Control-C ends `gcheck add` at once. */
+/** A signal that never aborts. Control-C simply ends the `gcheck add` process. */
 const NEVER: AbortSignal = new AbortController().signal;
 
 /** A check type that can be added. */
 export type AddedType = CheckType & { readonly addition: Addition };
 
-/** What a check is to look at, as it is typed: `service` and `nginx`. */
+/** The arguments of `gcheck add`, such as `service` and `nginx`. */
 export interface NamedThing {
   readonly word: string;
   readonly named: string;
@@ -94,7 +94,10 @@ function observer(keep: (value: FieldValue) => void): Matcher {
   };
 }
 
-/** What says nothing: the target of a file that is no link, the groups of a user without any. */
+/**
+ * Whether a value is not worth checking, such as the link target of a regular file, or an empty list of
+ * groups.
+ */
 function isEmpty(value: FieldValue | undefined): boolean {
   return value === undefined || value === "" || (Array.isArray(value) && value.length === 0);
 }

@@ -30,7 +30,7 @@ import type { Revealed } from "./secrets/secrets.ts";
 import type { Slot } from "./slots.ts";
 import type { ContentAccess } from "./content_access.ts";
 
-/** Why the signal of each probe aborts; to make an error for each takes longer than most probes. */
+/** The abort reason that all probes share. Creating an error for each would take longer than most probes. */
 const ENDED = new HostError("the check has ended");
 
 /** A check to run; its fields are valid. */
@@ -54,7 +54,7 @@ export interface Probe {
     readonly listWritten?: ProbeContext["listWritten"];
     readonly keptPaths?: ProbeContext["keptPaths"];
     readonly findPurgeScope?: ProbeContext["findPurgeScope"];
-    /** The secrets of the check, whose own fields have their placeholders. */
+    /** The values of the check's secrets. The fields of `check` contain only placeholders. */
     readonly revealed?: Revealed;
     /** Called before the check runs a command. If it raises `HostError`, the outcome is `error`. */
     beforeCommand?(command: string): void;
@@ -98,8 +98,8 @@ export class Prober {
   }
 
   /**
-   * Runs a check until it succeeds or has no attempts left, and measures how long that takes. It
-   * holds no slot between two attempts. Never rejects.
+   * Runs a check until it succeeds or has no attempts left, and measures how long that takes. It releases its
+   * slot between attempts. Never rejects.
    */
   async look(probe: Probe): Promise<CheckResult> {
     const { clock, timers } = this.#options;
@@ -112,7 +112,7 @@ export class Prober {
       await pause(delayMs, timers, stopping);
       if (!await slot.take(stopping)) break;
       const next = await this.find(probe);
-      // What was found before says more than that the node stopped.
+      // If the run was stopped, keep the previous attempt's outcome, which is more useful than `skipped`.
       if (next.outcome.status === "skipped") break;
       found = next;
     }
@@ -125,8 +125,8 @@ export class Prober {
   }
 
   /**
-   * Runs a check once. Never rejects. A probe that exceeds its timeout is abandoned, and its signal
-   * aborted. While it waits for a file system that does not answer, it needs no slot.
+   * Runs a check once. Never rejects. A probe that exceeds its timeout is abandoned, and its signal is
+   * aborted. A probe releases its slot while it waits for a file system that does not answer.
    */
   async find({ check, type, stopping, options, slot }: Probe): Promise<Found> {
     const { host, timers } = this.#options;

@@ -19,13 +19,13 @@ export interface OriginView {
   readonly name: string;
   /** Compares this node's clock with its clock. Rejects with `HostError` if it does not answer. */
   clockOffset(): Promise<ClockOffset>;
-  /** Fetches an input that it holds, unverified. Rejects with `HostError`. */
+  /** Fetches an input from the origin, without verifying its digest. Rejects with `HostError`. */
   fetchInput?(input: StoredInput, signal: AbortSignal): Promise<Uint8Array>;
-  /** Starts to send it the output of a command. */
+  /** Starts to stream the output of a command to the origin. */
   follow?(): OutputFollower;
 }
 
-/** The input of a command that the origin of its batch holds. */
+/** A reference to a command's input that is stored on the origin of the batch. */
 export interface StoredInput {
   readonly sha256: string;
   /** In bytes. */
@@ -43,21 +43,24 @@ export interface OutputFollower {
 /** Replaces the secrets in the output of a command. */
 export interface OutputRedactor {
   output(text: string): string;
-  /** For output as it arrives. `end` passes on what was held back. */
+  /** Redacts output as it arrives. `end` flushes the buffered bytes. */
   stream(write: (chunk: Uint8Array) => void): { write(chunk: Uint8Array): void; end(): void };
 }
 
-/** A value that outlasts a run of a check, and the daemon. It must survive JSON. */
+/** A value that persists across runs of a check and restarts of the daemon. It is stored as JSON. */
 export interface Remembered<T> {
   /** Raises `StoreError`. */
   read(): T | undefined;
-  /** Never rejects: on a full disk the value lasts as long as the daemon. */
+  /** Never rejects. If the disk is full, the value is kept only in memory. */
   write(value: T): Promise<void>;
 }
 
 /** What a check can remember. */
 export interface CheckMemory {
-  /** A value of this check of this schedule, by a fixed name; `undefined` outside a schedule. */
+  /**
+   * A value that belongs to this check in this schedule, identified by `role`; `undefined` outside a
+   * schedule.
+   */
   own<T>(role: string): Remembered<T> | undefined;
   /** A value about the host, which all checks of the node share. */
   shared<T>(subject: string): Remembered<T>;
@@ -66,7 +69,7 @@ export interface CheckMemory {
 /** A path that a check names. */
 export interface NamedPath {
   readonly path: string;
-  /** Whether a part of it has no value on this member, and is a `*`. */
+  /** Whether the path contains a `*` in place of a variable that has no value on this member. */
   readonly isPattern: boolean;
   /** Whether the check manages all that is below it. */
   readonly isFolder: boolean;
@@ -74,13 +77,13 @@ export interface NamedPath {
   readonly isAbsent: boolean;
 }
 
-/** For `purge`: what the checks on this member name. */
+/** For `purge`: the paths that the checks on this member refer to. */
 export interface PurgeScope {
-  /** Of the file with the `purge`. */
+  /** The paths in the check file that contains the `purge`. */
   readonly own: readonly NamedPath[];
-  /** Of the schedules; undefined while this member may lack some. */
+  /** The paths in the schedules; undefined until this member has received all schedules. */
   readonly others: readonly NamedPath[] | undefined;
-  /** The folder for removed files; undefined without a state directory. */
+  /** The directory in which removed files are backed up; undefined without a state directory. */
   readonly archive: string | undefined;
 }
 
@@ -89,23 +92,25 @@ export interface ProbeContext {
   readonly host: Host;
   /** Aborts if the check has timed out, or its batch was cancelled. */
   readonly signal: AbortSignal;
-  /** As in `HostCall`: others may run meanwhile. */
+  /** Called if the probe is blocked, so that other checks can run in the meantime. See `HostCall`. */
   stalled?(): void;
-  /** Says that what the check looks at is starting: no action may interrupt that. */
+  /** Called if the checked service is starting. No action may interrupt that start. */
   isStarting?(): void;
   /** Adds variables to the environment of the action that may follow. */
   passToAction?(variables: Readonly<Record<string, string>>): void;
-  /** Says how to read the output so far, for the result of a probe that times out or is stopped. */
+  /** Registers a function that returns the output so far. It is used if the probe times out or is stopped. */
   keepOutput?(read: () => CommandOutput): void;
-  /** For what a command writes. The prober redacts the reason. */
+  /** Redacts the output of a command. The reason of the outcome is redacted by `Prober`. */
   readonly redactor?: OutputRedactor | undefined;
-  /** Whether a field, or one entry of it, has a secret. No result may show what is compared with it. */
+  /**
+   * Whether a field, or one entry of it, contains a secret. If so, results must not show the actual value.
+   */
   hasSecret?(field: string, key?: string): boolean;
   /** As in `Check`. */
   readonly isOutputUnasked?: boolean | undefined;
   /** The timeout of the check. */
   readonly timeoutMs?: number;
-  /** What the commands of the check have in their environment beside what actions have. */
+  /** The `GOSSIPCHECK_*` variables for the commands of the check. */
   readonly environment?: Readonly<Record<string, string>>;
   /** Absent without a daemon. */
   readonly origin?: OriginView | undefined;
@@ -115,31 +120,37 @@ export interface ProbeContext {
   readonly contents?: ContentAccess | undefined;
   /** The folder for the backups of `gcheck deploy`; absent without a state directory. */
   readonly backups?: string | undefined;
-  /** Whether the check is of the role `check`: `host` then refuses some paths. */
+  /** Whether a token with `check` permissions has sent the check. `host` then refuses some paths. */
   readonly isConfined?: boolean;
   /** The host without that confinement, for the directories above a path that the check may see. */
   readonly wholeHost?: Host;
   /** The absolute paths of the daemon's files and directories. */
   readonly ownPaths?: (() => readonly string[]) | undefined;
-  /** Whether this is the first look after the check's action. */
+  /** Whether this is the first run of the check after its action. */
   readonly followsAction?: boolean | undefined;
-  /** Whether a later check of the run restarts the services with replaced code, and names the rest. */
+  /**
+   * Whether a later check in this run restarts the services with replaced code, and reports those that it
+   * cannot.
+   */
   readonly precedesRestart?: boolean | undefined;
   /** Whether the action of the check was started in an earlier boot; undefined if boots cannot be told apart. */
   readonly hasRebooted?: boolean | undefined;
-  /** Keeps what the probe has seen, for the plan of its repair, which gets it as `seen`. */
+  /** Saves the state that the probe has read. The check's repair receives it as `seen`. */
   keepSeen?(seen: unknown): void;
-  /** A probe has it only when it runs again before its repair. */
+  /** The state from `keepSeen`. A probe receives it only when it runs again just before its repair. */
   readonly seen?: unknown;
   /** The files that the check's repair has just written, unless an action has followed. */
   readonly listWritten?: (() => readonly WrittenFile[]) | undefined;
-  /** The paths that the checks of the same file keep by their repairs. */
+  /** The paths that are managed by the repairs of the checks in the same file. */
   keptPaths?(): readonly string[];
   /** For `purge`; absent without a daemon. */
   readonly findPurgeScope?: (() => PurgeScope) | undefined;
   /** For the plan of a repair: the fields of the checks of the same file that want packages absent. */
   unwantedPackages?(): Promise<readonly Readonly<Record<string, FieldValue>>[]>;
-  /** By field: matchers that take the place of the check's own, to see what is there. */
+  /**
+   * Matchers that replace those of the check, by field name. `gcheck add` uses them to record the actual
+   * values.
+   */
   readonly observers?: Readonly<Record<string, Matcher>>;
 }
 
@@ -147,7 +158,9 @@ export interface ProbeContext {
 export type ProbeOutcome =
   & Outcome
   & {
-    /** Of a failure where earlier releases passed: the first that finds it. See `corrections.ts`. */
+    /**
+     * The release that corrected this verdict, if earlier releases had a different one. See `corrections.ts`.
+     */
     readonly correctedIn?: Release | undefined;
   }
   & Pick<CheckResult, "performance" | "compared" | "parts" | "output" | "validateOutput">;

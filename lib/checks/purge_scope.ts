@@ -1,6 +1,5 @@
 /**
- * Finds the paths that checks name, which `purge` must spare: those of its own file, and those of the
- * schedules.
+ * Finds the paths that `purge` must keep: the paths in its own check file, and the paths in all schedules.
  * @module
  */
 import { literalPath } from "../base/paths.ts";
@@ -9,7 +8,7 @@ import { fillChecks, type NodeValues } from "./variables/node.ts";
 import type { NamedPath, PurgeScope } from "./probe_context.ts";
 import { findKeptPath } from "./repairs/traits.ts";
 
-/** A schedule in the version of this member. */
+/** A schedule, in the version that applies to this member. */
 export interface KnownSchedule {
   readonly name: string;
   readonly checks: readonly Check[];
@@ -27,10 +26,10 @@ export interface PurgeAccess {
 }
 
 /**
- * The scope of a check with `purge`. `checks` are all checks of its file.
+ * Finds the paths that a check with `purge` must keep. `checks` are all the checks in its file.
  *
- * A schedule that does not target this member counts too, so that a lost tag removes nothing. The exception is
- * one that purges the same directory, as the same role does for another environment.
+ * A schedule counts even if it does not target this member, so that a lost tag does not delete files. The
+ * exception is a schedule that purges the same directory, such as the same role for another environment.
  */
 export function findPurgeScope(
   { fields: { path }, previews }: Check,
@@ -51,7 +50,7 @@ export function findPurgeScope(
   };
 }
 
-/** The check without what cannot name a path, filled in. A name without a value stays in its braces. */
+/** Fills in the variables of `path` and `linked_to`. A variable without a value keeps its braces. */
 function fillPaths(given: Check, values: NodeValues): Check {
   const { name, type, fields: { content: _, stdin: _s, ...fields }, templates = [] } =
     given.source?.check ?? given;

@@ -90,8 +90,8 @@ export function checkType(name: string): CheckType | undefined {
 }
 
 /**
- * The type that runs a check, also one that check files cannot name. The `copy` of a file travels as a
- * `command`, which every release knows.
+ * Finds the type that runs a check, including internal types. The `copy` of a file is sent as a `command`
+ * check, because every release knows that type.
  */
 export function findType(check: Probed): CheckType | undefined {
   if (check.type === REBOOT.name) return REBOOT;

@@ -1,8 +1,8 @@
 /**
- * A counting semaphore: limits how many callers hold a slot at once, first come first served.
+ * A counting semaphore with first-come, first-served order.
  *
- * Callers may name an owner, such as their schedule. Each owner gets its first slot at once, also beyond the
- * limit, so callers that hang starve no other owner.
+ * Callers may name an owner, such as their schedule. Each owner gets its first slot immediately, even beyond
+ * the limit, so that hanging callers of one owner cannot starve the others.
  * @module
  */
 import { onAbort } from "../runtime/on_abort.ts";
@@ -62,7 +62,7 @@ export class Slots {
     });
   }
 
-  /** Releases a slot. Of the owner that holds the fewest, the longest waiting caller gets it. */
+  /** Releases a slot. It goes to the longest-waiting caller of the owner that holds the fewest slots. */
   release(owner = ""): void {
     const own = this.#shares.get(owner)!;
     this.#free++;

@@ -11,7 +11,9 @@ export const LISTED_TYPES: typeof CHECK_TYPES = CHECK_TYPES.filter(({ name }) =>
   name !== "invalid"
 );
 
-/** The names that other tools use, by what to use here. Each word in double quotes is a type. */
+/**
+ * Maps each piece of advice to the names that other tools use. Each word in double quotes is a check type.
+ */
 export const TYPE_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   '"file_equals" to manage the content of a file, or "file_exists" for its existence and permissions':
     ["file", "files"],

@@ -1,5 +1,11 @@
 /**
  * Validates the fields of checks, from a check file or from another node.
+ *
+ * Invariants:
+ * - Each field has one `Kind`, whose `read` both validates and parses it. There is no second validator.
+ * - The depth and the size of a value are checked before it is parsed, because it may come from another node.
+ * - The message of a problem continues the name of its field, as in `port must be a number`.
+ * - Valid fields are cached by object identity, so they must not be modified afterwards.
  * @module
  */
 import type { Condition, FieldValue } from "../../model/check.ts";
@@ -45,8 +51,8 @@ const ONE_CONDITION = [
 ];
 
 /**
- * What must hold on a node for a check to run there: a target, or a check with its own fields, which
- * only its type can validate. The parser takes lists and booleans apart first; see `conditions.ts`.
+ * The value of `only_if`: a target, or an inline check whose fields are validated by its type. The parser
+ * handles lists and booleans before this; see `conditions.ts`.
  */
 const CONDITION: Kind<Condition> = {
   name: "condition, or a list",
@@ -177,7 +183,7 @@ function countOf(value: FieldValue): number {
   return Object.values(value).reduce((sum: number, each) => sum + countOf(each), 1);
 }
 
-/** The fields that were found to be valid, and for which type: a check is validated several times. */
+/** Caches the type for which each object of fields was valid, since a check is validated several times. */
 const VALID = new WeakMap<FieldValues, CheckType>();
 
 /** Validates the fields of a check, except the `COMMON_FIELDS`, and returns all errors. */

@@ -1,11 +1,11 @@
 /**
- * The kinds of values that the checks of kept files and folders share.
+ * The kinds of values that the checks of managed files and directories share.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
 import type { Kind } from "./kinds.ts";
 
-/** A text that matches a pattern. */
+/** A kind of string that must match a pattern. */
 export function matching(name: string, pattern: RegExp, expected: string): Kind<string> {
   return {
     name,
@@ -31,7 +31,7 @@ export const FILE_MODE: Kind<string> = matching(
   'octal digits in quotes, such as "0644"',
 );
 
-/** The permissions of the files of a source folder. With `X`, executable files stay so. */
+/** The permissions of the files in a source directory. With `X`, executable files stay executable. */
 export const SOURCE_FILE_MODE: Kind<string> = matching(
   "mode",
   /^0?[0-7]{3}X?$/,

@@ -34,7 +34,7 @@ import {
 /** A JSON Schema. */
 export type JsonSchema = Readonly<Record<string, unknown>>;
 
-/** How a field reads a text that it does not compare as a whole. `part`: it searches for the text. */
+/** How a field interprets a string that it does not compare as a whole. `part` means a substring search. */
 export type Syntax =
   | "part"
   | "expression"
@@ -51,32 +51,36 @@ export interface Kind<T> {
   readonly name: string;
   /** The JSON Schema of its values. */
   readonly schema: JsonSchema;
-  /** Set if a text is a shell command, in which templates quote their values. */
+  /** Set if the value is a shell command, so that the values of variables are quoted for the shell. */
   readonly isShell?: true;
-  /** Set if a text is searched for. As in a command, double braces that name no variable stay. */
+  /**
+   * Set if the value is searched for. As in a command, double braces that name no variable are then literal.
+   */
   readonly isSearched?: boolean;
-  /** Set if a text is the body of a request, which no value may break. */
+  /** Set if the value is a request body. A variable whose value would break its syntax is refused. */
   readonly isBody?: boolean;
-  /** Set if characters of a text have a meaning, which those of a secret must not get. */
+  /** Set if the value has special characters. Secrets are then escaped, so that they match literally. */
   readonly syntax?: Syntax | undefined;
-  /** Set if a number in a text counts by its value, not by its spelling: `1e6` is `1000000`. */
+  /** Set if numbers are used by their value and not by their spelling, so that `1e6` equals `1000000`. */
   readonly isNumeric?: boolean;
-  /** Set if a text is a regular expression that is tried on each line. */
+  /** Set if the value is a regular expression that is matched against each line. */
   readonly isLineExpression?: boolean;
   /**
    * Reads a value. Raises `UsageError` with a message that follows the name of the field, such as
    * `must be a string, not a number`.
    */
   read(value: FieldValue): T;
-  /** A valid text, number or boolean in the spelling that nodes of the last release read. */
+  /** Rewrites a valid value in a spelling that nodes of the previous release can parse. */
   portable?(value: string | number | boolean): FieldValue;
-  /** Why a check file must not have such a value as it is; a member may still fill it in. */
+  /**
+   * Why this value must not be written literally in a check file. It is still valid if a member fills it in.
+   */
   refusal?(value: string | number | boolean): string | undefined;
-  /** A warning if such a value is hardly meant so, which follows the name of the field. */
+  /** A warning if the value is probably a mistake. The text follows the name of the field. */
   warning?(value: string | number | boolean, field: string): string | undefined;
 }
 
-/** A kind whose values are texts that are not empty. `read` raises `UsageError`. */
+/** A kind whose values are non-empty strings. `read` raises `UsageError`. */
 function textual<T>(
   name: string,
   { read, hint = "", schema = {} }: {
@@ -101,7 +105,7 @@ function textual<T>(
   };
 }
 
-/** The text, if `problem` finds nothing wrong with it. */
+/** Turns a function that describes a problem into a parser that raises `UsageError` for it. */
 function unless(problem: (text: string) => string | undefined): (text: string) => string {
   return (text) => {
     const message = problem(text);
@@ -110,13 +114,13 @@ function unless(problem: (text: string) => string | undefined): (text: string) =
   };
 }
 
-/** A text to search for or to compare with. */
+/** A string to search for or to compare with. */
 export const TEXT: Kind<string> = {
   ...textual("string", { read: (text) => text }),
   isSearched: true,
 };
 
-/** A text that is searched for in a longer one. */
+/** A string that is searched for as a substring. */
 export const PART: Kind<string> = { ...TEXT, syntax: "part" };
 
 /** A regular expression in the syntax of Go (RE2), for a line. */
@@ -126,7 +130,7 @@ export const EXPRESSION: Kind<Matcher> = {
   syntax: "line expression",
 };
 
-/** Such an expression as its text, for a search of the lines of a file. */
+/** As `EXPRESSION`, but returns the source of the expression, for searching the lines of a file. */
 export const LINE_EXPRESSION: Kind<{ readonly expression: string }> = {
   ...EXPRESSION,
   isLineExpression: true,
@@ -157,7 +161,7 @@ export const PATH_PATTERN: Kind<{ readonly path: string; readonly isPattern: boo
   },
 };
 
-/** A part of a path, with the same backslashes. */
+/** A part of a path, with the same backslash escapes as `PATH`. */
 export const PATH_PART: Kind<string> = {
   ...textual("path fragment", { read: (text) => literalPath(unless(pathPartProblem)(text)) }),
   syntax: "path",
@@ -277,8 +281,8 @@ export function integer({ least, most }: { least: number; most: number }): Kind<
 }
 
 /**
- * One or more comparisons with a number in one of the units, `">10%"`, or a matcher of the number in
- * the first unit.
+ * Comparisons with a number in one of the units, such as `">10%"`. A matcher is also accepted, and gets the
+ * number in the first unit.
  */
 export function quantity(...units: readonly [Unit, ...Unit[]]): Kind<Quantity> {
   return {
@@ -300,7 +304,7 @@ export function quantity(...units: readonly [Unit, ...Unit[]]): Kind<Quantity> {
   };
 }
 
-/** What a value is compared with: a text, number or boolean that is equal, a list, or a matcher. */
+/** An expected value: a string, number or boolean that must be equal, a list, or a named matcher. */
 export const MATCHER: Kind<Matcher> = {
   name: "matcher",
   schema: { $ref: "#/$defs/matcher" },
@@ -313,14 +317,14 @@ export const BOOLEAN_MATCHER: Kind<Matcher> = {
   read: (value) => compileMatcher(BOOLEAN.read(value)),
 };
 
-/** Like `MATCHER`, for a list: a text or number alone must be among its elements. */
+/** Like `MATCHER`, for a list. A single string or number must be one of the list's elements. */
 export const LIST_MATCHER: Kind<Matcher> = {
   name: "list",
   schema: { $ref: "#/$defs/matcher" },
   read: (value) => compileMatcher(typeof value === "object" ? value : [value]),
 };
 
-/** Like `MATCHER`, for a text of several lines: a list holds patterns of its lines. */
+/** Like `MATCHER`, for multi-line text. A list is read as patterns that are matched against the lines. */
 export const LINES_MATCHER: Kind<Matcher> = {
   name: "lines",
   syntax: "line patterns",
@@ -345,7 +349,7 @@ export function listOf<T>(kind: Kind<T>): Kind<readonly T[]> {
   };
 }
 
-/** What a `for` repeats its check for: a list, texts separated by commas, or the entries of an object. */
+/** The items of `for`: a list, a comma-separated string, or the entries of an object. */
 export const ITEMS: Kind<readonly FieldValue[]> = {
   name: "list or object",
   schema: { type: ["array", "string", "object"] },
@@ -385,7 +389,7 @@ function within<T>(name: string, read: () => T): T {
   }
 }
 
-/** A warning about a character that a shell or a file system does not treat as what it looks like. */
+/** Warns of an invisible or look-alike character, which a shell or a file system would take literally. */
 function invisibleWarning(value: string | number | boolean): string | undefined {
   const found = invisibleIn(String(value));
   return found && `has ${found}; replace it unless it is meant`;

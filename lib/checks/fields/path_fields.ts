@@ -6,7 +6,7 @@ import { PATH_MAX_BYTES } from "../../base/limits.ts";
 import { unexpandedPart } from "../../base/paths.ts";
 import { utf8Length } from "../../base/utf8.ts";
 
-/** Why a text is not the path of a file on every node; `undefined` if it is. */
+/** Why a string is not a valid absolute path; `undefined` if it is valid. */
 export function pathProblem(value: string): string | undefined {
   const problem = pathPartProblem(value);
   if (problem !== undefined) return problem;
@@ -18,7 +18,7 @@ export function pathProblem(value: string): string | undefined {
     "expected an absolute path, which starts with /";
 }
 
-/** Why a text is not such a path with wildcards in its names; `undefined` if it is. */
+/** As `pathProblem`, for a path that may contain wildcards. */
 export function pathPatternProblem(value: string): string | undefined {
   const plain = value.replace(/\\.|[*?[]/gs, (token) => token.length === 1 ? "_" : token);
   if (value.includes("**")) {

@@ -11,7 +11,9 @@ export function hiddenCheck(check: Check): Check {
   return mapCheck(check, () => () => HIDDEN, findPrivateFields);
 }
 
-/** The check for every role but `admin`: as `hiddenCheck`, and without scripts, which are files. */
+/**
+ * The check as tokens without `admin` permissions see it. Scripts are hidden too, like the content of files.
+ */
 export function checkForViewers(check: Check): Check {
   const withheld = <P extends Probed>(probed: P): P =>
     "script" in probed.fields

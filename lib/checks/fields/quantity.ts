@@ -13,7 +13,7 @@ export type Unit = "number" | "percent" | "bytes" | "ms";
 /** What was measured, in each unit in which it can be compared. */
 export type Measured = Partial<Record<Unit, number>>;
 
-/** One or more comparisons, all of which must hold. */
+/** One or more comparisons, all of which must be true. */
 export interface Quantity {
   /** As in the check file, to follow the word "expected". */
   readonly expected: string;
@@ -21,7 +21,9 @@ export interface Quantity {
   matches(actual: Measured): boolean;
   /** Absent for a matcher. */
   readonly comparisons?: readonly Comparison[];
-  /** The threshold of the check's `warn`. If the check has no other, `expected` is empty. */
+  /**
+   * The warning threshold from the check's `warn`. If the field has only this threshold, `expected` is empty.
+   */
   readonly warn?: Quantity | undefined;
 }
 
@@ -37,7 +39,7 @@ interface Comparison {
 
 const DAY_MS = 86_400_000;
 
-/** How an amount is read in each unit; `undefined` if it is none of it. */
+/** The parser for each unit. It returns `undefined` if the text is not an amount in that unit. */
 const AMOUNTS: Readonly<Record<Unit, (text: string) => number | undefined>> = {
   number: (text) => /^-?(?:\d+(?:\.\d+)?|\.\d+)$/.test(text) ? Number(text) : undefined,
   percent: (text) =>
@@ -53,7 +55,7 @@ const EXAMPLES: Readonly<Record<Unit, string>> = {
   ms: "<30s",
 };
 
-const HOLDS: Readonly<Record<string, (one: number, other: number) => boolean>> = {
+const OPERATORS: Readonly<Record<string, (one: number, other: number) => boolean>> = {
   "": (one, other) => one === other,
   "=": (one, other) => one === other,
   "==": (one, other) => one === other,
@@ -72,7 +74,7 @@ const PORTABLE: Readonly<Record<Unit, RegExp>> = {
   ms: /^\d[\d.]*\s*(?:ms|[smhd])$/,
 };
 
-/** Fields whose amount is a least or a greatest one, if it is written without an operator. */
+/** The fields in which an amount without an operator was probably meant as a minimum, or as a maximum. */
 const AT_LEAST = /free$|^available$|^days_left$|^uptime$/;
 const AT_MOST = /used$|^load\d+$|^(?:latency|offset|list_age|age|pending|security|succeeded)$/;
 
@@ -82,8 +84,8 @@ const FRACTIONAL = /^(?:load\d+|value)$/;
 const SIGNED = "value";
 
 /**
- * Reads comparisons, separated by commas. A number without a unit must have one meaning: `5` is no
- * size if it could be a percentage. Raises `UsageError`.
+ * Parses comma-separated comparisons. A number without a unit is rejected if it is ambiguous, such as `5` in
+ * a field that takes both sizes and percentages. Raises `UsageError`.
  */
 export function parseQuantity(text: string, units: readonly Unit[]): Quantity {
   const comparisons = comparisonsOf(text, units);
@@ -93,7 +95,7 @@ export function parseQuantity(text: string, units: readonly Unit[]): Quantity {
     matches: (actual) =>
       comparisons.every(({ unit, operator, bound }) => {
         const value = actual[unit];
-        return value !== undefined && HOLDS[operator]!(value, bound);
+        return value !== undefined && OPERATORS[operator]!(value, bound);
       }),
   };
 }
@@ -109,13 +111,15 @@ export function portableQuantity(text: string, units: readonly Unit[]): string {
   ).join(",");
 }
 
-/** A warning about valid comparisons that are hardly meant so; it follows the name of the field. */
+/** Warns of valid comparisons that are probably mistakes. The text follows the name of the field. */
 export function quantityWarning(
   text: string,
   { units, field }: { readonly units: readonly Unit[]; readonly field: string },
 ): string | undefined {
   const comparisons = comparisonsOf(text, units);
-  if (!units.every((unit) => canHold(comparisons.filter((each) => each.unit === unit), field))) {
+  if (
+    !units.every((unit) => isSatisfiable(comparisons.filter((each) => each.unit === unit), field))
+  ) {
     return `is ${quote(text)}, which no value meets: all comparisons between commas must be true`;
   }
   const [{ operator, amount, unit, bound }, second] = comparisons as [Comparison, Comparison?];
@@ -144,7 +148,9 @@ export function warnOfDirection(
     `"${wrong === "<" ? ">=" : "<="}${only.amount}", or give both bounds if that is meant`;
 }
 
-/** Whether some value of a field may meet `limit` and miss `warn`. A matcher may. */
+/**
+ * Whether some value can satisfy `limit` but not `warn`, so that the warning can occur. True for a matcher.
+ */
 export function canWarn(field: string, warn: Quantity, limit: Quantity | undefined): boolean {
   return warn.comparisons?.some(({ unit, operator, bound }) => {
     const limits = limit?.comparisons?.filter((each) => each.unit === unit) ?? [];
@@ -156,8 +162,8 @@ export function canWarn(field: string, warn: Quantity, limit: Quantity | undefin
       .flatMap((each) => [each - step, each, each + step])
       .filter((value) => (value >= 0 || field === SIGNED) && (unit !== "percent" || value <= 100))
       .some((value) =>
-        !HOLDS[operator]!(value, bound) &&
-        limits.every((each) => HOLDS[each.operator]!(value, each.bound))
+        !OPERATORS[operator]!(value, bound) &&
+        limits.every((each) => OPERATORS[each.operator]!(value, each.bound))
       );
   }) ?? true;
 }
@@ -186,7 +192,7 @@ function comparisonsOf(text: string, units: readonly Unit[]): Comparison[] {
 }
 
 /** Whether some number meets all comparisons; `!=` is left out. */
-function canHold(comparisons: readonly Comparison[], field: string): boolean {
+function isSatisfiable(comparisons: readonly Comparison[], field: string): boolean {
   const bounds = (operators: RegExp) =>
     comparisons.filter(({ operator }) => operators.test(operator)).map(({ bound }) => bound);
   const least = bounds(/^(?:>|=|$)/).reduce(
@@ -194,7 +200,8 @@ function canHold(comparisons: readonly Comparison[], field: string): boolean {
     field === SIGNED ? -Infinity : 0,
   );
   const most = bounds(/^(?:<|=|$)/).reduce((a, b) => Math.min(a, b), Infinity);
-  return least < most || comparisons.every(({ operator, bound }) => HOLDS[operator]!(least, bound));
+  return least < most ||
+    comparisons.every(({ operator, bound }) => OPERATORS[operator]!(least, bound));
 }
 
 /** An amount in the largest unit in which it is a whole number. */

@@ -1,5 +1,5 @@
 /**
- * The field `same`, and the value that a check with it gives to the comparison across members.
+ * The field `same`, and the value that such a check reports for the comparison across members.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -12,7 +12,7 @@ import { type Kind, NAME } from "./kinds.ts";
 /** 48 bits: a few thousand different values do not collide. */
 const DIGEST_CHARACTERS = 8;
 
-/** Read as whether the check is compared; `sameOf` has the tag. */
+/** Parsed as whether the check is compared. `sameOf` returns the tag. */
 const SAME: Kind<boolean> = {
   name: "true or tag",
   schema: { anyOf: [{ type: "boolean" }, { type: "string", minLength: 1 }] },
@@ -36,13 +36,13 @@ export function sameField(what: string): FieldDefinition<boolean> & { required: 
   );
 }
 
-/** A value that reasons may quote; a digest of it if it is long, or not plain text. */
+/** The value to compare, in a form that reasons can quote. A long or non-ASCII value becomes a digest. */
 export function shownValue(text: string): string {
   const isPlain = text.length <= SAME_VALUE_MAX_BYTES && /^[ -~]*$/.test(text);
   return isPlain && !text.startsWith(DIGEST_MARK) ? text : hiddenValue(text);
 }
 
-/** A value that is only compared. */
+/** A digest of a value, which can be compared but does not show the value. */
 export function hiddenValue(text: string): string {
   return DIGEST_MARK +
     createHash("sha256").update(text).digest("base64").slice(0, DIGEST_CHARACTERS);

@@ -1,5 +1,5 @@
 /**
- * The field `source` of a kept file or folder: a local path, or a download with its checksum.
+ * The field `source` of a managed file or directory: a local path, or a download with its checksum.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -13,11 +13,11 @@ import { HEADERS, HTTP_URL } from "../probes/http/http_fields.ts";
 /** A file at a URL, or a file or a folder in the archive there. */
 export interface UrlSource {
   readonly url: URL;
-  /** Of the download, in lower-case hexadecimal digits. */
+  /** The checksum of the download, in lower-case hexadecimal digits. */
   readonly sha256: string;
   /** A path in the archive, with wildcards. */
   readonly extract?: string | undefined;
-  /** Of the request, by their names in lower case. */
+  /** Request headers, by their names in lower case. */
   readonly headers?: Readonly<Record<string, string>>;
 }
 

@@ -11,7 +11,7 @@ import type { Quantity } from "./quantity.ts";
 type Fields = Readonly<Record<string, { readonly kind: Kind<unknown> }>>;
 type Thresholds = Readonly<Record<string, Quantity>>;
 
-/** The threshold of a field that only `warn` has. */
+/** The main threshold of a field that is given only in `warn`: it accepts every value. */
 const ANY: Quantity = { expected: "", matches: () => true };
 
 /** The fields of a type, with `warn` if any of them is a comparison. */
@@ -54,7 +54,7 @@ export function withWarnField<F extends Fields>(fields: F): F {
   return { ...fields, warn };
 }
 
-/** The fields that were read, with each threshold of `warn` in the comparison of the same name. */
+/** Attaches each threshold of `warn` to the parsed field of the same name. */
 export function withWarnThresholds<F extends Readonly<Record<string, unknown>>>(read: F): F {
   if (read.warn === undefined) return read;
   const both = Object.entries(read.warn as Thresholds)

@@ -1,5 +1,5 @@
 /**
- * Compares values with matchers, and validates regular expressions, without holding up the event loop.
+ * Compares values with matchers, and validates regular expressions, without blocking the event loop.
  * @module
  */
 import type { Check, FieldValue } from "../../model/check.ts";
@@ -25,7 +25,7 @@ const VALUE_STEPS = 4;
 /** The first compilation in a thread costs as much as a search in a text of this length. */
 const COLD_START_LENGTH = 1_500;
 
-/** The keys of matchers and fields whose texts are regular expressions. */
+/** The keys of matchers and fields whose values are regular expressions. */
 const EXPRESSION_KEYS = ["match-regexp", "regex", "replaces", "before", "absent"];
 
 /** Whether a value matches the matcher of a notation. */
@@ -58,8 +58,9 @@ export function comparisonSteps(notation: FieldValue, length: number): number {
 }
 
 /**
- * Lets the host validate the regular expressions of a check one by one, so that the validation of its
- * fields, which cannot be interrupted, compiles none. Never rejects with `HostError`.
+ * Validates the regular expressions of a check one by one through `Host.compute`, and caches the results.
+ * Field validation cannot be interrupted, so it should not have to compile them. Never rejects with
+ * `HostError`.
  */
 export async function validateExpressions(
   { fields, onlyIf }: Check,
@@ -73,14 +74,16 @@ export async function validateExpressions(
       const steps = searchSteps(pattern, COLD_START_LENGTH);
       recordValidity(pattern, await host.compute(VALIDATE_EXPRESSION, pattern, steps, { signal }));
     } catch (error) {
-      // The validation of the fields compiles the rest.
+      // Give up: field validation then compiles the remaining expressions itself.
       if (error instanceof HostError) return;
       throw error;
     }
   }
 }
 
-/** The texts in fields or in a matcher that may be regular expressions. `key` leads to the value. */
+/**
+ * Collects the strings in fields or in a matcher that may be regular expressions. `key` is the value's key.
+ */
 function expressionsIn(value: FieldValue, key = "", found: string[] = []): string[] {
   const isExpression = EXPRESSION_KEYS.includes(key);
   if (typeof value === "string") {
@@ -94,7 +97,9 @@ function expressionsIn(value: FieldValue, key = "", found: string[] = []): strin
   return found;
 }
 
-/** The number of values in a matcher; an XPath expression counts as infinitely many: it is not linear. */
+/**
+ * The number of values in a matcher. An XPath expression counts as infinite, since its cost is not linear.
+ */
 function valueCount(value: FieldValue): number {
   if (value === null || typeof value !== "object") return 1;
   if ("xpath" in value) return Infinity;

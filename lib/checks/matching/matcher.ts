@@ -1,6 +1,12 @@
 /**
- * What a value of the machine is compared with: the interface of matchers, which conversions they
- * apply, and how values are shown. The matchers and their conversions are those of Goss.
+ * The interface of matchers, the type conversions that they apply, and how they show values. The matchers and
+ * their conversions are the same as in Goss.
+ *
+ * Invariants:
+ * - A malformed matcher raises `UsageError` when it is compiled. A value that cannot be compared raises
+ *   `HostError` when it is matched.
+ * - A matcher does no I/O, and can be compiled again from its notation, so that a worker thread can run it.
+ * - Regular expressions come from `expressionOf`, which matches in linear time. XPath has a time limit.
  * @module
  */
 import type { FieldValue } from "../../model/check.ts";
@@ -41,7 +47,7 @@ export function shown(value: FieldValue): string {
   return text.length > SHOWN_MAX_LENGTH ? `${text.slice(0, SHOWN_MAX_LENGTH)}…` : text;
 }
 
-/** What kind of value it is, in a message: `a text`, `a list`. */
+/** The type of a value, for a message: `a string`, `a list`. */
 export function kindOf(value: FieldValue): string {
   if (value === null) return "null";
   if (Array.isArray(value)) return "a list";
@@ -90,7 +96,7 @@ export function elementMatches(matcher: Matcher, element: FieldValue): boolean {
 }
 
 /**
- * Whether each matcher can have an element of its own that it matches (a bipartite matching by
+ * Whether each matcher can be paired with a different element that it matches (bipartite matching by
  * augmenting paths).
  */
 export function allPaired(

@@ -8,7 +8,7 @@ import { kindOf } from "./matcher.ts";
 
 export { expressionOf } from "../../base/regular_expression.ts";
 
-/** The text that a matcher needs. Raises `UsageError`. */
+/** The string that a matcher needs. Raises `UsageError`. */
 export function textOf(value: FieldValue, what: string): string {
   if (typeof value === "string") return value;
   throw new UsageError(`${what} needs a string, not ${kindOf(value)}`);

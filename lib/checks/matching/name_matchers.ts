@@ -8,7 +8,7 @@ import type { FieldValue } from "../../model/check.ts";
 import { type Kind, MATCHER } from "../fields/kinds.ts";
 import type { Matcher } from "./matcher.ts";
 
-/** How a text is rewritten under a matcher that does not compare it as a whole. */
+/** How the operand is normalized for the matchers that do not compare the whole string. */
 const PARTS: Readonly<Record<string, (text: string) => string>> = {
   "have-prefix": (text) => text.toLowerCase(),
   "contain-substring": (text) => text.toLowerCase(),
@@ -29,12 +29,12 @@ export function canonicalName(text: string): string {
   );
 }
 
-/** Like a kind of matchers, for values in the form of `canonicalName`. */
+/** Wraps a kind of matcher so that its operands are normalized with `canonicalName`. */
 export function ofNames(kind: Kind<Matcher>): Kind<Matcher> {
   return {
     ...kind,
     read(value) {
-      // An error quotes the value as it is written.
+      // Validate the original first, so that an error quotes the value as the user wrote it.
       kind.read(value);
       return kind.read(rewritten(value, canonicalName));
     },

@@ -18,7 +18,7 @@ export interface Attribute {
   readonly name: string;
   /** Absent if the check does not mention it; it is not read then. */
   readonly expected: Matcher | undefined;
-  /** What is expected beyond that: a difference is a warning. */
+  /** The warning threshold: a value that does not match it causes a warning. */
   readonly warn?: Matcher | undefined;
   /** Reads it, or returns what was read before. Rejects with `HostError`. */
   read(): FieldValue | Promise<FieldValue>;
@@ -30,9 +30,14 @@ export interface Attribute {
   readonly secret?: boolean;
   /** Whether what was read is hidden. Default: if the field of this name has a secret. */
   readonly isHidden?: boolean | undefined;
-  /** Whether it is the text of a file: messages then quote it only as `withoutContent` expects. */
+  /**
+   * Whether the value is a file's content. Messages then quote it only in forms that `withoutContent` can
+   * hide.
+   */
   readonly isContent?: boolean;
-  /** Whether it is a `Measured`, which goes into the performance data: if it is `expected`, or `always`. */
+  /**
+   * Set if the value is a `Measured` for the performance data: only if the check has a threshold, or always.
+   */
   readonly reported?: "expected" | "always";
 }
 
@@ -65,7 +70,7 @@ export function measured(
   };
 }
 
-/** The `code` of an attribute that is true or false. `note` is the exact state, as its text has it. */
+/** The `code` of a boolean attribute. `note` is the exact state, as the message shows it. */
 export function flagCode(
   subject: string,
   attribute: string,
@@ -99,7 +104,7 @@ export function partOfSize(
   });
 }
 
-/** How much of a number of things is there. Nothing of nothing is 0%. */
+/** `part` as a percentage of `whole`; 0 if `whole` is 0. */
 export function percentOf(part: number, whole: number): number {
   return whole === 0 ? 0 : 100 * part / whole;
 }
@@ -120,10 +125,11 @@ export interface ObservedValues {
 }
 
 /**
- * The outcome of a check: `fail` with all attributes that are not as expected, as in
- * `/etc/shadow: mode is "0644", expected "0640"; group is "root", expected "shadow"`. Rejects with
- * `HostError` if an attribute cannot be read or compared, unless another one has decided. What
- * was measured is its performance data. If only thresholds of `warn` are missed, it is `warning`.
+ * Compares all attributes, and returns the outcome with the measurements as performance data.
+ *
+ * A `fail` lists every difference, as in `/etc/shadow: mode is "0644", expected "0640"; group is "root",
+ * expected "shadow"`. If only `warn` thresholds are missed, the outcome is `warning`. Rejects with
+ * `HostError` if an attribute cannot be read or compared, and no other attribute has failed.
  */
 export async function judge(
   observation: ObservedValues,
@@ -138,7 +144,7 @@ export async function judge(
   for (const attribute of attributes) {
     const { name, expected, warn, read, secret, isContent, reported } = attribute;
     if (expected === undefined && reported !== "always") continue;
-    // What differs from a secret is often its version before, or another password.
+    // Hide a value that is compared with a secret: it is often the previous secret, or another password.
     const isHidden = attribute.isHidden ?? currentProbe()?.hasSecret?.(name);
     const text = isHidden ? () => HIDDEN : attribute.text ?? shown;
     let actual: FieldValue | undefined;

@@ -1,5 +1,5 @@
 /**
- * The package manager apk, which is only asked.
+ * The package manager apk. It is only queried, never used to change packages.
  * @module
  */
 import { programError, runScript } from "../probes/programs.ts";
@@ -11,7 +11,7 @@ export const APK: PackageManager = {
   name: "apk",
 
   async repositories(context) {
-    // The name of a list has only a hash of its repository, so all of them count as one.
+    // The name of an index file has only a hash of its repository, so all repositories count as one.
     const files = await listFiles(["/var/cache/apk", "/etc/apk/cache"], context);
     const lists = files.filter(({ path }) => path.includes("/APKINDEX."));
     return [repositoryOf("/etc/apk/repositories", lists)];

@@ -8,7 +8,7 @@ import { APT_CHANGES, APT_SCOPE, KEEP_NEEDED, KERNELS } from "./apt_changes.ts";
 import { listFiles, repositoryOf } from "./lists.ts";
 import { ask, captures, inScope, type PackageManager, type UpdateScope } from "./manager.ts";
 
-/** Follows a list that its repository offers, and that was not downloaded. */
+/** Marks an index file that its repository offers, but that was not downloaded. */
 const ABSENT = " (absent)";
 
 /**
@@ -34,7 +34,7 @@ const POLICY_SCRIPT = `
   apt-cache $scope policy && packages=$(dpkg-query -W -f '\${binary:Package} ') && apt-cache $scope policy $packages
 `;
 
-/** Prints the packages in the middle of a change. dpkg empties its journal when it ends in order. */
+/** Prints the packages whose installation is incomplete. dpkg empties its journal when it exits normally. */
 const UNFINISHED_SCRIPT = `
   states=$(dpkg-query -W -f '\${binary:Package} is \${db:Status-Status}\\n') || exit
   echo "$states" | grep -vE ' is (installed|not-installed|config-files)$' && exit
@@ -45,7 +45,7 @@ const UNFINISHED_SCRIPT = `
 /** The new solver, the default from apt 3.1, would keep back an update that removes a package. */
 const PENDING_SCRIPT = "apt-get $scope -o APT::Solver=internal -s dist-upgrade";
 
-/** How the names of a repository's files go on after its prefix. */
+/** The suffixes of a repository's index files. */
 const INDEX = /^_(?:InRelease|Release|Packages)/;
 const SIGNATURE = /^_(?:InRelease|Release\.gpg)$/;
 
@@ -76,8 +76,8 @@ export const APT: PackageManager = {
     return Array.from(names, ([prefix, name]) => {
       const found = repositoryOf(name, incomplete.has(prefix) ? [] : indexes(prefix, INDEX));
       if (found.ageMs === undefined) return { ...found, hasSecurity: /security/i.test(name) };
-      // A refresh leaves no trace on an unsigned repository that has not changed. Unless it is for
-      // security, it counts as refreshed with the others.
+      // A refresh does not touch the files of an unsigned repository that has not changed. Assume that it was
+      // refreshed with the others, except if it is a security repository.
       const isSigned = indexes(prefix, SIGNATURE).length > 0;
       return isSigned || found.hasSecurity ? found : { ...found, ageMs: lastRefreshMs };
     });
@@ -123,10 +123,11 @@ function askInScope(script: string, scope: UpdateScope, context: ProbeContext): 
 }
 
 /**
- * The packages of which a security archive has a newer version than the installed one, by the output
- * of `apt-cache policy`. An upgrade need not take that version: a later one may have superseded it,
- * or the package may be held or pinned. An archive whose own priority is low, such as that of the
- * next release, counts only up to the version that an upgrade would take.
+ * Finds the packages that have a newer version in a security archive, from the output of `apt-cache policy`.
+ *
+ * An upgrade need not install that version: a later version may have superseded it, or the package may be on
+ * hold or pinned. An archive with a low priority, such as the next release, counts only up to the version
+ * that an upgrade would install.
  */
 function lackingSecurityFixes(policy: string): string[] {
   const archives = new Set(

@@ -4,8 +4,8 @@
  */
 
 /**
- * Sets `$scope` to options with which apt sees no version of an excluded package, and no list of an
- * unavailable repository. Unlike a hold, they leave nothing behind if the host goes down.
+ * Sets `$scope` to apt options that hide the excluded packages and the unavailable repositories. Unlike
+ * `apt-mark hold`, these options leave nothing behind if the host goes down.
  */
 export const APT_SCOPE = `
   scope="-c $work/apt.conf"
@@ -39,8 +39,8 @@ export const KERNELS = `
 `;
 
 /**
- * A shell function that adds to `$scope` what `autoremove` must keep, whatever the host's settings: the
- * excluded packages, and those of the running and of the newest kernel.
+ * A shell function that protects packages from `autoremove`, regardless of the host's settings: the excluded
+ * packages, the running kernel and the newest kernel.
  */
 export const KEEP_NEEDED = `
   ${KERNELS}

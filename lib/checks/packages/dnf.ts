@@ -8,7 +8,7 @@ import { listFiles, repositoryOf } from "./lists.ts";
 import { ask, captures, inScope, type PackageManager, type Repository } from "./manager.ts";
 import { listKernels, REMOVABLE, RPM_CHANGES, SYSTEM_PACKAGES } from "./rpm.ts";
 
-/** Where dnf 4, dnf 5 and yum keep their lists. */
+/** Where dnf 4, dnf 5 and yum cache their package indexes. */
 const DNF_CACHES = ["/var/cache/dnf", "/var/cache/libdnf5", "/var/cache/yum"];
 
 /** The directory of a repository: dnf's has a hash after the id. */
@@ -23,8 +23,8 @@ const UNNEEDED = `
 `;
 
 /**
- * Prints the newer releases of Amazon Linux 2023, whose repositories never change: each update belongs
- * to a new release. This is the one question that uses the network.
+ * Prints the newer releases of Amazon Linux 2023. Its repositories never change, so each update belongs to a
+ * new release. This is the only query that uses the network.
  */
 const NEWER_RELEASES_SCRIPT = `
   [ "$(. /etc/os-release 2>/dev/null; echo "$ID")" = amzn ] || exit 0
@@ -161,7 +161,7 @@ function dnfOrYum(name: "dnf" | "yum"): PackageManager {
   };
 }
 
-/** yum, the predecessor of dnf, which is only asked. It has no `repoquery`. */
+/** yum, the predecessor of dnf. It is only queried, and has no `repoquery`. */
 export const YUM: PackageManager = dnfOrYum("yum");
 
 /** dnf, of Red Hat and Fedora. */

@@ -9,11 +9,11 @@ import { formatTimeSpan } from "../fields/quantity.ts";
 import { LIST_MAX_AGE_MS } from "./lists.ts";
 import { packageManager } from "./registry.ts";
 
-/** The updates that the lists of a host show. */
+/** The updates that the host's package index shows. */
 export interface KnownUpdates {
   /** The version that an upgrade would install; empty if the manager does not name it. */
   find(installed: InstalledPackage): string | undefined;
-  /** Why the lists may lack an update. */
+  /** Set if the index is missing or old, so that it may lack an update. */
   readonly doubt: string | undefined;
 }
 

@@ -1,15 +1,15 @@
 /**
- * Reads the age and the kind of the lists of packages that a package manager has downloaded.
+ * Reads the age of the package index, and whether a repository marks security updates.
  * @module
  */
 import type { ProbeContext } from "../check_type.ts";
 import { nonBlankLines, programError, runScript } from "../probes/programs.ts";
 import type { Repository } from "./manager.ts";
 
-/** An older list does not prove that no update is pending. */
+/** An index that is older than this does not prove that no update is pending. */
 export const LIST_MAX_AGE_MS = 7 * 86_400_000;
 
-/** A file in which a manager keeps a list of packages. */
+/** A file of the package index. */
 export interface ListFile {
   readonly path: string;
   readonly ageMs: number;
@@ -18,8 +18,8 @@ export interface ListFile {
 }
 
 /**
- * Prints the time, then a line for each file below the arguments. Some managers give a list the
- * server's mtime, but all renew its ctime. apt names security archives in their Release files; rpm's
+ * Prints the current time, and then a line for each file below the arguments. It uses the ctime, because some
+ * managers set the mtime to the server's. apt names security archives in their Release files; rpm
  * repositories list advisories in repomd.xml.
  */
 const FILES_SCRIPT = `
@@ -51,7 +51,7 @@ export async function listFiles(
   });
 }
 
-/** The repository whose lists are these files. It is as old as the newest of them. */
+/** Describes the repository that has these index files. Its age is the age of the newest file. */
 export function repositoryOf(name: string, files: readonly ListFile[]): Repository {
   if (files.length === 0) return { name, ageMs: undefined, hasSecurity: true };
   const ageMs = Math.min(...files.map((file) => file.ageMs));

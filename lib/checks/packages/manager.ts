@@ -1,8 +1,15 @@
 /**
- * The interface of a package manager, which `updates`, `package` and `gcheck patch` share.
+ * The interface of a package manager, which `updates`, `package` and `gcheck patch` share. Queries are
+ * methods. Changes are shell functions, because they must keep running if the daemon stops; `script.ts`
+ * combines them into one program.
  *
- * Its questions are methods, and are answered from the lists of packages that the host has. Its changes
- * are shell functions, since they must outlive the daemon: `script.ts` makes one program of them.
+ * Invariants:
+ * - Queries use the host's existing package index and change nothing. Only `hiddenUpdates` uses the network.
+ * - Every change goes through `PACKAGE_SCRIPT`, which waits for the lock and never asks a question.
+ * - An installation or a removal is resolved first, and refused if it would downgrade a package or remove one
+ *   that no check names. A dry run uses the same resolver.
+ * - Configuration files that the administrator has edited are kept, except by `purge`.
+ * - `exclude` is applied through options and temporary files, never through holds that could be left behind.
  * @module
  */
 import type { ProbeContext } from "../check_type.ts";
@@ -11,19 +18,19 @@ import { programError, runScript } from "../probes/programs.ts";
 /** An enabled repository of packages. */
 export interface Repository {
   readonly name: string;
-  /** Time since its list of packages was refreshed; `undefined` if the host has no list of it. */
+  /** Time since its index was refreshed; `undefined` if the host has no index of it. */
   readonly ageMs: number | undefined;
-  /** Whether it marks updates as security updates, or might if the host had its list. */
+  /** Whether it marks security updates. Assumed to be true if the host has no index of it. */
   readonly hasSecurity: boolean;
 }
 
-/** The updates that a question is about. */
+/** The repositories and packages that a query covers. */
 export interface UpdateScope {
-  /** The repositories to ask, which all have lists. */
+  /** The repositories to query. The host has an index of each. */
   readonly repositories: readonly Repository[];
   /** The names of the repositories that did not answer the last refresh. */
   readonly unavailable: readonly string[];
-  /** Patterns of the packages that must stay as they are. An answer may still name them. */
+  /** Patterns of the packages that must not be changed. The result of a query may still include them. */
   readonly exclude: readonly string[];
 }
 
@@ -47,9 +54,11 @@ export interface PackageManager {
     list(context: ProbeContext): Promise<readonly string[]>;
     readonly advice: string;
   };
-  /** Whether one of these repositories is the distribution's own; absent if advisories do not show that. */
+  /** Whether one of these repositories belongs to the distribution itself. Only dnf and zypper need this. */
   offersSystem?(repositories: readonly Repository[], context: ProbeContext): Promise<boolean>;
-  /** Why there are updates that the lists do not show, and what to do; `undefined` if there are none. */
+  /**
+   * Describes updates that the package index does not show, and what to do; `undefined` if there are none.
+   */
   hiddenUpdates?(context: ProbeContext): Promise<string | undefined>;
   /**
    * Defines a shell function for each of these; absent if gossipcheck changes nothing with this manager.

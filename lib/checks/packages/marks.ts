@@ -8,7 +8,7 @@ import type { InstalledPackage } from "../probes/package_managers.ts";
 import { nonBlankLines, programError, runScript } from "../probes/programs.ts";
 import { packageManager } from "./registry.ts";
 
-/** By manager: prints the packages that `autoremove` takes once no other needs them. */
+/** For each manager, a script that prints the packages that are marked as automatically installed. */
 const SCRIPTS: Readonly<Record<string, string>> = {
   apt: "apt-mark showauto",
   dnf: `all=$(dnf -q -C --disablerepo='*' repoquery --installed --qf '%{name} %{reason}\\n') || exit

@@ -1,5 +1,5 @@
 /**
- * What `gcheck patch` tells beside its outcome: what it has left out, and what it has left to do.
+ * The notes that `gcheck patch` adds to its outcome: old kernels, and services that still run old code.
  * @module
  */
 import { HostError } from "../../base/errors.ts";

@@ -7,7 +7,7 @@ import type { InstalledPackage } from "../probes/package_managers.ts";
 import { nonBlankLines, runScript } from "../probes/programs.ts";
 import { ask, captures } from "./manager.ts";
 
-/** A version that can be installed, spelled as it would be once it is. */
+/** A version that can be installed, written as it would appear once installed. */
 export interface PackageOffer extends InstalledPackage {
   /** Set if the manager says that it would take this one. */
   readonly isCandidate?: boolean;
@@ -15,7 +15,10 @@ export interface PackageOffer extends InstalledPackage {
 
 /** How to find a package with one manager, and how to name it to `PACKAGE_SCRIPT`. */
 export interface PackageCatalog {
-  /** The offers for some names, and perhaps others; none without lists. Rejects with `HostError`. */
+  /**
+   * The available versions of these names, possibly with other packages. Empty if there is no package index.
+   * Rejects with `HostError`.
+   */
   offers(names: readonly string[], context: ProbeContext): Promise<readonly PackageOffer[]>;
   /** The packages that provide a name. Rejects with `HostError`. */
   providers(name: string, context: ProbeContext): Promise<readonly string[]>;
@@ -70,7 +73,7 @@ export const CATALOGS: Readonly<Record<string, PackageCatalog>> = {
   dnf: {
     async offers(names, context) {
       const labels = names.map((name) => name.replace(":", "."));
-      // Without lists, dnf fails.
+      // dnf fails if there is no package index, which gives an empty result.
       const { stdout } = await runScript(DNF_SCRIPT, labels, context);
       return nonBlankLines(stdout).flatMap((line) => {
         const [, name, version = "", architecture = ""] = /^(\S+) (?:0:)?(\S+) (\S+)$/.exec(line) ??

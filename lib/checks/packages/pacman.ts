@@ -1,5 +1,5 @@
 /**
- * The package manager pacman, which is only asked.
+ * The package manager pacman. It is only queried, never used to change packages.
  * @module
  */
 import { nonBlankLines, programError, runScript } from "../probes/programs.ts";

@@ -1,5 +1,6 @@
 /**
- * The syntax of a pattern of packages, which the flags of `gcheck` need without the check types.
+ * The syntax of package patterns. It is a separate file, so that `gcheck` can parse flags without loading the
+ * check types.
  * @module
  */
 
@@ -7,8 +8,8 @@
 export const PACKAGE_PATTERN_SYNTAX = /^[A-Za-z0-9*?][A-Za-z0-9*?._+-]{0,127}$/;
 
 /**
- * The wildcards for a pattern that looks like a regular expression, and would exclude nothing: `pg-*`
- * for `pg-.*`. Undefined for any other. After a digit the dot is that of a version: `python3.*`.
+ * Suggests wildcards for a pattern that looks like a regular expression, and so would exclude nothing: `pg-*`
+ * for `pg-.*`. Undefined for other patterns. A dot after a digit is part of a version, as in `python3.*`.
  */
 export function suggestWildcards(pattern: string): string | undefined {
   const wildcards = pattern.replace(/(?<!\d)\.\*|\.\+/g, "*");

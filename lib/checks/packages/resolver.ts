@@ -4,12 +4,13 @@
  * @module
  */
 
-/** The exit status of `PACKAGE_SCRIPT` if it has not begun a transaction, since that cannot or must not work. */
+/** The exit code of `PACKAGE_SCRIPT` if it refuses a transaction before starting it. */
 export const REFUSED_STATUS = 65;
 
 /**
- * Compares `$work/plan` with the operands. It prints why the plan is refused, and fails; or it prints the
- * changes. A package that comes and goes in one plan, as a kernel does, is upgraded.
+ * An awk program that compares `$work/plan` with the operands. It either prints the changes, or prints why
+ * the plan is refused and fails. A package that is both installed and removed, such as a kernel, counts as
+ * upgraded.
  */
 const JUDGE = `
   function bare(text) { sub(/[=:].*/, "", text); return text }
@@ -51,7 +52,7 @@ const JUDGE = `
 `;
 
 /**
- * Defines `foresee`, which writes the changes for `$installs` and `$removals` to `$work/foreseen`. If it
+ * Defines `preview_changes`, which writes the changes for `$installs` and `$removals` to `$work/preview`. If it
  * fails with `REFUSED_STATUS`, `$work/refusal` has the reason. It needs `$work/before`, and the `resolve`
  * and `dependents` of a manager.
  */
@@ -70,7 +71,7 @@ refuse_needed() {
 # Prints the new packages of the plan that match $forbidden, other than those of $installs.
 find_forbidden() {
   while read -r _ name architecture version; do
-    grep -qxF "$name $version (new)" "$work/foreseen" || continue
+    grep -qxF "$name $version (new)" "$work/preview" || continue
     own=\${name%%:*}
     case "$installs " in *" $name"[\\ =:]* | *" $own.$architecture"[\\ =]*) continue ;; esac
     case $name:$architecture in
@@ -86,7 +87,7 @@ find_forbidden() {
   done <"$work/plan"
 }
 # The resolver is asked again without each forbidden package, which may be recommended, or one of several.
-foresee() {
+preview_changes() {
   judge_plan || return
   while [ -n "$forbidden" ] && brought=$(find_forbidden | xargs) && [ -n "$brought" ]; do
     earlier=$omitted
@@ -110,6 +111,6 @@ judge_plan() {
   fi
   resolve || return
   awk -v installs="$installs" -v removals="$removals" -v compares=$compares '${JUDGE}' \\
-    "$work/before" "$work/alone" "$work/plan" >"$work/foreseen" || refuse "$(cat "$work/foreseen")"
+    "$work/before" "$work/alone" "$work/plan" >"$work/preview" || refuse "$(cat "$work/preview")"
 }
 `;

@@ -6,7 +6,9 @@
 import type { ProbeContext } from "../check_type.ts";
 import { ask, captures } from "./manager.ts";
 
-/** rpm also fails if only one of the names is provided. */
+/**
+ * Lists the installed kernels. It ignores rpm's exit code, which is non-zero if only one name is provided.
+ */
 const KERNELS_SCRIPT = `
   rpm -q --qf 'kernel %{VERSION}-%{RELEASE}\\n' --whatprovides kernel-uname-r kernel; exit 0
 `;
@@ -16,12 +18,12 @@ export async function listKernels(context: ProbeContext): Promise<string[]> {
   return captures(await ask("rpm", KERNELS_SCRIPT, [], context), /^kernel (\S+)$/gm);
 }
 
-/** What only the repositories of the distribution itself provide. */
+/** Packages that only the distribution's own repositories provide. */
 export const SYSTEM_PACKAGES: readonly string[] = ["system-release", "glibc"];
 
 /**
- * A shell function that reads the names of unneeded packages, and prints those that may be removed: no
- * excluded one, no kernel, and nothing that these need. dnf and zypper limit the kernels by themselves.
+ * A shell function that reads the names of unneeded packages, and prints those that may be removed. It keeps
+ * excluded packages, kernels, and their dependencies. dnf and zypper limit the kernels themselves.
  */
 export const REMOVABLE = `
   removable() {

@@ -1,5 +1,5 @@
 /**
- * What the fields `exclude` and `skip_unavailable` take out of a question about updates.
+ * Support for the fields `exclude` and `skip_unavailable`, which narrow a query for updates.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";

@@ -10,7 +10,10 @@ import { REFUSED_STATUS, RESOLVER } from "./resolver.ts";
 /** The repositories that did not answer the last `refresh --skip-unavailable`, one in each line. */
 export const UNAVAILABLE_FILE = "/run/gossipcheck-unavailable-repositories";
 
-/** The variable with the packages that lack a security fix: apt cannot select them by itself. */
+/**
+ * The environment variable that lists the packages without a security fix, since apt cannot select them
+ * itself.
+ */
 export const PACKAGES_VARIABLE = "GOSSIPCHECK_PACKAGES";
 
 /** How apt, curl and zypper report a host that cannot be found or reached. */
@@ -155,8 +158,8 @@ fi
 installed | sort -u >"$work/before"
 if [ -n "$dry" ]; then
   [ -n "$installs$removals" ] || exit 0
-  foresee || fail $?
-  sort -u "$work/foreseen"
+  preview_changes || fail $?
+  sort -u "$work/preview"
   exit
 fi
 # If this fails, a later version of the package may still help.
@@ -167,7 +170,7 @@ case $operation in
 all) upgrade ;;
 security) upgrade_security $${PACKAGES_VARIABLE} ;;
 *)
-  [ -z "$installs$removals" ] || { foresee && transact; } && { [ -z "$marks" ] || mark $marks; }
+  [ -z "$installs$removals" ] || { preview_changes && transact; } && { [ -z "$marks" ] || mark $marks; }
   ;;
 esac && { [ -z "$removes" ] || autoremove; }
 result=$?

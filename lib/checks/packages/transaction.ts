@@ -4,7 +4,7 @@
  */
 import type { Operation, ProgramOperation } from "../repairs/repair.ts";
 
-/** The most dependencies that the words of a repair name. Its output has all. */
+/** The maximum number of dependencies in the description of a repair. Its output lists all of them. */
 const NAMED_MAX = 4;
 
 /** A line of `PACKAGE_SCRIPT` about one package: `a 1 (new)`, `a 1 -> 2` or `a 1 (removed)`. */
@@ -15,7 +15,10 @@ export function isRemoval({ command }: ProgramOperation): boolean {
   return command[0] !== "install";
 }
 
-/** The options of the installations among some calls, each once. Only equal ones can share a transaction. */
+/**
+ * The distinct sets of options of the installations among these calls. Installations can share a transaction
+ * only if their options are equal.
+ */
 export function listOptions(calls: readonly ProgramOperation[]): string[] {
   const installations = calls.filter((call) => !isRemoval(call));
   return [...new Set(installations.map(({ command }) => command.join(" ")))];
@@ -50,8 +53,8 @@ export function findNamed(
 }
 
 /**
- * An operation whose words also name the changes that no check has asked for, upgrades first:
- * `install app 1 with libc 1 -> 2, lib 1`. In a shared transaction, nobody knows whose they are.
+ * Adds the changed dependencies to an operation's description, upgrades first: `install app 1 with libc 1 ->
+ * 2, lib 1`. In a shared transaction, they cannot be attributed to one check.
  */
 export function withDependencies<T extends Operation>(
   operation: T,
@@ -69,13 +72,16 @@ export function withDependencies<T extends Operation>(
   return { ...operation, words: `${operation.words}${rest}`, done: `${operation.done}${rest}` };
 }
 
-/** An operation whose words have the versions that the resolver takes: dnf and zypper go by priorities. */
+/**
+ * Puts the versions that the resolver chose into an operation's description. dnf and zypper choose by
+ * repository priority, so these may not be the newest.
+ */
 export function withVersions<T extends Operation>(operation: T, changes: readonly string[]): T {
   const added = changes.filter((change) => change.endsWith(" (new)"));
   const versions = new Map(added.map((change) => change.split(" ", 2) as [string, string]));
   const words = operation.words?.replace(/(\S+) (\d[^\s,]*)/g, (whole, name, version) => {
     const taken = versions.get(name);
-    // A change of rpm has no epoch.
+    // With rpm, the version in a change has no epoch.
     return taken === undefined || version.endsWith(taken) ? whole : `${name} ${taken}`;
   });
   return { ...operation, words };

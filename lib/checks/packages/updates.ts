@@ -1,5 +1,5 @@
 /**
- * The questions of one look of the check `updates`, and what follows from their answers.
+ * Runs the queries for one run of the check `updates`, and collects their results.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
@@ -26,7 +26,7 @@ export class Updates {
     this.#context = context;
   }
 
-  /** What a repair would change, by the answers so far. */
+  /** The packages that a repair would change, according to the queries so far. */
   get due(): string[] {
     return [...this.#due].sort();
   }
@@ -41,7 +41,7 @@ export class Updates {
     };
   }
 
-  /** The updates that the answers so far lack because of `exclude`. */
+  /** The updates that the queries so far have left out because of `exclude`. */
   get leftOut(): string[] {
     return [...this.#leftOut].sort();
   }
@@ -90,7 +90,7 @@ export class Updates {
     );
   }
 
-  /** Rejects if updates may be pending that the answers cannot show. */
+  /** Rejects if updates may be pending that the queries cannot detect. */
   async refuseUnseen({ onlySecurity }: { readonly onlySecurity: boolean }): Promise<void> {
     const [manager, scope, context] = [this.#manager, this.#scope, this.#context];
     const hidden = await manager.hiddenUpdates?.(context);
@@ -109,7 +109,10 @@ export class Updates {
     );
   }
 
-  /** An update that needs an excluded one is left out with it, if the manager can tell. */
+  /**
+   * Splits the pending updates by `exclude`. An update that needs an excluded package is left out too, if the
+   * manager can detect that.
+   */
   async #split(): Promise<Record<"wanted" | "leftOut", readonly string[]>> {
     const [manager, scope, context] = [this.#manager, this.#scope, this.#context];
     const all = await manager.pending({ ...scope, exclude: [] }, context);

@@ -128,7 +128,7 @@ export const ZYPPER: PackageManager = {
   },
 
   async pending({ repositories }, context) {
-    return namesOf(
+    return listUpdateNames(
       await zypperElements("update", ["list-updates", ...zypperOnly(repositories)], context),
     );
   },
@@ -145,13 +145,13 @@ export const ZYPPER: PackageManager = {
   async security(scope, context) {
     // With XML output, zypper ignores --category.
     const args = ["list-patches", "--all", ...zypperOnly(scope.repositories)];
-    const missing = namesOf((await zypperElements("update", args, context))
+    const missing = listUpdateNames((await zypperElements("update", args, context))
       .filter(({ category, status = "" }) =>
         category === "security" && MISSING_PATCH.includes(status)
       ));
     if (scope.exclude.length === 0 || missing.length === 0) return missing;
     const updates = ["list-updates", "--all", ...zypperOnly(scope.repositories)];
-    const excluded = namesOf(await zypperElements("update", updates, context))
+    const excluded = listUpdateNames(await zypperElements("update", updates, context))
       .filter((name) => isExcluded(name, scope.exclude));
     const infos = await ask("zypper", PATCHES_SCRIPT, [
       ...zypperOnly(scope.repositories),
@@ -206,11 +206,11 @@ async function zypperElements(
   );
 }
 
-/** Limits zypper to repositories with lists: it would download a missing list. */
+/** Limits zypper to the repositories that have an index, since it would download a missing one. */
 function zypperOnly(repositories: readonly Repository[]): string[] {
   return repositories.map(({ name }) => `--repo=${name}`);
 }
 
-function namesOf(updates: readonly Attributes[]): string[] {
+function listUpdateNames(updates: readonly Attributes[]): string[] {
   return [...new Set(updates.map(({ name = "" }) => name))];
 }

@@ -1,5 +1,5 @@
 /**
- * What a command is given beside its words: a script, and its standard input.
+ * The script and the standard input of a command.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -11,12 +11,12 @@ import { isPackedTemplate } from "../templates/packed.ts";
 import { type Kind, TEXT } from "../fields/kinds.ts";
 import { type ContentName, readContentName } from "../../model/content.ts";
 
-/** Standard input: its bytes, a reference to those that the origin of the batch holds, or a content. */
+/** Standard input: the bytes themselves, a reference to bytes on the origin of the batch, or an artifact. */
 export type Input = Uint8Array | StoredInput | ContentName;
 
 const SHA_256 = /^[0-9a-f]{64}$/;
 
-/** A text, `{"base64": …}`, or the object with a digest and a size that `gcheck` writes for large input. */
+/** A string, `{"base64": …}`, or the object with a digest and a size that `gcheck` writes for large input. */
 export const INPUT: Kind<Input> = {
   name: "string, or an object with base64",
   schema: {
@@ -34,7 +34,7 @@ export const INPUT: Kind<Input> = {
     const { base64, sha256, size } = fields;
     const count = Object.keys(fields).length;
     if (count === 1 && typeof base64 === "string") return fromBase64(base64);
-    // The runner fills in a template before anything but a comparison reads this.
+    // An unrendered template. The runner renders it before it is used for anything but a comparison.
     if (isPackedTemplate(value)) return fromBase64(value.template);
     const isStored = count === 2 && typeof sha256 === "string" && SHA_256.test(sha256) &&
       typeof size === "number" && Number.isInteger(size) && size > 0 && size <= INPUT_MAX_BYTES;
@@ -84,7 +84,7 @@ export function sha256Of(input: Input | string): string {
   return createHash("sha256").update(input).digest("hex");
 }
 
-/** The bytes of an input, fetched from the origin if it holds them. Rejects with `HostError`. */
+/** The bytes of an input, fetched from the origin if they are stored there. Rejects with `HostError`. */
 export async function readInputBytes(
   input: Input,
   { origin, signal }: ProbeContext,
@@ -97,7 +97,7 @@ export async function readInputBytes(
     throw new HostError("the member that sent the batch no longer has the command's input");
   }
   const bytes = await origin.fetchInput(input, signal);
-  // A signature covers the digest only.
+  // Verify the bytes, because the batch's signature covers only their digest.
   if (sha256Of(bytes) === input.sha256) return bytes;
   throw new HostError(`the input from ${origin.name} does not have the SHA-256 of the batch`);
 }

@@ -102,8 +102,8 @@ export async function runCommand(
   }
   const id = crypto.randomUUID();
   const started = `${id}\n`;
-  // The command is in no command line: a plugin that counts processes by their arguments would count
-  // the shells of its own check. The id on stderr shows that `cd` and `su` have succeeded.
+  // Pass the command in the environment. In a command line, a plugin that counts processes by their arguments
+  // would count the shells of its own check. The id on stderr shows that `cd` and `su` succeeded.
   const evaluate = `echo ${id} >&2; set --; ` +
     'eval "unset GOSSIPCHECK_COMMAND; $GOSSIPCHECK_COMMAND"';
   const place = directory === undefined ? "" : `cd ${quoteWord(directory)} || exit; `;
@@ -115,7 +115,7 @@ export async function runCommand(
     ...(script !== undefined && { 7: encodeUtf8(script) }),
   };
   const redirect = stdin === undefined ? "" : "exec <&6 6<&-; ";
-  // The interpreter opens the script again. Only its own user and root can reach that descriptor.
+  // The interpreter reopens the script as the other user. Only that user and root can reach the descriptor.
   const share = script === undefined || user === undefined ? "" : `chmod a+r ${SCRIPT_PATH}; `;
   const line = script === undefined ? command : scriptCommand(script, command);
   const { end, errors, ...written } = await host.runShell(redirect + share + place + body, {
@@ -152,14 +152,14 @@ export function digestSetup(
   return sha256Of(JSON.stringify([variables, directory, user]));
 }
 
-/** A shell command that runs another one as a user, and puts it into no command line. */
+/** Wraps a shell command so that it runs as another user, without appearing in any command line. */
 export function asUser(command: string, user: string): string {
   const evaluate = quoteWord('eval "unset GOSSIPCHECK_COMMAND; $GOSSIPCHECK_COMMAND"');
   return `export GOSSIPCHECK_COMMAND=${quoteWord(command)}; ` +
     `exec su -s /bin/sh -c ${evaluate} -- ${quoteWord(user)}`;
 }
 
-/** The exit status of a command, with the line that says why. */
+/** The exit code of a command, followed by its error message. */
 export function statusText({ status, stdout, stderr }: Omit<CommandEnd, "droppedBytes">): string {
   const line = status === 0 ? "" : findErrorLine(stderr, stdout);
   return line === "" ? `${status}` : `${status} (${line})`;

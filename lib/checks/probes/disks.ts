@@ -5,7 +5,7 @@
 import { type Mount, mountHolding, optionsInForce } from "../../base/mount_table.ts";
 import { isWithin } from "../../base/paths.ts";
 
-/** Types that are always full. */
+/** Image file systems, which are always full. */
 const IMAGES = /^(?:squashfs|erofs|iso9660|udf|cramfs|romfs|fuse\.(?:snapfuse|squashfuse))$/;
 /** Types on disks whose source is not the path of a device. */
 const POOLED = /^(?:zfs|btrfs|bcachefs|ubifs|jffs2|ext[234]|xfs|f2fs)$/;
@@ -21,8 +21,8 @@ export interface Disk {
 }
 
 /**
- * The file systems on disks that have a visible mount which is not at or below a path of `except`. The
- * root counts whatever its type, as in a container. Read-only disks count only with `withReadOnly`.
+ * Lists the file systems on disks that have a visible mount outside `except`. The root file system counts
+ * regardless of its type, for the sake of containers. Read-only disks count only with `withReadOnly`.
  */
 export function listDisks(
   mounts: readonly Mount[],
@@ -50,8 +50,8 @@ export function isWritableMount(mount: Mount): boolean {
 }
 
 /**
- * Whether a mount is a folder that is bound to its own place, or the private /tmp of a unit. The sandbox
- * of the daemon makes these, so its user cannot be expected to name them.
+ * Whether a mount is a directory that is bind-mounted onto itself, or a unit's private /tmp. The daemon's
+ * systemd sandbox creates these, so users cannot be expected to list them in `except`.
  */
 function isOfSandbox(mount: Mount, all: readonly Mount[]): boolean {
   const parent = all.find(({ id }) => id === mount.parentId);
@@ -60,7 +60,9 @@ function isOfSandbox(mount: Mount, all: readonly Mount[]): boolean {
   return mount.root.replace(/\/systemd-private-[^/]+\/tmp$/, "") === covered.replace(/\/+/g, "/");
 }
 
-/** Which mount names a disk: the root of the host, else one of the whole file system. */
+/**
+ * Ranks the mounts of a disk as its name: first `/`, then a mount of the whole file system, then bind mounts.
+ */
 function rankOf({ mountPoint, root }: Mount): number {
   return mountPoint === "/" ? 0 : root === "/" ? 1 : 2;
 }
@@ -69,7 +71,8 @@ function isDisk(
   { mountPoint, filesystem, source, own, shared }: Mount,
   withReadOnly: boolean,
 ): boolean {
-  // After an error only the file system is read-only, and in the sandbox of a unit only the mount.
+  // A deliberate read-only mount has `ro` twice. An error sets it only on the file system, and a unit's
+  // sandbox sets it only on the mount.
   const isMountedReadOnly = own.includes("ro") && shared.includes("ro");
   if (IMAGES.test(filesystem)) return false;
   if (mountPoint === "/") return !isMountedReadOnly || filesystem !== "overlay";

@@ -25,7 +25,7 @@ const RESOLV_CONF_MAX_BYTES = 64 * 1024;
 /** Servers of the file that count, as in the C library (resolv.conf(5)). */
 const SERVERS_MAX = 3;
 
-/** Whom to ask. */
+/** The name server to query. */
 export interface Lookup {
   readonly services: Services;
   readonly server: HostPort;

@@ -1,5 +1,5 @@
 /**
- * Encodes questions to name servers, and decodes their answers (RFC 1035, section 4).
+ * Encodes DNS queries, and decodes the responses (RFC 1035, section 4).
  * @module
  */
 import { ipFromBytes } from "../../base/address.ts";
@@ -86,7 +86,7 @@ export function decodeAnswer(bytes: Uint8Array, { name, type }: DnsQuestion): Dn
   }
   const answers = reader.records(answerCount);
   const authorities = reader.records(authorityCount);
-  const has = (section: readonly Place[], type: DnsQuestion["type"]) =>
+  const has = (section: readonly RecordLocation[], type: DnsQuestion["type"]) =>
     section.some((record) => record.type === RECORD_TYPES[type]);
   const records = answers.filter((record) => record.type === RECORD_TYPES[type])
     .map(({ at, length }) => textOf(type, new Reader(bytes, at), length));
@@ -134,14 +134,14 @@ function textOf(
   }
 }
 
-/** The type of a record, and the place of its data in the message. */
-interface Place {
+/** The type of a record, and the position of its data in the message. */
+interface RecordLocation {
   readonly type: number;
   readonly at: number;
   readonly length: number;
 }
 
-/** Reads a message from a place on. */
+/** Reads a message sequentially from an offset. */
 class Reader {
   readonly #bytes: Uint8Array;
   at: number;
@@ -165,7 +165,7 @@ class Reader {
     return Array.from({ length: count }, () => this.number(bytes));
   }
 
-  records(count: number): Place[] {
+  records(count: number): RecordLocation[] {
     return Array.from({ length: count }, () => {
       this.name();
       const type = this.number(2);

@@ -8,9 +8,8 @@ import type { Host, HostCall } from "../../runtime/host.ts";
 import { FIND_MANAGER } from "./package_managers.ts";
 
 /**
- * Prints the facts, each after its name on a line of its own, and starts few processes: each daemon
- * runs it at its start. Where systemd-detect-virt is missing, its names are given to what the firmware
- * says.
+ * Prints each fact as `name=value` on its own line. It starts few processes, since every daemon runs it at
+ * startup. Without systemd-detect-virt, it derives the same names from the firmware's data.
  */
 const SCRIPT = `
   ${FIND_MANAGER}
@@ -96,9 +95,9 @@ const DERIVED: Partial<Record<FactName, (lines: ReadonlyMap<string, string>) => 
     return count > 0 ? String(count) : "";
   },
   /**
-   * All blocks of memory, as lsmem(1) counts them: MemTotal lacks what the kernel keeps, so that a
-   * machine with 4G would have 3.8G. It is the answer of kernels that know no blocks, and of a container
-   * whose limit LXCFS has mounted on /proc/meminfo.
+   * Counts the memory blocks, as lsmem(1) does. MemTotal omits what the kernel reserves, so a machine with 4G
+   * would have 3.8G. MemTotal is used only if the kernel has no blocks, or if LXCFS has mounted a container's
+   * limit on /proc/meminfo.
    */
   memory: (lines) => {
     const blocksBytes = Number(lines.get("blocks")) * parseInt(lines.get("block_size") ?? "", 16);

@@ -1,11 +1,11 @@
 /**
- * The differences of a folder in words.
+ * Describes the differences of a directory.
  * @module
  */
 import { printable } from "../../base/printable.ts";
 import type { FolderFindings, FolderStep } from "../content_access.ts";
 
-/** The words for steps that were made. */
+/** The past tense of each step. */
 export const DONE: Readonly<Record<FolderStep, string>> = {
   add: "added",
   change: "changed",

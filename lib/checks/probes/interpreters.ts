@@ -68,7 +68,7 @@ export function fileName(path: string): string {
   return whole.slice(whole.lastIndexOf("/") + 1);
 }
 
-/** Executables that are many programs; the name that one is called by decides which. */
+/** Multi-call executables, which behave as a different program depending on the name they are called by. */
 const MULTI_CALL = ["busybox", "toybox", "coreutils", "gossipcheck"];
 
 /** The arguments of a process from the name of its program on. */
@@ -79,14 +79,14 @@ function fromProgram({ executable, arguments: words }: ProcessEntry): readonly s
   return isBare && (isHidden || isMultiCall(executable)) ? words.slice(1) : words;
 }
 
-/** Whether an executable is many programs, as BusyBox is. */
+/** Whether an executable is a multi-call binary, such as BusyBox. */
 export function isMultiCall(executable: string): boolean {
   return MULTI_CALL.includes(fileName(executable));
 }
 
 /**
- * The file name of the program that a process runs: of its executable; if that is hidden, or is many
- * programs, the name that the process was called by.
+ * The name of the program that a process runs. This is normally the file name of its executable. If the
+ * executable is unreadable or a multi-call binary, it is the name by which the process was called.
  */
 export function programName(process: ProcessEntry): string {
   const { executable } = process;

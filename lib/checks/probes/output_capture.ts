@@ -11,8 +11,8 @@ import { ACTION_OUTPUT_MAX_BYTES } from "../../base/limits.ts";
 import { decodeUtf8 } from "../../base/utf8.ts";
 
 /**
- * Kept of each end of a stream. The result has half as much, so that its cut covers what the streams
- * have dropped.
+ * Bytes kept at each end of a stream. The result keeps half as much, so its gap covers any gap in the
+ * streams.
  */
 const END_BYTES = ACTION_OUTPUT_MAX_BYTES;
 
@@ -42,7 +42,7 @@ export class OutputCapture {
   }
 }
 
-/** A text without the line ends at its end. A regular expression for them takes quadratic time. */
+/** Removes trailing line endings. A regular expression would take quadratic time for this. */
 export function withoutLineEnds(text: string): string {
   let end = text.length;
   while (text[end - 1] === "\n" || text[end - 1] === "\r") end--;

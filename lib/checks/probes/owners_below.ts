@@ -37,7 +37,7 @@ export async function findOtherOwner(
   if (context.isConfined) throw new HostError("recursive needs the role admin");
   const findId = async (kind: "user" | "group", wanted: string | undefined) => {
     if (wanted === undefined || /^\d+$/.test(wanted)) return wanted ?? "-";
-    // Nothing belongs to an account that does not exist yet.
+    // If the account does not exist yet, use an id that no file has.
     return String((await context.host.accounts[kind](wanted, context))?.id ?? 2 ** 32 - 2);
   };
   const ids = [await findId("user", owner), await findId("group", group)];

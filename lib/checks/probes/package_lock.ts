@@ -5,9 +5,10 @@
 import type { Host, HostCall } from "../../runtime/host.ts";
 
 /**
- * A shell function that prints the holder, as `apt-get (pid 12)`; its status is 1 if there is none.
- * dpkg, apt, rpm, dnf 5 and apk lock a file; dnf 4, yum and zypper write their pid into one. The device
- * in /proc/locks is not that of stat(1) on overlayfs and Btrfs, so the open files confirm an inode.
+ * A shell function that prints the holder of the lock, such as `apt-get (pid 12)`, or returns 1 if there is
+ * none. dpkg, apt, rpm, dnf 5 and apk lock a file; dnf 4, yum and zypper write a pid file. On overlayfs and
+ * Btrfs, /proc/locks shows a different device than stat(1), so a matching inode is confirmed by the process's
+ * open files.
  */
 export const LOCK_HOLDER = `
   lock_holder() {

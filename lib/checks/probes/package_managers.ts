@@ -85,7 +85,7 @@ const COMPARE_SCRIPT = `
   esac
 `;
 
-/** What a version may consist of, in every manager. No character has a meaning in a script. */
+/** The syntax of a version, for all managers. None of these characters is special in the scripts. */
 export const VERSION_PATTERN = "[A-Za-z0-9][A-Za-z0-9.+~^:_-]*";
 
 /** A package of which files are on the host. */
@@ -93,7 +93,7 @@ export interface InstalledPackage {
   readonly name: string;
   readonly version: string;
   readonly architecture: string;
-  /** For the architecture `all` of dpkg: that of the host, by which apt names the package too. */
+  /** For a dpkg package of the architecture `all`: the host's architecture, under which apt also lists it. */
   readonly hostArchitecture?: string;
   /** The state in which dpkg stopped to install or remove it, such as `half-configured`. */
   readonly unfinished?: string;

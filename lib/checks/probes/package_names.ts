@@ -60,7 +60,7 @@ function isRpmLabel(text: string, { name, version, architecture }: InstalledPack
   return ["", ...versions].some((each) => rest === each || rest === `${each}.${architecture}`);
 }
 
-/** Matches like fnmatch(3). It takes the first place for each piece between stars, so it never backtracks. */
+/** Matches like fnmatch(3). It takes the first match of each part between stars, so it never backtracks. */
 function wildcardMatcher(pattern: string, whole: string): (text: string) => boolean {
   if (!hasWildcards(pattern)) return (text) => text === pattern;
   const pieces = pattern.split("*").map((piece, index, { length }) => {

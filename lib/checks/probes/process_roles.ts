@@ -1,6 +1,6 @@
 /**
- * Tells the processes of gossipcheck, and those that called it, from all others: their arguments
- * contain what a check searches for, since they name the check file or the command itself.
+ * Identifies gossipcheck's own processes and their callers. Their arguments must not match a check: they may
+ * contain the very text that the check searches for, in the name of a check file or in a command.
  * @module
  */
 import { calledProgram, type Program } from "../../base/called_program.ts";
@@ -8,10 +8,11 @@ import type { ProcessEntry, ProcessList } from "../../runtime/host.ts";
 import { fileName, isShell, programName } from "./interpreters.ts";
 
 /**
- * What a process is to gossipcheck. `own`: a program of gossipcheck, one that called it, that it
- * called, or that a pipe connects with it; its arguments satisfy no check. `caller`: a service that
- * called `gcheck` itself, such as a build server; it cannot be told from a wrapper. `other`: all
- * else.
+ * How a process is related to gossipcheck.
+ *
+ * - `own`: a gossipcheck program, or its caller, child or neighbour in a pipeline. Its arguments are ignored.
+ * - `caller`: a service that called `gcheck`, such as a build server. It cannot be told from a wrapper.
+ * - `other`: any other process.
  */
 export type ProcessRole = "own" | "caller" | "other";
 
@@ -62,16 +63,16 @@ export class ProcessRoles {
     return this.#roles.get(pid) ?? "other";
   }
 
-  /** Whether its arguments do not count although they do not name a program of gossipcheck. */
+  /** Whether the arguments of a process are ignored only because of its relation to a gossipcheck process. */
   isPassedOver(process: ProcessEntry): boolean {
     return this.of(process) === "own" && ownProgram(process) === undefined &&
       !process.isOwnShell && !callsOwnProgram(process);
   }
 
   /**
-   * Marks the processes that called this one: shells, commands that name a program of gossipcheck,
-   * and for `gcheck` all that share its session, up to a service. The parents of a daemon may be
-   * its supervisor, which is a service.
+   * Marks the ancestors that called this process: shells, and commands that name a gossipcheck program. For
+   * `gcheck`, it also marks the ancestors in the same session, up to a service. It does not do that for a
+   * daemon, whose parent may be a supervisor.
    */
   #markCallers(
     process: ProcessEntry,
@@ -94,9 +95,9 @@ export class ProcessRoles {
   }
 
   /**
-   * Marks what actions and checks run at the moment: the descendants of the shells that gossipcheck
-   * started, each of which leads a session. What an action left in the background is no longer one,
-   * since its parent has ended.
+   * Marks the processes of running actions and checks. These descend from the shells that gossipcheck
+   * started, each of which leads a session. A process that an action left in the background is not marked,
+   * since its parent has exited.
    */
   #markChildrenOfShells(processes: readonly ProcessEntry[]): void {
     const belongs = (process: ProcessEntry, depth = 0): boolean => {

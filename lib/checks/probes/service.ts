@@ -59,7 +59,7 @@ export function serviceCall({ signal }: ProbeContext, timeoutMs = SERVICE_TIMEOU
   return { timeoutMs, signal };
 }
 
-/** Starts a time that several calls share: each gets what is left of it. */
+/** Starts a timeout that several calls share. Each call gets the remaining time. */
 export function sharedCalls({ host, signal }: ProbeContext, timeoutMs: number): () => ServiceCall {
   const { clock } = host.services;
   const endMs = clock.nowMs() + timeoutMs;

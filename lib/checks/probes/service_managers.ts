@@ -26,9 +26,9 @@ export const SERVICE_NAME: Kind<string> = {
 
 /** What a service manager says of a service. */
 export interface ServiceStatus {
-  /** Whether it runs, as the manager says it: `active`, `stopped`; an error if that is not known. */
+  /** The state as the manager names it, such as `active` or `stopped`; an error if it is not known. */
   readonly state: string | HostError;
-  /** Whether it is in the middle of its start; the pause between two attempts is not. */
+  /** Whether the service is starting. Waiting for an automatic restart does not count. */
   readonly isStarting?: boolean;
   /** Whether it starts with the machine; an error if that is not known. */
   readonly isEnabled: boolean | HostError;
@@ -300,8 +300,8 @@ const ALIAS_SCRIPT = `
 `;
 
 /**
- * As `serviceStatus`, but also by an alias that systemd does not know now: disabling a unit removes its
- * aliases. `unitId` is then the unit's own name. An alias of several units names none.
+ * As `serviceStatus`, but also finds a disabled unit by its alias, which systemd forgets when the unit is
+ * disabled. `unitId` is then the unit's real name. An alias that several units declare is not resolved.
  */
 export async function findService(
   name: string,
@@ -324,8 +324,8 @@ export async function findService(
 const INSTANCES_SCRIPT = 'systemctl show -p Id,Type,ActiveState,SubState -- "$@"';
 
 /**
- * A unit such as Debian's `postgresql` has no process, and stays active whatever becomes of the instances
- * that it has started. Finds one that has failed, or a stopped one if none runs.
+ * Finds a failed instance of a grouping unit, or a stopped instance if none is running. A unit such as
+ * Debian's `postgresql` has no process, and stays active whatever happens to its instances.
  */
 async function findDownInstance(
   unit: UnitProperties,

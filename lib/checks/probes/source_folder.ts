@@ -1,5 +1,5 @@
 /**
- * Compares a folder of the host with a content that the members spread.
+ * Compares a directory on the host with an artifact that the members distribute.
  * @module
  */
 import { HostError, UsageError } from "../../base/errors.ts";
@@ -36,7 +36,7 @@ export const CONTENT: Kind<ContentName> = {
   },
 };
 
-/** What a folder is to be, as the fields of `directory_equals` say it. */
+/** The desired state of a directory, from the fields of `directory_equals`. */
 export interface SourcedFolder {
   readonly path: string;
   readonly content: ContentName | undefined;
@@ -47,20 +47,20 @@ export interface SourcedFolder {
   readonly repair: boolean;
 }
 
-/** A folder beside its content. */
+/** The result of comparing a directory with its artifact. */
 export type SeenFolder =
   /** Why it cannot be compared. */
   | { readonly obstacle: string }
   | {
     readonly realPath: string;
     readonly found: FolderFindings;
-    /** The pieces of the list. */
+    /** The chunks that store the artifact's file list. */
     readonly parts: readonly string[];
-    /** What the host lacks for it: its parent, its owner or its group. */
+    /** Describes a missing prerequisite: the parent directory, the owner or the group. */
     readonly lack?: string | undefined;
   };
 
-/** Compares a folder with its content. Rejects with `HostError`. */
+/** Compares a directory with its artifact. Rejects with `HostError`. */
 export async function lookAtFolder(
   fields: SourcedFolder,
   context: ProbeContext,
@@ -68,7 +68,7 @@ export async function lookAtFolder(
   const { host, isConfined = false, signal } = context;
   const { content, exclude = [], delete: deletes, repair: isRepaired } = fields;
   if (content === undefined) throw new HostError("gcheck has not read the source of this check");
-  // Reasons quote `fields.path` whole: a part of a secret in it would not be redacted.
+  // Reasons quote `fields.path` unchanged, because a shortened secret in it would not be redacted.
   const path = withoutLastSlash(fields.path);
   const status = await host.fileStatus(path, { ...context, follow: false });
   if (status?.type === "symlink") {
@@ -110,7 +110,7 @@ export async function lookAtFolder(
   };
 }
 
-/** The paths in a folder, from its top, that other checks keep: also through a link such as `current`. */
+/** The relative paths in a directory that other checks manage, including through a link such as `current`. */
 async function findSpared(tops: readonly string[], context: ProbeContext): Promise<string[]> {
   const { wholeHost = context.host } = context;
   const all = await Promise.all((context.keptPaths?.() ?? []).map(async (kept) => {

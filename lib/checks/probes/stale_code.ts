@@ -19,7 +19,7 @@ export interface StaleUnit {
   readonly needsReboot: boolean;
   /** The running services that systemd restarts with it, since they require it or are a part of it. */
   readonly dependents?: readonly string[];
-  /** Whether the process that asks runs in it. */
+  /** Whether this process runs in the unit. */
   readonly isOwn: boolean;
 }
 
@@ -30,9 +30,10 @@ const NO_SYSTEMD = 3;
 const NO_ACCESS = 4;
 
 /**
- * Prints a line for each of some units that the host's needrestart would not restart. Its configuration
- * is a program in Perl. If that has an error, nobody knows what the host spares. The daemon's own unit is left
- * out: its installation exempts it only so that needrestart does not end an upgrade that it runs.
+ * Prints a line for each given unit that the host's needrestart would not restart. The configuration of
+ * needrestart is a Perl program; if it has an error, the script fails, since the exemptions are then unknown.
+ * The daemon's own unit is ignored: it is exempted only so that needrestart does not interrupt an upgrade
+ * that the daemon is running.
  */
 const NEEDRESTART = `
   spared() {
@@ -48,7 +49,7 @@ const NEEDRESTART = `
   }
 `;
 
-/** Prints the running units that a restart of one restarts too, also through others. */
+/** Prints the running units that are restarted together with a unit, directly or indirectly. */
 const DEPENDENTS = `
   dependents() {
     known=$1 level=$1
@@ -65,8 +66,8 @@ const DEPENDENTS = `
 
 /**
  * Prints `own UNIT`, then `process UNIT START FILE` for each process with replaced code, and then the
- * properties of these units, with the START of the main process. Programs such as Java load code from
- * temporary files that they delete at once. A process in a container has that container's files.
+ * properties of these units, with the START of the main process. It ignores temporary files, from which
+ * programs such as Java load code before deleting them. It also ignores processes in containers.
  */
 const SCRIPT = `
   [ -d /run/systemd/system ] || exit ${NO_SYSTEMD}
@@ -163,12 +164,15 @@ export async function findStaleUnits(context: ProbeContext): Promise<StaleUnit[]
 /** What `systemctl show` says of a unit. */
 type Properties = Readonly<Partial<Record<string, string>>>;
 
-/** A restart would run a backup or a similar task twice. */
+/** Whether a unit is a job that ends by itself. Restarting it would run a backup or a similar task twice. */
 function endsByItself({ Type, ActiveState, TriggeredBy = "" }: Properties): boolean {
   return Type === "oneshot" && ActiveState === "activating" || /\.timer\b/.test(TriggeredBy);
 }
 
-/** A restart of a unit also restarts those that require it. A transient one may be a single command. */
+/**
+ * Whether a unit must not be restarted. The units that a restart would also restart count too. A transient
+ * unit is protected, because it may be a one-off command.
+ */
 function isProtected(properties: Properties, isOwn: boolean): boolean {
   const { Unit = "", RequiredBy, BoundBy, ConsistsOf, Dependents, Spared, Transient, Type } =
     properties;
@@ -189,8 +193,8 @@ export function describeStale(units: readonly StaleUnit[]): string {
 }
 
 /**
- * The units that run replaced code, other than those of `except`. One whose restart would also restart
- * one of those needs a reboot. Rejects with `HostError`.
+ * The units that run replaced code, without those in `except`. A unit needs a reboot if restarting it would
+ * also restart a unit in `except`. Rejects with `HostError`.
  */
 export async function findStaleServices(
   except: readonly string[] | undefined,

@@ -61,7 +61,8 @@ const RESTARTS_SCRIPT = 'sleep 1; systemctl show -p NRestarts -- "$1"';
 
 /** How long a running unit has run; `undefined` if systemd does not say. */
 export function uptimeMs(unit: UnitProperties, context: ProbeContext): number | undefined {
-  // The uptime of the machine includes its sleep, and in some containers it is that of the container.
+  // Prefer the wall clock. /proc/uptime includes time in suspend, and in some containers it is the
+  // container's.
   const byWall = context.host.services.clock.wallMs() - timeOf(unit.ActiveEnterTimestamp);
   if (byWall >= 0) return byWall;
   const ms = 1_000 * Number(unit.Uptime) - Number(unit.ActiveEnterTimestampMonotonic) / 1_000;
@@ -69,8 +70,8 @@ export function uptimeMs(unit: UnitProperties, context: ProbeContext): number | 
 }
 
 /**
- * Whether systemd keeps restarting a running unit. Its counter does not say when the restarts were. If
- * the journal does not either, a young unit is watched until it restarts again or is stable.
+ * Whether systemd keeps restarting a running unit. `NRestarts` has no timestamps, so they are read from the
+ * journal. If the journal has none, a recently started unit is watched until it restarts again or is stable.
  */
 export async function isInCrashLoop(unit: UnitProperties, context: ProbeContext): Promise<boolean> {
   const restarts = Number(unit.NRestarts);
@@ -120,8 +121,9 @@ export async function lastRun(
 }
 
 /**
- * Whether the run of a later source counts in place of another. Of one run, the earlier source is right,
- * since `reset-failed` changes what systemd shows; but the journal does not have every signal.
+ * Whether `run`, from a later source, replaces `other`. For different runs, the newer one wins. For the same
+ * run, the earlier source wins, since `reset-failed` changes what systemd shows. The exceptions are a stop, a
+ * signal or a reboot, which the journal may not record correctly.
  */
 function replaces(run: UnitRun, other: UnitRun): boolean {
   if (!run.invocation || run.invocation !== other.invocation) return run.endedMs > other.endedMs;
@@ -135,8 +137,8 @@ function shownRun(unit: UnitProperties): UnitRun | undefined {
   const failedMs = state === "failed" ? timeOf(unit.InactiveEnterTimestamp) : NaN;
   if (!Number.isNaN(failedMs)) return { endedMs: failedMs, result, invocation };
   const endedMs = timeOf(unit.ExecMainExitTimestamp);
-  // A unit that runs again has the result `success`, and one with several commands is not done. After a
-  // start that a condition has skipped, the times are those of an earlier run.
+  // A unit that is running again shows the result `success`, and one with several commands may not be done.
+  // If a condition skipped the start, the times belong to an earlier run.
   if (Number.isNaN(endedMs) || state.endsWith("activating") || result === "exec-condition") {
     return undefined;
   }
@@ -158,7 +160,7 @@ async function lastLoggedRun(
   unit: UnitProperties,
   context: ProbeContext,
 ): Promise<UnitRun | undefined> {
-  // Starts that a condition has skipped must not crowd out the last end.
+  // Query the ends separately, so that many skipped starts cannot push the last end out of the results.
   const [ends, steps, boot] = await Promise.all([
     messagesOf(unit, [UNIT_SUCCESS, UNIT_FAILURE], context),
     messagesOf(unit, STEPS, context),
@@ -183,14 +185,14 @@ function judgeMessages(
   );
   const [failure, success, started] = [UNIT_FAILURE, UNIT_SUCCESS, UNIT_STARTED].map(find);
   if (failure !== undefined) return end(failure, failure.result ?? "failed");
-  // A start that a condition has skipped has the id of one that has finished.
+  // A start that a condition has skipped has the same message id as a finished start, so check the text.
   const hasStarted = started !== undefined && /^(?:Finished|Started) /.test(started.text);
   if (hasStarted && unit.RemainAfterExit === "yes") {
-    // Such a unit has its message of success only when it is stopped.
+    // Such a unit logs its success only when it is stopped, so count the end of its start.
     return ["oneshot", "forking"].includes(unit.Type ?? "") ? end(started, "success") : undefined;
   }
   if (success !== undefined) {
-    // A stop before the end of the start has no message of its beginning.
+    // If a unit is stopped while it is starting, systemd logs "stopped" without "stopping".
     const wasStopped = find(UNIT_STOPPING) ??
       (!started && find(UNIT_STARTING) && find(UNIT_STOPPED));
     return end(success, wasStopped ? STOPPED : "success");

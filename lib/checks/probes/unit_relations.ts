@@ -63,8 +63,8 @@ export async function findRelations(name: string, context: ProbeContext): Promis
 }
 
 /**
- * The running units that stop if a unit is restarted, and that nothing would start again: not the jobs of
- * timers. For a socket, its service is one of them. Rejects with `HostError`.
+ * The running units that stop if a unit is restarted, and that nothing would start again. Jobs of timers are
+ * not included. For a socket, its service is included. Rejects with `HostError`.
  */
 export async function listDependents(name: string, context: ProbeContext): Promise<string[]> {
   const own = await showUnits([name], context);
@@ -85,16 +85,16 @@ export async function listTriggered(name: string, context: ProbeContext): Promis
   return (await showUnits(names, context)).filter(isUp).map(({ Id }) => Id!);
 }
 
-/** Those of some units that exist, and neither run nor start. Rejects with `HostError`. */
+/** Selects the units that exist, but are neither running nor starting. Rejects with `HostError`. */
 export async function listDown(names: readonly string[], context: ProbeContext): Promise<string[]> {
   const units = await showUnits(names, context);
   return units.filter((unit) => unit.LoadState === "loaded" && !isUp(unit)).map(({ Id }) => Id!);
 }
 
 /**
- * Why a service that must stay stopped would run again: a socket or a path starts it. With `afterBoot`, one
- * that is only enabled counts too, and so does a timer: without it, a job may just be idle. Undefined if none
- * does. Rejects with `HostError`.
+ * Describes the socket or path units that would start a stopped service again; undefined if there are none.
+ * With `afterBoot`, units that are only enabled count too, and so do timers. Without `afterBoot`, timers are
+ * ignored, since a job is normally stopped between its runs. Rejects with `HostError`.
  */
 export async function describeTriggers(
   { unit, unitFileState }: ServiceStatus,
@@ -115,7 +115,9 @@ export async function describeTriggers(
     'check of its own, or add "masked: true"';
 }
 
-/** The units that count, and that the properties `keys` lead to, directly or not. `name` is left out. */
+/**
+ * Follows the properties `keys` transitively, and returns the units that `counts` accepts, without `name`.
+ */
 async function followRelations(
   from: readonly Unit[],
   { name, keys, counts }: { name: string; keys: readonly string[]; counts(unit: Unit): boolean },

@@ -47,8 +47,8 @@ const FILES_MAX = 500;
 const OWN_NAME = /gossipcheck|^gcheck$/;
 
 /**
- * Prints those of the paths that belong to a package, or that ucf keeps for one. dpkg takes a path with a
- * wildcard for a pattern.
+ * Prints the given paths that belong to a package, or that ucf manages for a package. Wildcards are escaped,
+ * because dpkg would read them as a pattern.
  */
 const PACKAGE_FILES = String.raw`
   PATH=$PATH:/usr/sbin:/usr/bin:/sbin:/bin
@@ -105,7 +105,7 @@ export async function findUnmanagedFiles(
   const files = await listRemovable(unnamed, { real, places }, context);
   if (files.length === 0) return { files };
 
-  // Only now, since most runs find nothing: a check may name a file through a link.
+  // A check may name a file through a link. Resolve links only now, since most runs find nothing to remove.
   const own = await withRealPaths(scope.own, context);
   const all = [...own, ...await withRealPaths(scope.others ?? [], context)];
   const left = files.filter(({ name }) => !isNamed(name, all));
@@ -164,7 +164,7 @@ async function listRemovable(
   return files.filter((file) => !spell(file).some((path) => packaged.has(path)));
 }
 
-/** The paths, and also those that they are without the links above them, and at their end. */
+/** Adds two variants of each path: with the links in its parent directories resolved, and fully resolved. */
 async function withRealPaths(
   named: readonly NamedPath[],
   context: ProbeContext,
@@ -172,7 +172,7 @@ async function withRealPaths(
   const { wholeHost = context.host } = context;
   const resolved = new Map<string, string | undefined>();
   const resolve = async (path: string) => {
-    // No file of the directory is behind a path that cannot be resolved.
+    // A path that cannot be resolved cannot lead to a file in the directory.
     if (!resolved.has(path)) {
       resolved.set(path, await wholeHost.realPath(path, context).catch(() => undefined));
     }

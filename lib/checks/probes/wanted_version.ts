@@ -14,11 +14,11 @@ import { MATCH_VERSIONS, versionMatcher } from "./package_versions.ts";
 /** A comparison with a version. */
 interface VersionComparison {
   readonly version: string;
-  /** Whether it holds for the sign of the installed version minus this one. */
+  /** Whether the comparison is true, given the sign of the installed version minus `version`. */
   readonly holds: (order: number) => boolean;
 }
 
-const HOLDS: Readonly<Record<string, (order: number) => boolean>> = {
+const OPERATORS: Readonly<Record<string, (order: number) => boolean>> = {
   "=": (order) => order === 0,
   "!=": (order) => order !== 0,
   ">": (order) => order > 0,
@@ -46,7 +46,7 @@ export const VERSION: Kind<WantedVersion> = {
     const comparisons = value.split(",").map((part) => {
       const [, operator = "=", version] =
         part.trim().match(new RegExp(`^(>=|<=|!=|[=<>])?\\s*(${VERSION_PATTERN})$`)) ?? [];
-      if (version !== undefined) return { version, holds: HOLDS[operator]! };
+      if (version !== undefined) return { version, holds: OPERATORS[operator]! };
       throw new UsageError(`is ${quote(value)}; expected a version such as "1.2-3" or ">=1.2,<2"`);
     });
     return { expected: value, comparisons };

@@ -22,8 +22,8 @@ export interface OwnIds {
 }
 
 /**
- * A plan whose first operations take access away. Nothing that is wrong with the rest keeps them from
- * running: a refusal becomes a last step that fails, and each failure also says what was taken away.
+ * Builds a plan that revokes access first, whatever is wrong with the remaining steps. If those steps are
+ * refused, the refusal becomes a final step that fails. Each failure also says what was revoked.
  */
 export function revokeFirst(
   revoking: readonly Operation[],
@@ -40,7 +40,7 @@ export function revokeFirst(
   }
 }
 
-/** A plan that takes access away, and then fails with the refusal of the rest. */
+/** Builds a plan that revokes access, and then fails with the reason why the remaining steps were refused. */
 export function revokeAndFail(revoking: readonly Operation[], refusal: string): RepairPlan {
   const command = [`${describeDone(revoking)}, but ${refusal}`];
   const words = `and then fail: ${refusal}`;
@@ -57,12 +57,15 @@ export function leaving(user: string, group: string): Operation {
   return { kind: "run", ...wording("remove", `${user} from group ${group}`), command };
 }
 
-/** The lacks of an operation that needs these accounts. */
-export function lackAll(kind: "user" | "group", names: readonly string[]): Prerequisite[] {
+/** The prerequisites of an operation that needs these missing accounts. */
+export function listAccountPrerequisites(
+  kind: "user" | "group",
+  names: readonly string[],
+): Prerequisite[] {
   return names.map((name) => ({ kind, name, refusal: `no such ${kind}: ${name}` }));
 }
 
-/** The problems of a check with `absent`: it names root, or has one of these attributes. */
+/** Validates a check with `absent`: it must not name root, or have any of these attributes. */
 export function removalProblems(
   fields: FieldValues,
   given: ReadonlySet<string>,
@@ -102,7 +105,9 @@ export function requireOther(
   }
 }
 
-/** Why a repair leaves an account alone: it is one of a directory service. Undefined if it is local. */
+/**
+ * Why a repair must not change an account that comes from a directory service. Undefined for a local account.
+ */
 export async function refuseRemote(
   kind: "user" | "group",
   name: string,

@@ -21,7 +21,7 @@ export interface WriterAccess extends WriterFolders {
   readonly command: readonly string[];
 }
 
-/** What carries out a repair or an action. */
+/** How a repair or an action is run: as a shell command, or as an order for the writer. */
 export type RepairCall = { readonly shell: string } | { readonly order: WriterOrder };
 
 /** Where calls run. */
@@ -31,13 +31,12 @@ export interface CallHost {
   readonly writer?: WriterAccess | undefined;
 }
 
-/** Options of `planCall`. */
 export interface PlanCallOptions {
   /** The check's own action. */
   readonly after: string | undefined;
-  /** Whether a failure of that action puts the written files back. */
+  /** Whether the written files are rolled back if that action fails. */
   readonly undoes?: boolean | undefined;
-  /** Whether a shared call has done the operations already. */
+  /** Whether the operations have already run, in a call that was shared with other checks. */
   readonly hasRun?: boolean;
   readonly sentAtMs?: number | undefined;
   /** As in `WriterOrder`. */
@@ -53,7 +52,9 @@ export interface OrderEnd extends Pick<WriterAnswer, "edited" | "lost"> {
 /** A step that a shell can take without the writer. */
 type ShellStep = Extract<OrderStep, { readonly kind: "print" | "shell" }>;
 
-/** The call of a plan and of the action after it. If all succeeds, its last line says what was done. */
+/**
+ * Builds the call that runs a plan and then the check's action. On success, its last line says what was done.
+ */
 export function planCall({ operations }: RepairPlan, options: PlanCallOptions): RepairCall {
   const { after, hasRun = false, sentAtMs, change } = options;
   const steps = operations.flatMap((operation): OrderStep[] => [
@@ -62,7 +63,7 @@ export function planCall({ operations }: RepairPlan, options: PlanCallOptions): 
   ]);
   if (after !== undefined) {
     const undoes = options.undoes === true && operations.length > 0;
-    // An action that follows a changed unit sees the new one, and systemd the old one after an undo.
+    // If a unit file changed, reload systemd before the action, and again after a rollback.
     const afterUndo = changesUnits(operations) ? programShell(RELOAD_UNITS) : undefined;
     const command = `${afterUndo ? `${afterUndo} && ` : ""}/bin/sh -c ${quoteWord(after)} 6<&-`;
     steps.push({ kind: "shell", command, undoes, afterUndo });
@@ -106,8 +107,8 @@ export async function runOrder(
 }
 
 /**
- * A call as a detached action, which cannot use the daemon's writers. A writer of its own takes all steps
- * up to the last one that needs it.
+ * Converts a call to a detached action, which cannot use the daemon's writer processes. It starts its own
+ * writer for all steps up to the last one that needs a writer.
  */
 export function detachCall(
   call: RepairCall,

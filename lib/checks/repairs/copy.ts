@@ -1,6 +1,7 @@
 /**
- * The `copy` of a file. It travels as a `command` with one of `COPY_SCRIPTS`, which names it in a policy
- * and in the audit log. It runs as a repair, and has the result that the script would have.
+ * `gcheck copy` of a single file. It is sent as a `command` check with one of `COPY_SCRIPTS`, which
+ * identifies it in a policy and in the audit log. The script is not run: a repair does the work, and reports
+ * the result that the script would have had.
  * @module
  */
 import { quote } from "../../base/quote.ts";
@@ -19,7 +20,7 @@ const FIELDS = ["command", "script", "stdin", "output"];
 
 /** The arguments of a script: `[-FLAG[=VALUE]]… NAME DESTINATION`. */
 interface CopyArguments extends KeptFile {
-  /** That of the source, or `-` for stdin. */
+  /** The name of the source, or `-` for stdin. */
   readonly name: string;
   readonly isDryRun: boolean;
 }
@@ -32,7 +33,7 @@ export function isCopy({ fields }: Probed): boolean {
     Object.keys(fields).every((field) => FIELDS.includes(field));
 }
 
-/** How the type of such a check differs from `command`. It fails only until its repair has run. */
+/** The traits in which a copy differs from `command`. Its check fails only until its repair has run. */
 export const COPY_TRAITS: Pick<CheckType, "changesHost" | "probe" | "repair"> = {
   changesHost: () => false,
   async probe(fields, context) {
@@ -51,7 +52,7 @@ export const COPY_TRAITS: Pick<CheckType, "changesHost" | "probe" | "repair"> = 
       const { path, name } = readArguments(fields);
       return { path, extent: "file", nameInside: name };
     },
-    // Its look has made and verified the plan.
+    // The probe has already made and verified the plan.
     look: (_fields, { seen }) => Promise.resolve(seen),
     plan: (_fields, plan) => plan as RepairPlan,
   },

@@ -1,7 +1,8 @@
 /**
- * The scripts that name the `copy` of a file and the repair of `file_equals`. Members of 0.5.0 and earlier
- * run them. Later ones recognize them, and let the writer do what they say (`copy.ts`). A node's
- * `-allow-commands` names a script by its SHA-256, so these texts must not change.
+ * The scripts that identify the `copy` of a file and the repair of `file_equals`. Members up to 0.5.0 run
+ * them. Later members recognize them, and let the writer do the same work (`copy.ts`).
+ *
+ * A node's `-allow-commands` identifies a script by its SHA-256, so these texts must not change.
  * @module
  */
 import { NEW_FILE_MODE, NOT_VALID } from "../../writer/operations.ts";
@@ -38,16 +39,17 @@ fi`,
 };
 
 /**
- * `COPY_SCRIPT` with two more arguments: `-validate=COMMAND` must accept the new file, and `-secret`
- * leaves out what that command says. The command gets a hidden copy in the directory of the destination,
- * where relative includes work. Without `-validate`, as when a write is undone, nothing is tested. It is
- * a script of its own, so that a policy that allows the other one stays valid.
+ * `COPY_SCRIPT` with two more arguments: `-validate=COMMAND` must accept the new file, and `-secret` hides
+ * that command's output. The command gets a hidden copy in the destination's directory, so that relative
+ * includes work. A rollback omits `-validate`, and then nothing is tested.
+ *
+ * This is a separate script, so that policies which allow `COPY_SCRIPT` by its digest stay valid.
  */
 export const VALIDATING_COPY_SCRIPT: string = copyScript(VALIDATING);
 
 /**
- * `VALIDATING_COPY_SCRIPT` for a large file. Its stdin names the files whose bytes are to be joined, each
- * followed by NUL; with `-whole`, as when a write is undone, it has the bytes. It shows no difference.
+ * `VALIDATING_COPY_SCRIPT` for a large file. Its stdin is a NUL-terminated list of the files to concatenate.
+ * With `-whole`, which a rollback uses, stdin is the content itself. It shows no diff.
  */
 export const LARGE_COPY_SCRIPT: string = `content() {
   if [ "$whole" ]; then cat /dev/stdin; else xargs -0 cat </dev/stdin; fi

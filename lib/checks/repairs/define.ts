@@ -1,5 +1,5 @@
 /**
- * Defines a check type whose verdict and plan come from one look at the host.
+ * Defines a check type whose outcome and repair plan both come from one reading of the host's state.
  * @module
  */
 import {
@@ -18,7 +18,7 @@ import type { RepairPlan, RepairTraits } from "./repair.ts";
 export interface RepairedDefinition<F, Seen> extends Omit<TypeDefinition<F>, "probe" | "repair"> {
   /** Reads the host, and changes nothing. Rejects with `HostError`. */
   look(fields: ReadFields<F>, context: ProbeContext): Promise<Seen>;
-  /** It is pure. */
+  /** Decides the outcome from that state, without I/O. */
   judge(fields: ReadFields<F>, seen: Seen): ProbeOutcome;
   /** As in `RepairType`. */
   plan(fields: ReadFields<F>, seen: Seen): RepairPlan;

@@ -1,11 +1,11 @@
 /**
- * Which folders have to do with the daemon's own files.
+ * Detects directories that overlap the daemon's own files.
  * @module
  */
 import { isWithin } from "../../base/paths.ts";
 import type { Host } from "../../runtime/host.ts";
 
-/** Whether a real path is above or below one of the daemon's paths, or where one of those leads. */
+/** Whether a real path contains, or is inside, one of the daemon's paths or their link targets. */
 export async function holdsOwnFiles(
   path: string,
   ownPaths: readonly string[],

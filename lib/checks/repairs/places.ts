@@ -1,5 +1,5 @@
 /**
- * Finds where a repair would write, by the writer's rule on links.
+ * Resolves the path that a repair would write to, with the same rules for symbolic links as the writer.
  * @module
  */
 import type { FileStatus } from "../../runtime/host.ts";
@@ -21,13 +21,14 @@ export interface NamedEntry {
 }
 
 /** Walks a path. Rejects with `RepairRefusal` if the writer would refuse it, and with `HostError`. */
-export async function findPlace(
+export async function resolveDestination(
   path: string,
   context: ProbeContext,
   options: Pick<WalkOptions<NamedEntry>, "follow" | "below"> = {},
 ): Promise<Place<NamedEntry>> {
   const { wholeHost: host = context.host } = context;
-  // A confined host refuses a path that its check may not look at, and also the directories above.
+  // Test the path itself with the confined host. The walk needs the whole host, because the confined host
+  // would also refuse the parent directories.
   if (host !== context.host) {
     await context.host.fileStatus(path, { ...context, follow: options.follow ?? false });
   }

@@ -1,5 +1,6 @@
 /**
- * Whether a plan can work: on the host as it is, and in a dry run after the plans that come before it.
+ * Decides whether a plan can work. A dry run changes nothing, so it _projects_ what the earlier plans would
+ * have created or removed, and tests each plan against that.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
@@ -10,31 +11,30 @@ import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { runScript } from "../probes/programs.ts";
 import { revokeAndFail } from "./accounts.ts";
-import { findPlace } from "./places.ts";
+import { resolveDestination } from "./places.ts";
 import { isProgram, type Provision, type RepairPlan, RepairRefusal } from "./repair.ts";
 
 /** The remedy for a missing directory. */
 const MAKE_DIRECTORY =
   'create it, or depend on a file_exists check with "filetype: directory" and "repair: true"';
 
-/** What earlier operations would have brought about. */
+/** The effects that earlier operations would have had. */
 export interface Projection {
   readonly expected: readonly Provision[];
-  /** Whether a shell action or a package comes before, after which anything that is missing may exist. */
+  /** Whether a shell action or a package operation comes earlier. Anything that is missing may then exist. */
   readonly isOpen: boolean;
 }
 
 /** The host as it is. */
 export const PRESENT: Projection = { expected: [], isOpen: false };
 
-/** Options of `projectPlan`. */
 export interface ProjectPlanOptions {
   readonly before: Projection;
-  /** A real run finds out by trying whether it may write. */
+  /** Only a dry run tests for write permission; a real run simply tries to write. */
   readonly isDryRun: boolean;
 }
 
-/** The projection after several others. */
+/** Merges several projections. */
 export function joinProjections(projections: readonly Projection[]): Projection {
   return {
     expected: [...new Set(projections.flatMap(({ expected }) => expected))],
@@ -42,7 +42,9 @@ export function joinProjections(projections: readonly Projection[]): Projection 
   };
 }
 
-/** The plan, or only its part that takes access away if the rest lacks what nothing before could provide. */
+/**
+ * Reduces a plan to the steps that revoke access, if another step needs something that cannot exist by then.
+ */
 export function reduceToRevocation(plan: RepairPlan, before: Projection): RepairPlan {
   const lack = plan.operations.flatMap(({ lacks = [] }) => lacks)
     .find((each) => !mayExist(each, before));
@@ -50,8 +52,9 @@ export function reduceToRevocation(plan: RepairPlan, before: Projection): Repair
 }
 
 /**
- * Resolves with the projection after a plan. Rejects with `RepairRefusal` if an operation cannot work, and
- * nothing before it could provide what it lacks; with `HostError` if the host lacks its program.
+ * Verifies a plan, and resolves with the projection after it. Rejects with `RepairRefusal` if an operation
+ * needs something that is missing and that no earlier operation could provide. Rejects with `HostError` if a
+ * required program is not installed.
  */
 export async function projectPlan(
   { operations }: RepairPlan,
@@ -105,13 +108,13 @@ function mayExist({ kind, name }: Provision, { expected, isOpen }: Projection): 
   });
 }
 
-/** Resolves with the path of an operation without its links. */
+/** Verifies that an operation can write to its path, and resolves with the real path. */
 async function requireDestination(
   operation: FileOperation,
   context: ProbeContext,
   { before, isDryRun }: ProjectPlanOptions,
 ): Promise<string> {
-  const place = await findPlace(operation.path, context, operation);
+  const place = await resolveDestination(operation.path, context, operation);
   const [missing, directory] = [findMissingParent(place), place.parent?.path ?? "/"];
   const last = before.expected.findLast(({ kind, name }) =>
     kind === "file" || kind === "removal" ? isWithin(directory, name) : isWithin(name, directory)

@@ -1,8 +1,15 @@
 /**
- * Defines repairs: what `repair: true` runs before a check's action.
+ * Defines repairs: what `repair: true` runs before a check's action. A repair reads the host's state, and
+ * turns it into a _plan_, which is a list of operations. A dry run prints their descriptions, and
+ * `lib/run/acting.ts` runs them like any action.
  *
- * A repair looks at the host, and a pure function turns what it saw into a plan: a list of operations. A
- * dry run prints their words, and `lib/run/acting.ts` carries them out as it runs any action.
+ * Invariants:
+ * - `look` changes nothing, and `plan` does no I/O. A dry run and a real run use the same two functions.
+ * - A repair that would do harm raises `RepairRefusal` while it is planned, before anything is changed. Only
+ *   steps that revoke access still run (`revokeFirst`).
+ * - Scripts are fixed texts. A check's values reach them only as quoted arguments or on stdin.
+ * - Operations run in order, and the first failure ends the repair.
+ * - `lines` depends only on the check's fields. Policies match these lines, so their form must not change.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
@@ -12,12 +19,15 @@ import type { FileOperation } from "../../writer/operations.ts";
 import type { FieldProblem, FieldValues, ProbeContext, ProbeOutcome } from "../probe_context.ts";
 import type { ContentPull } from "../content_access.ts";
 
-/** The action of a check with `repair: true` and no command: a check without an action changes nothing. */
+/**
+ * The placeholder action of a check that has `repair: true` but no `action`. It is needed because a check
+ * without an action never changes anything.
+ */
 export const NO_COMMAND = ":";
 
 /**
- * Something that an operation can bring about. `removal` is the absence of a path, and `tree` a folder or
- * a link, below which any path may exist.
+ * An effect of an operation. `removal` means that a path is absent. `tree` means a directory or a link below
+ * which any path may exist.
  */
 export interface Provision {
   readonly kind: "path" | "file" | "tree" | "removal" | "user" | "group" | "unit";
@@ -37,13 +47,12 @@ export interface ProgramOperation {
   readonly command: readonly string[];
   /** A fixed text for `/bin/sh`, without any value of the check, and its name in the audit log. */
   readonly script?: { readonly name: string; readonly text: string };
-  /** A line for its standard input, which is neither in a command line nor in the audit log. */
+  /** A line for the program's stdin. It appears in no command line, and not in the audit log. */
   readonly input?: string;
-  /** What the plan has done before it. If it fails, its last line begins with that. */
+  /** A description of the earlier steps. If this step fails, its last line of output begins with that. */
   readonly doneBefore?: string;
   /**
-   * Further arguments. If this is the only operation of its plan, it shares one call with those of its
-   * run.
+   * Further arguments. If this is its plan's only operation, it can be merged with the calls of other checks.
    */
   readonly operands?: readonly string[];
 }
@@ -52,63 +61,67 @@ export interface ProgramOperation {
 export type Operation = (FileOperation | ProgramOperation) & {
   /** What it does, to follow the word "would": `install nginx 1.22`. Absent if it only prepares the next. */
   readonly words?: string;
-  /** What results say after it: `installed nginx 1.22`. Absent if it says that itself. */
+  /** The description in the past tense: `installed nginx 1.22`. Absent if the operation prints its own. */
   readonly done?: string;
   /** The mode and the owner that a write sets, for `-dry-run -diff`: `would change: mode 644 to 600`. */
   readonly preview?: string;
-  /** Beside the directory and the accounts that an operation on a file names. */
+  /**
+   * What the operation needs and the host lacks. A file operation's directory, owner and group are implied.
+   */
   readonly lacks?: readonly Prerequisite[];
-  /** Beside the path of an operation on a file. */
+  /** What the operation creates. A file operation's own path is implied. */
   readonly provides?: readonly Provision[];
-  /** Of a folder: the first of the paths that it overwrites or removes, for the record of replaced files. */
+  /**
+   * For a directory: the first few paths that are overwritten or removed, for the record of replaced files.
+   */
   readonly replaces?: readonly string[];
-  /** Of a write: what its look has read, which that record need not read again. */
+  /** For a write: the old content, so that the record of replaced files need not read it again. */
   readonly present?: StampedBytes;
-  /** The pieces that must be in the store, which are fetched before the member drains. */
+  /** The chunks that must be in the cache. They are fetched before the member is drained. */
   readonly pulls?: ContentPull;
 };
 
 /** What a repair would do now. */
 export interface RepairPlan {
-  /** In order; the first that fails ends the repair. Without any, the action runs only if it is owed. */
+  /** They run in order until one fails. If there are none, the action runs only if it is still pending. */
   readonly operations: readonly Operation[];
-  /** The first of them, which take access away, and so run also if the rest lacks something. */
+  /** The leading operations that revoke access. They run even if the others lack a prerequisite. */
   readonly revoking?: readonly Operation[];
-  /** Set if the plan is to be made again after the lists of packages were renewed. */
+  /** Set if the package index must be refreshed, and the plan then made again. */
   readonly needsNewLists?: boolean;
-  /** Present if the present lists lack a package. If new lists will hardly have it, `refusal` says why. */
+  /** Present if the package index lacks a package. `refusal` is set if a refresh is unlikely to help. */
   readonly notInLists?: { readonly refusal?: string };
   /** Lines that a dry run shows beside the words of the operations. */
   readonly details?: string;
-  /** The lines of a file that it changes, which a dry run shows to `admin`. */
+  /** The diff of the file, which a dry run shows to tokens with `admin` permissions. */
   readonly difference?: string;
 }
 
-/** What a repair gets to look at the host. */
+/** The context in which a repair reads the host's state. */
 export interface PlanContext extends ProbeContext {
-  /** Whether the lists of packages were renewed for this plan. */
+  /** Whether the package index was refreshed for this plan. */
   readonly hasNewLists: boolean;
 }
 
-/** A file or a folder that a check keeps. */
+/** A file or a directory that a check manages. */
 export interface KeptPath {
   /** Absolute. */
   readonly path: string;
-  /** What it keeps: the whole content of a file or a folder, or less. */
+  /** How much of the path the check manages. */
   readonly extent: "file" | "folder" | "lines" | "attributes" | "absence";
   /** If `path` is a directory, the file has this name in it. */
   readonly nameInside?: string | undefined;
-  /** Whether it removes from its folder what it does not know. */
+  /** Whether the check removes extra files from its directory. */
   readonly deletes?: boolean;
 }
 
-/** The action that is owed after a repair. */
+/** An action that is pending after a repair, until it has succeeded. */
 export interface OwedAction {
   /** The desired state that the action belongs to. */
   readonly wanted: string;
   /** Follows the subject in the reason: `was written`. */
   readonly done: string;
-  /** Whether other checks manage other parts of the subject, and owe their own actions. */
+  /** Whether other checks manage other parts of the subject, with their own pending actions. */
   readonly isPartial?: boolean;
 }
 
@@ -133,37 +146,40 @@ export interface RepairTraits {
   /** The fields of the type that have no effect without `repair`. */
   readonly ownFields?: readonly string[];
   /**
-   * Default: `detach: true` is refused. With `unasked`, an action that follows the repair is detached
-   * anyway: it may restart the daemon, and only its own end proves that it has done its work.
+   * Whether the repair can be detached. By default, `detach: true` is refused. With `unasked`, an action
+   * after the repair is detached automatically, because it may restart the daemon and must still run to its
+   * end.
    */
   readonly detach?: "always" | "allowed" | "unasked";
-  /** Whether the written files are put back if the action after them fails. */
+  /** Whether the written files are rolled back if the action after them fails. */
   readonly undoes?: boolean;
-  /** Whether the success of its operations proves that the check passes, unless an action follows. */
+  /** Whether the recheck can be skipped if the operations succeed and no action follows. */
   readonly provesItself?: boolean;
   /** Present for a type that adds the steps validate, restart and verify to a change. */
   service?(fields: FieldValues): ServiceTraits;
-  /** Repairs with the same queue run one after another on a node, each with a new look. */
+  /** Repairs with the same queue run one at a time on a node, and each reads the state again first. */
   readonly queue?: string;
   /** Whether it waits for the lock of the package manager. */
   readonly usesPackageManager?: boolean;
-  /** Whether the lists of packages are renewed before the check looks; in a schedule, once an hour. */
+  /** Whether the package index is refreshed before the check runs. A schedule does that once an hour. */
   renewsLists?(fields: FieldValues): boolean;
-  /** Set for the steps of `gcheck patch`, which may restart the daemon. `install` first renews the lists. */
+  /**
+   * Set for the steps of `gcheck patch`, which may restart the daemon. `install` first refreshes the index.
+   */
   readonly upgradeStep?: "install" | "restart";
-  /** Whether `-allow-commands` decides about it; default: `-allow-actions`. */
+  /** If true, `-allow-commands` decides whether the repair may run. By default, `-allow-actions` does. */
   readonly countsAsCommand?: boolean;
   /**
-   * Present if the check is a command, which needs no field `repair` and whose result has no action.
-   * Returns its outcome from how the operations have ended.
+   * Present if the check is sent as a command. It then needs no field `repair`, and its result has no action.
+   * Returns the check's outcome from the exit code and the output of the operations.
    */
   endCommand?(
     fields: FieldValues,
     end: { readonly status: number; readonly text: string },
   ): ProbeOutcome;
   /**
-   * The fields that cannot stand with `repair`. A value that is not filled in yet, or not valid, is
-   * left out of `fields`; `given` has all names.
+   * Finds the fields that are not valid with `repair`. `fields` omits values that are invalid or not filled
+   * in yet; `given` has the names of all fields.
    */
   problems?(fields: FieldValues, given: ReadonlySet<string>): readonly FieldProblem[];
   /**
@@ -171,7 +187,10 @@ export interface RepairTraits {
    * `undefined` if they allow no repair. Default: `builtin:TYPE FIELD=VALUE …`.
    */
   lines?(fields: FieldValues): readonly string[] | undefined;
-  /** What it changes, to begin a sentence: `user "app"`. Checks of the same thing have the same. */
+  /**
+   * What the repair changes, as the subject of a sentence: `user "app"`. It is equal for checks of the same
+   * thing.
+   */
   subject(fields: FieldValues): string;
   /**
    * The path that it may write; undefined if it manages none. The path is locked before the check runs,
@@ -179,11 +198,11 @@ export interface RepairTraits {
    */
   keeps(fields: FieldValues): KeptPath | undefined;
   /**
-   * The action after a repair is owed until it has succeeded, and the check fails meanwhile. Default:
-   * `OWES_AFTER_CHANGE`. `false` is for a repair after which no action can be owed.
+   * Describes the action that stays pending after a repair until it has succeeded. The check fails in the
+   * meantime. Default: `OWES_AFTER_CHANGE`. With `false`, no action is ever pending.
    */
   readonly owes?: false | ((fields: FieldValues) => OwedAction);
-  /** Adds to a result what the output of its action says. Of `written`, only secrets are redacted. */
+  /** Adds details from the action's output to the result. In `written`, only secrets are redacted. */
   explain?(result: CheckResult, written: string): CheckResult;
   /** Whether the output of a recheck that leaves nothing to repair is appended to that of the result. */
   readonly addsNotes?: boolean;

@@ -1,5 +1,5 @@
 /**
- * The parts from which repairs make their plans: the words of a step, and questions about the host.
+ * Helpers for the plans of repairs: the description of a step, and the daemon's own ids.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
@@ -37,7 +37,7 @@ const PAST = {
   upgrade: "upgraded",
 } as const;
 
-/** The words of a step before and after it. */
+/** The description of a step in the imperative and in the past tense. */
 export interface Wording {
   readonly words: string;
   readonly done: string;

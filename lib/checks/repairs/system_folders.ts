@@ -1,5 +1,5 @@
 /**
- * The folders of the system, which no copy may empty or give away.
+ * The system directories, in which a repair must not delete files or change owners recursively.
  * @module
  */
 

@@ -1,5 +1,5 @@
 /**
- * What follows for a check from the traits of its repair.
+ * Questions about a check that are answered from the traits of its repair.
  * @module
  */
 import { type ActionResult, type Check, namesOf, type Probed } from "../../model/check.ts";
@@ -19,18 +19,18 @@ export function findRepair(check: Probed): RepairType | undefined {
   return check.fields.repair === true || repair?.endCommand ? repair : undefined;
 }
 
-/** The file or folder that a check keeps by its repair; undefined if there is none. */
+/** The file or directory that a check's repair manages; undefined if there is none. */
 export function findKeptPath(check: Probed): KeptPath | undefined {
   return findRepair(check)?.keeps(check.fields);
 }
 
-/** The action that a check owes after its repair; undefined if it can owe none. */
+/** The action that would be pending after the check's repair; undefined if this repair never has one. */
 export function findOwedAction(check: Probed): OwedAction | undefined {
   const { owes = OWES_AFTER_CHANGE } = findRepair(check) ?? { owes: false as const };
   return owes ? owes(check.fields) : undefined;
 }
 
-/** What a check keeps by its repair, such as `user "bob"` or a path: one for each name of a list. */
+/** What a check's repair manages, such as `user "bob"` or a path. A list of names gives one subject each. */
 export function listSubjects(check: Check): string[] {
   const repair = check.skip ? undefined : findRepair(check);
   if (repair === undefined || repair.upgradeStep) return [];
@@ -51,7 +51,7 @@ export function followingAction({ action }: Check): string | undefined {
   return action === NO_COMMAND ? undefined : action;
 }
 
-/** The check with the action that its shell gets: one with `action_user` changes the user first. */
+/** Wraps the check's action so that it runs as `action_user`, if that is set. */
 export function withActionUser(check: Check): Check {
   const [action, user] = [followingAction(check), check.actionUser];
   return action && user ? { ...check, action: asUser(action, user) } : check;
@@ -80,8 +80,8 @@ export function actionText(check: Check): string | undefined {
 }
 
 /**
- * Whether the action of a check outlives the daemon; without an action, its command. One that names a
- * secret does not do so unasked, since its output would then be lost.
+ * Whether a check's action, or its command if it has no action, keeps running when the daemon stops. An
+ * action that uses a secret is not detached automatically, because its output would be lost.
  */
 export function isDetached(check: Check): boolean {
   const sent = check.source?.check ?? check;
@@ -98,8 +98,11 @@ export function hasSecretCommand(check: Check): boolean {
 }
 
 /**
- * Whether a check runs again after its action, since that may have helped: it has exited with 0, or
- * the machine has rebooted since its start, or it was detached and ended as a shutdown would end it.
+ * Whether a check runs again after its action. It does in these cases, in which the action may have worked:
+ *
+ * - The action exited with 0.
+ * - The machine has rebooted since the action started.
+ * - The action was detached, and was ended in the way that a shutdown would end it.
  */
 export function isRechecked(
   check: Check,
@@ -120,7 +123,7 @@ export function installsUpdates(check: Probed): boolean {
   return findRepair(check)?.upgradeStep === "install";
 }
 
-/** Whether the lists of packages are renewed before a check looks, also in a dry run. */
+/** Whether the package index is refreshed before a check runs, even in a dry run. */
 export function renewsLists(check: Probed): boolean {
   return installsUpdates(check) || findRepair(check)?.renewsLists?.(check.fields) === true;
 }
@@ -131,8 +134,9 @@ export function isUpgradeStep(check: Probed): boolean {
 }
 
 /**
- * Whether a check is no command, and it or one that it depends on is a step of an upgrade. That may
- * restart the daemon, so the next session runs such a check if its action has not started.
+ * Whether a check is resumed after the daemon restarts, provided that its action has not started. This is
+ * true for a check that runs no command and has a dependency, if either of the two is a step of an upgrade.
+ * Such a step may restart the daemon.
  */
 export function followsUpgrade(check: Check, checks: readonly Check[]): boolean {
   const { dependsOn } = check;

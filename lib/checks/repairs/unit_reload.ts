@@ -29,8 +29,8 @@ export function isInUnitFolder(path: string): boolean {
 }
 
 /**
- * Whether operations change the source of a unit. systemd's own answer goes by the times of the files, and
- * so misses a new drop-in and a file that was restored.
+ * Whether the operations change a unit file. systemd's `NeedDaemonReload` is not enough: it compares
+ * modification times, so it misses a new drop-in and a restored file.
  */
 export function changesUnits(operations: readonly Operation[]): boolean {
   return operations.some((it) =>

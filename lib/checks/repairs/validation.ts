@@ -1,6 +1,6 @@
 /**
- * The command `validate` of a kept file and of `copy`. It may quote any line of the file, so all that it
- * says goes into the field `validateOutput` of the result, which only the role `admin` gets.
+ * The `validate` command of a managed file and of `copy`. Its output may quote any line of the file, so it
+ * goes into the result's `validateOutput`, which only tokens with `admin` permissions can see.
  * @module
  */
 import { VALIDATE_OUTPUT_MAX_BYTES } from "../../base/limits.ts";
@@ -29,7 +29,7 @@ export function withRefusedFile(result: CheckResult, refusal: FileRefusal): Chec
   };
 }
 
-/** The warning about a command that cannot know where the new file is; it follows the name of the field. */
+/** Warns of a command that does not use $GOSSIPCHECK_FILE. The text follows the name of the field. */
 export function validateWarning(command: string): string | undefined {
   if (command.includes("GOSSIPCHECK_FILE")) return undefined;
   return "does not name $GOSSIPCHECK_FILE, so it tests the old file and not the new one; give it " +

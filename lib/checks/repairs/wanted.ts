@@ -1,5 +1,5 @@
 /**
- * What the fields of a check must be for a repair: single values, where a check alone takes matchers.
+ * Validates the fields of a check with a repair. A check can use matchers, but a repair needs single values.
  * @module
  */
 import { literalPath } from "../../base/paths.ts";
@@ -11,7 +11,7 @@ import { shown } from "../matching/matcher.ts";
 import { sha256Of } from "../probes/command_input.ts";
 import type { KeptPath, OwedAction } from "./repair.ts";
 
-/** A longer value stands in a line as its digest. */
+/** In the line for a policy, a longer value is replaced with its digest. */
 const LINE_VALUE_MAX_LENGTH = 200;
 
 /** The values of a field that a repair can set. */
@@ -26,7 +26,7 @@ export function textRule(expected: string, pattern: RegExp): ValueRule {
   return { expected, accepts: (value) => typeof value === "string" && pattern.test(value) };
 }
 
-/** A name that the tools for accounts take for neither an option nor an id. */
+/** An account name that `useradd` and related tools cannot mistake for an option or an id. */
 export const ACCOUNT_NAME: ValueRule = textRule(
   'one name of letters, digits, ".", "_", "@" and "-" that is no number and does not begin with "-"',
   /^(?!\d+$)\w[\w.@-]*\$?$/,
@@ -74,19 +74,22 @@ export function wantedNames(value: FieldValue | undefined): string[] {
   return [...new Set([value ?? []].flat().map(String))];
 }
 
-/** The `owes` of a repair whose action belongs to all its fields. */
+/** The default `owes`: the pending action belongs to the desired state that all fields describe together. */
 export const OWES_AFTER_CHANGE: (fields: FieldValues) => OwedAction = (fields) => ({
   wanted: JSON.stringify(Object.keys(fields).sort().map((name) => [name, fields[name]])),
   done: "was repaired",
 });
 
-/** The `keeps` of a repair of the field `path`, which may be invalid. */
+/** The `keeps` of a repair that manages the field `path`. The field may be invalid. */
 export function keptAt({ path }: FieldValues, how: Omit<KeptPath, "path">): KeptPath | undefined {
   const isAbsolute = typeof path === "string" && path.startsWith("/");
   return isAbsolute ? { path: literalPath(path), ...how } : undefined;
 }
 
-/** The line of a repair for a policy. It names all that is wanted, and so is the same on every host. */
+/**
+ * The default line of a repair for a policy. It lists only the desired state, so it is the same on every
+ * host.
+ */
 export function defaultLine(type: string, fields: FieldValues): string {
   const words = Object.keys(fields).filter((name) => name !== "repair").sort().map((name) => {
     const value = fields[name];

@@ -1,5 +1,6 @@
 /**
- * A file that is to have a content, a mode and an owner: what `file_equals` and `copy` see and plan.
+ * Compares a whole file with its desired content, mode and owner, and plans the write. `file_equals` and
+ * `copy` share this.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
@@ -17,7 +18,7 @@ import type { Operation } from "./repair.ts";
 
 const LINE_FEED = 0x0a;
 
-/** What a file is to be. Absent attributes stay as they are. */
+/** The desired state of a file. Attributes that are not given are left unchanged. */
 export interface KeptFile {
   readonly path: string;
   /** In octal digits, as is `newMode`, which is for a file that does not exist yet. */
@@ -31,28 +32,31 @@ export interface KeptFile {
   readonly replace_link?: boolean | undefined;
 }
 
-/** How the owner and the group of a file differ: the present name of each that is not the wanted one. */
+/** The current owner and group of a file. Each is set only if it differs from the wanted one. */
 export interface OtherAccounts {
   readonly owner?: string | undefined;
   readonly group?: string | undefined;
 }
 
-/** A file beside what it is to be. */
+/** The result of comparing a file with its desired state. */
 export interface SeenFile {
-  /** Of the path itself. */
+  /** The status of the path itself, without following a link. */
   readonly file: FileStatus | undefined;
-  /** For a symbolic link: where it leads in the end. */
+  /** For a symbolic link: its final target. */
   readonly linkEnd?: string | undefined;
-  /** The wanted bytes, or the pieces of a large file. */
+  /** The wanted bytes, or the chunks of a large file. */
   readonly content: Uint8Array | { readonly name: ContentName; readonly pieces: readonly string[] };
-  /** Absent if a regular file has the content. Of a large one, the line is not known. */
+  /** Absent if the path is a regular file with the wanted content. For a large file, `line` is not known. */
   readonly difference?: { readonly line?: number } | undefined;
   readonly other: OtherAccounts;
-  /** Of a small file that differs. */
+  /** The current content, if the file is small and differs. */
   readonly present?: StampedBytes | undefined;
 }
 
-/** Compares a file with what it is to be. `present` is from the look before. Rejects with `HostError`. */
+/**
+ * Compares a file with its desired state. `present` is the content from an earlier comparison, which is
+ * reused if the file is unchanged. Rejects with `HostError`.
+ */
 export async function lookAtFile(
   wanted: KeptFile & Pick<SeenFile, "present">,
   input: Input,
@@ -78,7 +82,7 @@ export async function lookAtFile(
     if (!known && !opened) throw new HostError(`${path} was deleted while it was examined`);
     const line = await firstDifference(opened ? streamChunks(opened, context) : [known!], content);
     if (line === undefined) return { file, content, other };
-    // A copy, since the files of one helper share a buffer.
+    // Copy the bytes, because all files that one helper process has read share a buffer.
     const bytes = known ?? opened!.content?.slice();
     const present = bytes && { stamp: stampOf(file), bytes };
     return { file, content, other, difference: { line }, ...present && { present } };
@@ -89,8 +93,8 @@ export async function lookAtFile(
 }
 
 /**
- * Where a symbolic link leads through all further links, such as those of /etc/alternatives. It is the
- * link's own target if that cannot be followed, and undefined for anything but a link.
+ * The final target of a chain of symbolic links, as in /etc/alternatives. If the chain cannot be followed, it
+ * returns the first link's target. Undefined if the path is not a link.
  */
 export async function findLinkEnd(
   path: string,

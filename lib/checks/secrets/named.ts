@@ -12,7 +12,10 @@ import {
   unpackTemplate,
 } from "../templates/packed.ts";
 
-/** Whether the checks name a secret, or without `name` any. It cannot see into a template that is a content. */
+/**
+ * Whether the checks use the secret `name`, or any secret if `name` is not given. A large template, which is
+ * sent as an artifact, is not searched.
+ */
 export function namesSecret(checks: readonly Check[], name?: string): boolean {
   return listSecretNames(checks).some((each) => each === (name ?? each));
 }
@@ -35,7 +38,10 @@ export function hasDefaultFor(checks: readonly Check[], name: string): boolean {
   );
 }
 
-/** Whether the results of a schedule can depend on a secret. A job must not run on a mere guess. */
+/**
+ * Whether the results of a schedule may depend on a secret. For a job, only a known use counts, so that it
+ * does not run because of a guess.
+ */
 export function mayUseSecret(
   schedule: { readonly checks: readonly Check[]; readonly job?: unknown },
   name?: string,
@@ -43,7 +49,10 @@ export function mayUseSecret(
   return namesSecret(schedule.checks, name) || hasLargeTemplate(schedule);
 }
 
-/** Whether a schedule, unless it is a job, has a template that is a content, and so may name any secret. */
+/**
+ * Whether a schedule has a large template, which is sent as an artifact and may use any secret. False for a
+ * job.
+ */
 export function hasLargeTemplate({ checks, job }: Parameters<typeof mayUseSecret>[0]): boolean {
   return !job &&
     checks.flatMap(templatesOf).some((packed) => readTemplateText(packed) !== undefined);
@@ -68,7 +77,7 @@ function readTemplate(packed: PackedTemplate): string {
     const references = listTemplateReferences(template).map((name) => `{{${name}}}`);
     return [template.text, JSON.stringify(template.variables), ...references].join("");
   } catch (error) {
-    // Its check reports that.
+    // The check itself reports the invalid template when it runs.
     if (error instanceof UsageError) return "";
     throw error;
   }

@@ -1,12 +1,15 @@
 /**
- * Finds the parts of a secret that a program may print on their own, such as the password in an
- * `EnvironmentFile`. Any value counts, unless its name or its form shows that it is no password.
+ * Finds the parts of a secret that a program may print separately, such as the password in an
+ * `EnvironmentFile`. Every value is treated as a password, except if its name or its form shows that it is
+ * not one.
  * @module
  */
 
 /** A printable part of binary data, and a part that is cut off, need this many characters. */
 export const PART_LEAST_LENGTH = 8;
-/** A value that is not named as a password needs this many: a shorter one is within too many words. */
+/**
+ * The minimum length of a value whose name does not suggest a password. Shorter ones occur in too many words.
+ */
 const NEUTRAL_LEAST_LENGTH = 6;
 
 /** `NAME=VALUE`, `name: value`, `"name": "value",` or `name value;`. */
@@ -14,7 +17,10 @@ const SETTING = /^(?:export +|- +)?["']?([\w.-]{1,200})["']?(?:[ \t]*[=:](?!\/\/
 const QUOTED = /^(["'])(.*?)(?<!\\)\1/;
 const PASSWORD_NAME =
   /(?:pass(?:word|wd|phrase)?|pwd?|secret|token|key|psk|(?<![a-z])(?:pin|salt))\d*$/i;
-/** The last words of the names whose values are no passwords, if they are ordinary words or numbers. */
+/**
+ * Name endings such as `host` and `port`, whose values are not passwords if they are ordinary words or
+ * numbers.
+ */
 const OPEN_NAME = new RegExp(
   "(?:host|server|addr(?:ess)?|port|domain|user|name|owner|group|e?mail|(?<![a-z])db|database|schema|" +
     "bucket|region|zone|dir(?:ectory)?|file|path|env(?:ironment)?|level|mode|format|type|driver|" +
@@ -31,7 +37,7 @@ const URL_PASSWORD = /:\/\/[^\s/:@]{0,200}:([^\s/]{1,2000})@/;
 export interface PasswordParts {
   /** Those that are named as passwords, or look like one. */
   readonly parts: readonly string[];
-  /** Ordinary words and numbers whose names say nothing. */
+  /** Ordinary words and numbers whose setting names do not say whether they are passwords. */
   readonly words: readonly string[];
 }
 
@@ -80,7 +86,9 @@ export function listPrintableParts(bytes: Uint8Array): string[] {
     .flatMap((run) => [...isUnusual(run) ? [run] : [], ...findSettingValues(run).parts]);
 }
 
-/** Whether a text is long, and more than words and numbers with the punctuation of names and paths. */
+/**
+ * Whether a string looks like a password: it is long, and not just words and numbers joined by punctuation.
+ */
 function isUnusual(text: string): boolean {
   return text.length >= PART_LEAST_LENGTH &&
     !text.split(/[-_./:@,; ]/).every((word) => ORDINARY_WORD.test(word));

@@ -1,7 +1,11 @@
 /**
- * Replaces known values in texts and streams by placeholders. It finds a value as it is, quoted for
- * the shell or for JSON, percent-encoded, escaped for HTML or as bytes, in another case, in base64 on one
- * line or several, line by line, and cut off at its end. All texts in this file are bytes, as strings in Latin-1.
+ * Replaces known values in strings and streams with placeholders.
+ *
+ * It finds a value in these forms: literal, quoted for the shell or for JSON, percent-encoded, escaped for
+ * HTML or as bytes, in another letter case, and in base64 on one line or several. It also finds the single
+ * lines of a value, and a value that was truncated.
+ *
+ * Internally, all strings in this file are raw bytes, represented as Latin-1.
  * @module
  */
 import { Buffer } from "node:buffer";
@@ -20,9 +24,11 @@ const ENTITIES: Readonly<Record<string, readonly string[]>> = {
   " ": ["+"],
   "\n": ["\r\n"],
 };
-/** What stands where base64 was wrapped: also in LDIF, in JSON, and after the shell joined the lines. */
+/**
+ * The separators in wrapped base64, including those of LDIF, of JSON, and of lines that a shell has joined.
+ */
 const WRAPS = ["\n", "\r\n", "\n ", "\\n", "\\r\\n", " "];
-/** The end of a line that is no wrapped base64. */
+/** Matches the end of a line that cannot be wrapped base64. */
 const ORDINARY_LINE_END = /(?<![A-Za-z0-9+/]{16}\r?)\n$/;
 
 const PLACEHOLDER = /(?:\(former )?\{\{(?:secrets|env)\.[\w.-]+\}\}/g;
@@ -30,7 +36,7 @@ const PLACEHOLDER = /(?:\(former )?\{\{(?:secrets|env)\.[\w.-]+\}\}/g;
 /** For each character of a text, all its spellings. */
 type Pattern = readonly (readonly string[])[];
 
-/** A place where a value stands. */
+/** An occurrence of a value in a text. */
 interface Match {
   readonly start: number;
   readonly end: number;
@@ -41,19 +47,18 @@ interface Match {
 interface Circumstances {
   /** Whether it may end in the middle of a value. */
   readonly isCut?: boolean;
-  /** Gives what everybody may read, and the text may quote. */
+  /** Returns public text, which every token may read and which the text to redact may quote. */
   readonly openText?: () => string;
 }
 
-/** Options of a `Redacted`. */
 export interface RedactedOptions {
-  /** If set, the beginning of the value is not replaced where the open text has it too. */
+  /** If set, a truncated start of the value is not replaced if the public text contains it too. */
   readonly isUnrelated?: boolean;
   /** Texts within the value that are also replaced on their own. */
   readonly parts?: readonly string[];
-  /** Parts that may be no passwords: they stay if the open text has them too. */
+  /** Parts that may be ordinary words. They are not replaced if the public text contains them too. */
   readonly words?: readonly string[];
-  /** The bytes of a value that is their base64. */
+  /** For a binary secret, whose value is base64: the decoded bytes. */
   readonly bytes?: Uint8Array;
 }
 
@@ -67,9 +72,9 @@ export class Redacted {
   readonly #patterns: readonly Pattern[];
   /** The patterns of the parts. A short beginning of one may be an ordinary word. */
   readonly #parts: ReadonlySet<Pattern>;
-  /** Those of them that are `words`, with their texts in lower case. */
+  /** The patterns of the parts that are `words`, with their texts in lower case. */
   readonly #words: ReadonlyMap<Pattern, string>;
-  /** Finds the first characters of the patterns: most texts need no more than this. */
+  /** A fast prefilter for the first characters of all patterns. Most texts do not match it. */
   readonly #starts: RegExp;
 
   /** A part of the value is replaced only if it has `leastLength` characters. */
@@ -103,7 +108,7 @@ export class Redacted {
     this.#starts = new RegExp(starts.join("|") || "(?!)", "g");
   }
 
-  /** Where the value stands. */
+  /** Finds the occurrences of the value. */
   matches(text: string, { isCut = false, openText }: Circumstances = {}): Match[] {
     const matches: Match[] = [];
     this.#starts.lastIndex = 0;
@@ -126,14 +131,14 @@ export class Redacted {
     return matches;
   }
 
-  /** Whether a beginning of the value is also that of something else, in the open text. */
+  /** Whether a prefix of the value also occurs in the public text, as a part of something else. */
   #isOpenText(beginning: string, openText: () => string): boolean {
     if (!this.#isUnrelated) return false;
     const open = bytesOf(openText());
     return open.includes(beginning) && this.matches(open).length === 0;
   }
 
-  /** The first place from which the rest of the text may be the beginning of the value. */
+  /** The first offset at which the rest of the text may be the start of the value. */
   openFrom(text: string, { mayBeBase64 }: { readonly mayBeBase64: boolean }): number {
     const patterns = mayBeBase64 ? this.#patterns : this.#plain;
     const isOpen = (start: number) =>
@@ -150,7 +155,7 @@ export class Redacted {
   }
 }
 
-/** A text with placeholders for the values; of two at one place the first counts. */
+/** Replaces the values in a text with their placeholders. If two match the same range, the first one wins. */
 export function redact(
   text: string,
   values: readonly Redacted[],
@@ -162,14 +167,14 @@ export function redact(
   return matches.length === 0 ? text : Buffer.from(replaced(bytes, matches), "latin1").toString();
 }
 
-/** Redacts a stream. It holds back what may be the beginning of a value, until it knows. */
+/** Redacts a stream. It buffers bytes that may be the start of a value, until later bytes decide that. */
 export class RedactedStream {
   readonly #values: readonly Redacted[];
   readonly #write: (chunk: Uint8Array) => void;
   #held = "";
   /** The last bytes that it took. */
   #last = "";
-  /** How much of it is part of a value whose placeholder was passed on. */
+  /** How many buffered bytes belong to a value whose placeholder has already been written. */
   #coveredBytes = 0;
 
   constructor(values: readonly Redacted[], write: (chunk: Uint8Array) => void) {
@@ -189,7 +194,9 @@ export class RedactedStream {
     this.#pass(text, Math.min(...places), false);
   }
 
-  /** Passes on what it holds back. The writer may have been killed in the middle of a value. */
+  /**
+   * Flushes the buffer. A partial value is redacted too, since the writer may have been killed in the middle.
+   */
   end(): void {
     this.#pass(this.#held, this.#held.length, true);
   }
@@ -205,7 +212,7 @@ export class RedactedStream {
   }
 }
 
-/** The matches in their order; of two at one place the longer is first. */
+/** All matches, sorted by offset. At the same offset, the longer match comes first. */
 function matchesOf(
   text: string,
   values: readonly Redacted[],
@@ -215,7 +222,9 @@ function matchesOf(
     .sort((a, b) => a.start - b.start || b.end - a.end);
 }
 
-/** A text may be redacted twice, and a value may be a part of its own name. */
+/**
+ * Drops matches inside placeholders. A text may be redacted twice, and a value may be part of its own name.
+ */
 function outsidePlaceholders(text: string, matches: Match[]): Match[] {
   if (matches.length === 0) return matches;
   const places = [...text.matchAll(PLACEHOLDER)];
@@ -224,7 +233,7 @@ function outsidePlaceholders(text: string, matches: Match[]): Match[] {
   );
 }
 
-/** Makes one of matches that overlap. */
+/** Merges overlapping matches. */
 function merged(matches: readonly Match[]): Match[] {
   const apart: Match[] = [];
   for (const match of matches) {
@@ -243,8 +252,9 @@ function replaced(text: string, matches: readonly Match[]): string {
 }
 
 /**
- * Follows a pattern from `start`, by all spellings at once. `whole` is the end of a whole match, and
- * `cut` that of a match of `length` characters at which the text ends or was cut; -1 without one.
+ * Matches a pattern at `start`, trying all spellings in parallel. `whole` is the end of a complete match.
+ * `cut` is the end of a partial match of `length` characters, at which the text ends or was truncated. Each
+ * is -1 if there is no such match.
  */
 function walk(
   pattern: Pattern,
@@ -330,7 +340,7 @@ function wrappedPattern(base64: string): Pattern {
   });
 }
 
-/** The characters of base64 that the value alone decides, at each offset in a longer text. */
+/** The base64 characters that depend only on the value, for each of its three alignments in a longer text. */
 function base64Forms(value: string): string[] {
   return [0, 1, 2].map((offset) => {
     const bytes = Buffer.from("x".repeat(offset) + value);

@@ -1,7 +1,15 @@
 /**
- * The secrets of a node, `{{secrets.NAME}}`. A check keeps their placeholders on its whole way through
- * the pipeline, so the policy, the audit log and the journal never see a value. Only its probe and the
- * shell of its action get the values, and what these give back is redacted.
+ * The secrets of a node, which checks use as `{{secrets.NAME}}`.
+ *
+ * Invariants:
+ * - A check contains only placeholders on its way through the pipeline, so the policy, the audit log and the
+ *   journal never see a value.
+ * - Only the probe and the action get the values (`Revealed.real`), and everything that they return is
+ *   redacted.
+ * - A secret that has changed, or whose file cannot be read any more, is still redacted.
+ * - A confined check cannot use secrets, and other checks' secrets are not searched for in its results, since
+ *   it could guess them from what is redacted.
+ * - With secrets, `fingerprint` is a keyed hash or has only placeholders, so it can be stored.
  * @module
  */
 import { Buffer } from "node:buffer";
@@ -32,14 +40,14 @@ import { findSettingValues, listPrintableParts } from "./parts.ts";
 import { redact, Redacted, type RedactedOptions, RedactedStream } from "./redactor.ts";
 import { withoutStaleCodes } from "../../model/outcome_code.ts";
 
-/** A password, or a part of a secret that its check names, is redacted from this length. */
+/** The minimum length for redacting a password, or a part of a secret that the check uses. */
 const NAMED_LEAST_LENGTH = 4;
 /** Other values are redacted from this length: a short one may equal an ordinary word. */
 const OTHER_LEAST_LENGTH = 8;
-/** A longer private value of a check is the content of a file, and is not searched for. */
+/** A longer private value of a check is assumed to be the content of a file, and is not redacted. */
 const PRIVATE_MAX_LENGTH = 4_096;
 
-/** The lines of a file with `secret: true` are searched for up to this length of the file. */
+/** The maximum size of a file with `secret: true` whose lines are redacted. */
 const CONFIDENTIAL_MAX_LENGTH = 64 * 1024;
 
 const NO_FILES: SecretFiles = { directories: [], files: new Map() };
@@ -48,11 +56,11 @@ const NO_FILES: SecretFiles = { directories: [], files: new Map() };
 interface EarlierValue {
   readonly name: string;
   readonly redacted: Redacted;
-  /** What is redacted of a check that names the secret. Made at its first use. */
+  /** The forms to redact for a check that uses this secret. Computed on first use. */
   named?: readonly Redacted[];
 }
 
-/** Reads the secrets anew for each run, so that a changed file counts at once. */
+/** Reads the secrets again for each run, so that a changed file takes effect immediately. */
 export class Secrets {
   readonly #read: ReadSecrets | undefined;
   #last = new SecretValues(NO_FILES);
@@ -72,7 +80,7 @@ export class Secrets {
     return (await this.#current(secretNames(check), options.versions)).reveal(check, options);
   }
 
-  /** A text of no particular check, without the secrets. Never rejects. */
+  /** Redacts all secrets in a text that belongs to no particular check. Never rejects. */
   async redact(text: string): Promise<string> {
     return redact(text, (await this.#current([])).all);
   }
@@ -95,23 +103,23 @@ export class Secrets {
 /** The secrets at one time. */
 export class SecretValues {
   readonly #files: SecretFiles;
-  /** What is redacted of every check. */
+  /** The current values, which are redacted even for checks that do not use them. */
   readonly #redacted = new Map<string, { value: string; redacted: Redacted }>();
-  /** By name: the last values before the present one, which a file, a service or a log may still have. */
+  /** The previous values of each secret, which a file, a service or a log may still contain. */
   readonly #former = new Map<string, readonly string[]>();
-  /** By value: the former values, and the others of `SecretFiles`, unless they are present ones. */
+  /** The previous values and `SecretFiles.others`, keyed by value. Current values are left out. */
   readonly #earlier = new Map<string, EarlierValue>();
 
   constructor(files: SecretFiles) {
     this.#files = files;
   }
 
-  /** What is redacted of a check that may read any file. */
+  /** All values to redact for a check that may read any file. */
   get all(): Redacted[] {
     return [...this.#redacted.values(), ...this.#earlier.values()].map((each) => each.redacted);
   }
 
-  /** The values of a later read. What it could not read is still redacted. */
+  /** The secrets after a new read of their files. A secret that could not be read is still redacted. */
   after(files: SecretFiles): SecretValues {
     const next = new SecretValues(files);
     for (const [name, known] of this.#redacted) {
@@ -146,12 +154,12 @@ export class SecretValues {
   }
 
   /**
-   * Fills in the secrets that a check of `fillChecks` names; one that is missing is its `problem`.
-   * `acts` is whether its action may run.
+   * Fills in the secrets of a check from `fillChecks`. A missing secret becomes the check's `problem`. `acts`
+   * says whether the check's action may run.
    */
   reveal(check: Check, { acts }: { readonly acts: boolean }): Revealed {
     const { files, problem, directories } = this.#files;
-    // The role `check` could guess secrets by what is redacted, so it must be one of an admin.
+    // Do not redact for a confined check: its sender could guess secrets from what is redacted.
     const type = checkType(check.type);
     const readsAll = type?.commandOf !== undefined ||
       (("path" in check.fields || type?.readsFiles?.(check.fields)) && !("confinedTo" in check));
@@ -178,7 +186,8 @@ export class SecretValues {
       if (isBinarySecret(value)) binary.push(name);
     }
     const { check: sent, values } = check.source;
-    // The words need no quotes in any field, so a command stays as it was written.
+    // Fill in random words that need no quoting, and then replace them with placeholders. A command thus
+    // keeps the form in which it was written.
     const word = `x${crypto.randomUUID().replaceAll("-", "")}`;
     const words = new Map(secrets.keys().map((name) => [name, `${word}${names.indexOf(name)}x`]));
     const options = { validates: false, secretsDirectory: directories[0] };
@@ -228,7 +237,7 @@ export class Revealed {
   readonly real: Check;
   /** The secrets that it names. */
   readonly values: readonly NamedValue[];
-  /** What is redacted of all that it reports. */
+  /** The values to redact in everything that the check reports. */
   readonly secrets: readonly Redacted[];
   readonly #note: string | undefined;
   readonly #digest: SecretFiles["digest"];
@@ -255,17 +264,17 @@ export class Revealed {
     this.values = parts.values ?? [];
   }
 
-  /** The fields that every role may read. */
+  /** The fields that every token may read, as JSON. */
   get openText(): string {
     return this.#openText ??= JSON.stringify(probedValues(checkForViewers(this.check)));
   }
 
-  /** Makes `output` replace further values, which its probe must not cut or store. */
+  /** Registers further values for `output` to redact, before the probe truncates or stores a text. */
   alsoRedact(list: () => readonly Redacted[]): void {
     this.#listOthers = list;
   }
 
-  /** What may be stored to notice a change of the fields: they themselves, or with secrets a keyed hash. */
+  /** A value that can be stored to detect a change of the fields. With secrets, it is a keyed hash. */
   get fingerprint(): FieldValue {
     return this.#digest?.(JSON.stringify(this.real.fields)) ?? this.check.fields;
   }
@@ -285,7 +294,7 @@ export class Revealed {
     return JSON.stringify(value).includes("{{secrets.");
   }
 
-  /** A reason of at most `REASON_MAX_BYTES`, also without the queries of URLs. */
+  /** Redacts a reason, hides the query strings of its URLs, and limits it to `REASON_MAX_BYTES`. */
   reason(reason: string): string {
     const short = truncateUtf8(reason, REASON_MAX_BYTES).text;
     const isCut = utf8Length(short) > REASON_MAX_BYTES - 4;
@@ -294,7 +303,7 @@ export class Revealed {
     return truncateUtf8(hiddenUrls(redacted), REASON_MAX_BYTES).text;
   }
 
-  /** An outcome with such a reason. */
+  /** Redacts the reason of an outcome, and appends the note to a failure. */
   outcome(outcome: Outcome): Outcome {
     if (outcome.reason === undefined) return outcome;
     const reason = this.reason(outcome.reason);
@@ -311,7 +320,7 @@ export class Revealed {
     const { text, droppedBytes } = truncateUtf8(redacted, ACTION_OUTPUT_MAX_BYTES);
     return {
       ...action,
-      // Processes are named by their command lines.
+      // `survivors` lists the command lines of processes, which may contain secrets.
       ...("survivors" in end && end.survivors !== undefined &&
         { end: { ...end, survivors: this.reason(end.survivors) } }),
       output: text,
@@ -326,7 +335,10 @@ export class Revealed {
     return redact(text, [...values], { isCut: true });
   }
 
-  /** Redacts output as it arrives. Output that nobody asked for also loses the passwords. */
+  /**
+   * Redacts output as it arrives. If the user did not ask for the output, the check's passwords are hidden
+   * too.
+   */
   stream(write: (chunk: Uint8Array) => void): RedactedStream {
     return new RedactedStream(this.check.isOutputUnasked ? this.#all() : this.secrets, write);
   }
@@ -352,7 +364,10 @@ function secretNames({ source }: Check): string[] {
   return source === undefined ? [] : namesOf(source.check, "secrets");
 }
 
-/** The fields that are nothing but one of the binary secrets; or why the check cannot have those. */
+/**
+ * Finds the input fields that consist of exactly one binary secret. Returns an error message if a binary
+ * secret is used anywhere else.
+ */
 function findBinaryInputs(shown: Check, binary: readonly string[]): string[] | string {
   if (binary.length === 0) return [];
   const kinds = checkType(shown.type)?.fields ?? {};
@@ -382,14 +397,14 @@ function formerOf(name: string): string {
   return `(former ${placeholderOf(name)})`;
 }
 
-/** A secret in the texts of a check that does not name it. */
+/** The form of a secret to redact for a check that does not use it. */
 function unnamedValue(value: string, placeholder: string): Redacted {
   const searched = value.length < OTHER_LEAST_LENGTH ? "" : value;
   const options = { ...findParts(searched), isUnrelated: true };
   return new Redacted(secretAsText(searched), placeholder, OTHER_LEAST_LENGTH, options);
 }
 
-/** A secret in the texts of a check that names it. */
+/** The forms of a secret to redact for a check that uses it. */
 function listNamedForms(value: string, placeholder: string): Redacted[] {
   return [
     new Redacted(secretAsText(value), placeholder, NAMED_LEAST_LENGTH, findParts(value)),
@@ -409,7 +424,10 @@ function probedValues({ fields, onlyIf }: Check): FieldValue {
   return [fields, onlyIf?.type === "check" ? onlyIf.check.fields : null];
 }
 
-/** The patterns that became expressions for the first character of a secret, which that would betray. */
+/**
+ * Finds line patterns that were rewritten as regular expressions because a secret begins with a special
+ * character. They are redacted whole, since the rewritten form would reveal something about the secret.
+ */
 function rewrittenPatterns(real: FieldValue, shown: FieldValue | undefined): Redacted[] {
   if (!real || !shown || typeof real !== "object" || typeof shown !== "object") return [];
   const others = new Map<string, FieldValue>(Object.entries(shown));
@@ -441,7 +459,7 @@ function variablesOf({ source }: Check): Redacted[] {
   });
 }
 
-/** A value that only names a secret is none. */
+/** A value that is only a placeholder need not be redacted. */
 const ONLY_PLACEHOLDER = /^\s*\{\{(?:secrets|env)\.[^\s}]+\}\}\s*$/;
 
 function own(check: Check): Redacted[] {

@@ -1,5 +1,5 @@
 /**
- * Filling in a template as a computation, so that a costly one holds up no daemon.
+ * Renders a template through `Host.compute`, so that an expensive template does not block the daemon.
  * @module
  */
 import type { Computation } from "../../runtime/host.ts";

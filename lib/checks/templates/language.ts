@@ -1,6 +1,12 @@
 /**
- * The language of file templates: Go's, with the names and the `default` of check files. It has no
- * function for the time or for chance, since a kept file would then differ in each run.
+ * The language of file templates: Go templates, with the variables and the `default` of check files.
+ *
+ * Invariants:
+ * - Rendering is deterministic. There are no functions for the time or for random values, since a managed
+ *   file would then differ in each run.
+ * - A template never sees the value of a secret. It writes a reference, which the runner fills in afterwards.
+ * - A secret can only be written, optionally through `default`, `json` or `url`. Other functions refuse it.
+ * - With `isFirstDialect`, a template renders as it did in 0.5.0, so that an upgrade changes no file.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -28,7 +34,7 @@ import { readReference, REFERENCE_KEY } from "../variables/secret_reference.ts";
 import type { FieldValue } from "../../model/check.ts";
 import { STRICT_NUMBERS } from "./numbers.ts";
 
-/** What the names of a template stand for. Each method may raise `UsageError`. */
+/** Provides the values that a template can read. Each method may raise `UsageError`. */
 export interface TemplateWorld {
   /** The value of any name but a secret. Raises `MissingValue` if it has none. */
   value(name: SplitName): Value;
@@ -36,7 +42,7 @@ export interface TemplateWorld {
   matches(target: Target): Value;
   /** The members of a target, each a map. */
   members(target: Target, options: { readonly mayBeEmpty: boolean }): Value;
-  /** Whether this is a trial run, in which `fail` does nothing: any branch may be taken. */
+  /** Whether this is a trial run for validation. It may take any branch, so `fail` does nothing. */
   readonly isTrial?: boolean;
   /** Whether the template runs as in release 0.5.0: with Go's conditions, and Sprig's arithmetic. */
   readonly isFirstDialect?: boolean | undefined;
@@ -60,8 +66,8 @@ const LOGIC = ["not", "all", "any"];
 const SELECTORS = [...LOGIC, "default", "index", "len", "keys", "hasKey", "first", "last"];
 
 /**
- * A secret on its way to the output. No template sees its value: the runner fills it in afterwards, and
- * so can keep it out of results.
+ * A reference to a secret. A template never sees the value: the runner fills it in afterwards, and can
+ * therefore keep it out of results.
  */
 class Secret extends Struct {
   readonly goType = "secret";
@@ -95,13 +101,13 @@ function withSecrets(value: Value): Value {
 }
 
 /** Whether a list or an object has a secret in it. */
-function holdsSecret(value: Value): boolean {
+function containsSecret(value: Value): boolean {
   const parts: Value[] = Array.isArray(value)
     ? value
     : value instanceof Map
     ? [...value.values()]
     : [];
-  return parts.some((each) => each instanceof Secret || holdsSecret(each));
+  return parts.some((each) => each instanceof Secret || containsSecret(each));
 }
 
 function encoder(encoding: Encoding): FunctionTable[string] {
@@ -164,7 +170,9 @@ class TemplateLanguage {
     return isName(name) || Object.hasOwn(this.#functions, name);
   }
 
-  /** Tags and `-var` have only texts, so the text `false` is false. */
+  /**
+   * The truth of a condition. Tags and `-var` have only string values, so the string `false` counts as false.
+   */
   isTrue(value: Value, at: number): boolean {
     this.#world.onCondition?.(value, at);
     const isFalseText = typeof value === "string" && /^false$/i.test(value);
@@ -178,7 +186,7 @@ class TemplateLanguage {
       if (split.source === "secrets") return new Secret({ terms: [{ name }] });
       return withSecrets(this.#world.value(split));
     }
-    if (!SELECTORS.includes(name) && values.some(holdsSecret)) {
+    if (!SELECTORS.includes(name) && values.some(containsSecret)) {
       throw new UsageError(
         `${name} gets a list or an object with a secret; write each value by itself`,
       );
@@ -251,7 +259,7 @@ export function runTemplate(text: string, world: TemplateWorld): TemplateOutput 
       else parts.push(text);
     }
   } catch (error) {
-    // The stack is full. In a trial, a recursion may never meet the condition that ends it.
+    // A stack overflow. In a trial run, a correct recursion may never meet the condition that ends it.
     if (!(error instanceof RangeError)) throw error;
     if (!world.isTrial) refuse(source, { at: 0, message: "the template is nested too deep" });
   }

@@ -1,6 +1,6 @@
 /**
- * The functions of file templates that take numbers. Those of Sprig take 0 for what they cannot read, and
- * the file would then have a wrong setting; these refuse it.
+ * The numeric functions of file templates. Sprig's versions treat an invalid number as 0, which would write a
+ * wrong setting into the file. These versions raise an error instead.
  * @module
  */
 import { parseSize } from "../../base/byte_size.ts";
@@ -82,7 +82,10 @@ function parsing(digits: RegExp, expected: string): TemplateFunction {
   };
 }
 
-/** A number is compared with another one by value, also with one in a text. Two texts stay texts. */
+/**
+ * Compares two numbers by value, even if one of them is given as a string. Two strings are compared as
+ * strings.
+ */
 const compare: TemplateFunction = (name, values) => {
   const isOrder = name !== "eq" && name !== "ne";
   const isBySize = isOrder && values.some((each) => each instanceof SpelledNumber && each.isSize);

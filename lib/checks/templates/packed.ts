@@ -1,6 +1,6 @@
 /**
- * The template of a file as it travels: `{"template": BASE64}` in place of a content. So it is signed,
- * hidden and compared as a content is, and no check file fills in its braces.
+ * The wire format of a file's template: `{"template": BASE64}` in place of the content. The template is thus
+ * signed, hidden and compared like any content, and the check file's variables are not expanded in it.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -16,11 +16,13 @@ export interface FileTemplate {
   /** The name of its file, for messages. */
   readonly file: string;
   readonly text: string;
-  /** The variables that it names. Of those whose target names a member, the last value counts. */
+  /**
+   * The variables that the template uses, in sections. The last section whose target matches the member wins.
+   */
   readonly variables: readonly {
     readonly target: Target;
     readonly values: Readonly<Record<string, FieldValue>>;
-    /** Which of their texts are numbers; see `spelling.ts`. */
+    /** Marks the strings among `values` that are really numbers; see `spelling.ts`. */
     readonly numbers?: FieldValue | undefined;
   }[];
   /** The item of its check's `for`. */
@@ -34,7 +36,9 @@ export function packTemplate(template: FileTemplate): FieldValue {
   return { template: encodeTemplate(template) };
 }
 
-/** As `packTemplate`, for a text that members pull as a content. Earlier releases refuse the value. */
+/**
+ * As `packTemplate`, for a large text that members fetch as an artifact. Earlier releases refuse this form.
+ */
 export function packSpreadTemplate(
   { text: _, ...rest }: FileTemplate,
   text: ContentName,
@@ -42,7 +46,10 @@ export function packSpreadTemplate(
   return { template: encodeTemplate(rest), text };
 }
 
-/** A member without `secret_versions` would write a reference to a secret as it is, and refuses this form. */
+/**
+ * A template with secrets in its variables is wrapped, so that a member without `secret_versions` refuses it.
+ * That member would otherwise write the references literally.
+ */
 function encodeTemplate(template: Omit<FileTemplate, "text">): string {
   const isWrapped = listTemplateReferences(template).length > 0;
   return encodeUtf8(JSON.stringify(isWrapped ? { withSecrets: template } : template)).toBase64();
@@ -65,7 +72,7 @@ export function isPackedTemplate(
   return value !== undefined && isObject(value) && typeof value.template === "string";
 }
 
-/** Reads what `packTemplate` has made; a text that is a content is empty. Raises `UsageError`. */
+/** The inverse of `packTemplate`. `text` is empty if it is sent as an artifact. Raises `UsageError`. */
 export function unpackTemplate(packed: PackedTemplate): FileTemplate {
   try {
     const whole = JSON.parse(decodeUtf8(Uint8Array.fromBase64(packed.template)) ?? "");

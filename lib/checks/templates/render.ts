@@ -70,7 +70,7 @@ export function clientValue(
 function memberWorld({ template, values, members, isFirstDialect }: Rendering): TemplateWorld {
   const self = asMember(values);
   const variables = template.variables.filter(({ target }) => matchesTarget(target, self));
-  // A loop that asks for a list again must not sort the fleet again.
+  // Cache the lists, so that `members` in a loop does not sort all members each time.
   const lists = new Map<string | undefined, readonly Value[]>();
   return {
     isFirstDialect,

@@ -1,6 +1,7 @@
 /**
- * Numbers such as `0.50` in the variables of a template. They travel as texts, which keep their digits and
- * which earlier releases write correctly, with marks beside them that say which texts are numbers.
+ * Preserves the spelling of numbers such as `0.50` in the variables of a template. They are sent as strings,
+ * which keep their digits and which earlier releases render correctly. Separate marks say which strings are
+ * numbers.
  * @module
  */
 import type { FieldValue } from "../../model/check.ts";
@@ -10,7 +11,7 @@ import { SpelledNumber, toValue, type Value } from "../../templates/values.ts";
 /** A number of JSON. Other spellings, such as `0644` and `0x1f`, stay texts. */
 const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?$/i;
 
-/** `true` for a text that is a number; for a list or an object, the marks of its parts by their keys. */
+/** Marks the numbers in a value: `true` for a number that is sent as a string, or nested marks by key. */
 export function markNumbers({ value, written }: Written<FieldValue>): FieldValue | undefined {
   if (typeof value === "number") {
     return typeof written === "string" && JSON_NUMBER.test(written) || undefined;

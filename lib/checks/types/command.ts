@@ -177,7 +177,7 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
           "compare; filter its output, as with grep",
       );
     };
-    // Redacted before it is split into lines and fields.
+    // Redacts the output before it is split into lines and fields, which could cut a secret in two.
     const shown = () => {
       const show = (stream: OutputStream) =>
         secret || isHidden(stream) ? "" : redactor?.output(end[stream]) ?? end[stream];
@@ -215,8 +215,8 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
 });
 
 /**
- * The command for the node's policy and audit log. A script and an input decide what it does, so
- * their digests are a part of it: `script:SHA256 stdin:SHA256 deploy.sh --now`.
+ * The command as the node's policy and audit log see it. The script and the input decide what the command
+ * does, so their digests are included: `script:SHA256 stdin:SHA256 deploy.sh --now`.
  */
 function commandOf({ command = null, script, stdin }: FieldValues): string {
   return [
@@ -226,7 +226,10 @@ function commandOf({ command = null, script, stdin }: FieldValues): string {
   ].join(" ");
 }
 
-/** Names the variables that the command does not get as they seem to be meant. It quotes no value. */
+/**
+ * Warns of environment variables that `user` overrides, or whose values look as if they should be expanded.
+ * The warnings never quote a value.
+ */
 function warnOfEnvironment({ environment = null, user }: FieldValues): Required<FieldProblem>[] {
   return Object.entries(isObject(environment) ? environment : {}).flatMap(([name, value]) => {
     const cause = user !== undefined && ["HOME", "USER", "LOGNAME", "SHELL"].includes(name)
@@ -238,14 +241,18 @@ function warnOfEnvironment({ environment = null, user }: FieldValues): Required<
   });
 }
 
-/** An action that changes its directory, or sets a variable, shows that its author knows. */
+/**
+ * Warns that `directory` and `environment` do not apply to the action. There is no warning if the action
+ * changes its directory or sets the variable itself.
+ */
 function warnOfAction({ directory, environment }: FieldValues, action: string): string | undefined {
   if (directory !== undefined && !/\bcd\s/.test(action)) {
     return 'runs in the directory of the daemon, since "directory" applies only to the command; ' +
       `begin it with ${quote(`cd ${directory} &&`)}`;
   }
   const names = environment && isObject(environment) ? Object.keys(environment) : [];
-  // A password is usually that of a login which the command tries, and the action creates.
+  // Ignore a password that the action does not mention: usually the command tests a login with it, and the
+  // action creates that login.
   const lacking = names.find((name) =>
     !action.includes(`${name}=`) && (!/PASS|PWD/.test(name) || action.includes(name))
   );
@@ -256,7 +263,10 @@ function warnOfAction({ directory, environment }: FieldValues, action: string): 
 /** A decimal number, as programs print it in the C locale. */
 const NUMBER = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/;
 
-/** The number in the output of a command. `shown` is that output without secrets. */
+/**
+ * The attribute `value`: the number that the command prints. `shown` returns the output with secrets
+ * redacted.
+ */
 function valueOf(
   expected: Quantity | undefined,
   { read, shown, secret }: { read(): string; shown(): string; readonly secret: boolean },
@@ -277,12 +287,12 @@ function valueOf(
 
 const SUCCESS = MATCHER.read(0);
 
-/** The statuses of plugins, by their exit status. */
+/** The outcome of a Nagios plugin, indexed by its exit code. */
 const PLUGIN_STATUSES = ["pass", "warning", "fail"] as const;
 
 /**
- * What a plugin says by the Monitoring Plugins Development Guidelines, section 2: its first line up to
- * a bar is for people, what follows a bar is performance data.
+ * Parses the output of a plugin (Monitoring Plugins Development Guidelines, section 2). The first line up to
+ * a `|` is the message, and the text after a `|` is performance data.
  */
 function verdictOf({ status: code, stdout, stderr }: CommandEnd, isSecret: boolean): ProbeOutcome {
   const [first = "", ...further] = stdout.split("\n");

@@ -126,5 +126,5 @@ export const DATA_FILES: readonly CheckType[] = FORMATS.map((format) =>
   })
 );
 
-/** Steps of `Host.compute` to parse one character. */
+/** The estimated cost of parsing one character, in the steps of `Host.compute`. */
 const PARSE_STEPS = 100;

@@ -1,5 +1,5 @@
 /**
- * Check type `directory_equals`: compares a folder with a content that the members spread.
+ * Check type `directory_equals`: compares a directory with an artifact that the members distribute.
  * @module
  */
 import { findExclusionProblem } from "../../base/path_patterns.ts";
@@ -30,7 +30,7 @@ import { keptAt } from "../repairs/wanted.ts";
 import { isSystemFolder, refuseDeletion } from "../repairs/system_folders.ts";
 import { SOURCE } from "../fields/url_source.ts";
 
-/** A reason names this many paths. */
+/** The maximum number of paths that a reason lists. */
 const NAMED_MAX = 5;
 
 const FIELDS = {
@@ -120,7 +120,8 @@ export const DIRECTORY_EQUALS: CheckType = defineRepairedType({
   repair: {
     countsAsCommand: true,
     detach: "unasked",
-    // The writer verifies each file, and a second comparison would double the time of a small change.
+    // Skip the recheck: the writer verifies each file, and comparing again would double the time of a small
+    // change.
     provesItself: true,
     problems({ path, delete: deletes }) {
       const message = deletes && typeof path === "string" &&
@@ -160,7 +161,7 @@ function planFolder({ path, content, owner, group }: Fields, seen: SeenFolder): 
   };
 }
 
-/** A policy names the repair as a `gcheck copy` of a folder. */
+/** The line for the policy and the audit log, in which the repair appears as `gcheck copy` of a directory. */
 function nameAsCopy(fields: FieldValues): string[] | undefined {
   const { content, path, exclude = [], delete: deletes, owner, group } = readFields(
     FIELDS,

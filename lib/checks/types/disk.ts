@@ -101,7 +101,7 @@ export const DISK: CheckType = defineCheckType({
     fields.path === undefined ? judgeAll(fields, context) : judgePath(fields.path, fields, context),
 });
 
-/** As for `df`, a block device stands for the file system on it, and not for /dev. */
+/** Checks the file system of a path. As with `df`, a block device means the file system on it, not /dev. */
 async function judgePath(
   path: string,
   fields: DiskFields,
@@ -120,7 +120,10 @@ async function judgePath(
   return isAsBefore ? corrected : { ...corrected, correctedIn: "0.7.0" };
 }
 
-/** The first visible mount of a device. The mount table may have another name for it, such as /dev/root. */
+/**
+ * Finds the first visible mount of a device. The mount table may use another name for the device, such as
+ * /dev/root.
+ */
 async function findMountPoint(device: string, context: ProbeContext): Promise<string | undefined> {
   const { host, wholeHost = host } = context;
   const real = await host.realPath(device, context) ?? device;
@@ -158,7 +161,8 @@ async function judgeAll(fields: DiskFields, context: ProbeContext): Promise<Prob
   const data = performance === "" ? {} : { performance };
   if (problems[0] === undefined) return { status: "pass", ...data };
   const { status } = problems[0];
-  // A disk that does not answer is as bad as a full one.
+  // `parts` lists the failing disks, including those that do not answer. Disks with only a warning are listed
+  // if no disk is worse.
   const counts = (each: ProbeOutcome) =>
     each.status !== "pass" && (each.status !== "warning" || status === "warning");
   return {
@@ -171,7 +175,7 @@ async function judgeAll(fields: DiskFields, context: ProbeContext): Promise<Prob
   };
 }
 
-/** Judges a disk by the first of its mounts that the daemon may enter. */
+/** Checks a disk through the first of its mount points that the daemon has permission to enter. */
 async function judgeMounts(
   { mountPoints: [path, ...others], isWritable }: Disk,
   fields: DiskFields,
@@ -188,7 +192,7 @@ async function judgeMounts(
   }
 }
 
-/** Without `isWritable`, the mount that holds the path decides that. */
+/** Checks one file system. If `isWritable` is not given, it is read from the mount that contains the path. */
 async function judgeDisk(
   { path, isWritable }: { readonly path: string; readonly isWritable?: boolean },
   { free, used, size, inodes_free, inodes_used, mount, writable }: DiskFields,
@@ -239,7 +243,7 @@ async function judgeDisk(
   });
 }
 
-/** The mount of a path by the mount table: `df` may name a mount that another one hides. */
+/** Finds the mount of a path in the mount table. `df` is not used, because it may report a hidden mount. */
 async function mountOf(path: string, context: ProbeContext): Promise<Mount | undefined> {
   const [real = path, table = ""] = await Promise.all([
     context.host.realPath(path, context),

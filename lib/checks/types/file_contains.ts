@@ -1,5 +1,5 @@
 /**
- * Check type `file_contains`: searches a file for texts and regular expressions.
+ * Check type `file_contains`: searches a file for strings and regular expressions.
  * @module
  */
 import type { Outcome } from "../../model/check.ts";

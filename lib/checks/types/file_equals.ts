@@ -1,5 +1,5 @@
 /**
- * Check type `file_equals`: compares a file with one that travels in the check.
+ * Check type `file_equals`: compares a file with the content that is sent with the check.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
@@ -122,7 +122,8 @@ export const FILE_EQUALS: CheckType = defineRepairedType({
   repair: {
     countsAsCommand: true,
     detach: "unasked",
-    // A file that the service refuses would keep it from starting after the next reboot.
+    // Roll back if the action fails: a file that the service rejects would keep it from starting after the
+    // next reboot.
     undoes: true,
     ownFields: ["validate", "replace_link"],
     problems: (_, given) =>
@@ -134,7 +135,7 @@ export const FILE_EQUALS: CheckType = defineRepairedType({
   },
 });
 
-/** A policy names the repair as a `gcheck copy` from stdin. */
+/** The line for the policy and the audit log, in which the repair appears as `gcheck copy` from stdin. */
 function nameAsCopy(fields: FieldValues): string[] | undefined {
   const content = fields.content === undefined ? undefined : INPUT.read(fields.content);
   if (content === undefined || "sha256" in content) return undefined;

@@ -1,5 +1,5 @@
 /**
- * Check type `invalid`: stands for a resource of a Goss file that cannot be checked.
+ * Check type `invalid`: a placeholder for a resource of a Goss file that cannot be checked.
  * @module
  */
 import { type CheckType, defineCheckType, required } from "../check_type.ts";

@@ -48,7 +48,7 @@ export const LOAD: CheckType = defineCheckType({
   },
 });
 
-/** The number of processor cores that are on. Raises `HostError` if there is none. */
+/** The number of CPU cores that are online. Raises `HostError` if there is none. */
 function coresIn(stat: string): number {
   const cores = stat.match(/^cpu\d+ /gm)?.length;
   if (cores !== undefined) return cores;

@@ -1,8 +1,14 @@
 /**
- * Check type `log`: new lines in a log file, or in the journal of a unit.
+ * Check type `log`: counts new matching lines in a log file, or in the journal of a unit. The readers are in
+ * `probes/logs/`.
  *
- * The place in the log and the lines that still count are one record. So after a crash a run repeats
- * both or neither, and no line counts twice.
+ * Invariants:
+ * - The read position and the counted lines are stored as one record. After a crash, a run repeats both or
+ *   neither, so no line is counted twice.
+ * - A run that has timed out stores nothing.
+ * - If lines may have been missed, the check does not pass.
+ * - Secrets are redacted from a line before the line is shortened for a quote. A confined check, or one with
+ *   `secret: true`, quotes no lines.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -98,7 +104,7 @@ type LogFields = ReadFields<typeof FIELDS>;
 
 /** What a check of a schedule remembers. */
 interface LogState {
-  /** The path or the unit. Another one begins anew. */
+  /** The path or the unit. If it changes, the check starts again at the end of the log. */
   readonly source: string;
   /** A digest of the filter that has selected `recent`. */
   readonly filter: string;
@@ -149,14 +155,14 @@ export const LOG: CheckType = defineCheckType({
   example: { path: "/var/log/app.log", regex: "ERROR|FATAL", except: "favicon", within: "15m" },
   async probe(fields, context) {
     const { path, unit, within: withinMs } = fields;
-    // No secrets are replaced for the role `check`, which could guess them by that.
+    // Quote no lines for a token with `check` permissions. Redacting them would let it guess secrets.
     const secret = fields.secret || context.isConfined === true;
     const source = path?.path ?? `the journal of ${unit}`;
     const expressions = (list: LogFields["regex"] = []) => list.map((each) => each.expression);
     const filter = { regex: expressions(fields.regex), except: expressions(fields.except) };
     const memory = context.memory?.own<LogState>("log");
     const stored = memory?.read();
-    // The pattern `a*` and the file of that name have other kinds of places.
+    // The pattern `a*` and a file with that literal name store different kinds of position.
     const key = path?.isPattern ? `the files ${source}` : source;
     const before = stored?.source === key ? stored : undefined;
     const from = memory === undefined ? "trial" : before?.place ?? "end";
@@ -166,13 +172,13 @@ export const LOG: CheckType = defineCheckType({
     const { count, lines } = reading.matches;
     const quotes = secret ? [] : quoteMatches(lines, { ...filter, known: before?.recent }, context);
     const window = { nowMs, withinMs, allowed: fields.count };
-    // What an action has answered must not start it again.
+    // Reset the count after an action, so that the same lines do not trigger the action again.
     const recent = memory && context.followsAction
       ? NO_LINES
       : addLines(await keptLines(before, filter, context), { count, lines: quotes }, window);
     const last = reading.loss ? { ...reading.loss, atMs: nowMs } : before?.loss;
     const loss = last && Math.abs(nowMs - last.atMs) < withinMs ? last : undefined;
-    // A run that has timed out must not move the place under the next one.
+    // A run that has timed out must not overwrite the position, which the next run may be using.
     context.signal.throwIfAborted();
     await memory?.write({
       source: key,
@@ -204,7 +210,10 @@ function readLog(
   return readJournalLog({ unit: unit!, priority, filter, from: start }, context);
 }
 
-/** A sender notices new words only in a quote. So each shows a word that the news before it lacks. */
+/**
+ * Shortens lines for quoting. The notification sender detects a new wording only from the quoted text, so
+ * each quote shows a word that the previous new wording lacks.
+ */
 function quoteMatches(
   lines: LineMatches["lines"],
   { regex, known }: LineFilter & { readonly known: RecentLines | undefined },
@@ -221,7 +230,7 @@ function quoteMatches(
   });
 }
 
-/** The lines of earlier runs. After a change of the filter, none if it rejects all that were kept. */
+/** The lines of earlier runs. If the filter has changed and matches none of them, the count is reset. */
 async function keptLines(
   before: LogState | undefined,
   filter: LineFilter,
@@ -236,7 +245,7 @@ async function keptLines(
   return kept.length === 0 ? NO_LINES : { counts, lines: kept };
 }
 
-/** The filter may hold secrets. */
+/** The filter is stored only as a digest, because it may contain secrets. */
 function digestOf(filter: LineFilter): string {
   return createHash("sha256").update(JSON.stringify(filter)).digest("base64").slice(0, 8);
 }

@@ -1,5 +1,5 @@
 /**
- * Check type `matching`: compares a value of the check itself.
+ * Check type `matching`: compares a value that is given in the check with a matcher.
  * @module
  */
 import type { FieldValue } from "../../model/check.ts";

@@ -86,11 +86,13 @@ export const PROCESS_RUNNING: CheckType = defineCheckType({
       ? [["fail", NONE]] as const
       : [["fail", count?.expected ? count : SOME], ["warning", count?.warn]] as const;
     for (const [status, wanted] of thresholds) {
-      if (!wanted || holds(wanted, { least: search.found().length, most: Infinity })) continue;
+      if (!wanted || isCountExpected(wanted, { least: search.found().length, most: Infinity })) {
+        continue;
+      }
       const found = await search.foundResolved(context);
       const doubt = search.doubt();
       const most = found.length + (doubt?.processes ?? 0);
-      const isExpected = holds(wanted, { least: found.length, most });
+      const isExpected = isCountExpected(wanted, { least: found.length, most });
       if (isExpected) continue;
       if (isExpected === undefined) throw new HostError(`cannot tell: ${doubt?.reason}`);
       const expected = wanted === SOME ? "" : `; expected ${wanted.expected}`;
@@ -103,19 +105,22 @@ export const PROCESS_RUNNING: CheckType = defineCheckType({
 const SOME = parseQuantity(">=1", ["number"]);
 const NONE: Quantity = { ...parseQuantity("0", ["number"]), expected: "none" };
 
-/** Whether a number of processes within bounds is as expected; `undefined` if that depends on it. */
-function holds(
+/**
+ * Whether every process count from `least` to `most` is as expected (true), or none is (false). Returns
+ * `undefined` if the result depends on the exact count.
+ */
+function isCountExpected(
   wanted: Quantity,
   { least, most }: { readonly least: number; readonly most: number },
 ): boolean | undefined {
   const numbers = new Set([least, Math.min(most, MANY)]);
-  // A comparison changes its result at its bound, which no host exceeds by far.
+  // Try the counts near `least`: in practice, the threshold of a comparison is not far above it.
   for (let number = least; number <= Math.min(most, least + 1_000); number++) numbers.add(number);
   const results = new Set([...numbers].map((number) => wanted.matches({ number })));
   return results.size === 1 ? results.has(true) : undefined;
 }
 
-/** The id of a user; one that no process has if there is no such user. */
+/** The id of a user; -1, which matches no process, if the user does not exist. */
 async function userIdOf(name: string, context: ProbeContext): Promise<number> {
   if (/^\d+$/.test(name)) return Number(name);
   return (await context.host.accounts.user(name, context))?.id ?? -1;
@@ -144,7 +149,7 @@ class Search {
   readonly #wanted: Wanted;
   readonly #roles: ProcessRoles;
   readonly #list: ProcessList;
-  /** The processes that match but for `path`. */
+  /** The processes that match all fields except `path`. */
   readonly #candidates: readonly ProcessEntry[];
 
   constructor(wanted: Wanted, list: ProcessList) {
@@ -156,7 +161,7 @@ class Search {
     );
   }
 
-  /** The processes that match; `alsoHas` says whether one has the path by another name. */
+  /** The matching processes. `alsoHas` accepts further processes that match `path` under another name. */
   found(alsoHas: (process: ProcessEntry) => boolean = () => false): readonly ProcessEntry[] {
     const { path } = this.#wanted;
     return this.#candidates.filter((process) =>
@@ -167,8 +172,8 @@ class Search {
   }
 
   /**
-   * The processes that match, also by the real path of `path`. Files of other processes are looked
-   * at only if they may be meant: they may be on a file system that hangs.
+   * The matching processes, including those that match after symbolic links are resolved. The script of a
+   * process is resolved only if its name could match, because it may be on a file system that hangs.
    */
   async foundResolved(context: ProbeContext): Promise<readonly ProcessEntry[]> {
     const { path } = this.#wanted;
@@ -262,7 +267,7 @@ class Search {
     ].join(" and ");
   }
 
-  /** Whether the process matches but for its path and arguments. */
+  /** Whether the process matches `scope`, `comm` and `user`. */
   #isMeant({ inContainer, name, userId }: ProcessEntry): boolean {
     const { scope, comm, userId: wantedUser } = this.#wanted;
     return (scope === "all" || inContainer === false) &&
@@ -275,14 +280,14 @@ class Search {
     return check === undefined || text.includes(check);
   }
 
-  /** Whether the process would match if its role allowed its arguments. */
+  /** Whether the process would match if its arguments were not ignored. */
   #matchesByArguments(process: ProcessEntry): boolean {
     const { path } = this.#wanted;
     return this.#isMeant(process) && this.#hasText(commandLineOf(process)) &&
       (path === undefined || pathsOf(process, "other").some((each) => each.includes(path)));
   }
 
-  /** Whether the process runs the executable or script, or one below the directory, at `real`. */
+  /** Whether the process runs the executable or script at `real`, or one inside the directory `real`. */
   #isProgram(process: ProcessEntry, { path, real }: { path: string; real: string }): boolean {
     const called = ownProgram(process) ?? programName(process);
     return pathsOf(process, this.#roles.of(process)).some((each) =>

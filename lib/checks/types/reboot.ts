@@ -1,11 +1,12 @@
 /**
- * The type of the check that `gcheck reboot` sends. Check files cannot name it: it never passes at first.
+ * The internal check type that `gcheck reboot` sends. It always fails until its action has rebooted the host,
+ * so check files cannot use it.
  * @module
  */
 import { type CheckType, optional } from "../check_type.ts";
 import { BOOLEAN } from "../fields/kinds.ts";
 
-/** Passes if its action was started in another boot. */
+/** Passes if the host has rebooted since the check's action was started. */
 export const REBOOT: CheckType = {
   name: "reboot",
   since: "0.3.0",

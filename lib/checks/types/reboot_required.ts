@@ -9,15 +9,18 @@ import { pendingKernel } from "../probes/kernels.ts";
 import { nonBlankLines, programError, runScript } from "../probes/programs.ts";
 import { describeStale, findStaleUnits } from "../probes/stale_code.ts";
 
-/** Exit statuses of the script, beside 0 if no reboot is required. */
+/** Exit codes of the script. It exits with 0 if no reboot is required. */
 const REQUIRED = 3;
 const ASK_KERNELS = 4;
 
 /**
- * Asks the distribution, and prints the updates that require a reboot. Debian and SUSE leave a file;
- * NixOS links the booted and the current system. Red Hat's `needs-restarting` exits with 1 also if it
- * crashes, and knows only the packages of rpm. A container does not boot the kernels that it has.
- * dnf 5 asks for lists of files, which no refresh downloads, and answers without them.
+ * Asks the distribution whether a reboot is required, and prints the updates that require it.
+ *
+ * - Debian and SUSE create a flag file.
+ * - NixOS has links to the booted system and the current system.
+ * - Red Hat's `needs-restarting` knows only rpm packages, and also exits with 1 if it crashes.
+ * - dnf 5 asks for file lists, which a refresh does not download, but it works without them.
+ * - In a container, the installed kernels are ignored, since they are never booted.
  */
 const SCRIPT = `
   ${FIND_MANAGER}

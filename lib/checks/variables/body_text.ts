@@ -22,7 +22,7 @@ export function checkedBody(pieces: readonly Piece[], contentType: string): stri
     );
     if (unfit !== undefined) refuse(unfit, "form", encoded(unfit.label, "url"));
   }
-  // A digit is valid inside and outside of a string.
+  // Test the JSON with `1` in place of the values, since a digit is valid both inside and outside a string.
   const filledWith = (value?: Piece) =>
     pieces.map((piece) => piece.type === "text" || piece === value ? piece.text : "1").join("");
   if (!isJson(filledWith())) return texts;

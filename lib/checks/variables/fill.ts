@@ -1,6 +1,14 @@
 /**
- * Fills in the templates of a value of a check file: by the client with what it knows, and by each node
- * with the rest.
+ * Fills in the variables in a value of a check file. The client fills in those that it knows, and each node
+ * fills in the rest.
+ *
+ * Invariants:
+ * - A variable's value is never expanded again: braces in it are escaped before the text is sent to the
+ *   nodes.
+ * - A value is quoted or encoded for its context (shell, URL, request body), or refused if that is
+ *   impossible.
+ * - A secret is always literal in a pattern, a regular expression or a path.
+ * - The client never has the value of a secret. It passes on only the name.
  * @module
  */
 import type { FieldValue } from "../../model/check.ts";
@@ -42,12 +50,15 @@ export type Meaning =
   | { readonly type: "value" } & Known
   /** It has no value here; the reason follows the name. */
   | { readonly type: "none"; readonly reason: string }
-  /** Only each node knows it: by this other name, or as one of these values, if they are given. */
+  /**
+   * The name is resolved on each node. `name` is an alias to use instead, and `values` are its values by
+   * target.
+   */
   | { readonly type: "later"; readonly name?: string; readonly values?: Written<MemberValues> };
 
 /**
- * Finds what a name stands for; `values` are those that it has beside it in the text. Raises `UsageError`
- * if there is no such name.
+ * Resolves a name. `values` are the values by target that follow the name in the text. Raises `UsageError` if
+ * there is no such name.
  */
 export type Names = (name: string, values?: MemberValues) => Meaning;
 
@@ -55,8 +66,8 @@ export type Names = (name: string, values?: MemberValues) => Meaning;
 export interface Filled {
   readonly value: FieldValue;
   /**
-   * Present if the value has a name that only each node knows, such as `{{tags.role}}`: then its texts
-   * are templates, and no others are.
+   * The first name that is resolved on each node, such as `{{tags.role}}`. If this is set, the strings in
+   * `value` are templates; otherwise they are literal.
    */
   readonly later?: string;
   /** Set if the whole value is left out by `omit`; `value` is then null. */
@@ -67,20 +78,25 @@ export interface Filled {
 export interface FillOptions {
   /** Absent if double braces have no meaning. */
   readonly names: Names | undefined;
-  /** The kind of value that the field takes; a text gets its type if it is a number's. */
+  /**
+   * The kind of the field. A string is converted to a number or a boolean, or back, if the kind requires it.
+   */
   readonly kind?: Kind<unknown> | undefined;
   /** The Content-Type of the request, if the value is its body. */
   readonly contentType?: string | undefined;
-  /** Set for the value of a variable, in which a reference to a secret stays one. */
+  /** Set for the value of a variable, in which references to secrets are kept as references. */
   readonly keepsReferences?: boolean;
   /** Gets each warning, as a message that follows the name of the field. */
   readonly warn?: (message: string) => void;
 }
 
 /**
- * What becomes of a text that is nothing but an expression. `value`: its value as it is. `typed`: a
- * text that reads as a number or boolean becomes one. `text`: a number or boolean becomes its text.
- * `template`: a template for the nodes.
+ * How a string that consists of one expression is filled in.
+ *
+ * - `value`: the value is used unchanged.
+ * - `typed`: a string that spells a number or a boolean is converted to it.
+ * - `text`: a number or a boolean is converted to a string.
+ * - `template`: the result is a template for the nodes.
  */
 type Mode = "value" | "typed" | "text" | "template";
 
@@ -122,11 +138,14 @@ export function hasBraces(value: FieldValue): boolean {
   return value !== null && typeof value === "object" && Object.values(value).some(hasBraces);
 }
 
-/** What is left of an expression: its value, terms of which the first is known later, or nothing. */
+/**
+ * An expression after evaluation: a value, an expression that a node must finish, or nothing if it is
+ * omitted.
+ */
 type Reduced = Known | Expression | undefined;
 
-/** Where a text stands in its field. */
-interface Place {
+/** The context of a string within its field. */
+interface TextContext {
   /** Its name in its object. */
   readonly key: string;
   readonly syntax: Syntax | undefined;
@@ -165,12 +184,12 @@ class Filler {
   /** Undefined if the value is left out. */
   fill(value: FieldValue, mode: Mode): FieldValue | undefined {
     this.warning = undefined;
-    // Only a list holds patterns: one text is compared as a whole.
+    // Only the elements of a list are patterns. A single string is compared as a whole.
     const isWhole = this.#syntax === "line patterns" && !Array.isArray(value);
     return this.#value(value, mode, { key: "", syntax: isWhole ? undefined : this.#syntax });
   }
 
-  #value(value: FieldValue, mode: Mode, place: Place): FieldValue | undefined {
+  #value(value: FieldValue, mode: Mode, place: TextContext): FieldValue | undefined {
     if (typeof value === "string") return this.#text(value, mode, place);
     if (value === null || typeof value !== "object") return value;
     if (Array.isArray(value)) {
@@ -188,7 +207,7 @@ class Filler {
     );
   }
 
-  #text(text: string, mode: Mode, place: Place): FieldValue | undefined {
+  #text(text: string, mode: Mode, place: TextContext): FieldValue | undefined {
     const parts = parseTemplate(text, { keepsBraces: this.#keepsBraces });
     for (const part of parts) if (typeof part === "string") this.warning ??= mistypedVariable(part);
     const [first] = parts;
@@ -220,8 +239,8 @@ class Filler {
     return { piece: valuePiece(part, reduced) };
   }
 
-  /** The value of a text that is one expression keeps its type. */
-  #whole(expression: Expression, mode: Mode, { key, syntax }: Place): FieldValue {
+  /** Fills in a string that consists of one expression. The value keeps its type. */
+  #whole(expression: Expression, mode: Mode, { key, syntax }: TextContext): FieldValue {
     const reduced = this.#reduce(expression)!;
     if ("terms" in reduced) return written(reduced);
     if (reduced.isSecret && syntax !== undefined) {
@@ -239,7 +258,7 @@ class Filler {
       if (warning !== undefined) this.warning ??= `has ${shown(expression)}, ${warning}`;
     }
     if (mode === "template") {
-      // As an expression, a text can still become a number on the node.
+      // Write a string as an expression, so that the node can still convert it to a number.
       return typeof value === "string" ? written({ terms: [{ value }] }) : escapedTexts(value);
     }
     if (mode !== "typed" || typeof value !== "string") return value;
@@ -309,7 +328,7 @@ function textsOf(value: FieldValue): FieldValue {
   return mapLeaves(value, (leaf) => String(leaf));
 }
 
-/** The value as a template that stands for it: a node fills in nothing that came from a variable. */
+/** Escapes the braces in a value, so that a node does not expand anything that came from a variable. */
 export function escapedTexts(value: FieldValue): FieldValue {
   return mapLeaves(
     value,
@@ -340,7 +359,9 @@ function mapLeaves(
   );
 }
 
-/** The parts, in which an expression that is a mere text, such as two braces, is part of the text. */
+/**
+ * Merges adjacent literal parts. An expression that is only a literal, such as `{{"{{"}}`, counts as literal.
+ */
 function joined(parts: readonly Part[]): readonly Part[] {
   const result: Part[] = [];
   for (const part of parts) {

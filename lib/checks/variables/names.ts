@@ -94,7 +94,7 @@ export function clientNames({ variables, item }: Scope): Names {
   };
 }
 
-/** By the variables and a path in them: a loop asks for each of its items. */
+/** Caches `findMemberValues` by variables and path, since a loop calls it for each item. */
 const MEMBER_VALUES = new WeakMap<object, Map<string, Written<MemberValues> | undefined>>();
 
 /** The values by target at a path; undefined if no section has one. Raises `UsageError`. */

@@ -53,21 +53,20 @@ export function whyMissing(
   const reason = values[source] === undefined
     ? "which only the daemon of a node knows"
     : MISSING[source](rest, secretsDirectory);
-  // A default would be a password in the check file.
+  // Do not suggest a default for a secret: that would put a password into the check file.
   if (source === "secrets") return reason;
   return `${reason}; or write a default, {{${source}.${rest} | default "x"}}`;
 }
 
-/** Options of `fillChecks`. */
 interface FillOptions extends Partial<Pick<Filling, "validates" | "unquoted">> {
   /** Where the file of a secret belongs, for the message about a missing one. */
   readonly secretsDirectory?: string | undefined;
 }
 
 /**
- * The checks as this node runs them. One that has a name without a value here, or a value that its
- * field does not take, gets a `problem`. The runner fills in secrets, and a check with the template
- * of a file, from the `source`.
+ * Fills in the node's values in each check. A check gets a `problem` if a name has no value here, or if a
+ * value is invalid for its field. Secrets and file templates are filled in later by the runner, from
+ * `source`.
  */
 export function fillChecks(
   checks: readonly Check[],
@@ -168,7 +167,7 @@ function contentTypeOf({ request_headers: headers = null }: FieldValues): string
   return entries.find(([name]) => name.toLowerCase() === "content-type")?.[1]?.toString();
 }
 
-/** What names mean on this node. What one batch can make of them is limited. */
+/** Resolves names on this node, and limits the number and the total length of the values in one batch. */
 class NodeNames {
   readonly #values: NodeValues;
   readonly #secretsDirectory: string | undefined;

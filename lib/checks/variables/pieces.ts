@@ -1,12 +1,14 @@
 /**
- * A text on its way from a template to its field, in pieces: a language such as the shell's must know
- * which of them are values, to quote these.
+ * The pieces of a string while its variables are filled in. Literal text and values are kept apart, so that
+ * the values can be quoted for a language such as the shell.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
 import type { Encoding } from "./template.ts";
 
-/** A value that cannot stand in its place. The message names it, and quotes no part of it. */
+/**
+ * The error for a value that is not allowed in its context. The message does not quote any part of the value.
+ */
 export class UnfitValue extends UsageError {}
 
 /** Text of the template itself, a value, or the place of a value that only each node knows. */

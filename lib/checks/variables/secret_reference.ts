@@ -1,6 +1,7 @@
 /**
- * A secret among the values of variables: the object `{ "$secret": "NAME" }`. A file of values writes it
- * so, since braces there are literal. In `with`, `defaults` and `for`, `{{secrets.NAME}}` becomes one.
+ * A reference to a secret in the value of a variable: the object `{ "$secret": "NAME" }`. A file of variables
+ * uses this form, since braces are literal there. In `with`, `defaults` and `for`, `{{secrets.NAME}}` is
+ * converted to it.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";

@@ -1,5 +1,5 @@
 /**
- * Keeps a secret a text in the fields that read patterns: none of its characters has a meaning there.
+ * Escapes secrets in the fields that take patterns, so that each character of a secret matches literally.
  * @module
  */
 import { escapedPath } from "../../base/paths.ts";
@@ -8,7 +8,10 @@ import { expressionIn, soughtBy, withInlineFlags } from "../probes/text/line_pat
 import type { Syntax } from "../fields/kinds.ts";
 import { type Piece, UnfitValue } from "./pieces.ts";
 
-/** The syntax of the texts under the matchers, and the keys of `file_lines`, that do not compare them as a whole. */
+/**
+ * The syntax of the operands of those matchers, and those keys of `file_lines`, that are not compared as a
+ * whole.
+ */
 export const MATCHER_SYNTAX: ReadonlyMap<string, Syntax> = new Map([
   ["have-prefix", "part"],
   ["have-suffix", "part"],
@@ -24,7 +27,9 @@ const MARK = "\0";
 /** A value in a text. */
 type Secret = Piece & { readonly type: "value" };
 
-/** Joins pieces to a text of a syntax. Raises `UnfitValue` for a secret that it cannot express. */
+/**
+ * Joins pieces, and escapes the secrets for the syntax. Raises `UnfitValue` if a secret cannot be escaped.
+ */
 export function withSecretsAsText(pieces: readonly Piece[], syntax: Syntax | undefined): string {
   const secrets = pieces.filter(isSecret);
   const joined = (write: (secret: string) => string) =>
@@ -74,7 +79,9 @@ function isSecret(piece: Piece): piece is Secret {
   return piece.type === "value" && piece.isSecret === true;
 }
 
-/** Whether a secret makes a name `.` or `..`. One that begins an absolute path has nothing to leave. */
+/**
+ * Whether a secret forms a path component `.` or `..`. That is allowed if the secret begins an absolute path.
+ */
 function hasDotsOfSecret(pieces: readonly Piece[]): boolean {
   const marked = pieces.map((piece, index) =>
     isSecret(piece) && !(index === 0 && piece.text.startsWith("/"))
@@ -87,7 +94,7 @@ function hasDotsOfSecret(pieces: readonly Piece[]): boolean {
 
 /** A regular expression with the secrets in place of its marks, each as one group. */
 function expressionWith(form: string, secrets: readonly Secret[]): string {
-  // Between \Q and \E no escape and no group counts.
+  // Expand \Q…\E first, because escapes and groups have no effect inside it.
   const unquoted = tokensOf(form)
     .map(({ token, literal }) => literal?.includes(MARK) ? literalExpression(literal) : token);
   const rest = secrets.values();
@@ -102,12 +109,15 @@ function expressionWith(form: string, secrets: readonly Secret[]): string {
   }).join("");
 }
 
-/** An expression as one group: a repetition takes all of it, and nothing before it takes a part. */
+/** Wraps an expression in a group, so that the operators next to it apply to all of it. */
 export function grouped(expression: string): string {
   return `(?:${expression})`;
 }
 
-/** The text around the secrets alone decides whether a pattern is negated, and is an expression. */
+/**
+ * Builds a line pattern. Only the text around the secrets decides whether it is negated or a regular
+ * expression.
+ */
 function linePattern(
   joined: (write: (secret: string) => string) => string,
   secrets: readonly Secret[],
@@ -117,7 +127,7 @@ function linePattern(
   const expression = expressionIn(form);
   if (expression !== undefined) return `${not}/${expressionWith(expression, secrets)}/`;
   const whole = joined(String);
-  // No escape keeps a "!", "/" or backslash at the start of a text, so that becomes an expression.
+  // A literal pattern cannot begin with "!", "/" or a backslash, so use a regular expression in that case.
   const part = whole.slice(/^[\\/!]*/.exec(form)![0].length);
   const sought = soughtBy(whole);
   if ("part" in sought && sought.part === part) return whole;

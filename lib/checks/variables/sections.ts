@@ -1,6 +1,6 @@
 /**
- * The sections of a file of variables, which hold values for some members: `target role=web` and
- * `member web-3`. No variable is lost to them, since a name in braces has no blank.
+ * The sections of a file of variables, which contain values for some members: `target role=web` and `member
+ * web-3`. A section cannot be confused with a variable, since a variable's name has no space.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -49,7 +49,7 @@ export function mergeVariables(sources: readonly Values[]): Values {
   return Object.fromEntries(merged);
 }
 
-/** A large file of variables is asked for each name of each check. */
+/** An index of the sections by variable name. A large file is searched for each name in each check. */
 const SECTIONS_BY_NAME = new WeakMap<Values, ReadonlyMap<string, readonly KeyedSection[]>>();
 
 /** The key of a section, and its variables. */

@@ -1,7 +1,7 @@
 /**
- * Quotes values for the place in a shell command where a template has them, so that the shell reads
- * each as the text that it is: POSIX.1-2024, Shell Command Language, sections 2.2, 2.3 and 2.7. A value
- * that needs no quotes gets none, because `-allow-actions` compares the final text.
+ * Quotes values for their context in a shell command, so that the shell reads each value literally
+ * (POSIX.1-2024, Shell Command Language, sections 2.2, 2.3 and 2.7). A value that needs no quotes gets none,
+ * because `-allow-actions` compares the final text.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -96,7 +96,7 @@ function joinsSyntax(text: string, around: Around): boolean {
   if (RESERVED.test(text) && COMMAND_START.test(before) && /^(?:[\s;&|<>()]|$)/.test(after)) {
     return true;
   }
-  // Bash expands {a,b} and {1..3} also as /bin/sh. After the dots a value is meant as the bound.
+  // Bash expands {a,b} and {1..3} even as /bin/sh. A plain value after the dots is an intended bound.
   return /,|\.\./.test(text) && /\{[^\s{}]*$/.test(before);
 }
 
@@ -108,8 +108,8 @@ function isDescriptor(text: string, { before, after }: Around): boolean {
 }
 
 /**
- * Raises `UsageError` if a value makes a line the end of a here-document, whose further lines would
- * then run. It looks at every `<<`, also where the reader has lost track.
+ * Raises `UsageError` if a value would end a here-document early, so that the following lines run as
+ * commands. It examines every `<<`, even where `ShellReader` has given up.
  */
 function mustNotEndHereDocument(pieces: readonly Piece[], texts: readonly string[]): void {
   const own = pieces.map(({ type, text }) => type === "text" ? text : "\0").join("");
@@ -159,8 +159,8 @@ interface HereDocument {
   readonly stripsTabs: boolean;
 }
 
-/** What the shell is in the middle of. A `command` may be one in `$()`. */
-type ShellPlace =
+/** The syntactic context of the shell. A `command` may be nested in `$()`. */
+type ShellContext =
   | { readonly type: "command" | "arithmetic"; parentheses: number }
   | { readonly type: "double" | "single" }
   | { readonly type: "comment" | "backquote" }
@@ -186,11 +186,11 @@ const TOKENS = {
 } as const;
 
 /**
- * Follows a shell command far enough to know what the shell is in the middle of: quotes, a
- * here-document, arithmetic. Where shells differ it gives up, and says after what.
+ * Parses a shell command just enough to know the current context, such as quotes, a here-document or
+ * arithmetic. If shells would disagree, it gives up, and records the construct that caused that.
  */
 class ShellReader {
-  readonly #places: ShellPlace[] = [{ type: "command", parentheses: 0 }];
+  readonly #places: ShellContext[] = [{ type: "command", parentheses: 0 }];
   /** Here-documents whose bodies begin with the next line. */
   readonly #pending: HereDocument[] = [];
   /** The character before the next piece. */
@@ -199,7 +199,7 @@ class ShellReader {
   #lastToken = "";
 
   /** Where the next piece stands. */
-  get place(): ShellPlace {
+  get place(): ShellContext {
     return this.#places.at(-1)!;
   }
 
@@ -208,7 +208,7 @@ class ShellReader {
     return this.#places[1]?.type === "document";
   }
 
-  /** What gives the first character of the next piece another meaning. */
+  /** The preceding token, if it would change the meaning of the next piece's first character. */
   get special(): string | undefined {
     return ["\\", "$", "<<"].find((token) => token === this.#lastToken);
   }
@@ -289,7 +289,7 @@ class ShellReader {
     else if (this.#places.length === 1) {
       if (token === "\n") this.#beginDocument();
     } else if (token === "case") {
-      // Its patterns end with a parenthesis that none opens.
+      // The patterns of a case end with an unmatched parenthesis.
       this.#giveUp("case in $()");
     } else if (token === "\\\n" && this.place.type === "document") {
       // Shells differ in whether the joined lines can be the delimiter.

@@ -1,6 +1,5 @@
 /**
- * Templates: texts of check files with names in double braces, such as `/srv/{{tags.app}}`, which
- * values replace.
+ * Parses the variables in the strings of check files: names in double braces, such as `/srv/{{tags.app}}`.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -13,7 +12,7 @@ import {
   writeMemberValues,
 } from "../../model/member_values.ts";
 
-/** A name such as `tags.role`, a variable with its values by target, or a value that the template itself holds. */
+/** A name such as `tags.role`, a variable with its values by target, or a literal value. */
 export type Term<V = string | number | boolean> =
   | { readonly name: string; readonly values?: MemberValues | undefined }
   | { readonly value: V };
@@ -48,12 +47,12 @@ export function percentEncoded(text: string, characters: RegExp): string {
 /** A part of a template: text as it is, or an expression. */
 export type Part = string | Expression;
 
-/** How a text holds two braces that begin no expression. */
+/** The escape for two literal opening braces. */
 export const BRACES = `{{"{{"}}`;
 
 /**
- * A text in double quotes as in JSON, one in single quotes, a number, a truth value, or a name, whose
- * length is limited because messages have it.
+ * A term: a JSON string, a single-quoted string, a number, a boolean or a name. The length of a name is
+ * limited, because messages quote it.
  */
 const TERM =
   /\s*(?:("(?:[^"\\]|\\.)*"|-?\d+(?:\.\d+)?(?![\w.])|(?:true|false)(?![\w.]))|'([^']*)'|([A-Za-z_]\w{0,99}(?:\.[^\s|{}"']{1,199})?))\s*/y;
@@ -80,8 +79,8 @@ const VARIABLE_LIKE =
 const GO_WORDS = ["end", "else", "break", "continue", "println", "nil", "true", "false"];
 
 /**
- * Parses a template. With `keepsBraces`, double braces that begin with neither one of `SOURCES` nor a
- * quoted text are text. Raises `UsageError` with a message that follows the name of a field.
+ * Parses a template. With `keepsBraces`, double braces are literal unless they begin with one of `SOURCES` or
+ * with a quoted string. Raises `UsageError` with a message that follows the name of a field.
  */
 export function parseTemplate(text: string, { keepsBraces = false } = {}): readonly Part[] {
   const parts: Part[] = [];
@@ -138,7 +137,10 @@ export function shown(expression: Expression): string {
   return text.length > QUOTED_MAX_LENGTH ? `${text.slice(0, QUOTED_MAX_LENGTH)}…` : text;
 }
 
-/** A last brace would begin the expression that follows. */
+/**
+ * Escapes double braces. A final single brace is escaped too, since it would merge with a following
+ * expression.
+ */
 function escaped(text: string): string {
   return text.replace(/\{{2,}|\{$/g, (braces) => `{{"${braces}"}}`);
 }

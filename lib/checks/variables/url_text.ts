@@ -1,6 +1,6 @@
 /**
- * Percent-encodes values for the place in a URL where a template has them (RFC 3986, section 2.1), so
- * that the server gets each as the text that it is.
+ * Percent-encodes values for their position in a URL (RFC 3986, section 2.1), so that the server receives
+ * each value unchanged.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -50,7 +50,7 @@ function partAfter(before: string, next: string): Part {
   return before.includes("//") && /^[^/]*@/.test(next) ? "user" : "start";
 }
 
-/** What a value seems to be if it was written as a piece of a URL, which must not be encoded again. */
+/** Describes a value that already looks like a part of a URL, and so must not be encoded again. */
 function keptAs(
   text: string,
   { part, isLast }: { part: Part; isLast: boolean },
@@ -59,12 +59,14 @@ function keptAs(
   if (part === "path" && isLast && /^[^?#\s]*\?[\w.-]+=[^#\s]*$/.test(text)) {
     return "a path with a query";
   }
-  // Nobody encodes a letter or a digit.
+  // An encoded letter or digit suggests a literal percent sign, since encoders leave those characters alone.
   const isEncoded = /^(?:[\w.~/+-]|%(?!3\d|[46][1-9a-f]|[57][\da])[\da-f]{2})+$/i.test(text);
   return isEncoded && text.includes("%") ? "percent-encoded text" : undefined;
 }
 
-/** As much of the start of a URL as `partAfter` needs, so that many values take linear time. */
+/**
+ * Shortens the start of a URL to what `partAfter` needs, so that filling in many values takes linear time.
+ */
 function shortened(url: string): string {
   if (url.length < 100) return url;
   const part = partAfter(url, "");

@@ -34,9 +34,11 @@ export const MATCHERS: readonly MatcherType[] = [
 export type Conversions = Readonly<Record<string, (actual: FieldValue) => FieldValue>>;
 
 /**
- * Makes a matcher from its notation. A text matches an equal text, a number an equal number, true
- * and false themselves, a list a list with an element for each of its own; an object with one key is
- * the matcher of that name, which gets each value as `conversions` give it. Raises `UsageError`.
+ * Compiles a matcher from its notation. Raises `UsageError`.
+ *
+ * - A string, number or boolean matches an equal value.
+ * - A list matches a list that has a matching element for each of its elements.
+ * - An object with one key is the matcher of that name. `conversions` are applied to the values it gets.
  */
 export function compileMatcher(notation: FieldValue, conversions?: Conversions): Matcher {
   const matcher = matcherOf(notation, conversions ?? {});
@@ -72,7 +74,7 @@ function matcherOf(notation: FieldValue, conversions: Conversions): Matcher {
 
 function equalText(expected: string): Matcher {
   if (isLongInteger(expected)) {
-    // It may have been written as a number, and a number matches whatever blanks surround it.
+    // The user may have written it as a number, and numbers match regardless of surrounding white space.
     return { expected, matches: (actual) => toText(actual).trim() === expected };
   }
   return { expected: shown(expected), matches: (actual) => toText(actual) === expected };

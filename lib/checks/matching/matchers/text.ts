@@ -1,5 +1,5 @@
 /**
- * The matchers of texts, and of the versions and JSON in them.
+ * The matchers of strings, and of versions and JSON in strings.
  * @module
  */
 import { compare, tryParse } from "@std/semver";

@@ -86,7 +86,7 @@ function compileXPath(xpath: string): (xml: string) => string | readonly XmlNode
   };
 }
 
-/** The functions that Goss has beside those of XPath 1.0, and one that needs real namespaces. */
+/** The functions that Goss adds to XPath 1.0, and `namespace-uri`, which needs the real namespaces. */
 const FUNCTIONS: Readonly<Record<string, XPathFunction<XmlNode>>> = {
   "ends-with": (_, text, end) => text.stringValue().endsWith(end.stringValue()),
   "lower-case": (_, text) => text.stringValue().toLowerCase(),

@@ -54,7 +54,7 @@ export async function bodyText(
     if (isAscii(body) && !body.includes(0)) return decodeUndeclared(body);
     throw undecided(`is in the unknown character set ${quote(charset)}`);
   }
-  // Many servers call UTF-8 by the old default of HTTP, and Latin-1 is hardly ever valid UTF-8.
+  // Many servers declare Latin-1, HTTP's old default, for UTF-8. Real Latin-1 is hardly ever valid UTF-8.
   return decoder.encoding === LATIN_1 ? decodeUndeclared(body) : decoder.decode(body);
 }
 
@@ -85,7 +85,7 @@ async function decompress(bytes: Uint8Array, coding: string): Promise<Uint8Array
       return hasHeader ? zlib.inflateSync(bytes, options) : zlib.inflateRawSync(bytes, options);
     }
     if (coding !== "br") throw new Error("unknown coding");
-    // Deno reports no damage in Brotli. Only a whole stream ends exactly before a further byte.
+    // Deno does not report damaged Brotli data. Append a byte: only a complete stream ends just before it.
     const padded = Buffer.concat([bytes, Uint8Array.of(0)]);
     const withInfo = { ...options, info: true };
     const { buffer, engine } = zlib.brotliDecompressSync(padded, withInfo) as unknown as {

@@ -174,7 +174,7 @@ export class AnswerReader {
     }
   }
 
-  /** Reads a line without its end. Lines, unlike the body, are limited in all. */
+  /** Reads a line without its line ending. The size limit applies to all header lines together. */
   async #line(): Promise<string> {
     const line = await this.#reader.line(HTTP_HEAD_MAX_BYTES - this.#lineBytes);
     this.#lineBytes += line.length;

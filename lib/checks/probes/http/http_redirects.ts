@@ -24,7 +24,7 @@ export interface Sending {
   readonly needsBody: boolean;
   /** In place of `needsBody`: reads the body of the last answer itself. */
   readonly takeBody?: (reader: AnswerReader, head: HttpHead) => Promise<void>;
-  /** The headers that another port of the host does not get. Default: Authorization and Cookie. */
+  /** Selects the headers that are not sent to another port of the host. Default: Authorization and Cookie. */
   readonly isCredential?: (name: string) => boolean;
   readonly clock: Clock;
   /** Sends a request on a connection of its own. */
@@ -106,8 +106,8 @@ function redirectOf(
 }
 
 /**
- * Headers may hold secrets: they are sent only to the host of the check, and not without its
- * encryption. Credentials are sent only to its port too, or from port 80 to port 443.
+ * The headers to send after a redirect. Headers may contain secrets, so they go only to the original host,
+ * and never from HTTPS to HTTP. Credentials also go only to the original port, or from port 80 to 443.
  */
 function headersFor(
   url: URL,

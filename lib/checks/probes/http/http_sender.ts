@@ -1,7 +1,11 @@
 /**
- * Sends the requests of an `http` check: directly or through a proxy, with or without TLS. Requests
- * are encrypted by the runtime alone. A handshake before the first one to each server decides whether
- * it is trusted, since the runtime also trusts CAs that the node has removed.
+ * Sends the requests of an `http` check: directly or through a proxy, with or without TLS.
+ *
+ * Invariants:
+ * - Requests are encrypted only by the runtime's TLS library, never by our own handshake code.
+ * - With `verify`, a separate handshake decides whether a server is trusted before any request is sent to it.
+ *   The runtime's verdict is not enough, since it also trusts CAs that the host has removed.
+ * - With `verify`, a body or a secret header is sent only on a connection that the runtime has verified too.
  * @module
  */
 import { formatAddress, type HostPort } from "../../../base/address.ts";
@@ -15,7 +19,7 @@ import { inspectTls, type TlsPeer, type TlsServer } from "../tls/tls_handshake.t
 import { obsoleteError, type TlsTrust, verifyPeer } from "../tls/tls_trust.ts";
 
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { "http:": 80, "https:": 443 };
-/** Headers of a request that hold no secret. */
+/** The request headers that are assumed to contain no secret. */
 export const PUBLIC_HEADER: RegExp =
   /^(?:host|user-agent|accept.*|content-type|connection|cache-control)$/;
 
@@ -115,8 +119,9 @@ export class HttpSender {
   }
 
   /**
-   * Whether the runtime can verify the server on the connection of the request too. If it cannot, that
-   * connection may have another peer, and must carry no secret: raises `HostError` if it would.
+   * Whether the runtime can also verify the connection that carries the request. If it cannot, that
+   * connection could reach a different server, so this raises `HostError` if the request may contain a
+   * secret.
    */
   #verifiesAgain({ subject }: TlsServer, path: Chain): boolean {
     const obstacle = obstacleIn(path);
@@ -156,7 +161,9 @@ export function addressOf({ protocol, hostname, port }: URL): HostPort {
   };
 }
 
-/** What OpenSSL accepts in the certificate of a server, and the TLS library of the runtime does not. */
+/**
+ * Describes a property of a server certificate that OpenSSL accepts, but the runtime's TLS library rejects.
+ */
 export function obstacleIn([leaf, issuer]: Chain): string | undefined {
   if (leaf.isCa) return "is that of a CA";
   if (leaf.names.length === 0) return "has no subjectAltName";
@@ -180,7 +187,10 @@ function clientError({ subject }: TlsServer, client: ServiceTls["client"]): Serv
   return new ServiceError(`${subject}: it ${what}`, { failure: "broken" });
 }
 
-/** The server has shaken hands before, so that it may work for other clients. */
+/**
+ * Our own handshake succeeded, so the server probably works for other clients: report an error, not a
+ * failure.
+ */
 function libraryError({ subject }: TlsServer, cause: ServiceError): HostError {
   const reason = cause.message.replace(`${subject}: `, "");
   return new HostError(

@@ -1,7 +1,9 @@
 /**
- * Finds the place in a log again after an edit, as by `sed -i`, which writes another file with most of
- * the old lines. The last lines that were read serve as _anchors_. A line with a date and a time is known
- * by these alone, so it is also found if the edit has changed its words.
+ * Finds the read position again after a log was edited. A tool such as `sed -i` writes a new file that
+ * contains most of the old lines.
+ *
+ * The last lines that were read serve as _anchors_. A line with a timestamp is identified by that timestamp
+ * alone, so it is found even if the edit has changed its text.
  * @module
  */
 import { weightOf } from "../../../base/rendezvous.ts";
@@ -13,12 +15,15 @@ const STAMP = /(?:\d{4}|[A-Z][a-z]{2}).{1,9}\d\d:\d\d:\d\d[.,\d]*|\b[12]\d{9}\b[
 /** A stamp is looked for in this many characters at the start of a line. */
 const STAMP_WITHIN = 120;
 
-/** The lines by which a log is known, as hashes. That of a line with a stamp is negative. */
+/** The hashes of the lines that identify a log. The hash of a line with a timestamp is negative. */
 export interface Anchors {
   readonly first: number;
-  /** The last lines before the place, in their order. */
+  /** The last lines before the read position, in order. */
   readonly last: readonly number[];
-  /** Set if lines were appended while the log was watched, which a job's new file does not show. */
+  /**
+   * Set if the check has seen lines being appended, which distinguishes a log from a file that a job
+   * rewrites.
+   */
   readonly hasGrown?: boolean | undefined;
 }
 
@@ -39,8 +44,8 @@ export function makeAnchors(
 }
 
 /**
- * The offset after the lines that were read, in a file that has replaced the one of some anchors. It is
- * `lost` if the file is the same log without these lines, and undefined if it is another log.
+ * Finds the offset after the lines that were already read, in a file that has replaced the anchored one.
+ * Returns `lost` if the file is the same log without these lines, and undefined if it is a different log.
  */
 export function findEditedPlace(
   { first, last, hasGrown }: Anchors,
@@ -55,7 +60,7 @@ export function findEditedPlace(
   for (const [index, { hash, end }] of lines.entries()) {
     if (!last.includes(hash)) continue;
     const count = countInOrder(lines.slice(Math.max(0, index + 1 - last.length), index + 1), last);
-    // A job may repeat its lines, unless they have stamps. In doubt, a line counts again.
+    // Lines without timestamps are weak evidence, since a job may repeat them. If in doubt, count them again.
     const isProof = hash < 0 || hasGrown && 2 * count >= last.length;
     if (isProof && count > (best?.count ?? 0)) best = { count, end };
   }

@@ -1,22 +1,23 @@
 /**
  * Reads the new lines of a log file across its rotations.
  *
- * The place in a log is a _mark_ for each of its files, the current one and the rotated ones: how far
- * the file was read, and digests of its first bytes and of those before that offset. Names and inodes
- * do not identify a file, since rotation renames, copies and compresses it, and inodes are reused. So
- * a run pairs files and marks in this order:
+ * The position in a log consists of one _mark_ for each of its files, both current and rotated. A mark stores
+ * how far the file was read, a digest of its first bytes, and a digest of the bytes before that offset. Names
+ * and inodes do not identify a file, since rotation renames, copies and compresses it, and inodes are reused.
+ * A run therefore pairs files with marks in this order:
  *
  * 1. A file with the inode and the digests of a mark continues that mark.
- * 2. A rotated file that repeats the start of the current one is a copy whose original is not yet
- *    truncated. Its lines are read in the original.
- * 3. A file with the digests of a mark that is left over continues that mark.
- * 4. A current file that is an edit of the last one continues after its lines (`edited_log.ts`).
+ * 2. A rotated file that repeats the start of the current file is a copy whose original is not yet truncated.
+ *    Its lines are read from the original.
+ * 3. A file with the digests of an unpaired mark continues that mark.
+ * 4. A current file that is an edited version of the previous one continues after the lines that were read
+ *    (`edited_log.ts`).
  * 5. Any other file is read from its start, unless it is older than the last run.
  *
- * If the mark of the file that was current is then left over, lines may be lost, and the run says so.
+ * If the mark of the previously current file remains unpaired, the run reports that lines may be lost.
  *
- * A job may write its log anew with the same bytes. Only the file's time shows that, see `isRewritten`.
- * Nothing shows that it was written anew with further lines, so the check has a field that says it.
+ * A job may rewrite its log with identical bytes. Only the modification time shows that; see `isRewritten`. A
+ * rewrite that also adds lines looks like an append, which is why the check has the field `rewritten`.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -46,7 +47,10 @@ import { type LogReading, type Loss, startBudget } from "./reading.ts";
 
 /** Bytes in each of the two digests of a mark. */
 const DIGEST_BYTES = 1_024;
-/** Fewer bytes may as well begin another file that has got the inode of a rotated one. */
+/**
+ * A shorter prefix does not identify a file: another file that reuses the inode may begin with the same
+ * bytes.
+ */
 const DISTINCT_BYTES = 16;
 /** Bytes that are searched at a time. A longer line is searched as several. */
 const BLOCK_BYTES = 2 * 1024 * 1024;
@@ -56,7 +60,7 @@ const UNFINISHED_MS = 60_000;
 const CARRY_MAX_BYTES = 8 * 1024;
 /** A time of day or a Unix time, which a job that runs again does not repeat. */
 const TIME = /\d\d:\d\d|\d{10}/;
-/** How often a run begins if files are rotated meanwhile. */
+/** The maximum number of attempts of a run, which starts over if files are rotated while it reads. */
 const ATTEMPTS = 5;
 /** Without a place, this many bytes at the end of the file are searched. */
 export const TRIAL_BYTES: number = 10 * 1024 * 1024;
@@ -70,17 +74,17 @@ interface Mark extends Pick<LogFile, "identity" | "sizeBytes" | "modifiedMs"> {
   readonly tail?: string;
   /** Whether nothing was left to read. */
   readonly isDone: boolean;
-  /** Whether lines may be lost with the file: it was the current one, or the run left lines in it. */
+  /** Whether losing this file may lose lines, because it was the current file or has unread lines. */
   readonly isNeeded?: boolean;
-  /** Whether any later change gives the file another time. */
+  /** Whether the modification time is old enough that any later change will give the file a different one. */
   readonly isSettled?: boolean;
   /** Whether the current file has the same lines. */
   readonly isCopy?: boolean;
-  /** Of the current file, unless it is in UTF-16. */
+  /** Set only for the current file, and not if it is in UTF-16. */
   readonly anchors?: Anchors | undefined;
 }
 
-/** The place in a log file. */
+/** The read position in a log file and its rotated files. */
 export interface FilePlace {
   readonly marks: readonly Mark[];
   /** The real path and the inode of the file that was current. */
@@ -96,7 +100,10 @@ export interface FilePlace {
 /** What to read of a log file. */
 export interface FileLogOptions extends Omit<LogPaths, "lastTarget"> {
   readonly filter: LineFilter;
-  /** `end`: reads nothing, and finds the place at the end. `trial`: reads the last `TRIAL_BYTES`. */
+  /**
+   * Where to start. `end` reads nothing, and returns the position at the end. `trial` reads the last
+   * `TRIAL_BYTES`.
+   */
   readonly from: FilePlace | "end" | "trial";
   /** Whether each change of the file gives it a new content, so that it has no rotated files. */
   readonly isRewritten?: boolean;
@@ -104,13 +111,13 @@ export interface FileLogOptions extends Omit<LogPaths, "lastTarget"> {
   isSpent?(): boolean;
 }
 
-/** Whether the current file of a place was read to its end, and is as it was. */
+/** Whether the current file was read to its end, and has not changed since. */
 export function isAtEnd(place: FilePlace, file: LogFile): boolean {
   const mark = findCurrentMark(place, file);
   return mark !== undefined && mark.isDone && isUnchanged(file, mark);
 }
 
-/** Whether a file is the current one of a place, under any name. Rejects with `HostError`. */
+/** Whether a file is the one that was current at this position, even if renamed. Rejects with `HostError`. */
 export async function isFileOf(
   place: FilePlace,
   file: LogFile,
@@ -130,7 +137,7 @@ function findCurrentMark({ marks, identity }: FilePlace, file: LogFile): Mark | 
   return marks.find((mark) => mark.identity === identity && identity === file.identity);
 }
 
-/** Reads a log file. Rejects with `HostError`, and the place then stays as it was. */
+/** Reads a log file. Rejects with `HostError`; the position is then unchanged. */
 export async function readFileLog(
   options: FileLogOptions,
   context: ProbeContext,
@@ -246,7 +253,8 @@ class FileRun {
         mark ??= await this.#takeMark(file, left) ?? await this.#takeEditedMark(file, left, place);
         const isOld = mark === undefined && file !== current && file.modifiedMs < place.sinceMs;
         if (!mark?.offset && !isOld && file !== current) fresh.push(file);
-        // No writer continues a line in a file that is compressed, or after it has begun the next.
+        // A file is closed if it is compressed or a newer file has content. No writer completes its last line
+        // then.
         const isClosed = file !== current && (file.decompressor !== undefined ||
           this.#all.slice(this.#all.indexOf(file) + 1).some(({ sizeBytes }) => sizeBytes > 0));
         const next = isOld ? await this.#markEnd(file) : await this.#read(file, mark, isClosed);
@@ -270,8 +278,8 @@ class FileRun {
   }
 
   /**
-   * Rejects with `RotationError` if the current file was truncated during the run. Once it has grown
-   * to its listed size again, no read notices that, and its mark would mix the old and the new content.
+   * Rejects with `RotationError` if the current file was truncated during the run. If it has regrown to its
+   * listed size, the reads do not notice that, and its mark would mix old and new content.
    */
   async requireSameStart(): Promise<void> {
     const file = this.#current;
@@ -300,7 +308,8 @@ class FileRun {
         reason: `${path} was truncated or replaced, and no rotated file has its last lines`,
       };
     }
-    // An empty file has no digest. It can only be gone if all older files are.
+    // An empty file has no digest to search for. It can have been rotated away only if all older files are
+    // gone.
     const wasEmpty = !place.marks.some(({ identity, offset }) =>
       identity === place.identity && offset > 0
     );
@@ -309,7 +318,10 @@ class FileRun {
     return isOverrun ? { reason: `${path} was rotated more often than files are kept` } : undefined;
   }
 
-  /** A copy that has more than was read of the original gets no mark: the next run looks again. */
+  /**
+   * Marks rotated copies as read. A copy that is longer than what was read of the original gets no mark, so
+   * that the next run examines it again.
+   */
   async #markCopies(copies: readonly LogFile[]): Promise<void> {
     const readBytes = (this.#current && this.#marks.get(this.#current)?.offset) ?? 0;
     for (const file of copies) {
@@ -333,7 +345,10 @@ class FileRun {
     return undefined;
   }
 
-  /** A mark for a current file that is an edit of the last one, whose mark it removes from `left`. */
+  /**
+   * If the current file is an edited version of the previous one, returns its mark and removes the old mark
+   * from `left`.
+   */
   async #takeEditedMark(
     file: LogFile,
     left: Set<Mark>,
@@ -396,11 +411,11 @@ class FileRun {
     const encoding = await this.#findEncoding(file);
     const isAnew = mark !== undefined && file === this.#current &&
       isRewritten(file, mark, narrowLines(head, encoding));
-    // An append sets the time before the size, so a new time alone is believed only after a while.
+    // An append updates the time before the size, so wait before treating a new time alone as a rewrite.
     if (isAnew && !this.#describe(file).isSettled) return { ...mark, identity: file.identity };
     const start = isAnew ? 0 : alignOffset(mark?.offset ?? 0, encoding);
     if (start > 0 && file === this.#current) {
-      // The rest of that line has not come.
+      // The rest of the carried-over line never arrived, so search the part that we have.
       await this.#search(this.#carry);
       this.#carry = new Uint8Array();
     }
@@ -433,9 +448,9 @@ class FileRun {
   }
 
   /**
-   * Searches the whole lines from an offset on, until the file ends or the time is spent. `end` is the
-   * offset after the bytes that were read, `rest` their unfinished line, and `last` the last of them:
-   * that line, and enough before it for a digest.
+   * Searches the complete lines from an offset, until the file ends or the time is up. In the result, `end`
+   * is the offset after the bytes that were read, and `rest` is the unfinished last line. `last` contains
+   * that line, and enough bytes before it for a digest.
    */
   async #readLines(
     file: LogFile,
@@ -486,7 +501,7 @@ class FileRun {
     return this.#encoding = findEncoding(file.path, await this.#head(file), this.#encoding);
   }
 
-  /** The mark of a file whose lines do not count. */
+  /** A mark at the end of a file, which skips its existing lines. */
   async #markEnd(file: LogFile): Promise<Mark> {
     const mark = { ...this.#describe(file), offset: 0, isDone: true };
     if (file.decompressor !== undefined) return mark;
@@ -509,7 +524,7 @@ class FileRun {
   #describe(file: LogFile): Omit<Mark, "offset" | "isDone"> {
     const { identity, sizeBytes, modifiedMs } = file;
     const isSettled = this.#nowMs - modifiedMs > FILE_TIME_STEP_MS;
-    // Until the new file has a line, the writer may still have the last one open.
+    // While the new file is empty, the writer may still have the newest rotated file open.
     const mayGrow = !this.#current?.sizeBytes && file === this.#options.files.rotated.at(-1) &&
       this.#nowMs - modifiedMs < UNFINISHED_MS;
     const isNeeded = file === this.#current || mayGrow;
@@ -523,10 +538,10 @@ class FileRun {
     return head;
   }
 
-  /** The last part that was asked for is kept: a compressed file cannot be read backwards. */
+  /** Caches the last result of `#before`, because a compressed file cannot be read backwards. */
   #lastBefore: { file: LogFile; offset: number; bytes: Uint8Array } | undefined;
 
-  /** The bytes of a digest that end at an offset; fewer if the file ends before. */
+  /** The `DIGEST_BYTES` bytes before an offset; fewer if the file is shorter. */
   async #before(file: LogFile, offset: number): Promise<Uint8Array> {
     if (offset <= DIGEST_BYTES) return (await this.#head(file)).subarray(0, offset);
     if (this.#lastBefore?.file !== file || this.#lastBefore.offset !== offset) {
@@ -566,8 +581,9 @@ function isUnchanged({ sizeBytes, modifiedMs }: LogFile, mark: Mark): boolean {
 }
 
 /**
- * Whether a file with the bytes of its mark has been written again. Not if it was only touched, if it
- * still begins with the same time, or if it is a copy of a log that grows, as `sed -i` makes one. Some hosts give the times of files in whole seconds.
+ * Whether a file that still has the bytes of its mark was rewritten. It was not if it was only touched, if it
+ * begins with a timestamp, or if it is a copy of a growing log, as made by `sed -i`. Times are compared in
+ * whole seconds, since some hosts report no more.
  */
 function isRewritten(file: LogFile, mark: Mark, head: Uint8Array): boolean {
   return file.sizeBytes > 0 && file.sizeBytes === mark.sizeBytes && !file.isTouched &&
@@ -576,7 +592,9 @@ function isRewritten(file: LogFile, mark: Mark, head: Uint8Array): boolean {
     !TIME.test(new TextDecoder().decode(head));
 }
 
-/** Compressors keep the time of their input. If that is the time of the mark, no line was added. */
+/**
+ * Whether a file was compressed without new lines. Compressors preserve the modification time of their input.
+ */
 function isOnlyCompressed({ decompressor, modifiedMs }: LogFile, mark: Mark): boolean {
   return decompressor !== undefined && mark.isDone && mark.isSettled === true &&
     modifiedMs === mark.modifiedMs;

@@ -1,6 +1,6 @@
 /**
- * Reads the new messages of a unit from the journal of systemd. The place is a cursor for each
- * namespace of the journal.
+ * Reads the new messages of a unit from the systemd journal. The position is one cursor per journal
+ * namespace.
  * @module
  */
 import { HostError } from "../../../base/errors.ts";
@@ -27,7 +27,7 @@ const ENTRIES_SCRIPT = `
 const DROPPED = "a596d6fe7bfa4994828e72309e95d61e";
 const MESSAGE_FIELDS = "--output-fields=MESSAGE,SYSLOG_IDENTIFIER,_COMM,_PID";
 
-/** The place in the journal. */
+/** The read position in the journal. */
 export interface JournalPlace {
   /** The entry after which the next run continues; it may be of any unit. */
   readonly cursor: string;
@@ -41,7 +41,9 @@ export interface JournalLogOptions {
   /** The least important priority that counts. */
   readonly priority?: string | undefined;
   readonly filter: LineFilter;
-  /** `end`: reads nothing, and finds the place at the end. `lastMs`: reads that much of the past. */
+  /**
+   * Where to start. `end` reads nothing, and returns the position at the end. `lastMs` reads that far back.
+   */
   readonly from: JournalPlace | "end" | { readonly lastMs: number };
 }
 
@@ -63,7 +65,7 @@ interface NamespaceOptions extends Pick<JournalLogOptions, "priority" | "filter"
   isSpent(): boolean;
 }
 
-/** Reads the journal. Rejects with `HostError`, and the place then stays as it was. */
+/** Reads the journal. Rejects with `HostError`; the position is then unchanged. */
 export async function readJournalLog(
   options: JournalLogOptions,
   context: ProbeContext,
@@ -82,7 +84,7 @@ export async function readJournalLog(
     const journal = name === undefined ? [] : [`--namespace=${name}`];
     return readNamespace({ ...common, journal, from: findStart(from, name) }, context);
   };
-  // A user who may not read the journal of the system is shown one of their own.
+  // Test for access first: without it, journalctl silently shows the user's own journal.
   const main = await firstCursor(["--system", "--lines=1"], context) && await read();
   if (!main) {
     throw new HostError(
@@ -118,20 +120,21 @@ async function readNamespace(
   context: ProbeContext,
 ): Promise<LogReading<string> | undefined> {
   const { journal, units, priority, from } = options;
-  // Of all files, since the messages of a unit with `User=` may be in the journal of that user.
+  // Use all journal files, since a unit with `User=` may log to that user's journal.
   const end = await firstCursor([...journal, "--lines=1"], context);
   if (end === undefined) return undefined;
   const matches = new MatchCounter(options.filter, context);
   if (from === "end") return { place: end, matches, isBehind: false };
   const first = "cursor" in from ? from.cursor : undefined;
-  // With `--after-cursor`, some versions skip an entry if that of the cursor is not selected.
+  // Avoid `--after-cursor`: some versions skip an entry if the cursor's own entry does not match the filter.
   const read = async (cursor: string | undefined, args: readonly string[]) => {
     const start = "since" in from && !cursor ? `--since=${from.since}` : `--cursor=${cursor}`;
     const page = await readEntries([...journal, ...units, start, MESSAGE_FIELDS, ...args], context);
     return { ...page, unread: page.entries.filter((entry) => !isSame(entry.cursor, cursor)) };
   };
   const gap = first === undefined ? undefined : await findGap(first, end, options, context);
-  // Reports of the rate limit have the priority info. They are sought last, so that the place passes none.
+  // Search separately for reports of the rate limit, which have the priority info. Do it last, so that the
+  // position cannot move past one.
   const finish = async (place: string, { isBehind = false, loss = gap }) => {
     const [dropped] = (await read(first, [`MESSAGE_ID=${DROPPED}`])).unread;
     return { place, matches, isBehind, loss: dropped ? describeDropped(dropped) : loss };
@@ -162,7 +165,7 @@ function describeDropped({ message }: Entry): Loss {
   return { reason: `the rate limit of journald says "${message}"; raise LogRateLimitBurst` };
 }
 
-/** The loss if the journal no longer has the entry of a cursor. */
+/** Reports a loss if the journal no longer has the entry at a cursor. */
 async function findGap(
   cursor: string,
   end: string,
@@ -217,7 +220,7 @@ async function readEntries(
   return { entries, isCut: encodeUtf8(stdout).length >= maxBytes };
 }
 
-/** A field is a text, the bytes of one with control characters, or a list of several values. */
+/** Decodes a journal field: a string, a byte array (if it has control characters), or a list of values. */
 function textOf(field: unknown): string {
   if (!Array.isArray(field)) return String(field ?? "");
   if (typeof field[0] === "number") return decodeUtf8OrLatin1(Uint8Array.from(field));
@@ -232,7 +235,10 @@ async function firstCursor(
   return entries[0]?.cursor;
 }
 
-/** The start of a cursor changes when the entry is moved from memory to the disk. */
+/**
+ * Compares two cursors. Their first part is ignored, since it changes when an entry moves from memory to
+ * disk.
+ */
 function isSame(one: string | undefined, other: string | undefined): boolean {
   return one !== undefined && one.split(";b=")[1] === other?.split(";b=")[1];
 }

@@ -11,7 +11,7 @@ import { startBudget } from "./reading.ts";
 const ROTATED_MAX = 32;
 /** Up to this distance, reading on costs less than opening the file again. */
 const SKIP_MAX_BYTES = 256 * 1024;
-/** The coarsest step of the times of files. */
+/** The coarsest resolution of file timestamps. */
 export const FILE_TIME_STEP_MS = 2_000;
 
 const DECOMPRESSORS: Readonly<Record<string, Decompressor>> = {
@@ -23,7 +23,7 @@ const DECOMPRESSORS: Readonly<Record<string, Decompressor>> = {
 const COMPRESSED = /\.(gz|zst|xz|bz2)$/;
 /** What rotation appends to a name: `.1`, `-20260131`, `.2026-01-31_04`, `.old`. */
 const SUFFIX = /^(?:[._-]\d[\dT:._-]*|\.old)$/;
-/** What it puts before the extension. `app-2.log` is rather the log of another instance. */
+/** What rotation inserts before the extension. `app-2.log` is more likely the log of another instance. */
 const INFIX = /^(?:\.\d+|[._-]\d{4}-?\d\d-?\d\d[\dT:._-]*)$/;
 
 /** A log file or a rotated one, as it was listed. */
@@ -75,8 +75,8 @@ export class DirectoryCache {
 export class RotationError extends HostError {}
 
 /**
- * Lists the files of a log. The size of the current file is older than the list of the others, so a
- * copy that the list lacks has at least that size. Rejects with `HostError`, or `RotationError`.
+ * Lists the files of a log. The current file's size is read before the rotated files are listed, so a copy
+ * that is made after the listing has at least that size. Rejects with `HostError`, or `RotationError`.
  */
 export async function listLogFiles(paths: LogPaths, context: ProbeContext): Promise<LogListing> {
   const [first, second] = [await listOnce(paths, context), await listOnce(paths, context)];
@@ -106,7 +106,7 @@ async function listOnce(
       await (directories ?? host).list(directory || "/", context).catch(unlessRefused) ?? [];
     const others = names.filter((each) => isRotatedName(each, name));
     for (const each of others) {
-      // The compressor removes its input when the output is whole.
+      // If both files exist, compression is still in progress, so use the uncompressed one.
       const plain = each.replace(COMPRESSED, "");
       if (plain !== each && names.includes(plain)) continue;
       found.add(`${directory}/${each}`);
@@ -150,7 +150,7 @@ export function isCompressed(path: string): boolean {
   return COMPRESSED.test(path);
 }
 
-/** Whether a path is that of a rotated file of a log. */
+/** Whether a path is a rotated file of a log. */
 export function isRotatedPath(path: string, logPath: string): boolean {
   const { directory, name } = splitPath(logPath);
   return path.startsWith(`${directory}/`) && isRotatedName(path.slice(directory.length + 1), name);

@@ -7,7 +7,7 @@
  */
 import type { ProbeContext } from "../../check_type.ts";
 
-/** Groups may hold groups, as `ceph.target` does. */
+/** The maximum nesting of units that group other units, as `ceph.target` does. */
 const DEPTH_MAX = 4;
 const WILDCARD = /[*?[]/;
 const PROPERTIES = "Id,LoadState,Type,RemainAfterExit,Accept,ConsistsOf,Wants,Requires,Triggers," +

@@ -10,9 +10,9 @@ import { decodeUtf8OrLatin1 } from "../text/text_stream.ts";
 import { extractWording, Wordings } from "./wordings.ts";
 
 const LINE_FEED = 0x0a;
-/** Bytes that are decoded at a time. Each larger string brings a full garbage collection closer. */
+/** Bytes that are decoded at a time. Larger strings would cause more full garbage collections. */
 const PIECE_BYTES = 32 * 1024;
-/** Number of wordings that one run keeps. It is more than a check remembers, so some of them are new. */
+/** The maximum number of wordings in one run. It exceeds what a check remembers, so some are always new. */
 const WORDINGS_MAX = 1_000;
 /** Number of lines whose wordings are compared without a pause. */
 const COMPARED_LINES = 200;
@@ -24,9 +24,9 @@ const COLOUR = /\x1b\[[\d;:]*[mK]/g;
 /** A pattern that looks for such a code. */
 // deno-lint-ignore no-control-regex -- as above
 const NAMES_COLOUR = /\x1b|\\x\{?0*1b|\\033|\\\[\d[\d;]*m\b/i;
-/** What a native search for one text reads in the time of a step of `Host.compute`. */
+/** How many bytes a native substring search reads in the time of one step of `Host.compute`. */
 const NATIVE_BYTES_PER_STEP = 32;
-/** Characters of a line in which secrets are replaced, before it is cut for the reason. */
+/** The maximum length of a line that is redacted. The line is shortened for the reason only after that. */
 export const LINE_MAX_LENGTH = 16_384;
 
 /** A line counts if one of `regex` matches it, and none of `except`. */
@@ -36,7 +36,7 @@ export interface LineFilter {
   readonly except: readonly string[];
 }
 
-/** The first and the last of several lines that report the same. */
+/** The first and the last of several lines with the same wording. */
 export interface LinePair {
   readonly first: string;
   readonly last: string;
@@ -45,7 +45,10 @@ export interface LinePair {
 /** The lines of a text that count. */
 export interface LineMatches {
   readonly count: number;
-  /** In the order in which their wordings appeared. Only the wordings are without secrets. */
+  /**
+   * In the order in which their wordings appeared. Secrets are redacted in the wordings, but not in the
+   * lines.
+   */
   readonly lines: readonly (LinePair & { readonly wording: string })[];
 }
 
@@ -81,8 +84,8 @@ export const COUNT_LINES: Computation<
 };
 
 /**
- * Removes the codes for colours, as `journalctl` does, and the null bytes that a writer which does not
- * append leaves before its first line after a truncation.
+ * Removes colour codes, as `journalctl` does. It also removes the NUL bytes that precede the first line after
+ * a truncation, if the writer does not use append mode.
  */
 function removeNonText(text: string, keepsColours: boolean): string {
   const plain = !keepsColours && text.includes("\x1b") ? text.replace(COLOUR, "") : text;
@@ -102,8 +105,9 @@ function findLines(
 }
 
 /**
- * The messages that count, of lines such as `sshd[71]: Failed password`. A pattern may match the message,
- * or reach into it from the sender. A match in the sender alone does not count: `5\d\d` is no process id.
+ * Selects the matching messages from lines such as `sshd[71]: Failed password`. A pattern may match the
+ * message, or begin in the sender and extend into the message. A match in the sender alone does not count, so
+ * that `5\d\d` does not match a process id.
  */
 function findMessages(
   text: string,

@@ -1,6 +1,6 @@
 /**
- * Reads the new lines of all log files whose paths match a pattern. Each is a log of its own, with its
- * place and its rotated files; a file that appears is read from its start.
+ * Reads the new lines of all log files whose paths match a pattern. Each file is a separate log, with its own
+ * position and rotated files. A new file is read from its start.
  * @module
  */
 import { HostError } from "../../../base/errors.ts";
@@ -13,13 +13,15 @@ import { joinReadings, type LogReading, type Loss, startBudget } from "./reading
 
 /** Maximum number of paths that match, at each level of a pattern. */
 const PATHS_MAX = 1_000;
-/** A file that is not the newest is finished after this time. It is no loss if it is then overwritten. */
+/**
+ * A file other than the newest counts as finished after this idle time. Overwriting it then is not a loss.
+ */
 const FINISHED_MS = 10 * 60_000;
 /** Files that are examined at a time. Most of the time of a small one is spent in waiting. */
 const PARALLEL_FILES = 8;
 const NOTHING = { matches: { count: 0, lines: [] }, isBehind: false };
 
-/** The place in the files of a pattern. */
+/** The read positions in the files of a pattern. */
 export interface PatternPlace {
   /** By their paths. */
   readonly files: Readonly<Record<string, FilePlace>>;
@@ -40,13 +42,13 @@ interface Log extends LogFile {
 
 type Reading = Omit<LogReading<unknown>, "place">;
 
-/** A path to read. It has no file if it no longer matches, and no place if it is new. */
+/** A path to read. `file` is absent if the path no longer matches, and `place` is absent if it is new. */
 interface Start {
   readonly file?: Log | undefined;
   readonly place?: FilePlace | undefined;
 }
 
-/** Reads the files of a pattern. Rejects with `HostError`, and the place then stays as it was. */
+/** Reads the files of a pattern. Rejects with `HostError`; the position is then unchanged. */
 export async function readPatternLog(
   options: PatternLogOptions,
   context: ProbeContext,
@@ -111,15 +113,17 @@ async function mapInGroups<T, R>(items: readonly T[], map: (item: T) => Promise<
   return results;
 }
 
-/** One file that cannot be read must not hide the others. Raises the error if it is of another kind. */
+/**
+ * Turns a `HostError` into a loss, so that one unreadable file does not hide the others. Raises other errors.
+ */
 function describeUnseen(error: unknown, { signal }: ProbeContext): Loss {
   if (!(error instanceof HostError) || signal.aborted) throw error;
   return { reason: error.message };
 }
 
 /**
- * The paths to read, the oldest first, with their files and places. A file that was renamed takes its
- * place along. A path that no longer matches is read for the rest in its rotated files.
+ * The paths to read, oldest first, with their files and positions. A renamed file keeps its position. A path
+ * that no longer matches is still included, for the remaining lines in its rotated files.
  */
 async function findStarts(
   files: readonly Log[],
@@ -131,7 +135,7 @@ async function findStarts(
   const moved = new Map<string, FilePlace>();
   for (const file of files) {
     const path = paths.get(file.identity) ?? file.path;
-    // The inode may as well be that of a deleted file.
+    // Compare the content too, because the inode may have been reused after a deletion.
     if (path === file.path || !await isFileOf(before.files[path]!, file, context)) continue;
     moved.set(file.path, { ...before.files[path]!, target: undefined });
     places.delete(path);

@@ -8,16 +8,18 @@ import type { ProbeContext } from "../../check_type.ts";
 import { LINE_MAX_LENGTH, type LineFilter } from "./matching_lines.ts";
 
 const QUOTE_BYTES = 300;
-/** The start of a line, with its time, stays in a quote that skips to the match. */
+/** If a quote skips ahead to the match, it keeps this much of the line's start, which has the timestamp. */
 const START_BYTES = 100;
 /** A quote skips to a match that begins later than this. */
 const MATCH_MAX_OFFSET_BYTES = 250;
-/** The end of a line that was cut may be the start of a secret, which no redactor recognizes. */
+/**
+ * This much of a truncated line's end is never quoted: it may be the start of a secret that was not redacted.
+ */
 const UNSAFE_END_LENGTH = 4_096;
 
 /**
- * The line without secrets, cut so that it shows the first fixed text of a pattern. If that would hide
- * `newWord`, the quote shows this word instead.
+ * Redacts a line, and shortens it so that it shows the first literal match of a pattern. If that would hide
+ * `newWord`, the quote shows that word instead.
  */
 export function quoteLine(
   line: string,

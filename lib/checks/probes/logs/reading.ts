@@ -9,19 +9,19 @@ import type { LineMatches } from "./matching_lines.ts";
 /** Lines that may have been written, and cannot be read. */
 export interface Loss {
   readonly reason: string;
-  /** Set if the host is configured so, such as to lose them at each reboot. */
+  /** Set if the loss follows from the host's configuration, such as a journal that is kept only in memory. */
   readonly isExpected?: boolean;
 }
 
 /** What a run has read of a log. */
 export interface LogReading<Place> {
-  /** Where the next run continues. It survives JSON. */
+  /** Where the next run continues. It is stored as JSON. */
   readonly place: Place;
   readonly matches: LineMatches;
   /** Whether the run has left lines to the next one. */
   readonly isBehind: boolean;
   readonly loss?: Loss | undefined;
-  /** Lines that this run cannot reach. Unlike a loss, that ends with its cause. */
+  /** Lines that this run cannot read. Unlike `loss`, this is reported only while its cause lasts. */
   readonly unseen?: Loss | undefined;
   /** Set if there is no such log. */
   readonly isMissing?: boolean;
@@ -44,7 +44,7 @@ export function joinReadings(
   };
 }
 
-/** Starts to measure a third of the check's timeout. The result says whether that is over. */
+/** Starts a timer for a third of the check's timeout. The returned function says whether that time is up. */
 export function startBudget({ host, timeoutMs = CHECK_TIMEOUT_MS }: ProbeContext): () => boolean {
   const { clock } = host.services;
   const endMs = clock.nowMs() + timeoutMs / 3;

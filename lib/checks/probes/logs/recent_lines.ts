@@ -7,23 +7,23 @@ import { extractWords, type QuotedLines } from "../../../model/log_reason.ts";
 import type { LineMatches } from "./matching_lines.ts";
 import { extractWording, isTemplate, Wordings } from "./wordings.ts";
 
-/** The period is divided into this many steps; a line counts for up to one step too long. */
+/** The window is divided into this many buckets, so a line may count for up to one bucket too long. */
 const STEPS = 100;
 /** Number of wordings that are remembered. */
 const KEPT_MAX = 200;
-/** New words that come within this time are one burst: one update of an alert may have to tell them all. */
+/** New wordings within this time form one _burst_. A single alert update may have to report all of them. */
 const BURST_MS = 5 * 60_000;
 /** A reason quotes this many lines, or more if a burst has more. */
 const QUOTED_LINES = 3;
 /** Leaves room in a reason for the path, and for lost lines. */
 const QUOTED_MAX_BYTES = 1_400;
 
-/** The line that stands for a wording. Times are Unix milliseconds at which lines were read. */
+/** The example line of a wording. Times are when lines were read, in Unix milliseconds. */
 export interface KeptLine {
   /** When the wording was last read. */
   readonly atMs: number;
   readonly text: string;
-  /** If absent, that of `text`. */
+  /** If absent, it is the wording of `text`. */
   readonly wording?: string;
   /** When the wording was first read. */
   readonly sinceMs?: number;
@@ -34,8 +34,9 @@ export interface RecentLines {
   /** The oldest first; each has the lines from `fromMs` to `atMs`. */
   readonly counts: readonly { fromMs: number; atMs: number; count: number }[];
   /**
-   * One for each known wording, also if it has expired. The last one is the news: the first line with
-   * new words of the last run that had any. The other new lines of that run precede it, in reverse.
+   * One line for each known wording, including expired ones. The last element is the _news_: the first line
+   * with a new wording in the latest run that had any. The other new lines of that run precede it, in reverse
+   * order.
    */
   readonly lines: readonly KeptLine[];
 }
@@ -65,7 +66,8 @@ export function addLines(
       Object.assign(last, { atMs: nowMs, count: last.count + matches.count });
     } else counts.push({ fromMs: nowMs, atMs: nowMs, count: matches.count });
   }
-  // Words stay known while the check fails. The news stays longer, since its alert may still be open.
+  // Remember all wordings while the check fails. Keep the news even longer, since its alert may still be
+  // open.
   const wasFailing = countLines(recent) > allowed;
   const known = recent.lines
     .filter((line) => wasFailing || isCurrent(line, window) || line === recent.lines.at(-1))
@@ -89,7 +91,7 @@ function mergeLines(
       if (!added.has(wording)) added.set(wording, { atMs: nowMs, text, wording, sinceMs: nowMs });
       continue;
     }
-    // A sender would take another name in the first quote for news.
+    // Keep the first quote stable: the notification sender would treat a different name in it as news.
     const staysQuoted = before === known.at(-1) && extractWords(last) !== extractWords(before.text);
     kept.set(wording, { ...before, atMs: nowMs, text: staysQuoted ? before.text : last, wording });
   }
@@ -100,7 +102,10 @@ function mergeLines(
   return [...templates, ...kept.values(), ...news.reverse()];
 }
 
-/** Drops the wordings that were not read for the longest time; of one run, its last new ones. */
+/**
+ * Evicts the least recently seen wordings. Among the new wordings of one run, the later ones are evicted
+ * first.
+ */
 function dropOldest(lines: readonly KeptLine[]): readonly KeptLine[] {
   if (lines.length <= KEPT_MAX) return lines;
   const dropped = new Set(
@@ -140,7 +145,7 @@ function isCurrent({ atMs }: { atMs: number }, { nowMs, withinMs }: LineWindow):
   return nowMs - atMs < withinMs;
 }
 
-/** After the clock was set back, a line must not count until its time returns. */
+/** Clamps a time to now. Otherwise a line would count for too long after the clock was set back. */
 function notAfter<T extends { atMs: number }>(each: T, nowMs: number): T {
   return { ...each, atMs: Math.min(each.atMs, nowMs) };
 }

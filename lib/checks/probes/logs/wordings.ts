@@ -1,21 +1,21 @@
 /**
- * Decides which lines of a log report the same thing.
+ * Groups the lines of a log that report the same thing.
  *
- * The _wording_ of a line is its words without numbers, dates, addresses, paths and what is clearly a
- * name. Other names look like any word, so they are learned: if three known wordings differ from a line
- * only in the same one or two places, those places hold names. Such a line has a _template_ in place of a
- * wording of its own, as in Drain (He et al., 2017): `mail to * bounced`.
+ * The _wording_ of a line is its words without numbers, dates, addresses, paths and obvious names. Other
+ * names look like ordinary words, so they are learned. If three known wordings differ from a line only in the
+ * same one or two positions, those positions contain names. The line then gets a _template_ in place of its
+ * own wording, as in Drain (He et al., 2017): `mail to * bounced`.
  * @module
  */
 import { isVarying } from "../../../model/log_reason.ts";
 
 /** Stands for a name in a template. */
 const ANY = "*";
-/** This many wordings show that a place holds names. */
+/** The number of different words that show that a position contains names. */
 const EXAMPLES = 3;
 /** A template has at most this many names, and twice as many other words, plus one. */
 const NAMES_MAX = 2;
-/** Only the start of a long line decides: the end is rather a query or a stack trace. */
+/** Only this many words of a line count. The rest is usually a query or a stack trace. */
 const WORDS_MAX = 60;
 
 /** Each part begins where a token does, so the search takes linear time. */
@@ -63,7 +63,7 @@ export function isTemplate(wording: string): boolean {
 /** A set of wordings, which learns templates. */
 export class Wordings {
   readonly #all = new Set<string>();
-  /** The words of the templates, and of the others by their number. */
+  /** The words of each template, and the words of the other wordings grouped by word count. */
   readonly #templates: string[][] = [];
   readonly #byLength = new Map<number, string[][]>();
 
@@ -110,7 +110,7 @@ export class Wordings {
   }
 }
 
-/** The places in which two lists of one length differ; `undefined` if they are more than `most`. */
+/** The indexes at which two lists of equal length differ; `undefined` if there are more than `most`. */
 function findDifferences(
   words: readonly string[],
   other: readonly string[],

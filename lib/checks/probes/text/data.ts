@@ -9,8 +9,8 @@ import { parseSource } from "../../../data_formats/formats.ts";
 import { SourceText, valueOf } from "../../../data_formats/source.ts";
 
 /**
- * The documents of a file: one, except in YAML. A tag of YAML that is unknown here is ignored; dates
- * and integers beyond 2^53 are texts. Rejects with `CheckFileError`.
+ * Parses the documents of a file; only YAML can have more than one. Unknown YAML tags are ignored. Dates, and
+ * integers beyond 2^53, become strings. Rejects with `CheckFileError`.
  */
 export async function parseData(
   text: string,
@@ -23,9 +23,9 @@ export async function parseData(
 }
 
 /**
- * The value at a path; `undefined` if there is none. Of several documents, a path that begins with a
- * number, `#` or `@` treats them as a list; any other path is looked up in each. Raises `HostError` if
- * they have different values there.
+ * Finds the value at a path; `undefined` if there is none. With several documents, a path that begins with a
+ * number, `#` or `@` treats them as a list. Any other path is looked up in each document, and raises
+ * `HostError` if the values differ.
  */
 export function findInDocuments(
   documents: readonly FieldValue[],

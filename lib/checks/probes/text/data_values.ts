@@ -63,7 +63,8 @@ async function parse(
 ): Promise<readonly FieldValue[]> {
   try {
     const documents = await parseData(text, format);
-    // Most text files are one text in YAML; a result does not show what they hold.
+    // Almost any text file is valid YAML, as one string. Reject that, so that results cannot reveal such
+    // files.
     if (documents.some((each) => typeof each !== "string")) return documents;
   } catch (error) {
     // What a parser says may quote the file.

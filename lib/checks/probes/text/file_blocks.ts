@@ -1,5 +1,5 @@
 /**
- * Reads a large file in blocks of the size of a piece.
+ * Reads a large file in blocks of the size of an artifact's chunk.
  * @module
  */
 import { HostError } from "../../../base/errors.ts";

@@ -11,15 +11,15 @@ const LARGE_READ_BYTES = 2 * 1024 * 1024;
 /** A file is large after this many reads that have filled their buffer. */
 const LARGE_AFTER_READS = 32;
 /**
- * Large blocks of glibc begin 16 bytes after the start of a page. On some processors of AMD the kernel
- * copies to such an address at a quarter of the speed: a buffer begins at the next cache line.
+ * glibc allocates large blocks 16 bytes after the start of a page. On some AMD CPUs, the kernel copies to
+ * such an address at a quarter of the speed. This offset aligns the buffer with the next cache line.
  */
 const BUFFER_OFFSET_BYTES = 48;
 
 /**
- * Reads an open file in chunks, each valid until the next one is asked for. Closes the file
- * at the end, also if its reader stops before. `isQuick`: the reader handles megabytes without holding
- * up the event loop. Rejects with `HostError`.
+ * Reads an open file in chunks, each valid until the next one is requested. It closes the file, even if the
+ * consumer stops early. Set `isQuick` if the consumer can process megabytes without blocking the event loop.
+ * Rejects with `HostError`.
  */
 export async function* streamChunks(
   file: OpenFile,

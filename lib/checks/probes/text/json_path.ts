@@ -48,7 +48,7 @@ export function compileJsonPath(path: string): JsonPath {
   );
 }
 
-/** Divides a path at dots and bars outside of parentheses and after no backslash. */
+/** Splits a path at each dot or bar that is not escaped or inside parentheses. */
 function partsOf(path: string): string[] {
   const parts = [""];
   let depth = 0;
@@ -62,13 +62,13 @@ function partsOf(path: string): string[] {
 }
 
 /** What comes after a step, and where it is. */
-interface StepPlace {
+interface StepContext {
   readonly rest: JsonPath;
   readonly path: string;
   readonly isLast: boolean;
 }
 
-function stepOf(step: string, { rest, path, isLast }: StepPlace): JsonPath {
+function stepOf(step: string, { rest, path, isLast }: StepContext): JsonPath {
   if (step === "#") {
     return (value) => {
       if (!Array.isArray(value)) return undefined;

@@ -1,5 +1,5 @@
 /**
- * Finds which of some lines match regular expressions, without holding up the event loop.
+ * Matches lines against regular expressions, without blocking the event loop.
  * @module
  */
 import { expressionOf, searchSteps } from "../../../base/regular_expression.ts";

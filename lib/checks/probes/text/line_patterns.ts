@@ -1,6 +1,6 @@
 /**
- * Patterns of lines, as Goss has them: a text, or `/EXPRESSION/` with any of the flags `i`, `m` and `s`
- * after it; with `!` in front, no line may have it.
+ * Line patterns, as in Goss. A pattern is a literal string, or `/EXPRESSION/` followed by any of the flags
+ * `i`, `m` and `s`. A pattern that begins with `!` must not match any line.
  * @module
  */
 import { quote } from "../../../base/quote.ts";
@@ -12,7 +12,10 @@ import { expressionOf, requireList, textOf } from "../../matching/matcher_values
 const WITH_LETTERS = /^(!?)\/(.+)\/([A-Za-z]{1,4})$/s;
 /** Each flag at most once. */
 const FLAGS = /^(?!.*(.).*\1)[ims]+$/;
-/** Paths such as `/usr/bin/ms` and `/opt/ms`: on a line, only the flag `i` changes what a word finds. */
+/**
+ * Paths that look like patterns with flags, such as `/usr/bin/ms` and `/opt/ms`. They are read literally: for
+ * a plain word on a single line, only the flag `i` would make sense.
+ */
 const PATH = /^!?(?:(?:\/[\w.-]+){3,}|\/[\w-]+\/[^i]+)$/;
 
 const ACROSS_LINES = "the matcher match-regexp searches a whole text, as in content of file_exists";
@@ -28,7 +31,7 @@ export interface LinePattern {
   /** Whether it finds a line, which has no line end. Raises `HostError` if that cannot be decided. */
   readonly finds: (line: string) => boolean;
   readonly inverse: boolean;
-  /** Whether it asks for nothing, not even a line. */
+  /** Whether the pattern is empty. An empty pattern always matches, even if there are no lines. */
   readonly isEmpty: boolean;
 }
 
@@ -44,7 +47,7 @@ export function withInlineFlags(text: string): string {
   return FLAGS.test(flags) && !PATH.test(text) ? `${not}/(?${flags})${expression}/` : text;
 }
 
-/** A warning about a pattern that is a text but may be meant as an expression with flags. */
+/** Warns of a pattern that is read literally, but may be meant as a regular expression with flags. */
 export function patternWarning(text: string): string | undefined {
   const [, not, expression = "", flags = ""] = WITH_LETTERS.exec(text) ?? [];
   const isLikeExpression = /^[gimsuxIU]+$/.test(flags) && /[\^$*+|([\\ ]/.test(expression);
@@ -60,7 +63,9 @@ export function lineProblem(sought: SoughtLine): string | undefined {
   return `has ${quote(text)}, which never matches, since no line has a line feed; ${ACROSS_LINES}`;
 }
 
-/** A warning about an expression in the syntax of sed, with a backspace, or whose dot is meant to match a line feed. */
+/**
+ * Warns of an expression that has sed's syntax, contains a backspace, or expects a dot to match a line feed.
+ */
 export function lineWarning(sought: SoughtLine): string | undefined {
   if ("part" in sought) return undefined;
   const { expression } = sought;
@@ -89,7 +94,7 @@ function warnOfBasicSyntax(expression: string): string | undefined {
       } for the operator, or [${operator}] for the character`;
 }
 
-/** What to say of an expression that is meant to pick some lines, if it matches all of them. */
+/** Describes the problem with an expression that should select some lines, but matches every line. */
 export function everyLineProblem(expression: string): string | undefined {
   const matches = expressionOf(expression);
   return matches("") && matches("a line")

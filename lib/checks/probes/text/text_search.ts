@@ -1,5 +1,10 @@
 /**
- * Searches a file of any size for texts and lines, in constant memory.
+ * Searches a file of any size for strings and matching lines.
+ *
+ * Invariants:
+ * - Memory use does not grow with the size of the file. A line that is longer than 4 MiB is an error.
+ * - The time is linear in the size of the file, and reading stops as soon as the result is known.
+ * - Searching goes through `Host.pace` or `Host.compute`, so it does not block the event loop.
  * @module
  */
 import { BoundedMap } from "../../../base/bounded_map.ts";
@@ -68,7 +73,7 @@ function stepsOf(line: SoughtLine, bytes: number): number {
 
 /** Searches for a text in the bytes of a file as they are, and as they are after decoding. */
 class TextSearch {
-  /** Whether Latin-1 or CRLF give the text other bytes. */
+  /** Whether the string would have different bytes in a Latin-1 or CRLF file. */
   readonly needsCleaning: boolean;
   readonly #needle: Uint8Array;
   readonly #finders: Partial<Record<"raw" | "narrow" | "cleaned", ByteFinder>> = {};
@@ -78,7 +83,7 @@ class TextSearch {
     this.needsCleaning = this.#needle.length > text.length || text.includes("\n");
   }
 
-  /** Whether the text ends in the next piece. */
+  /** Searches the next chunk, and returns whether the string has been found. */
   push({ raw, narrow }: TextChunk, cleaned: Uint8Array | undefined): boolean {
     const finds = (form: "raw" | "narrow" | "cleaned", bytes: Uint8Array) =>
       (this.#finders[form] ??= new ByteFinder(this.#needle)).push(bytes);
@@ -173,7 +178,9 @@ export class ByteFinder {
   readonly #fallback: Uint32Array;
   /** Index of the last byte of the window, which is the needle or, of a long one, its start. */
   readonly #last: number;
-  /** By the hash of the pair that ends a window: at how many places from its start no match begins. */
+  /**
+   * Indexed by the hash of a window's last two bytes: how far the window can move without missing a match.
+   */
   readonly #skips = new Uint8Array(0x100 << PAIR_SHIFT);
   #matched = 0;
 
@@ -218,7 +225,8 @@ export class ByteFinder {
     let end = start + last;
     while (end < chunk.length) {
       const skip = skips[pairHash(chunk, end)]!;
-      // The usual case has a branch of its own: the processor then goes on before it has the skip.
+      // The common case has its own branch, so that the CPU can continue speculatively before `skip` is
+      // loaded.
       if (skip === last) end += last;
       else if (skip === 0) break;
       else end += skip;

@@ -25,7 +25,7 @@ const NOT_ASCII =
  */
 export function decodeUtf8OrLatin1(bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  // Not as Latin-1 for ASCII: Deno 2.6.8 does that 300 times more slowly.
+  // Decode ASCII as UTF-8 too: Deno 2.6.8 decodes Latin-1 300 times more slowly.
   if (isUtf8(buffer)) return buffer.toString();
   const latin1 = new TextDecoder("latin1").decode(Uint8Array.from({ length: 256 }, (_, at) => at));
   return buffer.toString("latin1").replace(

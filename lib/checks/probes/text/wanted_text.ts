@@ -36,7 +36,9 @@ export const WANTED_TEXT: Kind<WantedText> = {
   },
 };
 
-/** The value of the attribute is the list of the patterns that do not hold. */
+/**
+ * The attribute `content` for line patterns. Its value is the list of the patterns that are not satisfied.
+ */
 function withPatterns(patterns: readonly LinePattern[]): WantedText {
   const expected = {
     expected: `lines with ${patterns.map(({ text }) => shown(text)).join(", ")}`,

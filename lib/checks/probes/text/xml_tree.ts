@@ -47,7 +47,7 @@ export class XmlNode {
   readonly #order: number;
   readonly #index: number;
 
-  /** Appends the node to `parent`; a document has its `Tree` in that place. Raises `HostError`. */
+  /** Appends the node to `parent`. For a document, `parent` is the `Tree`. Raises `HostError`. */
   constructor(parent: XmlNode | Tree, type: number, name = "", value: string | null = null) {
     const isInner = parent instanceof XmlNode;
     this.#tree = isInner ? parent.#tree : parent;

@@ -12,7 +12,9 @@ import { isSignedBy } from "./signatures.ts";
 /** Certificates of which each is issued by the next, from that of the server on. */
 export type Chain = readonly [Certificate, ...Certificate[]];
 
-/** Signatures that the search for a path verifies at most, since the server chooses its input. */
+/**
+ * The maximum number of signatures to verify while searching for a path, since the server controls the input.
+ */
 const SIGNATURES_MAX = 32;
 const RSA_MIN_BITS = 2_048;
 /** Bits of keyUsage: digitalSignature, keyEncipherment or keyAgreement; keyCertSign. */
@@ -87,7 +89,7 @@ export function hostNameProblem(certificate: Certificate, host: string): string 
 export function coversHost(name: string, host: string): boolean {
   if (isIp(host)) return name === ipFromBytes(ipToBytes(host));
   const [pattern, wanted] = [name, host].map((text) => text.toLowerCase().replace(/\.$/, ""));
-  // A wildcard is one whole label, and not that below a top-level domain.
+  // A wildcard must be one whole label, and not directly below a top-level domain.
   const isWildcard = /^\*\.[^.]+\./.test(pattern!);
   return pattern === (isWildcard ? wanted!.replace(/^[^.]+/, "*") : wanted);
 }

@@ -40,7 +40,7 @@ export async function verifyWithLibrary(
   signature: Uint8Array,
   signed: Uint8Array,
 ): Promise<boolean> {
-  // One verification takes up to tens of milliseconds, and a chain needs several: others run between.
+  // Yield to the event loop: one verification can take tens of milliseconds, and a chain needs several.
   await setImmediate();
   if (key.type === "rsa" && algorithm.type === "pkcs1") {
     const schemes = { sha256: PKCS1_SHA256, sha384: PKCS1_SHA384, sha512: PKCS1_SHA512 };

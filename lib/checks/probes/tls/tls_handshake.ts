@@ -1,7 +1,7 @@
 /**
- * Reads the version and all certificates of a TLS server from a handshake that carries no data. The
- * TLS of Deno 2.6 shows only the first certificate, only after a complete handshake with a current
- * cipher suite, and aborts the process on some.
+ * Reads the version and all certificates of a TLS server, with a handshake that carries no data. Deno 2.6
+ * cannot do this: it shows only the first certificate, requires a complete handshake with a modern cipher
+ * suite, and aborts the process on some certificates.
  * @module
  */
 import { concat } from "@std/bytes";
@@ -83,8 +83,8 @@ const ALERTS = new Map([
 class HandshakeRefused extends Error {}
 
 /**
- * Shakes hands with a server: with the offer of the runtime, and if the server refuses that, with
- * older versions and cipher suites too. Rejects with `ServiceError` or `HostError`.
+ * Performs a handshake with the versions and cipher suites that the runtime supports. If the server refuses,
+ * it tries again with older ones too. Rejects with `ServiceError` or `HostError`.
  */
 export async function inspectTls(server: TlsServer): Promise<TlsPeer> {
   const broken = (what: string, cause: Error) =>
@@ -129,7 +129,7 @@ async function shakeHands(server: TlsServer, withOlder: boolean): Promise<TlsPee
     }
     const keys = await exchange.keys(hello, messages.transcript);
     const found = await readEncrypted(messages, keys);
-    // A server that has already closed the connection has shown all that is needed.
+    // Ignore a write error: we already have all that we need from the server.
     await stream.write(lastRecords(messages.transcript, keys, found)).catch(() => {});
     return { ...chosen, ...found };
   } finally {

@@ -38,7 +38,7 @@ export interface RecordCipher {
 export interface HandshakeKeys {
   /** For the handshake messages of the server. */
   readonly server: RecordCipher;
-  /** For those of the client. */
+  /** For the handshake messages of the client. */
   readonly client: RecordCipher;
   /** The transcript hash. */
   hash(messages: readonly Uint8Array[]): Uint8Array;

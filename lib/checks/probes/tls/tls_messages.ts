@@ -34,7 +34,7 @@ const OLDER_SUITES = {
   dhe: [0x9e, 0x9f, 0xccaa, 0xc09e, 0xc09f, 0x67, 0x6b, 0x33, 0x39, 0x45, 0x88, 0x16],
   rsa: [0x9c, 0x9d, 0xc09c, 0xc09d, 0x3c, 0x3d, 0x2f, 0x35, 0x41, 0x84, 0x0a],
 };
-/** The groups P-521 and X448, which only the key exchange of TLS 1.2 is read with. */
+/** The groups P-521 and X448, which we can offer only for TLS 1.2, where we just read the key exchange. */
 const FURTHER_GROUPS = [25, 30];
 
 /** Signature schemes (RFC 8446, section 4.2.3), in the order of preference. */

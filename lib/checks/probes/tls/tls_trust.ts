@@ -1,5 +1,14 @@
 /**
  * Decides whether a check trusts a TLS server. `tls` and `http` share this decision.
+ *
+ * Invariants:
+ * - Trust comes only from the host's CA bundle, as `Services.trustedCertificates` returns it, and the check's
+ *   `ca_file`.
+ * - Nothing in a `TlsPeer` is verified until `verifyPeer` has accepted it.
+ * - The handshake code in this directory only reads certificates. It never encrypts a check's data.
+ * - The server's input is limited: the size of the handshake, the size of keys, and the number of signatures.
+ * - An invalid certificate fails the check (`ServiceError`). An unsupported algorithm is an error
+ *   (`HostError`).
  * @module
  */
 import { HostError, ServiceError, WireError } from "../../../base/errors.ts";
@@ -22,8 +31,9 @@ export interface TlsTrust<S = Services> {
 }
 
 /**
- * Verifies that a server has the key of a certificate that is trusted, valid now and for its name,
- * and returns the path to the trusted certificate. Rejects with `ServiceError` or `HostError`.
+ * Verifies that a server's certificate is trusted, currently valid and issued for its name, and that the
+ * server has its key. Returns the path to the trusted certificate. Rejects with `ServiceError` or
+ * `HostError`.
  */
 export async function verifyPeer(
   server: TlsServer,

@@ -9,7 +9,7 @@ import { readBlocks } from "../../probes/text/file_blocks.ts";
 import type { Operation } from "../../repairs/repair.ts";
 import { wording } from "../../repairs/steps.ts";
 
-/** What a backup has of the status of a path. */
+/** The part of a file's status that a backup stores. */
 export type SavedStatus = Omit<FileStatus, "modifiedMs" | "isTouched" | "identity">;
 
 /** Leaves out what a restore does not need. */
@@ -23,17 +23,17 @@ export function toSaved(
 export interface BackupEntry {
   /** Absolute. */
   readonly path: string;
-  /** Whether it stands for what a link at the path leads to. */
+  /** Whether the entry describes the target of a link at the path, and not the link itself. */
   readonly follow?: boolean | undefined;
   /** Absent if nothing was there. */
   readonly status?: SavedStatus | undefined;
   /** The path of the copy of a regular file. Absent if only its mode and owner are saved. */
   readonly copy?: string | undefined;
-  /** Set for a path that the deployment can only remove: while it exists, it is left alone. */
+  /** Set if the deployment can only remove this path. It is then restored only if it is missing. */
   readonly ifMissing?: boolean | undefined;
 }
 
-/** The operations that bring these paths back; none if they are as saved. Rejects with `HostError`. */
+/** Plans the operations that restore these paths; none if they are unchanged. Rejects with `HostError`. */
 export async function planRestore(
   entries: readonly BackupEntry[],
   context: ProbeContext,

@@ -1,9 +1,9 @@
 /**
- * The type of the checks with which `gcheck deploy` saves the files that a new version is about to take over,
- * restores them in a rollback, and discards the copies. Check files cannot name it.
+ * The internal check type with which `gcheck deploy` backs up the files that a new version is about to
+ * manage. It also restores them in a rollback, and discards the copies. Check files cannot use it.
  *
- * The copies never leave the member. Each schedule has a folder in `backups` of its state directory. A backup
- * is a list of entries there, which is written after the copies that it names.
+ * The copies never leave the member. Each schedule has a directory below `backups` in the state directory. A
+ * backup is a list of entries in that directory. The list is written after the copies that it refers to.
  * @module
  */
 import { dirname } from "@std/path";
@@ -28,7 +28,7 @@ import type { Operation } from "../../repairs/repair.ts";
 import { keptAt } from "../../repairs/wanted.ts";
 import { type BackupEntry, planRestore, toSaved } from "./entries.ts";
 
-/** The most that one backup copies. */
+/** The maximum total size of the files in one backup. */
 const BACKUP_MAX_MIB = 256;
 
 const ID: Kind<string> = {
@@ -61,7 +61,7 @@ type Fields = ReadFields<typeof FIELDS>;
 /** A path to save. */
 type Wanted = Omit<BackupEntry, "status" | "copy">;
 
-/** The definition of `file_backup`. It fails while there is something to do. */
+/** The definition of `file_backup`. The check fails until the backup has reached the requested `state`. */
 export const FILE_BACKUP: CheckType = defineRepairedType({
   name: "file_backup",
   since: "0.7.0",
@@ -79,7 +79,8 @@ export const FILE_BACKUP: CheckType = defineRepairedType({
   repair: {
     provesItself: true,
     subject: ({ path }) => `the backup of ${path}`,
-    // The restored file may have an old secret, so it does not count as replaced by a whole new text.
+    // Not the extent "file": the restored file may contain an old secret, so it must not count as completely
+    // rewritten.
     keeps: (fields) =>
       fields.state === "restored" ? keptAt(fields, { extent: "attributes" }) : undefined,
     owes: false,
@@ -105,7 +106,7 @@ async function listOperations(fields: Fields, context: ProbeContext): Promise<Op
   );
 }
 
-/** None if nothing is at the path. */
+/** Plans the operations that save a path; none if the path does not exist. */
 async function planSave(
   fields: Fields & { readonly path: string },
   list: string,

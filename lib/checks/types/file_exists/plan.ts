@@ -48,14 +48,20 @@ const RULES = {
   linked_to: textRule("one path", /^\P{Cc}+$/u),
 };
 
-/** What the check has found at its path. Its repair reads only what it needs beside that. */
+/**
+ * What the check found at its path. The repair reuses this, and reads only the additional state that it
+ * needs.
+ */
 export type FoundPath = Pick<SeenPath, "path" | "own">;
 
 /** A path as its repair sees it. */
 export interface SeenPath {
-  /** With the home directory, and without a slash at its end. */
+  /** Includes the home directory, and has no trailing slash. */
   readonly path: string;
-  /** What is at the path itself, and what that leads to if it is a link to follow. */
+  /**
+   * `own` is the status of the path itself. `file` is the status of its target if it is a link that is
+   * followed.
+   */
   readonly own: FileStatus | undefined;
   readonly file: FileStatus | undefined;
   /** The names of the owner and the group of `file`. */
@@ -63,12 +69,12 @@ export interface SeenPath {
   readonly group?: string | undefined;
   /** With `recursive`: the real path of the directory, if something below it has another owner or group. */
   readonly mixedFolder?: string | undefined;
-  /** Whether that directory holds files of the daemon. */
+  /** Whether `mixedFolder` contains files of the daemon. */
   readonly hasOwnFiles?: boolean;
-  /** For `absent`: the names in the directory, and whether the file is this program. */
+  /** For `absent`: the entries of the directory, and whether the file is gossipcheck's executable. */
   readonly names?: readonly string[] | undefined;
   readonly isOwnProgram?: boolean;
-  /** For `purge`: the files to remove, and the folder that keeps them. */
+  /** For `purge`: the files to remove, and the directory in which they are backed up. */
   readonly unmanaged?: readonly UnmanagedFile[] | undefined;
   readonly archive?: string | undefined;
 }
@@ -91,7 +97,7 @@ export const FILE_EXISTS_REPAIR: RepairType<SeenPath> = {
     const { host } = context;
     const judged = context.seen as FoundPath;
     const path = judged.path.replace(/(?<=.)\/+$/, "");
-    // With a slash at its end, the check has seen what a link leads to.
+    // If the path had a trailing slash, the check saw the target of a link, so read the link itself now.
     const own = path === judged.path
       ? judged.own
       : await host.fileStatus(path, { ...context, follow: false });
@@ -165,7 +171,7 @@ export const FILE_EXISTS_REPAIR: RepairType<SeenPath> = {
   },
 };
 
-/** The owner and the group that valid fields name. */
+/** The owner and the group that the check asks for. The fields must be valid. */
 export function wantedOwners(fields: FieldValues): WantedOwners {
   const { owner = fields.uid, group = fields.gid } = fields;
   return { owner: wantedText(owner), group: wantedText(group) };
@@ -189,7 +195,7 @@ function contradictions(fields: FieldValues, given: ReadonlySet<string>): FieldP
     if (given.has(field)) problems.push({ field, message });
   };
   if (fields.absent === true) {
-    // The user may take them for conditions of the removal.
+    // Reject these fields: the user may think that they restrict what is removed.
     for (
       const field of [...Object.keys(RULES), "create", "recursive"].filter((name) =>
         name !== "path"
@@ -220,7 +226,10 @@ function contradictions(fields: FieldValues, given: ReadonlySet<string>): FieldP
   return problems;
 }
 
-/** The operation that makes the directory, the link or the empty file; `undefined` if it is there, or is none of them. */
+/**
+ * The operation that creates the directory, the link or the empty file. Returns `undefined` if the path
+ * already exists, or if the check does not ask to create anything.
+ */
 function creation(
   path: string,
   fields: FieldValues,
@@ -236,7 +245,7 @@ function creation(
     return { kind: "link", ...wording("link", `${path} to ${target}`), ...common, target };
   }
   if (type === "directory" && own?.type !== type) {
-    // It is closed to others until it has its own mode.
+    // Keep the directory private until its final mode is set.
     const ifNew = "mode" in fields && { ifNew: { mode: 0o700 } };
     return {
       kind: "directory",
@@ -246,7 +255,7 @@ function creation(
     };
   }
   if (fields.create === true && own === undefined) {
-    // An edit without lines spares a file that another program has made meanwhile.
+    // An empty edit does not truncate a file that another program has created in the meantime.
     const content = { dropped: [], added: [] };
     const ifNew = "mode" in fields && { ifNew: { mode: 0o600 } };
     return {
@@ -261,7 +270,7 @@ function creation(
   return undefined;
 }
 
-/** The attributes that differ, such as `mode 0750`; all wanted ones for a new file. */
+/** The attributes that differ, such as `mode 0750`. For a new file, all the wanted attributes. */
 function attributeChanges(
   fields: FieldValues,
   { file, owner, group, mixedFolder }: SeenPath,
@@ -292,7 +301,7 @@ function removal({ path, names = [], isOwnProgram }: SeenPath, { type }: FileSta
   return { kind: "remove", ...words, path, ...lacks.length > 0 && { lacks } };
 }
 
-/** Whether a path is a name of this program's executable. */
+/** Whether a path refers to gossipcheck's own executable, compared by inode. */
 async function isOwnProgram(path: string, context: ProbeContext): Promise<boolean> {
   const { host } = context;
   const { processes, ownPid } = await host.processes(context);

@@ -10,7 +10,9 @@ import { wording } from "../../repairs/steps.ts";
 /** Removed files are kept for at least this many days. */
 const KEPT_DAYS = 30;
 
-/** Copies the files to a new folder in `$1`, under their whole paths, and removes the old folders there. */
+/**
+ * Copies the files, with their full paths, to a new directory below `$1`, and removes expired backups there.
+ */
 const KEEP = {
   name: "keep-purged",
   text: `${TOOL_ENVIRONMENT}; umask 077; archive=$1; shift
@@ -21,7 +23,9 @@ mkdir -p "$copies\${1%/*}" && cp -a -- "$@" "$copies\${1%/*}" || { rm -rf "$copi
 sync -f "$copies" 2>/dev/null || sync`,
 };
 
-/** Plans the removal of files from a directory. Raises `RepairRefusal` if they could not be kept. */
+/**
+ * Plans to back up and remove files of a directory. Raises `RepairRefusal` if there is no backup directory.
+ */
 export function planPurge(
   directory: string,
   files: readonly UnmanagedFile[],

@@ -1,5 +1,5 @@
 /**
- * Check type `file_exists`: tests whether a path exists, and what the file is like.
+ * Check type `file_exists`: tests whether a path exists and has the expected attributes.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -31,7 +31,7 @@ import { formatTimeSpan, type Quantity } from "../../fields/quantity.ts";
 import { hiddenValue, sameField, withCompared } from "../../fields/same.ts";
 import { FILE_EXISTS_REPAIR, type FoundPath, wantedOwners } from "./plan.ts";
 
-/** Matchers whose values are compared with the mode itself. */
+/** The matchers whose operands are modes, and so get a leading zero. */
 const COMPARED_AS_MODE = ["equal", "not", "and", "or"];
 
 /** The permissions of a file: `0644`, also written `644`. */
@@ -41,7 +41,9 @@ const MODE: Kind<Matcher> = {
   read: (value) => MATCHER.read(withLeadingZero(value)),
 };
 
-/** A home directory, read as the name of its user; empty for the user of the daemon. */
+/**
+ * A home directory such as `~deploy`. It is parsed to the user name, which is empty for the daemon's user.
+ */
 const HOME: Kind<string> = {
   name: "string",
   schema: { type: "string", pattern: "^~" },
@@ -51,7 +53,7 @@ const HOME: Kind<string> = {
   },
 };
 
-/** A pattern of the shell for the names in one directory. */
+/** A shell pattern that matches names in one directory. */
 const NAMES: Kind<string> = {
   name: "pattern",
   syntax: "wildcards",
@@ -77,7 +79,7 @@ const NEWEST = `
 
 const NAMED_FILES_MAX = 5;
 
-/** The clock of a file server may be this far ahead. */
+/** Tolerance for modification times in the future, since a file server's clock may be ahead. */
 const AHEAD_MAX_MS = 300_000;
 
 /** The definition of `file_exists`. */
@@ -294,7 +296,10 @@ async function newestIn(
   return found.output === "" ? undefined : `${directory.replace(/\/$/, "")}/${found.output}`;
 }
 
-/** Raises `HostError` for a time in the future, which would count as recent until it is over. */
+/**
+ * The age of a file. Raises `HostError` for a modification time in the future, because such a file would
+ * count as recent until that time.
+ */
 function ageOf(path: string, { modifiedMs }: FileStatus, { host }: ProbeContext): number {
   if (modifiedMs === undefined) throw new HostError(`${path} has no time of its last change`);
   const ageMs = host.services.clock.wallMs() - modifiedMs;
@@ -343,7 +348,10 @@ function octal(mode: number): string {
   return mode.toString(8).padStart(4, "0");
 }
 
-/** Raises `UsageError` for a number, which YAML reads as octal and JSON does not. */
+/**
+ * Pads each mode in a matcher to four digits. Raises `UsageError` for a number, because YAML reads 0644 as
+ * octal and JSON does not.
+ */
 function withLeadingZero(value: FieldValue): FieldValue {
   if (typeof value === "number") {
     throw new UsageError(

@@ -1,5 +1,5 @@
 /**
- * Applies the items of `file_lines` to the text of a file. It is pure.
+ * Applies the items of `file_lines` to the text of a file. It does no I/O.
  * @module
  */
 import { Buffer } from "node:buffer";
@@ -8,24 +8,24 @@ import { type LineRule, listBlockLines, listMarkers } from "./rules.ts";
 
 const BYTE_ORDER_MARK = "\xef\xbb\xbf";
 const PASSES_MAX = 3;
-/** An indented line such as `[::1]` or `[1, 2]` continues a value. */
+/** Matches an INI section header. An indented line such as `[::1]` or `[1, 2]` continues a value instead. */
 const HEADER = /^(?:[ \t]+(?!\[[^\]]*(?:,|::)|\[ *[^[a-z_ ]))?\[(.+?)\][ \t]*(?:[#;].*)?$/i;
 const BLANK_OR_COMMENT = /^[ \t]*(?:[#;]|$)/;
-/** The usual markers, which may be those of another check or tool. */
+/** Common block markers, which may belong to another check or another tool. */
 const BEGIN_MARKER = /^\W+BEGIN\b/;
 const END_MARKER = /^\W+END\b/;
 
 /** A line of a file. */
 export interface Line {
-  /** With one character for each byte, so that any encoding stays as it is. */
+  /** The raw bytes as a Latin-1 string, so that any encoding is preserved. */
   readonly bytes: string;
   readonly text: string;
   readonly end: string;
-  /** Its number in the present file; absent for a new one. */
+  /** The line number in the current file; absent for a new line. */
   readonly number?: number;
 }
 
-/** A line that is removed, one that is added, or both. */
+/** A line that is removed (`old`), added (`line`), or replaced (both). */
 export interface LineChange {
   readonly old?: Line;
   readonly line?: string;
@@ -35,9 +35,9 @@ export interface LineChange {
 
 /** The text of a file, and what matches in it. */
 export interface MatchedText {
-  /** With one character for each byte. */
+  /** The raw bytes as a Latin-1 string. */
   readonly bytes: string;
-  /** By expression, the lines of the file and of the check that match it. */
+  /** Maps each regular expression to the lines that match it, from both the file and the check. */
   readonly matches: ReadonlyMap<string, ReadonlySet<string>>;
 }
 
@@ -49,7 +49,7 @@ export interface EditedText {
   readonly obstacle?: string | undefined;
 }
 
-/** Splits a text that has one character for each byte. */
+/** Splits the raw bytes of a file, given as a Latin-1 string, into lines. */
 export function splitLines(content: string): Line[] {
   const start = content.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK.length : 0;
   return (content.slice(start).match(/[^\n]*\n|[^\n]+/g) ?? []).map((whole, index) => {
@@ -65,7 +65,7 @@ export function edit(rules: readonly LineRule[], seen: MatchedText): EditedText 
   const editor = new Editor(rules, seen);
   const obstacle = editor.findLoneMarker() ?? editor.findOtherSpelling(rules);
   if (obstacle !== undefined) return { bytes: seen.bytes, changes: [], obstacle };
-  // One item may add or remove the line that ends the scope of an earlier one.
+  // Repeat until nothing changes: an item may add or remove the line that ends the scope of an earlier item.
   for (let pass = 0, count = -1; pass < PASSES_MAX && editor.changes.length > count; pass++) {
     count = editor.changes.length;
     for (const rule of rules) {
@@ -81,7 +81,7 @@ export function edit(rules: readonly LineRule[], seen: MatchedText): EditedText 
 /** The lines that an item applies to, and the position at which it adds one. */
 interface Scope {
   readonly lines: ReadonlySet<Line>;
-  /** Undefined if its section is missing. */
+  /** Undefined if the item's section does not exist. */
   readonly at: number | undefined;
 }
 
@@ -107,7 +107,10 @@ class Editor {
     ).join("");
   }
 
-  /** Names a marker without its partner. To guess the end of its block could delete the rest of the file. */
+  /**
+   * Describes a marker whose partner is missing. Guessing the end of the block could delete the rest of the
+   * file.
+   */
   findLoneMarker(): string | undefined {
     let open: { readonly line: Line; readonly end: string } | undefined;
     for (const line of this.#lines) {
@@ -121,7 +124,10 @@ class Editor {
     return open && `the block that begins in line ${open.line.number} has no end marker`;
   }
 
-  /** Names a header that is a missing section in another letter case, which some programs ignore. */
+  /**
+   * Describes a section header that differs from a wanted section only in letter case. Editing would be
+   * ambiguous, since some programs ignore case.
+   */
   findOtherSpelling(rules: readonly LineRule[]): string | undefined {
     const wanted = rules.flatMap(({ section }) => section || []);
     const names = this.#lines.map(({ text }) =>
@@ -153,7 +159,10 @@ class Editor {
     if (line !== undefined && first === undefined) this.#add([line], rule);
   }
 
-  /** The block stays where it is if that is in its scope. Any other block with its markers is removed. */
+  /**
+   * Writes a block. An existing block stays in its position if it is within the item's scope. Any other block
+   * with the same markers is removed.
+   */
   applyBlock(rule: LineRule): void {
     const markers = listMarkers(rule.marker!);
     const [block] = markers;
@@ -180,7 +189,7 @@ class Editor {
     this.#splice(start, present.length, lines);
   }
 
-  /** Each block with its two markers. */
+  /** Finds all blocks with these markers. The lines of each block include the markers. */
   #findBlocks([begin, end]: readonly [string, string]): Line[][] {
     const blocks: Line[][] = [];
     let start = 0;
@@ -191,7 +200,10 @@ class Editor {
     return blocks;
   }
 
-  /** All parts of the section, up to the first match of `before`. Below it, a line means something else. */
+  /**
+   * Finds the lines that an item applies to: all occurrences of its section, up to the first match of
+   * `before`. Below that match, the same line would have a different meaning.
+   */
   #findScope({ section, before }: LineRule): Scope {
     const lines = new Set<Line>();
     let current = "";
@@ -218,7 +230,9 @@ class Editor {
     for (const line of texts) this.changes.push({ line, block });
   }
 
-  /** Moves a position out of a block, whose next repair would remove what is added there. */
+  /**
+   * Moves an insert position out of a managed block, because the next repair would remove lines added there.
+   */
   #leaveBlocks(at: number, { before }: LineRule): number {
     const next = this.#lines[at];
     if (next === undefined) return at;

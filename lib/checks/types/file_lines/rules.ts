@@ -11,7 +11,7 @@ import { type Kind, listOf } from "../../fields/kinds.ts";
 import { everyLineProblem, lineProblem, lineWarning } from "../../probes/text/line_patterns.ts";
 
 const KEYS = ["line", "replaces", "before", "absent", "section", "block", "marker"] as const;
-/** An item has one of these keys, and may have the keys that are listed with it. */
+/** The forms of an item: each main key, with the other keys that may accompany it. */
 const FORMS: Readonly<Record<string, readonly string[]>> = {
   line: ["replaces", "before", "section"],
   absent: ["before", "section"],
@@ -78,14 +78,14 @@ export function listWritten(rule: LineRule): string[] {
   ];
 }
 
-/** What the items have that 0.6.0 refuses, such as `section`. The value may be invalid. */
+/** Finds a feature of the items that 0.6.0 does not support, such as `section`. The value may be invalid. */
 export function findAddedKey(value: FieldValue): string | undefined {
   const items = [value].flat().filter(isObject);
   return ["section", "block"].find((key) => items.some((item) => key in item)) ??
     (items.some((item) => "absent" in item && "before" in item) ? "absent with before" : undefined);
 }
 
-/** The warnings about items that mean something else to sed or Ansible. They quote no line. */
+/** Warns of items that would mean something different in sed or Ansible. The warnings never quote a line. */
 export function warnOfRules(value: FieldValue): string[] {
   const items = [value].flat().map((each) => isObject(each) ? each : { line: each });
   return items.flatMap((item, at) => {
@@ -126,7 +126,7 @@ export function warnOfRules(value: FieldValue): string[] {
   });
 }
 
-/** What sed or Ansible would replace by the match or a group of it. */
+/** Finds a back-reference in `line`, such as `\1` or `&`, which sed or Ansible would expand. */
 function findReference(line: string, replaces: string): string | undefined {
   const ofMatch = /^[#; \t]*(&|\\0|\$[&0])[ \t]*$/.exec(line)?.[1];
   const ofGroup = /\((?!\?[^P<])/.test(replaces) &&
@@ -134,7 +134,7 @@ function findReference(line: string, replaces: string): string | undefined {
   return ofMatch ?? (ofGroup ? ofGroup[0] : undefined);
 }
 
-/** Finds signs of a line that was pasted as an expression: `ALL=(ALL)` or `$PATH`. */
+/** Warns of literal text that seems to have been pasted as a regular expression: `ALL=(ALL)` or `$PATH`. */
 function warnOfPlainText(expression: string): string | undefined {
   const tokens = tokensOf(expression).map(({ token }) => token.length > 1 ? "\0" : token).join("");
   const what = /[\w=] ?\([\w :]+\)(?![*+?\0])/.test(tokens)
@@ -186,7 +186,10 @@ function findProblem(key: string, text: string): string | undefined {
     : undefined;
 }
 
-/** A line that another item removes would be added and removed in one repair, and the check would pass without it. */
+/**
+ * Raises `UsageError` if one item would remove the line of another item. That line would be added and removed
+ * in the same repair, and the check would pass without it.
+ */
 function requireLastingLines(rules: readonly LineRule[]): void {
   for (const [at, { line: own, replaces, absent = replaces, section }] of rules.entries()) {
     const removes = absent === undefined ? () => false : expressionOf(absent);

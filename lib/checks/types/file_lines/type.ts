@@ -1,5 +1,5 @@
 /**
- * Check type `file_lines`: keeps some lines of a file, and leaves the others alone.
+ * Check type `file_lines`: manages some lines of a file, and leaves the others alone.
  * @module
  */
 import { Buffer } from "node:buffer";
@@ -29,13 +29,13 @@ import { edit, type LineChange, type MatchedText, splitLines } from "./edit.ts";
 import { findAddedKey, listExpressions, listWritten, RULES, warnOfRules } from "./rules.ts";
 
 const FILE_MAX_MIB = 4;
-/** A reason names this many differences, and a dry run shows this many. */
+/** The maximum number of differences that a reason lists, and that a dry run shows. */
 const [NAMED_MAX, SHOWN_MAX] = [5, 200];
 
 /** A file as `file_lines` sees it. */
 export interface SeenLines extends MatchedText {
   readonly file: FileStatus | undefined;
-  /** For a symbolic link: where it leads in the end. */
+  /** For a symbolic link: its final target. */
   readonly linkEnd?: string | undefined;
   readonly other: OtherAccounts;
 }
@@ -179,7 +179,7 @@ export const FILE_LINES: CheckType = defineRepairedType({
     detach: "unasked",
     undoes: true,
     ownFields: ["validate", "create"],
-    // Results show this line to every role, but hide a digest after `stdin:`.
+    // Every token can see this line in results. The digest follows `stdin:` because results hide it there.
     lines: ({ lines, ...fields }) => [
       `${defaultLine("file_lines", fields)} stdin:${sha256Of(JSON.stringify(lines))}`,
     ],
@@ -196,7 +196,7 @@ function describeObstacle(path: string, { file, linkEnd = file?.linkTarget }: Se
     : `${path} is a ${file.type}, expected a file`;
 }
 
-/** Each difference in words. A block counts once. */
+/** Describes each difference. A block counts as one difference. */
 function describeChanges(changes: readonly LineChange[], isSecret: boolean): string[] {
   const byBlock = Map.groupBy(changes, (change) => change.block ?? change);
   return [...byBlock.values()].map((same) => {

@@ -8,8 +8,8 @@ import type { Group } from "../../../runtime/accounts.ts";
 import type { FieldValues } from "../../check_type.ts";
 import { isObject } from "../../../data_formats/json_values.ts";
 import {
-  lackAll,
   leaving,
+  listAccountPrerequisites,
   removal,
   removalProblems,
   requireLocal,
@@ -32,7 +32,7 @@ export interface SeenGroup {
   readonly group: Group | undefined;
   /** The group ids of the daemon. */
   readonly ownIds: readonly number[];
-  /** The wanted members that the host does not have. */
+  /** The wanted members that do not exist as users on the host. */
   readonly unknownUsers: readonly string[];
 }
 
@@ -102,7 +102,7 @@ function planGroup(fields: FieldValues, seen: SeenGroup): Operation[] {
       kind: "run",
       ...wording("add", `${user} to group ${name}`),
       command: ["gpasswd", "-a", user, "--", name],
-      lacks: lackAll("user", seen.unknownUsers.filter((each) => each === user)),
+      lacks: listAccountPrerequisites("user", seen.unknownUsers.filter((each) => each === user)),
     });
   }
   return operations;

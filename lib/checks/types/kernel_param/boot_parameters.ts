@@ -10,7 +10,7 @@ import { programError, runScript } from "../../probes/programs.ts";
 export interface BootSetting {
   readonly file: string;
   readonly value: string;
-  /** The other parameter whose line in that file has this effect. */
+  /** Set if the value is a side effect of this other parameter, which that file sets. */
   readonly resetBy?: string;
 }
 
@@ -19,10 +19,12 @@ export interface BootLine extends BootSetting {
   readonly path: string;
 }
 
-/** systemd does not read this file, other than by a link; `sysctl --system` reads it last. */
+/** systemd reads this file only through a link in sysctl.d; `sysctl --system` reads it last. */
 const LAST_FILE = "/etc/sysctl.conf";
 
-/** Prints each file after a line with a form feed and its path. Those in /run end with the boot. */
+/**
+ * Prints each file after a line with a form feed and its path. /run is skipped, since a reboot empties it.
+ */
 const SCRIPT = `
   set -- /etc/sysctl.d/*.conf /usr/local/lib/sysctl.d/*.conf /usr/lib/sysctl.d/*.conf /lib/sysctl.d/*.conf
   [ -x /usr/lib/systemd/systemd-sysctl ] || [ -x /lib/systemd/systemd-sysctl ] || set -- "$@" ${LAST_FILE}
@@ -32,7 +34,10 @@ const SCRIPT = `
   done
 `;
 
-/** Setting one of these also sets others (`inet_forward_change` and `addrconf.c` of Linux). */
+/**
+ * Setting a parameter that matches `cause` also sets those that match `of` (`inet_forward_change` and
+ * `addrconf.c` in Linux).
+ */
 const RESETS = [
   {
     cause: /^net\/ipv4\/(?:ip_forward|conf\/all\/forwarding)$/,
@@ -60,12 +65,15 @@ export function canBeReset(path: string): boolean {
   return RESETS.some(({ of }) => of.test(path));
 }
 
-/** The path of a parameter below /proc/sys. As in sysctl(8), the first separator is that of its parts. */
+/**
+ * Converts a parameter name to its path below /proc/sys. As in sysctl(8), the first dot or slash decides
+ * which character separates the parts.
+ */
 export function parameterPath(name: string): string {
   return name.match(/[./]/)?.[0] === "." ? swapSeparators(name) : name;
 }
 
-/** A path below /proc/sys as a name with dots, and the reverse. */
+/** Swaps dots and slashes, which converts a path below /proc/sys to a dotted name, and back. */
 export function swapSeparators(name: string): string {
   return name.replaceAll(/[./]/g, (each) => each === "." ? "/" : ".");
 }
@@ -75,14 +83,14 @@ export function withSpaces(text: string): string {
   return text.trimEnd().replaceAll(/[ \t]+/g, " ");
 }
 
-/** The key by which files are ordered; of two with the same one, only the first counts. */
+/** The sort key of a sysctl.d file. If two files have the same key, only the first is read. */
 export function bootOrder(file: string): string {
   return file === LAST_FILE ? "\uffff" : file.replace(/.*\//, "");
 }
 
 /** The lines of sysctl.d, in the order in which a boot reads them. Rejects with `HostError`. */
 export async function readBootLines(context: ProbeContext): Promise<BootLine[]> {
-  // A confined check must have the folder among its paths.
+  // For a confined check, this raises an error if its token does not allow the directory.
   if (context.isConfined) await context.host.fileStatus("/etc/sysctl.d", context);
   const output = await runScript(SCRIPT, [], context);
   if (output.code !== 0) throw programError("the files of sysctl.d cannot be read", output);
@@ -99,7 +107,8 @@ export async function readBootLines(context: ProbeContext): Promise<BootLine[]> 
 
 /** What a boot with these lines sets a parameter to; `undefined` if no line names it. */
 export function bootSetting(path: string, lines: readonly BootLine[]): BootSetting | undefined {
-  // systemd sets each parameter once, at the first of its last lines that have one value.
+  // systemd sets each parameter once. A later line moves it to the end of the order only if the value
+  // differs.
   const applied = new Map<string, BootLine>();
   for (const line of lines) {
     if (applied.get(line.path)?.value !== line.value) applied.delete(line.path);

@@ -25,8 +25,8 @@ const VALUE = {
 };
 
 /**
- * Arguments: the file below /proc/sys, and the value. The kernel may take a part of it, or round it, so a
- * failure puts the old value back.
+ * Arguments: the file below /proc/sys, and the value. The kernel may accept only part of the value, or round
+ * it. In that case the script restores the old value and fails.
  */
 const SET = {
   name: "set-parameter",
@@ -52,7 +52,7 @@ export interface SeenParameter {
   readonly lines: readonly BootLine[];
 }
 
-/** The repair of `kernel_param`. A value that the kernel refuses is not kept for the boot. */
+/** The repair of `kernel_param`. A value that the kernel rejects is not saved for the next boot. */
 export const KERNEL_PARAM_REPAIR: RepairType<SeenParameter> = {
   problems: (fields, given) =>
     given.has("value")
@@ -81,8 +81,8 @@ export const KERNEL_PARAM_REPAIR: RepairType<SeenParameter> = {
 };
 
 /**
- * The name of the file sorts after the numbered files of distributions and administrators. That of a
- * parameter which others reset sorts after their files too.
+ * Plans the file in /etc/sysctl.d. Its name sorts after the numbered files of distributions and
+ * administrators. If other parameters can reset this one, the name also sorts after our files for them.
  */
 function planBoot(
   { path, value }: Omit<BootLine, "file">,

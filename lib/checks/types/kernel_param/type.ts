@@ -39,7 +39,7 @@ const PARAMETER: Kind<string> = {
   },
 };
 
-/** A matcher. A plain text may have the tabs that `sysctl` prints. */
+/** A matcher. A plain string may contain the tabs that `sysctl` prints. */
 const VALUE: Kind<Matcher> = {
   ...MATCHER,
   read: (value) => MATCHER.read(typeof value === "string" ? withSpaces(value) : value),

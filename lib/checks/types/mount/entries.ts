@@ -12,7 +12,7 @@ import { wording } from "../../repairs/steps.ts";
 import { RELOAD_UNITS } from "../../repairs/unit_reload.ts";
 import { FSTAB, type FstabEntry, type FstabLine, withEntry } from "./fstab.ts";
 
-/** The text of /etc/fstab with one character for each byte; undefined if there is no such file. */
+/** The raw bytes of /etc/fstab as a Latin-1 string; undefined if the file does not exist. */
 export async function readFstab(context: ProbeContext): Promise<string | undefined> {
   return await context.host.fileStatus(FSTAB, context) &&
     Buffer.from(await smallFile(FSTAB, context)).toString("latin1");
@@ -37,7 +37,7 @@ export function describeFault({ index }: FstabLine): string {
   return `mount ignores line ${index + 1} of ${FSTAB}, which is malformed`;
 }
 
-/** Raises `RepairRefusal` if the meaning of the first line is not clear. */
+/** Raises `RepairRefusal` if the first line is malformed in a way that cannot be corrected safely. */
 export function requireReadable([present]: readonly FstabLine[]): void {
   if (present?.fault !== "unreadable") return;
   throw new RepairRefusal(`${describeFault(present)}; expected two numbers after its options`);
@@ -67,12 +67,12 @@ export function planEntry(
       content: { base64: toBytes(text).toString("base64") },
       edited: fstab === undefined ? undefined : sha256Of(toBytes(fstab)),
     },
-    // systemd mounts by the units that it has made of the file.
+    // systemd generates mount units from /etc/fstab, so it must read the file again.
     RELOAD_UNITS,
   ];
 }
 
-/** What becomes of the present entries, such as `drops noauto`. */
+/** Describes the changes to the existing entries, such as `drops noauto`. */
 function listChanges([present, ...further]: readonly FstabLine[], entry: FstabEntry): string[] {
   if (present === undefined) return [];
   const only = (verb: string, some: FstabEntry, other: FstabEntry) => {

@@ -21,7 +21,7 @@ const FLAGS: Readonly<Record<string, string>> = {
 };
 const ACCESS_TIMES = ["noatime", "relatime", "strictatime"];
 const NOT_FOR_KERNEL = /^(?:defaults|auto|nofail|_netdev|r?bind|(?:no)?users?|comment=.*|[xX]-.*)$/;
-/** Beside the flags above, what `mount` takes for a bind mount. It ignores all else without a word. */
+/** The options that `mount` accepts for a bind mount, besides `FLAGS`. It silently ignores all others. */
 const FOR_BIND =
   /^(?:(?:no)?(?:atime|relatime|strictatime|owner|group)|r?(?:private|shared|slave|unbindable))$/;
 /** The options with which `mount` itself adds flags such as `nosuid`. */
@@ -29,7 +29,7 @@ const BRINGS_FLAGS = /^(?:users?|owner|group)$/;
 const NEVER_WRITABLE = ["iso9660", "udf", "squashfs", "erofs", "cramfs"];
 /** The options whose values the mount table shows as they were given. */
 const VERBATIM = ["errors", "data", "commit"];
-/** The options of file systems that the mount table shows as `mount` takes them. */
+/** The file system options that can be copied from the mount table into an fstab entry. */
 const LASTING =
   /^(?:size|nr_inodes|(?:ptmx)?mode|[ug]id|hidepid|subvol|compress(?:-force)?|discard|errors|data|commit|(?:usr|grp|prj)quota|(?:fs|def|root)?context|vers|sec)(?:=|$)/;
 const PAGE_SIZES = [4096, 16384, 65536];
@@ -48,15 +48,15 @@ export interface FstabLine extends FstabEntry {
   /** Its mount point; undefined for swap. */
   readonly path: string | undefined;
   /**
-   * Present if libmount ignores the line. It is `fixable` if its meaning is clear: it has a blank beside a
-   * comma of its options, or a comment in place of its numbers.
+   * Present if libmount ignores the line. The line is `fixable` if its meaning is clear: its options have a
+   * space next to a comma, or a comment stands in place of its numbers.
    */
   readonly fault: "fixable" | "unreadable" | undefined;
-  /** The numbers for dump and fsck, as far as it has them. */
+  /** The dump and fsck fields, if present. */
   readonly numbers: readonly string[];
 }
 
-/** The lines with entries. `text` has one character for each byte. */
+/** Parses the lines that contain entries. `text` is the raw bytes as a Latin-1 string. */
 export function listLines(text: string): FstabLine[] {
   return text.split("\n").flatMap((line, index) => readLine(line, index) ?? []);
 }
@@ -66,7 +66,10 @@ export function listEntries(text: string, path: string): FstabLine[] {
   return listLines(text).filter((line) => line.path === path);
 }
 
-/** The text with one entry in place of some lines, or with none. An entry keeps its place, its numbers and its comment. */
+/**
+ * Replaces some lines of /etc/fstab with one entry, or removes them if `entry` is undefined. A replaced entry
+ * keeps its position, its dump and fsck fields, and its comment.
+ */
 export function withEntry(
   text: string,
   { path, replaced }: { readonly path: string; readonly replaced: readonly FstabLine[] },
@@ -84,7 +87,7 @@ export function withEntry(
       );
     const [present] = replaced;
     const rest = present ? readRest(lines[present.index]!, present) : `0 ${chooseFsckPass(entry)}`;
-    // `mount -a` goes by the order of the file.
+    // `mount -a` mounts in file order, so a new entry goes before any mount point below it.
     const below = listLines(kept.join("\n")).find((line) => line.path?.startsWith(`${path}/`));
     const place = (present ?? below)?.index ?? kept.length;
     kept.splice(place, 0, `${Buffer.from(fields.join(" ")).toString("latin1")} ${rest}`);
@@ -100,7 +103,7 @@ export function listLastingOptions({ own, shared }: Mount, { isBound = false }):
   ];
 }
 
-/** The option of a list that names another subvolume of Btrfs than the mounted one. A remount ignores it. */
+/** Finds an option that names a different Btrfs subvolume than the mounted one. A remount would ignore it. */
 export function findOtherSubvolume(options: readonly string[], mount: Mount): string | undefined {
   if (mount.filesystem !== "btrfs" || isBind(options)) return undefined;
   const plain = (option: string) => option.replace(/=\/*(.*?)\/*$/, "=$1").replace(/id=0$/, "id=5");
@@ -108,14 +111,14 @@ export function findOtherSubvolume(options: readonly string[], mount: Mount): st
   return options.find((each) => /^subvol(?:id)?=/.test(each) && !shown.includes(plain(each)));
 }
 
-/** The present options without those that the wanted ones replace, and then the wanted ones that are missing. */
+/** Merges two lists of options. A wanted option replaces any present option that conflicts with it. */
 export function mergeOptions(present: readonly string[], wanted: readonly string[]): string[] {
   const replaced = new Set(wanted.map(findKey));
   const kept = present.filter((each) => wanted.includes(each) || !replaced.has(findKey(each)));
   return [...new Set([...kept, ...wanted])];
 }
 
-/** The options that turn off those flags of a list which a later list does not mention. */
+/** The options that turn off the flags which `before` has and `after` does not mention. */
 export function listUndoing(before: readonly string[], after: readonly string[]): string[] {
   const mentioned = new Set(after.map(findKey));
   return before.filter((each) => !mentioned.has(findKey(each))).flatMap((each) =>
@@ -123,7 +126,7 @@ export function listUndoing(before: readonly string[], after: readonly string[])
   );
 }
 
-/** The options that `defaults` stands for, other than those which the list itself decides. */
+/** Expands `defaults`, leaving out the flags that the list itself sets or implies. */
 export function listDefaults(options: readonly string[], { filesystem }: Mount): string[] {
   if (!options.includes("defaults") || isBind(options)) return [];
   const hasFlags = options.some((each) => BRINGS_FLAGS.test(each)) || filesystem.startsWith("fuse");
@@ -144,7 +147,7 @@ export function isForBind(option: string): boolean {
     Object.entries(FLAGS).flat().includes(option);
 }
 
-/** Whether an option is in force; undefined if the mount table may spell it otherwise, or not show it. */
+/** Whether an option is active. Undefined if the mount table may spell it differently, or not show it. */
 export function isInForce(option: string, mount: Mount): boolean | undefined {
   const shown = optionsInForce(mount);
   if (shown.includes(option)) return true;
@@ -155,7 +158,7 @@ export function isInForce(option: string, mount: Mount): boolean | undefined {
   return flag === undefined ? undefined : !shown.includes(flag);
 }
 
-/** Whether an option changes a mount, and is not only for `mount` or the boot. */
+/** Whether an option is passed to the kernel, as opposed to being read only by `mount` or at boot. */
 export function isForKernel(option: string): boolean {
   return !NOT_FOR_KERNEL.test(option);
 }
@@ -166,7 +169,7 @@ function hasValue(option: string, { filesystem, shared }: Mount): boolean | unde
   if (VERBATIM.includes(key)) return shown === undefined ? undefined : false;
   const amount = readAmount(value);
   if (filesystem !== "tmpfs" || amount === undefined) return undefined;
-  // The table leaves out only the default, which depends on the memory of the host.
+  // The mount table omits the value only if it is the default, which depends on the host's memory.
   const found = readAmount(shown ?? "");
   if (key === "nr_inodes") return found === amount;
   if (key !== "size") return undefined;
@@ -186,7 +189,7 @@ function findKey(option: string): string {
   return FLAGS[option] ?? option.replace(/^no|=.*/gs, "");
 }
 
-/** Reads a line as libmount does, which takes only numbers as the two fields after the options. */
+/** Parses a line as libmount does, which accepts only numbers in the two fields after the options. */
 function readLine(line: string, index: number): FstabLine | undefined {
   const words: string[] = Buffer.from(line, "latin1").toString().match(/[^ \t\r]+/g) ?? [];
   const [source = "#", path = "", filesystem = "auto", first = "defaults", ...rest] = words;
@@ -216,7 +219,7 @@ function readRest(line: string, { fault, numbers: [dump = "0", pass = "0"] }: Fs
   return `${dump} ${pass}${/[ \t]#.*/.exec(line)?.[0] ?? ""}`;
 }
 
-/** The boot checks ext2 to ext4 on a device. XFS and Btrfs check themselves. */
+/** The fsck pass of a new entry: 2 for ext2 to ext4 on a device, otherwise 0. XFS and Btrfs need no fsck. */
 function chooseFsckPass({ source, filesystem }: FstabEntry): number {
   return /^ext[234]$/.test(filesystem) && /^(?:\/dev\/|[A-Z]+=)/.test(source) ? 2 : 0;
 }

@@ -1,13 +1,18 @@
 /**
- * The repair of `mount`: mounted now, and by /etc/fstab at the next boot. It never formats, and /etc/fstab
- * gets only what `mount` has taken, so no repair leaves an entry at which a boot would stop.
+ * The repair of `mount`: mounts the file system now, and writes its entry in /etc/fstab for the next boot.
+ *
+ * Invariants:
+ * - It never formats a device.
+ * - /etc/fstab is written after the mount or remount has succeeded, so a repair does not add an entry that
+ *   `mount` rejects.
+ * - It never replaces one mount with another, and never unmounts a system directory.
  * @module
  */
 import { resolve } from "@std/path";
 import { type Mount, optionsInForce } from "../../../base/mount_table.ts";
 import { TOOL_ENVIRONMENT } from "../../../writer/tools.ts";
 import type { FieldValues } from "../../check_type.ts";
-import { findPlace } from "../../repairs/places.ts";
+import { resolveDestination } from "../../repairs/places.ts";
 import { type Operation, RepairRefusal, type RepairType } from "../../repairs/repair.ts";
 import { wording } from "../../repairs/steps.ts";
 import { isSystemFolder } from "../../repairs/system_folders.ts";
@@ -68,7 +73,7 @@ status=$?
 exit $status`,
 };
 
-/** Older releases of systemd unmount a new device while their unit still names the old one. */
+/** Mounts again if necessary: older systemd unmounts a new device while its unit still names the old one. */
 const MOUNT_AGAIN = {
   name: "mount-again",
   text: `${TOOL_ENVIRONMENT}; findmnt --mountpoint "$1" >/dev/null || exec mount --target "$1"`,
@@ -78,8 +83,8 @@ const MOUNT_AGAIN = {
 const HAS_PRIVATE_MOUNTS =
   `own=$(readlink /proc/self/ns/mnt) && first=$(readlink /proc/1/ns/mnt) && [ "$own" != "$first" ]`;
 
-/** The state of a mount point, with what only its repair needs. */
-interface MountPlace extends SeenMount {
+/** The state of a mount point, with the additional facts that only the repair needs. */
+interface MountState extends SeenMount {
   /** Why the repair can do nothing. */
   readonly obstacle?: string | undefined;
   /** Whether the directory has files, which a mount would hide. */
@@ -87,7 +92,7 @@ interface MountPlace extends SeenMount {
 }
 
 /** The repair of `mount`. */
-export const MOUNT_REPAIR: RepairType<MountPlace | SeenSwap> = {
+export const MOUNT_REPAIR: RepairType<MountState | SeenSwap> = {
   queue: "fstab",
   problems: (fields, given) => [
     ...valueProblems(fields, RULES),
@@ -112,7 +117,7 @@ export const MOUNT_REPAIR: RepairType<MountPlace | SeenSwap> = {
       };
     }
     if (seen.mount !== undefined || wanted.absent) return seen;
-    const { path } = await findPlace(wanted.path, context, { follow: true });
+    const { path } = await resolveDestination(wanted.path, context, { follow: true });
     if (path !== wanted.path) {
       return { ...seen, obstacle: `${wanted.path} leads to ${path}; name that path` };
     }
@@ -127,7 +132,7 @@ export const MOUNT_REPAIR: RepairType<MountPlace | SeenSwap> = {
   },
 };
 
-function planMount(wanted: WantedMount, seen: MountPlace): Operation[] {
+function planMount(wanted: WantedMount, seen: MountState): Operation[] {
   const { path } = wanted;
   const { mount, fstab } = seen;
   const entries = listEntries(fstab ?? "", path);
@@ -189,7 +194,7 @@ function planMount(wanted: WantedMount, seen: MountPlace): Operation[] {
   ];
 }
 
-/** The entry that describes a mount which /etc/fstab lacks, as /dev/shm is; none if there is no mount. */
+/** Builds an entry for a mount that /etc/fstab lacks, such as /dev/shm. Empty if nothing is mounted. */
 function adoptMount({ source, filesystem, options }: WantedMount, seen: SeenMount): FstabEntry[] {
   const { mount } = seen;
   if (mount === undefined || source === undefined) return [];
@@ -202,7 +207,10 @@ function adoptMount({ source, filesystem, options }: WantedMount, seen: SeenMoun
   return [{ source, filesystem: filesystem ?? type, options: kept }];
 }
 
-/** An option of which the mount table cannot tell, such as `size=10%`, counts as set once /etc/fstab has it. */
+/**
+ * Plans a remount. If the mount table cannot confirm an option, such as `size=10%`, the option counts as
+ * active once /etc/fstab has it.
+ */
 function planRemount(
   { path, options }: WantedMount,
   entry: FstabEntry,

@@ -29,14 +29,14 @@ import { describeOverride, type MountUnit, readMountUnit } from "./units.ts";
 import { describeMissingOnXfs } from "./xfs.ts";
 
 /**
- * Arguments: the mount point, a source, and the source in the mount table. Succeeds if the two are the same:
- * a tag, a link to a device, or the file of a loop device.
+ * Arguments: the mount point, the wanted source, and the source in the mount table. Succeeds if both sources
+ * are the same device. The wanted one may be a tag, a link, or the file behind a loop device.
  */
 const IS_SOURCE = `${TOOL_ENVIRONMENT}
   findmnt -n --mountpoint "$1" --source "$2" >/dev/null ||
     { [ -f "$2" ] && losetup -n -O NAME -j "$2" | grep -qxF -- "$3"; }`;
 
-/** The options of a tmpfs for its top directory. A remount ignores them. */
+/** The tmpfs options that set the mode and owner of its top directory. A remount ignores them. */
 export const OF_TOP: RegExp = /^(?:mode=[0-7]+|[ug]id=\d+)$/;
 
 /** What a check with `repair` wants at a path. */
@@ -50,7 +50,7 @@ export interface WantedMount {
 
 /** The state of a mount point. */
 export interface SeenMount {
-  /** One character for each byte; absent if there is no such file. */
+  /** The raw bytes of /etc/fstab as a Latin-1 string; absent if the file does not exist. */
   readonly fstab: string | undefined;
   readonly mount: Mount | undefined;
   /** Whether the mount has another source or type than the wanted one. */
@@ -92,8 +92,8 @@ export async function lookAtMount(wanted: WantedMount, context: ProbeContext): P
 }
 
 /**
- * Says that a path is a mount point by another name, through a link above it; undefined if it is not so.
- * The host is asked only if a mount point has the same last name.
+ * Describes a path that reaches a mount point through a symbolic link in a parent directory; otherwise
+ * undefined. The path is resolved only if some mount point has the same base name.
  */
 export async function describeLinkedMount(
   path: string,
@@ -136,7 +136,7 @@ export function judgeMount(wanted: WantedMount, seen: SeenMount): ProbeOutcome {
   return { ...outcomeOf(`mount ${wanted.path}`, all), ...isCorrection && { correctedIn: "0.7.0" } };
 }
 
-/** Says that another subvolume is mounted than that of the entry; undefined if it is not so. */
+/** Describes a mismatch between the mounted subvolume and the entry's subvolume; undefined if they agree. */
 export function describeOtherSubvolume(
   { options }: FstabEntry,
   mount: Mount | undefined,
@@ -171,14 +171,17 @@ async function isMountOf(
     .code === 0;
 }
 
-/** The entry that /etc/fstab must have: the present one with what is wanted. Undefined without a source. */
+/**
+ * The entry that /etc/fstab must have: the existing entry merged with the wanted fields. Undefined if neither
+ * has a source.
+ */
 export function mergeEntry(
   wanted: WantedMount,
   [present]: readonly FstabEntry[],
 ): FstabEntry | undefined {
   const source = wanted.source ?? present?.source;
   if (source === undefined) return undefined;
-  // The options of another file system would not fit, and with `defaults` the wanted ones are all.
+  // Drop the existing options if the file system type changes, or if the wanted options include `defaults`.
   const isSame = (wanted.filesystem ?? present?.filesystem) === present?.filesystem;
   const kept = isSame && !wanted.options.includes("defaults")
     ? present?.options.filter((each) => each !== "noauto") ?? []
@@ -200,7 +203,10 @@ function listMissing({ options }: WantedMount, mount: Mount | undefined): string
     .filter((each) => isInForce(each, mount) === false);
 }
 
-/** The options that the top of a tmpfs lacks. It decides: in a user namespace, the mount table shows the ids of the outer host. */
+/**
+ * The wanted `mode`, `uid` and `gid` options that the top directory of a tmpfs does not have. The mount table
+ * is not used, because in a user namespace it shows the ids of the outer host.
+ */
 export function listMissingAtTop(options: readonly string[], { mount, top }: SeenMount): string[] {
   if (mount === undefined || top === undefined) return [];
   return options.filter((each) => OF_TOP.test(each)).filter((option) => {

@@ -14,14 +14,17 @@ import { wantedNames, wantedText } from "../../repairs/wanted.ts";
 import { describeEntries, planEntry, readFstab, requireReadable } from "./entries.ts";
 import { FSTAB, type FstabEntry, type FstabLine, listLines, mergeOptions } from "./fstab.ts";
 
-/** Prints the real path of each source, as /proc/swaps has it; the source itself if there is none. */
+/**
+ * Prints the real path of each source, as /proc/swaps shows it, or the source itself if it cannot be
+ * resolved.
+ */
 const RESOLVE = `${TOOL_ENVIRONMENT}
   for each; do
     case $each in /*) device=$each ;; *) device=$(findfs "$each" 2>/dev/null) ;; esac
     [ -n "$device" ] && readlink -e -- "$device" || printf '%s\\n' "$each"
   done`;
 
-/** The swap that a check means: that of its source, or else all. */
+/** The swap space that a check refers to: its `source`, or all swap space if it has none. */
 export interface SeenSwap {
   /** As in `SeenMount`. */
   readonly fstab: string | undefined;
@@ -29,7 +32,7 @@ export interface SeenSwap {
   readonly active: readonly { readonly path: string; readonly priority: string }[];
 }
 
-/** Whether the fields are those of swap, which has no mount point. */
+/** Whether the check is for swap space, which has no mount point. */
 export function isSwap({ path }: FieldValues): boolean {
   return path === "none" || path === "swap";
 }
@@ -71,7 +74,9 @@ export function judgeSwap(fields: FieldValues, seen: SeenSwap): ProbeOutcome {
   return outcomeOf(nameSwap(fields), differences.map((each) => each || undefined));
 }
 
-/** It never runs `mkswap`, and writes the entry only after `swapon` has accepted the source. */
+/**
+ * Plans the repair of swap. It never runs `mkswap`, and writes the entry only after `swapon` has succeeded.
+ */
 export function planSwap(fields: FieldValues, seen: SeenSwap): Operation[] {
   const { lines, active, fstab } = seen;
   const place = { path: String(fields.path), subject: nameSwap(fields), fstab, lines };
@@ -102,7 +107,7 @@ export function planSwap(fields: FieldValues, seen: SeenSwap): Operation[] {
   ];
 }
 
-/** An entry keeps its name for the device, such as a UUID. */
+/** The wanted fstab entry. An existing entry keeps its name for the device, such as a UUID. */
 function mergeEntry(fields: FieldValues, [present]: readonly FstabLine[]): FstabEntry {
   const kept = present?.options.filter((each) => each !== "noauto") ?? [];
   const options = mergeOptions(kept, wantedNames(fields.options));

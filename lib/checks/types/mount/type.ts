@@ -20,7 +20,7 @@ import { MOUNT_REPAIR } from "./plan.ts";
 import { describeLinkedMount, judgeMount, lookAtMount, readWanted } from "./state.ts";
 import { isSwap, judgeSwap, lookAtSwap } from "./swap.ts";
 
-/** The names of disks, which `umount` takes in place of a mount point. */
+/** Paths of disk devices. Users may write one in place of a mount point, because `umount` accepts that. */
 const DEVICE = /^\/dev\/(?:(?:[shv]|xv)d[a-z]|nvme\d|mmcblk\d|md\d|loop\d|dm-\d|mapper\/|disk\/)/;
 
 /** A mount point, or the word that /etc/fstab has in its place for swap. */

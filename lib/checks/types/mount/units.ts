@@ -32,7 +32,7 @@ export async function readMountUnit(path: string, context: ProbeContext): Promis
   const { host } = context;
   const name = nameMountUnit(path);
   const settings = new Map<string, { value: string; file: string }>();
-  // systemd has no longer names, and a file system would refuse them.
+  // systemd does not allow longer unit names, and the file system would reject them.
   if (name.length > 250) return { name, isMasked: false, isEnabled: false, settings };
   const own = `${FOLDER}/${name}`;
   const [status, dropIns = [], ...links] = await Promise.all([

@@ -19,7 +19,7 @@ const FLAG =
 const NEGATED = /^no(discard|largeio|grpid)$/;
 const AMOUNT = /^((?:allocsize|logbsize|logbufs)=)(.*)/;
 
-/** Of the wanted options, those of this kind that are not in force. */
+/** The wanted mount-time options of XFS that are not active. */
 function listMissingOnXfs(options: readonly string[], mount: Mount | undefined): string[] {
   if (mount?.filesystem !== "xfs") return [];
   const { shared } = mount;

@@ -1,5 +1,5 @@
 /**
- * Check type `cert_file`: looks at the certificates of a file.
+ * Check type `cert_file`: checks the certificates in a file.
  * @module
  */
 import {

@@ -1,6 +1,6 @@
 /**
- * Check type `clock`: compares the clock of the node with that of a time server, in the simple form
- * of NTP (RFC 5905, section 14), or with that of the origin of its batch.
+ * Check type `clock`: compares the node's clock with a time server, using simple NTP (RFC 5905, section 14),
+ * or with the origin of the batch.
  * @module
  */
 import { formatAddress, type HostPort } from "../../../base/address.ts";
@@ -30,13 +30,13 @@ const REFUSALS = ["RATE", "DENY", "RSTR"];
 const ROOT_DELAY = 4;
 const ROOT_DISPERSION = 8;
 const REFERENCE_ID = 12;
-/** Where the message has its timestamps; the client's comes back as the origin. */
+/** Offsets of the timestamps. The server echoes the client's timestamp in the origin field. */
 const ORIGIN = 24;
 const RECEIVED = 32;
 const TRANSMITTED = 40;
-/** 1970 in seconds of NTP, which begin in 1900. */
+/** The Unix epoch in NTP seconds, which count from 1900. */
 const UNIX_EPOCH = 2_208_988_800;
-/** After this time the seconds begin again, next in 2036. */
+/** NTP seconds wrap around after this time, next in 2036. */
 const ERA_MS = 2 ** 32 * 1_000;
 
 /** The definition of `clock`. */
@@ -105,7 +105,7 @@ export const CLOCK: CheckType = defineCheckType({
   },
 });
 
-/** A comparison that raises `HostError` if its result is not the same within the margin. */
+/** Wraps a comparison so that it raises `HostError` if the measurement error could change its result. */
 function certainly({ expected, matches }: Quantity, marginMs: number): Quantity {
   return {
     expected,
@@ -128,7 +128,7 @@ async function serverOffset(
   { services, call }: { readonly services: Services; readonly call: ServiceCall },
 ): Promise<ClockOffset> {
   const { clock } = services;
-  // Each request has a random time of its own, so that nothing else counts as its answer.
+  // Each request carries a random timestamp, which identifies the answer to it.
   const sent = new Map<string, { readonly wallMs: number; readonly atMs: number }>();
   const originOf = (message: Uint8Array) => message.subarray(ORIGIN, RECEIVED).toHex();
   let answer: Uint8Array;
@@ -145,7 +145,7 @@ async function serverOffset(
       isAnswer: (bytes) => bytes.length >= MESSAGE_BYTES && sent.has(originOf(bytes)),
     });
   } catch (error) {
-    // The server is not what is checked.
+    // The time server is not the subject of the check, so its failure is an error and not a failed check.
     if (error instanceof ServiceError) throw new HostError(error.message, { cause: error });
     throw error;
   }
@@ -176,7 +176,7 @@ function problemOf(answer: Uint8Array): string | undefined {
   return isSet ? undefined : "the clock of the time server is not set";
 }
 
-/** A timestamp, in the era in which it is next to `nearMs`. */
+/** Reads a timestamp as Unix milliseconds, choosing the NTP era that is closest to `nearMs`. */
 function timeOf(
   message: Uint8Array,
   { at, nearMs }: { readonly at: number; readonly nearMs: number },

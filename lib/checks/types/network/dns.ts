@@ -34,12 +34,12 @@ import {
 const NAME_PATTERN = /^([a-z0-9_*-]{1,63}(\.|$))+$/i;
 const DNS_PORT = 53;
 const NAME_MAX_LENGTH = 254;
-/** How long one name server of the node has: the next one may answer. */
+/** The timeout for one of several name servers in resolv.conf, after which the next one is tried. */
 const SERVER_TIMEOUT_MS = 3_000;
 
 const RECORDS = Object.keys(RECORD_TYPES) as DnsQuestion["type"][];
 
-/** A name in DNS, or an IP address whose name is asked for. */
+/** A DNS name, or an IP address for a reverse lookup. */
 const DNS_NAME: Kind<string> = {
   name: "name",
   schema: { type: "string", minLength: 1, maxLength: NAME_MAX_LENGTH },
@@ -51,10 +51,10 @@ const DNS_NAME: Kind<string> = {
   },
 };
 
-/** Types whose records are texts, in which letter case counts. */
+/** The record types whose values are compared case-sensitively. */
 const WITH_TEXT: readonly string[] = ["CAA", "TXT"];
 
-/** A matcher of records, with its form for those that are names or addresses. */
+/** A matcher of records. `ofNames` is its variant for records that contain names or addresses. */
 const ANSWERS: Kind<Matcher & { readonly ofNames?: Matcher }> = {
   ...MATCHER,
   read: (value) => ({ ...MATCHER.read(value), ofNames: NAMES_MATCHER.read(value) }),
@@ -129,14 +129,14 @@ export const DNS: CheckType = defineCheckType({
       });
     };
     if (!absent) return await judgeService(probe);
-    // A server that does not answer has not said that the record exists.
+    // With `absent`, an unreachable server is an error and not a failure: the record may or may not exist.
     return await probe().catch((cause) => {
       throw cause instanceof ServiceError ? new HostError(cause.message, { cause }) : cause;
     });
   },
 });
 
-/** Whom to ask. */
+/** The name server to query, and the time limit. */
 interface Asking {
   readonly server: string | undefined;
   readonly port: number;
@@ -185,7 +185,7 @@ async function answersTo(
   throw new HostError(`cannot look up ${quote(question.name)}: ${failures.join("; ")}`);
 }
 
-/** The name under which DNS has the name of an address (RFC 1035, section 3.5; RFC 3596). */
+/** The name for the reverse lookup of an address (RFC 1035, section 3.5; RFC 3596). */
 function reverseName(address: string): string {
   const bytes = ipToBytes(address);
   return bytes.length === 4

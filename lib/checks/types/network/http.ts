@@ -1,5 +1,5 @@
 /**
- * Check type `http`: sends a request to a web server and looks at the answer.
+ * Check type `http`: sends a request to a web server and checks the response.
  * @module
  */
 import type { FieldValue } from "../../../model/check.ts";
@@ -169,7 +169,7 @@ export const HTTP: CheckType = defineCheckType({
   },
 });
 
-/** As with curl, a header replaces the fields of a user, and these replace the user of the URL. */
+/** As with curl, an Authorization header overrides `username` and `password`, which override the URL. */
 function requestHeaders(
   { url, request_headers: given = {}, username, password }: {
     readonly url: URL;

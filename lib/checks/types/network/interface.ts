@@ -25,7 +25,7 @@ import { flagCode, judge } from "../../matching/observed.ts";
 import { runScript } from "../../probes/programs.ts";
 
 const MISSING = 3;
-/** Prints flags in hexadecimal digits, state and MTU. Without sysfs no interface is known. */
+/** Prints the flags in hexadecimal, the state and the MTU. Exits with 1 if sysfs is not mounted. */
 const STATUS_SCRIPT = `
   [ -d /sys/class/net/lo ] || exit 1
   cd "/sys/class/net/$1" 2>/dev/null || exit ${MISSING}

@@ -1,6 +1,5 @@
 /**
- * Check type `ping`: sends ICMP echo requests. Deno has no sockets for these, so that the `ping` of
- * the system does it.
+ * Check type `ping`: sends ICMP echo requests. Deno has no ICMP sockets, so it runs the system's `ping`.
  * @module
  */
 import { HostError } from "../../../base/errors.ts";
@@ -17,11 +16,11 @@ import { judge } from "../../matching/observed.ts";
 import { HOST, LATENCY, latency, WITHIN } from "../../probes/service.ts";
 
 /**
- * Ends with the first answer, or after the time; a request follows each second. The ping of iputils
- * and that of BusyBox know these flags. That of iputils also ends with the first ICMP error.
+ * Sends one request a second until the first answer or the deadline. Both iputils and BusyBox support these
+ * flags. The ping of iputils also exits at the first ICMP error.
  */
 const SCRIPT = 'LC_ALL=C exec ping -n -c 1 -w "$GOSSIPCHECK_SECONDS" -- "$GOSSIPCHECK_HOST"';
-/** Time for the pause before ping, and for its end after its own deadline. */
+/** Extra time for the `sleep 1` before a retry, and for ping to exit after its own deadline. */
 const GRACE_MS = 3_000;
 const OUTPUT_MAX_BYTES = 4_096;
 /** Exit status of a shell that finds no such program. */
@@ -31,7 +30,7 @@ const UNKNOWN_NAME = /: (?:name or service not known|no address associated with 
 /** An ICMP error, which a router or the node itself sends, or the lack of a route. */
 const UNREACHABLE =
   /^From \S+ icmp_seq=|: (?:network is unreachable|no route to host|host is down)/im;
-/** In the statistics at the end, which come only if ping could send something. */
+/** Matches the final statistics, which ping prints only if it could send something. */
 const SENT = /packets transmitted/;
 
 /** The definition of `ping`. */
@@ -69,7 +68,7 @@ export const PING: CheckType = defineCheckType({
       if (answer.type === "unreached") return { status: "pass" };
       return answer.type === "answered"
         ? { status: "fail", reason: `${host} answers` }
-        // It may be a mistake in the check.
+        // An unknown name may be a typo in the check, so it does not count as unreachable.
         : { status: "error", reason: `${host}: the name does not exist` };
     }
     if (answer.type !== "answered") return { status: "fail", reason: answer.reason };
@@ -85,14 +84,16 @@ type PingAnswer =
   | { readonly type: "answered"; readonly tookMs: number }
   | { readonly type: "unreached" | "unknown_name"; readonly reason: string };
 
-/** Tries until the host answers or the time is over. Rejects with `HostError` if the node cannot tell. */
+/**
+ * Pings until the host answers or the time is over. Rejects with `HostError` if ping itself does not work.
+ */
 async function ping(host: string, withinMs: number, context: ProbeContext): Promise<PingAnswer> {
   const { clock } = context.host.services;
   const total = Math.ceil(withinMs / 1_000);
   const startMs = clock.nowMs();
   let output = await runPing(SCRIPT, host, total, context);
   for (let seconds = total; output.isUnreachable;) {
-    // After the pause of a second.
+    // Subtract one second for the sleep before the retry.
     seconds = Math.min(seconds, total - Math.round((clock.nowMs() - startMs) / 1_000)) - 1;
     if (seconds < 1) return { type: "unreached", reason: `${host}: unreachable` };
     output = await runPing(`sleep 1; ${SCRIPT}`, host, seconds, context);
@@ -114,7 +115,7 @@ async function ping(host: string, withinMs: number, context: ProbeContext): Prom
 interface PingOutput {
   readonly code: number | undefined;
   readonly text: string;
-  /** Whether an ICMP error or a missing route has ended it, perhaps before its time. */
+  /** Whether ping ended because of an ICMP error or a missing route, possibly before its deadline. */
   readonly isUnreachable: boolean;
 }
 

@@ -93,7 +93,7 @@ export const PORT: CheckType = defineCheckType({
   },
 });
 
-/** A name that does not exist is no closed port: it may be a mistake in the check. */
+/** Checks that a port is closed. An unknown host name is an error, because it may be a typo in the check. */
 async function judgeClosed(
   subject: string,
   connect: () => Promise<ServiceStream>,
@@ -109,7 +109,9 @@ async function judgeClosed(
   }
 }
 
-/** The first line without its end, or all that came before the end or the timeout. */
+/**
+ * Reads the first line without its line ending, or whatever arrives before the connection ends or times out.
+ */
 async function readBanner(stream: ServiceStream): Promise<string> {
   const decoder = new TextDecoder();
   let text = "";

@@ -1,5 +1,5 @@
 /**
- * Check type `tls`: looks at the certificates of a service and at its version of TLS.
+ * Check type `tls`: checks the certificates and the TLS version of a service.
  * @module
  */
 import { formatAddress } from "../../../base/address.ts";
@@ -129,7 +129,7 @@ export const TLS: CheckType = defineCheckType({
   },
 });
 
-/** The certificates that clients of a service depend on, whether or not this node trusts them. */
+/** The certificate chain that clients would probably use, whether or not this node trusts it. */
 async function likelyPath(peer: TlsPeer, trust: TlsTrust): Promise<Chain> {
   try {
     const found = await trustedPath(peer, trust);

@@ -10,10 +10,10 @@ import { INPUT } from "../../probes/command_input.ts";
 import type { Operation } from "../../repairs/repair.ts";
 import { lookAtFile, planFile, type SeenFile } from "../../repairs/whole_file.ts";
 
-/** The user `_apt` must be able to read it. */
+/** Where package files are staged. The user `_apt` must be able to read it. */
 const FOLDER = "/var/cache/gossipcheck";
 
-/** The place where the file waits for the package manager. */
+/** A package file that is staged for the package manager. */
 export interface StagedPackage {
   readonly path: string;
   readonly seen: SeenFile;
@@ -24,7 +24,10 @@ export function hasPackageFile(fields: FieldValues): boolean {
   return "source" in fields || "content" in fields;
 }
 
-/** The check passes by the version that is installed, so a new file without its version would not be installed. */
+/**
+ * Validates the fields of a check with a package file. An exact `version` is required: the check compares
+ * only the installed version, so without it a new file would never be installed.
+ */
 export function findFileConflict(fields: FieldValues): Required<FieldProblem> | undefined {
   if (!hasPackageFile(fields)) return undefined;
   const { name, version, absent } = fields;
@@ -39,7 +42,10 @@ export function findFileConflict(fields: FieldValues): Required<FieldProblem> | 
     : { field, message: 'needs its exact version, such as version: "1.2.3"' };
 }
 
-/** The fields with the whole version of the file, so that a new revision is installed. Raises `UsageError`. */
+/**
+ * Replaces `version` with the file's full version, so that a new revision is installed. Raises `UsageError`
+ * if the file is a different package or version.
+ */
 export function withPackage(fields: FieldValues, { name, version }: PackageIdentity): FieldValues {
   const forms = [version, version.replace(/^\d+:/, "")].flatMap((
     each,

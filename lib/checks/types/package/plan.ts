@@ -27,7 +27,7 @@ import {
   stagePackage,
 } from "./package_file.ts";
 
-/** apt removes a package whose name is followed by a hyphen. */
+/** A package name. A trailing hyphen is rejected, because apt would then remove the package. */
 const ONE_NAME = /^\w[\w.+-]*(?<!-)(?::[a-z0-9_]+)?$/;
 
 /** A name, perhaps with wildcards, that is one word for a shell. */
@@ -44,7 +44,10 @@ const RULES = {
   version: textRule('a version such as "1.2" or ">=1.2"', /./),
 };
 
-/** A name of a check as its repair sees it. Only the package manager can compare versions. */
+/**
+ * The state of one package name of a check. Versions are compared while the state is read, because only the
+ * package manager can compare them.
+ */
 export interface SeenPackage {
   readonly name: string;
   readonly installed: readonly PackageOffer[];
@@ -72,7 +75,7 @@ export interface SeenPackages {
   readonly tool: string;
   readonly hasNewLists: boolean;
   readonly packages: readonly SeenPackage[];
-  /** What an installation must not bring, as `PATTERN[=VERSION]`. */
+  /** The packages that an installation must not pull in, as `PATTERN[=VERSION]`. */
   readonly unwanted?: readonly string[];
   /** Present if the package is to be installed from its `source`. */
   readonly file?: StagedPackage | undefined;
@@ -81,7 +84,7 @@ export interface SeenPackages {
 /** What happens to one name. */
 interface PackageStep {
   readonly verb: "install" | "upgrade" | "finish" | "mark" | "remove" | "purge";
-  /** Follows the verb, and after the repair `doneObject` if there is one. */
+  /** The text after the verb. Once the repair has run, `doneObject` is used instead if it is set. */
   readonly object: string;
   readonly doneObject?: string;
   readonly operands: readonly string[];
@@ -105,7 +108,7 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
     const version = fields.version === undefined ? undefined : VERSION.read(fields.version);
     const [tool, { manager, packages, leftovers }] = await Promise.all([
       packageManager(context),
-      // To refresh the lists, the repair may have waited for an installation.
+      // Read the packages again after an index refresh, which may have waited for another installation.
       context.hasNewLists ? installedPackages(context) : context.seen as InstalledPackages,
     ]);
     const catalog = CATALOGS[tool.name];
@@ -175,7 +178,7 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
       ...packages.flatMap((each) => planInstallation(each, fields, tool)),
       ...packages.flatMap(planMark),
     ];
-    // By old lists, a repository may no longer have the file.
+    // An outdated package index may name a file that the repository no longer has.
     const needsNewLists = !hasNewLists && packages.some(({ choice }) => choice);
     const notInLists = unknown.length > 0 && { notInLists: { refusal } };
     const without = unwanted.map((each) => `--without=${each}`);
@@ -188,13 +191,18 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
   },
 };
 
-/** A version without an epoch has that of the installed package. The resolver refuses a real downgrade. */
+/**
+ * Adds the installed package's epoch to a version that has none. The resolver still refuses a real downgrade.
+ */
 function withEpoch(version: string, { installed }: SeenPackage): string {
   const [epoch = ""] = version.includes(":") ? [] : /^\d+:/.exec(installed[0]?.version ?? "") ?? [];
   return epoch + version;
 }
 
-/** The packages that other checks want absent; of a check with a version, the offers that have it. */
+/**
+ * The packages that other checks declare absent. If such a check has a version, only the available versions
+ * that match it are listed.
+ */
 async function listUnwanted(
   catalog: PackageCatalog,
   manager: string,
@@ -292,7 +300,7 @@ function planInstallation(
 }
 
 function planMark({ name, automatic = [] }: SeenPackage): PackageStep[] {
-  // Only apt marks each architecture by itself.
+  // Only apt has a separate mark for each architecture.
   const operands = automatic.map((each) => `--manual=${name.includes(":") ? name : each.name}`);
   return operands.length === 0
     ? []
@@ -316,7 +324,7 @@ function explainUnknown({ name, choice }: SeenPackage, fields: FieldValues): str
   return `no repository offers ${describeWanted(name, fields)}${others && `, only ${others}`}`;
 }
 
-/** One call for all steps, in words such as `install a 1, b 2, upgrade c from 1 to 2`. */
+/** Joins all steps into one call, described as in `install a 1, b 2, upgrade c from 1 to 2`. */
 function planOf(
   command: readonly string[],
   steps: readonly PackageStep[],
@@ -341,13 +349,13 @@ function planOf(
   };
 }
 
-/** The first of those with the newest version. */
+/** The package with the newest version; the first one if there is a tie. */
 async function newest(
   all: readonly PackageOffer[],
   manager: string,
   context: ProbeContext,
 ): Promise<PackageOffer | undefined> {
-  // A comparison ignores an epoch that its second version lacks.
+  // Add the epoch 0, because `compareVersions` ignores the epoch if the wanted version has none.
   const whole = ({ version }: PackageOffer) => version.includes(":") ? version : `0:${version}`;
   let [best] = all;
   for (const each of all.slice(1)) {

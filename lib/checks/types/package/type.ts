@@ -147,7 +147,7 @@ export const PACKAGE: CheckType = defineCheckType({
   },
   findAddedValue: ({ name }) =>
     Array.isArray(name) ? { what: "a list of packages", since: "0.6.0" } : undefined,
-  // With `absent`, a version says which one must not be installed.
+  // `version` still has an effect with `absent`: it says which version must not be installed.
   whyIgnored: (field, { absent }) =>
     ["manual", "recommends"].includes(field) && absent === true ? 'with "absent"' : undefined,
   async probe({ name: names, latest, manual, same, ...wanted }, context) {
@@ -194,7 +194,10 @@ export const PACKAGE: CheckType = defineCheckType({
   },
 });
 
-/** The right form for a name as Ansible, apt or dnf take it. With `absent`, it would always pass. */
+/**
+ * Advice for a name that Ansible, apt or dnf would accept, but that is not a plain package name. With
+ * `absent`, a check of such a name would always pass.
+ */
 function adviseOnName(name: string): string | undefined {
   if (/\/|\.(?:deb|rpm)$/.test(name)) return "write the name of the package, and a file as source";
   if (/[<>=]/.test(name)) return "put the version in the field version";

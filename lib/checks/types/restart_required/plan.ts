@@ -8,7 +8,10 @@ import { TOOL_ENVIRONMENT } from "../../../writer/tools.ts";
 import { type findStaleServices, nameUnit, SYSTEMD_UNIT } from "../../probes/stale_code.ts";
 import type { Operation, RepairType } from "../../repairs/repair.ts";
 
-/** systemctl succeeds once a simple service is forked, and a dead one has no old code to fail the check. */
+/**
+ * Restarts services, and verifies that they stay up for 3 s. systemctl succeeds as soon as a simple service
+ * has forked. The recheck would not notice a crash either, since a dead service runs no old code.
+ */
 const RESTART_AND_WATCH = {
   name: "restart-units",
   text: `${TOOL_ENVIRONMENT}
@@ -34,7 +37,7 @@ export const RESTART_REPAIR: RepairType<StaleServices> = {
   upgradeStep: "restart",
   defaults: { action_timeout: formatDuration(RESTART_TIMEOUT_MS) },
   detach: "always",
-  // An upgrade that is running may replace more.
+  // Wait for a running upgrade, which may replace more files.
   usesPackageManager: true,
   lines: () => ["builtin:restart"],
   subject: () => "services",
@@ -49,7 +52,7 @@ export const RESTART_REPAIR: RepairType<StaleServices> = {
       [systemd, ["daemon-reexec"]],
       ...[false, true].map((isOwn) => {
         const units = services.filter((each) => each.isOwn === isOwn);
-        // In one call, systemd keeps their order, and goes on if one of them fails.
+        // Restart them in one call: systemd then respects their order, and continues if one of them fails.
         return [units, ["try-restart", "--", ...units.map(({ unit }) => unit)]] as const;
       }),
     ] as const;

@@ -25,8 +25,9 @@ import { isOwnUnit, isPlainOneshot } from "../../repairs/units.ts";
 import { unrepairable } from "../../repairs/wanted.ts";
 
 /**
- * A unit that has failed too often refuses a start until it is reset. The journal says why it fails.
- * systemctl succeeds once a simple service is forked, so the recheck must not come at once.
+ * Starts a unit. It first resets a failed unit, which systemd may otherwise refuse to start. On failure it
+ * prints the unit's journal. On success it waits 3 s before the recheck, because systemctl succeeds as soon
+ * as a simple service has forked.
  */
 const START = {
   name: "start-unit",
@@ -39,7 +40,10 @@ printf '%s\\n' "$problem" | head -n 1
 exit 1`,
 };
 
-/** `systemctl disable` also removes the link by which systemd finds a unit file outside its directories. */
+/**
+ * Disables a unit. `systemctl disable` also removes the link to a unit file outside systemd's directories, so
+ * the script restores that link.
+ */
 const DISABLE = {
   name: "disable-unit",
   text: `${TOOL_ENVIRONMENT}
@@ -70,9 +74,9 @@ export interface SeenUnit {
   readonly relations?: UnitRelations | undefined;
   /** The units of `relations` in which the daemon runs. */
   readonly ownUnits?: readonly string[];
-  /** What would start it again, for a check that wants it stopped. */
+  /** For `running: false`: describes the units that would start the service again. */
   readonly triggers?: string | undefined;
-  /** Whether its own file is where a mask would be. */
+  /** Whether the unit file is in /etc/systemd/system, where a mask would have to replace it. */
   readonly isInEtc?: boolean;
 }
 
@@ -97,7 +101,7 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
     mustRun: readRunning(fields) === true,
     allowsRestarts: fields.allow_restarts === true,
   }),
-  // The status is that which the check has judged. Only a repair needs the relations of the unit.
+  // Reuses the status that the check has read, and adds the unit's relations, which only a repair needs.
   async look(fields, context) {
     const name = String(fields.name);
     const { manager, isBooted } = await serviceManager(context);
@@ -158,7 +162,7 @@ function listVerbs(fields: FieldValues, { status, isBooted }: SeenUnit): Verb[] 
   ) {
     verbs.push(enabled ? "enable" : "disable");
   }
-  // A start of an active unit still starts the instances that it wants.
+  // If an instance is down, start the unit although it is active: that starts the instances that it wants.
   const isRunning = () =>
     RUNNING_STATES.includes(known(status?.state ?? "")) && !(running && status?.downInstance) ||
     !running && status?.state === "activating" || isHealthyOneshot(fields, status);
@@ -211,7 +215,7 @@ function planStep(
   const script = verb === "start" ? START : verb === "disable" ? DISABLE : undefined;
   const isTemporary = verb === "unmask" && status?.unitFileState === "masked-runtime";
   const flags = ["--no-ask-password", "--quiet", ...isTemporary ? ["--runtime"] : []];
-  // A mask can keep a service from starting when its package is installed.
+  // An optional unit can be masked before it exists, so that installing its package does not start it.
   const isMissing = status === undefined && !(verb === "mask" && fields.optional === true);
   return {
     kind: "run",

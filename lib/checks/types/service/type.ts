@@ -181,7 +181,7 @@ export const SERVICE: CheckType = defineCheckType({
     const isActive = () => RUNNING_STATES.includes(known(status!.state));
     const isPausing = fields.allow_restarts && unit?.Result === "success" &&
       unit.SubState?.includes("auto-restart") === true;
-    // One that must be stopped is not stopped by crashing.
+    // A crash loop matters only for `running: true`. It does not satisfy `running: false`.
     const loops = unit !== undefined && !absent && !fields.allow_restarts &&
       expected?.matches(false) === false && isActive() && await isInCrashLoop(unit, context);
     const idle = expected?.matches(false) === false && status ? describeIdle(status) : undefined;
@@ -194,7 +194,7 @@ export const SERVICE: CheckType = defineCheckType({
       if (ms !== undefined) return ms;
       throw new HostError(`systemd does not say since when ${name} runs`);
     };
-    // In the pause between two attempts, a unit that must be stopped is about to run again.
+    // A unit that is waiting for an automatic restart does not count as stopped.
     const mustStop = fields.repair && given.running === false;
     const isReturning = mustStop && status?.state === "activating";
     const state = loops ? `crash loop, ${unit.NRestarts} restarts` : idle ?? `${status?.state}`;
@@ -254,7 +254,7 @@ function findFollowerConflict(fields: FieldValues): Required<FieldProblem> | und
   return { field: "validate", message: 'needs "reload_after" or "restart_after"' };
 }
 
-/** The attribute `masked`. A mask that ends with the boot meets neither value. */
+/** The attribute `masked`. A runtime mask, which ends at the next boot, matches neither true nor false. */
 function maskOf(
   name: string,
   wanted: boolean | undefined,
@@ -277,7 +277,7 @@ function describeIdle({ downInstance, isElapsed }: ServiceStatus): string | unde
   return downInstance && `${downInstance.name} is ${downInstance.state}`;
 }
 
-/** The attribute `succeeded`. A run that has failed, or none, meets no comparison. */
+/** The attribute `succeeded`. It never matches if the last run failed, or if there was no run. */
 async function successOf(
   expected: Quantity | undefined,
   unit: () => UnitProperties,
@@ -300,7 +300,7 @@ async function successOf(
   }];
 }
 
-/** The service whose runs count: for a timer or a path unit, the one that it starts, if that exists. */
+/** The service whose runs are checked. For a timer or a path unit, it is the service that the unit starts. */
 async function findJob(
   unit: UnitProperties,
   context: ProbeContext,

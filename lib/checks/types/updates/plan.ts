@@ -9,7 +9,7 @@ import type { FieldValues } from "../../check_type.ts";
 import { PACKAGE_SCRIPT } from "../../packages/script.ts";
 import type { RepairType } from "../../repairs/repair.ts";
 
-/** Renews the lists of packages, as the audit log names that and as a shell command. */
+/** The refresh of the package index: its name in the audit log, and its shell command. */
 export const REFRESH = {
   name: "builtin:patch -refresh",
   shell: ({ skip_unavailable }: FieldValues): string =>
@@ -22,7 +22,7 @@ export const UPDATE_REPAIR: RepairType<void> = {
   defaults: { action_timeout: formatDuration(ACTION_TIMEOUT_MAX_MS) },
   detach: "always",
   usesPackageManager: true,
-  // To leave something out needs no further right.
+  // `exclude` is not part of the line, because leaving packages out needs no additional permission.
   lines: (fields) => [
     "pending" in fields ? "builtin:patch" : "builtin:patch -security",
     ...fields.autoremove === true ? ["builtin:autoremove"] : [],
@@ -48,7 +48,7 @@ export const UPDATE_REPAIR: RepairType<void> = {
   addsNotes: true,
 };
 
-/** The packages that have changed take the place of those that were pending. */
+/** Replaces the result's output, which listed the pending packages, with the packages that have changed. */
 function withChangedPackages(result: CheckResult): CheckResult {
   const { output = "", droppedBytes = 0 } = result.action ?? {};
   return output === "" ? result : { ...result, output: { text: output.trimEnd(), droppedBytes } };

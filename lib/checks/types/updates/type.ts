@@ -26,9 +26,9 @@ import type { CodeData } from "../../../model/outcome_code.ts";
 
 /** Names of packages that a reason lists. */
 const NAMES_MAX = 10;
-/** Names of packages that the output lists; they fit its limit. */
+/** The maximum number of package names in the output, chosen so that they fit its size limit. */
 const LISTED_MAX = 1_000;
-/** The same with their versions. */
+/** As `LISTED_MAX`, for names with versions. */
 const PREVIEWED_MAX = 400;
 const NONE: Quantity = { expected: "0", matches: ({ number }) => number === 0 };
 
@@ -145,7 +145,7 @@ export const UPDATES: CheckType = defineCheckType({
     const age = formatTimeSpan(oldest.ageMs!);
 
     const outcome = await judge({
-      // Without the age, members with the same updates have the same reason.
+      // With a repair, leave out the age, so that members with the same updates have the same reason.
       subject: repair ? `updates (${name})` : `updates (${name}, by lists of ${age} ago)`,
       exists: true,
       attributes: [
@@ -173,7 +173,7 @@ export const UPDATES: CheckType = defineCheckType({
     }
     const outdated = [oldest, ...newer]
       .filter(({ ageMs }) => !fields.list_age?.expected && ageMs! > LIST_MAX_AGE_MS);
-    // Without a repair, nothing but its list shows that a repository does not answer.
+    // Without a repair, a missing or old index is the only sign that a repository is unavailable.
     const mayBeSkipped = skip_unavailable && outdated.length <= newer.length;
     if (noList !== undefined && !mayBeSkipped) throw noList;
     if (outdated.length > 0 && !mayBeSkipped) {
@@ -191,19 +191,19 @@ export const UPDATES: CheckType = defineCheckType({
   },
 });
 
-/** An outcome with those of some lines as its output that are not empty. */
+/** Sets the outcome's output to the non-empty lines. */
 function withLines(outcome: ProbeOutcome, lines: readonly string[]): ProbeOutcome {
   const text = lines.filter((line) => line !== "").join("\n");
   return text === "" ? outcome : { ...outcome, output: { text, droppedBytes: 0 } };
 }
 
-/** What is unfinished, unless the package manager is still working on it. */
+/** Lists what an interrupted installation left unfinished. Empty while the package manager is running. */
 async function interruptedInstallation(
   manager: PackageManager,
   context: ProbeContext,
 ): Promise<readonly string[]> {
   if (!(await manager.unfinished?.(context))?.length) return [];
-  // An installation may have ended just before the look at the lock.
+  // Ask again after testing the lock: an installation may have ended just before that test.
   const isBusy = await packageLockHolder(context.host, context) !== undefined;
   return isBusy ? [] : await manager.unfinished!(context);
 }
@@ -212,7 +212,7 @@ function firstOf(names: readonly string[], count = NAMES_MAX, separator = ", "):
   return [...names.slice(0, count), ...(names.length > count ? ["…"] : [])].join(separator);
 }
 
-/** An attribute that is the number of some packages; a message names the first of them. */
+/** An attribute that counts packages. Its message lists the first few names. */
 function packageCount(
   name: string,
   expected: Quantity | undefined,

@@ -24,12 +24,12 @@ export interface AuthorizedKey {
   readonly comment: string;
 }
 
-/** A line of a file that should not be there. Its text has one character for each byte. */
+/** A line that should not be in a file of keys. `line` is its raw bytes as a Latin-1 string. */
 export interface UnwantedLine {
   readonly line: string;
   /** The name of its file in `.ssh`. */
   readonly file: string;
-  /** Its key's fingerprint, or its place if it has no valid key. */
+  /** The fingerprint of its key, or its line number and file if it has no valid key. */
   readonly name: string;
   readonly comment: string;
 }
@@ -37,13 +37,16 @@ export interface UnwantedLine {
 /** How the keys of a user differ from the wanted ones. */
 export interface KeyDifference {
   readonly missing: readonly AuthorizedKey[];
-  /** Wanted keys with other options, and with `only` all other lines but comments. */
+  /** Lines with a wanted key but other options. With `only`, also all other lines except comments. */
   readonly unwanted: readonly UnwantedLine[];
   /** The names in the home directory that sshd does not accept, because of their owner or mode. */
   readonly unusable: readonly string[];
-  /** Why sshd takes no key from the home directory itself. */
+  /** Set if the owner or mode of the home directory makes sshd reject all keys. */
   readonly badHome?: string | undefined;
-  /** Whether all differences are keys beside a character that sshd does not skip, such as a byte order mark. */
+  /**
+   * Whether the only difference is a stray character next to a key, such as a byte order mark, which sshd
+   * does not skip.
+   */
   readonly isOnlyStrayCharacter?: boolean;
 }
 
@@ -73,7 +76,7 @@ const PARTS: Readonly<Record<string, number>> = {
   "sk-ecdsa-sha2-nistp256@openssh.com": 4,
 };
 
-/** Public keys: a list of lines of `authorized_keys`, or a text with such lines. */
+/** Public keys: a list of `authorized_keys` lines, or one string with several lines. */
 export const SSH_KEYS: Kind<readonly AuthorizedKey[]> = {
   name: "keys",
   schema: {
@@ -198,7 +201,10 @@ export async function compareKeys(
   return { missing, unwanted, unusable, badHome, isOnlyStrayCharacter };
 }
 
-/** The files of a user that is about to be made may have an id that nobody has now. */
+/**
+ * Describes why sshd would reject a home directory. For a user that does not exist yet, an owner id without
+ * an account is accepted, since the new user may get that id.
+ */
 async function judgeHome(
   home: string,
   id: number | undefined,
@@ -214,7 +220,10 @@ async function judgeHome(
   return `sshd refuses the home ${home}, which belongs to ${owner ?? `the id ${userId}`}`;
 }
 
-/** sshd reads as the user, and with `StrictModes` refuses what others can write. */
+/**
+ * Whether sshd accepts a file or directory. It reads as the user, and `StrictModes` rejects anything that
+ * others can write.
+ */
 function isUsable({ mode, userId, type }: FileStatus, id: number | undefined): boolean {
   const forOthers = type === "directory" ? 0o001 : 0o004;
   return (mode & 0o022) === 0 && (userId === id || userId === 0 && (mode & forOthers) !== 0);

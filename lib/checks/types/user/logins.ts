@@ -8,7 +8,10 @@ import type { ProbeContext } from "../../check_type.ts";
 import type { Kind } from "../../fields/kinds.ts";
 import { smallFile } from "../../probes/small_file.ts";
 
-/** No password has this hash. The default, `!`, means a locked account, whose keys sshd refuses without PAM. */
+/**
+ * The hash for "no password". useradd's default, `!`, means a locked account, whose keys sshd rejects if it
+ * runs without PAM.
+ */
 export const NO_PASSWORD = "*";
 
 const ACCOUNTS_MAX_MIB = 64;
@@ -17,7 +20,9 @@ const NO_MAXIMUM_DAYS = 99_999;
 const DAY_MS = 86_400_000;
 const HASH = /^(?:\*|\$\w+\$[\w$./=,+-]{20,500})$/;
 
-/** Succeeds if sshd works without PAM. `-T` needs its directory in /run, and `-G` a recent release. */
+/**
+ * Succeeds if sshd is configured without PAM. `-G` needs a recent sshd, and `-T` needs its directory in /run.
+ */
 const WITHOUT_PAM = `${TOOL_ENVIRONMENT}
   { sshd -G || sshd -T; } 2>/dev/null | grep -qix 'usepam no'`;
 
@@ -49,19 +54,27 @@ export interface WantedLogin {
 
 /** The login of an account. */
 export interface Login {
-  /** Without the marks of a lock. It is empty if the account has never had a password. */
+  /** The password hash without the leading `!` of a lock. Empty if the account has never had a password. */
   readonly hash: string;
   readonly isPasswordLocked: boolean;
   readonly hasExpired: boolean;
-  /** The date on which the account expires or has expired; absent without one, and for the mark of a lock. */
+  /**
+   * The account's expiry date. Absent if it has none, or if it has day 1, which only marks a locked account.
+   */
   readonly expiryDate?: string | undefined;
-  /** Present if its password expired so long ago that the account is disabled: the number of today. */
+  /**
+   * Set if the account is disabled because its password expired too long ago. The value is today's day
+   * number.
+   */
   readonly inactiveOnDay?: number | undefined;
-  /** Whether sshd takes no key of the account, because of these. */
+  /** Whether sshd rejects all keys because the account is expired, locked or inactive. */
   readonly refusesKeys: boolean;
   /** Whether its password has a maximum age, which applies to logins by key too. */
   readonly ages?: boolean;
-  /** Present if it has keys and no password, but PAM demands a new one: the number of today. */
+  /**
+   * Set if the account has keys and no password, but PAM demands a password change. The value is today's day
+   * number.
+   */
   readonly blockedOnDay?: number | undefined;
   /** Whether it has keys and a password that is too old, so that PAM demands a new one. */
   readonly mustRenew?: boolean;
@@ -73,8 +86,8 @@ export async function readAccountFile(path: string, context: ProbeContext): Prom
 }
 
 /**
- * Reads the login of a user; undefined if the check does not depend on it. Keys with `repair` do, where it
- * can be known. Rejects with `HostError`.
+ * Reads a user's entry in /etc/shadow; undefined if the check does not need it. A check with `ssh_keys` and
+ * `repair` uses the entry only if the file is readable. Rejects with `HostError`.
  */
 export async function findLogin(
   wanted: WantedLogin,
@@ -97,7 +110,7 @@ export async function findLogin(
     .map((each) => /^\d+$/.test(each) ? Number(each) : NaN);
   const today = Math.floor(context.host.services.clock.wallMs() / DAY_MS);
   const hasExpired = expiry <= today;
-  // The day 0 only asks for a new password at the next login.
+  // A last change on day 0 only forces a password change at the next login.
   const isInactive = changed > 0 && changed + maximum + inactivity <= today;
   const isPasswordLocked = password.startsWith("!");
   const lacksPam = async () => (await context.host.inspect(WITHOUT_PAM, context)).code === 0;
@@ -143,7 +156,7 @@ export function findLockInTheWay(wanted: WantedLogin, login: Login): string | un
   // A first password takes the place of the `!` that `useradd` writes.
   const isLocked = login.isPasswordLocked &&
     (login.hash !== "" || wanted.password_hash === undefined);
-  // A new password ends the inactivity.
+  // Setting a new password reactivates an inactive account.
   const isInactive = login.inactiveOnDay !== undefined &&
     (wanted.password_hash ?? login.hash) === login.hash;
   const blocks = (login.hasExpired || isLocked || isInactive) && (hasPassword || login.refusesKeys);

@@ -1,5 +1,11 @@
 /**
- * The repair of `user`, with the tools of shadow-utils. What takes access away comes first.
+ * The repair of `user`, with the tools of shadow-utils.
+ *
+ * Invariants:
+ * - Steps that revoke access run first, even if the rest of the repair is refused.
+ * - Root and the daemon's own user are never removed, locked or renumbered.
+ * - Only accounts in /etc/passwd are changed, never those of a directory service.
+ * - A password hash is passed on stdin, so it appears in no command line and not in the audit log.
  * @module
  */
 import { HostError } from "../../../base/errors.ts";
@@ -19,15 +25,15 @@ import {
 import { runScript } from "../../probes/programs.ts";
 import { lacksHome, NO_HOME } from "../../probes/users.ts";
 import {
-  lackAll,
   leaving,
+  listAccountPrerequisites,
   refuseRemote,
   removalProblems,
   requireLocal,
   requireOther,
   revokeFirst,
 } from "../../repairs/accounts.ts";
-import { findPlace } from "../../repairs/places.ts";
+import { resolveDestination } from "../../repairs/places.ts";
 import {
   type Operation,
   type Provision,
@@ -70,7 +76,10 @@ const NEW_LOGIN: Login = {
   refusesKeys: false,
 };
 
-/** Arguments: the name of a new user, and its home. Only `useradd` knows which id it will give. */
+/**
+ * Prints notes about other home directories that the new user's id owns, and about a home that it does not
+ * own. It runs after `useradd`, which chooses the id. Arguments: the user's name and home directory.
+ */
 const NOTE_OWNERS = {
   name: "note-owners",
   text: `${TOOL_ENVIRONMENT}
@@ -93,15 +102,15 @@ export interface UserState {
   readonly login?: Login | undefined;
 }
 
-/** That state, with what only the repair needs. */
+/** The state of a user, with the additional facts that only the repair needs. */
 export interface SeenUser extends UserState, SeenRemoval {
   /** The mode that `useradd` would give a new home. */
   readonly homeMode?: number | undefined;
   /** The home directory that it will have. */
   readonly home: string;
-  /** Whether that is missing, and the check names it. */
+  /** Whether the home directory is missing, and the check asks for it with `home` or `create_home`. */
   readonly lacksHome?: boolean;
-  /** Whether the wanted shell is new to the user, and is no file. */
+  /** Whether the shell is to be changed to a path that is not an existing file. */
   readonly lacksShell?: boolean;
   /** For a new user: the id that owns its home, if no account has it. */
   readonly formerId?: number | undefined;
@@ -109,11 +118,11 @@ export interface SeenUser extends UserState, SeenRemoval {
   readonly primary?: string | undefined;
   /** The groups that it would be in without `groups`, the primary one first. */
   readonly groups: readonly string[];
-  /** Of its own name and the wanted ones, the groups that the host has. */
+  /** The groups that exist on the host, out of the wanted groups and the group named after the user. */
   readonly knownGroups: readonly string[];
   /** The local groups that it must leave. */
   readonly otherGroups?: readonly string[];
-  /** Why the repair can only take access away. */
+  /** Set if the repair can only revoke access: why the other steps are refused. */
   readonly obstacle?: string | undefined;
 }
 
@@ -196,10 +205,10 @@ async function lookAtUser(fields: FieldValues, context: ProbeContext): Promise<S
   let { obstacle } = groups;
   const isMissing = ("home" in fields || "create_home" in fields) && fields.create_home !== false &&
     await lacksHome(home, context);
-  // useradd fills the home directory, and usermod gives its files the new ids.
+  // Verify that the path of the home is safe: useradd writes into it, and usermod changes the owners in it.
   const changed = listChanged(fields, { user, ...groups });
   if (!user || isMissing || changed.some((field) => ["uid", "gid", "group"].includes(field))) {
-    await findPlace(home, context, { follow: true }).catch((error) => {
+    await resolveDestination(home, context, { follow: true }).catch((error) => {
       if (!(error instanceof RepairRefusal)) throw error;
       obstacle ??= error.message;
     });
@@ -234,7 +243,10 @@ async function readHomeMode(context: ProbeContext): Promise<number> {
   return read("HOME_MODE") ?? 0o777 & ~(read("UMASK") ?? 0o022);
 }
 
-/** A shell such as `nologin` does its work also if it is missing. A confined check may be unable to tell. */
+/**
+ * Whether a shell is missing. `nologin` and `false` block logins even if they are missing, so they never
+ * count. Neither does a path that a confined check may not read.
+ */
 async function lacksShell(shell: string, context: ProbeContext): Promise<boolean> {
   if (NO_LOGIN_SHELL.test(shell)) return false;
   try {
@@ -269,7 +281,8 @@ async function lookAtGroups(
     ("gid" in fields
       ? (await accounts.group(Number(fields.gid), context))?.name ?? ""
       : primary ?? name);
-  // A primary group may list its user too, who then stays in it.
+  // If the primary group also lists the user as a member, the user stays in it when the primary group
+  // changes.
   if (primary && (await accounts.group(primary, context))?.members.includes(name)) {
     listed.push(primary);
   }
@@ -291,7 +304,7 @@ async function lookAtGroups(
   return { primary, groups, knownGroups, otherGroups, obstacle };
 }
 
-/** A user that was removed and is created again gets back the id of the home that it has left. */
+/** The unused id that owns the old home directory of a removed user. A recreated user gets that id back. */
 async function findFormerId(
   home: string,
   fields: FieldValues,
@@ -325,7 +338,7 @@ function takesShell(fields: FieldValues, user: User | undefined): boolean {
     NO_LOGIN_SHELL.test(`${fields.shell}`);
 }
 
-/** Each of these steps works also while the user has processes. */
+/** Plans the steps that revoke access. All of them work while the user has running processes. */
 function planRevoking(fields: FieldValues, user: User, seen: SeenUser): Operation[] {
   const [{ name }, { login, keys, home, otherGroups = [] }] = [user, seen];
   const shell: Operation = {
@@ -382,7 +395,10 @@ function planAccount(fields: FieldValues, seen: SeenUser): Operation[] {
     ...groups.map((group) => `in group ${group}`),
   ];
   const needed = [...set.includes("group") ? [String(fields.group)] : [], ...groups];
-  const lacks = lackAll("group", needed.filter((group) => !knownGroups.includes(group)));
+  const lacks = listAccountPrerequisites(
+    "group",
+    needed.filter((group) => !knownGroups.includes(group)),
+  );
   if (seen.lacksShell) {
     const refusal =
       `the shell ${fields.shell} does not exist; correct it, or depend on its package`;
@@ -416,7 +432,7 @@ function planCreation(
     hasHome ? "-m" : "-M",
     ...isSystem ? ["-r"] : [],
     ...isLocked ? ["-p", `!${NO_PASSWORD}`, "-e", "1"] : ["-p", NO_PASSWORD],
-    // A password that does not exist would expire too, and then block every login.
+    // Turn off password ageing. Even without a password it would expire, and then block every login.
     ...isSystem || hasPassword ? [] : ["-K", "PASS_MAX_DAYS=-1"],
     ...makesGroup ? ["-U"] : options.includes("-g") ? [] : ["-g", name],
     ...formerId === undefined ? [] : ["-u", String(formerId)],

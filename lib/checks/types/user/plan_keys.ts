@@ -8,7 +8,7 @@ import type { KeyDifference } from "./authorized_keys.ts";
 import type { Operation } from "../../repairs/repair.ts";
 import { type Wording, wording } from "../../repairs/steps.ts";
 
-/** The result names this many changes, and counts the others. A dry run names all. */
+/** The maximum number of key changes that a result lists. A dry run lists all of them. */
 const NAMED_MAX = 50;
 
 /** A user and its home directory. */
@@ -25,7 +25,7 @@ export function makeHome({ name, home, homeMode = 0o755 }: KeyOwner): Operation 
   return { kind: "directory", path: home, follow: true, createsParents: true, ifNew };
 }
 
-/** Ends a difference of keys. All other lines stay, and no link in the home is followed. */
+/** Plans the edits to `authorized_keys`. Other lines are kept, and no link inside the home is followed. */
 export function planKeys(
   { name, home, homeMode }: KeyOwner,
   { missing, unwanted, unusable }: KeyDifference,

@@ -1,5 +1,5 @@
 /**
- * The operations of the repair of `user` that lock it, set its password, and end it.
+ * The operations of the repair of `user` that lock an account, set its password, and remove it.
  * @module
  */
 import type { User } from "../../../runtime/accounts.ts";
@@ -13,8 +13,8 @@ import { wording } from "../../repairs/steps.ts";
 const NAMED_MAX = 5;
 
 /**
- * Arguments: the name and the id of a user. The processes of a container may have the same id, and stay.
- * systemd would start the user's own manager again.
+ * Kills the processes of a user. Arguments: the user's name and id. Processes in containers are spared, since
+ * they may have the same id. `loginctl` runs first, because systemd would restart the user's manager.
  */
 const END_PROCESSES = {
   name: "end-processes",
@@ -42,7 +42,10 @@ export interface SeenRemoval extends OwnIds {
   readonly namesake?: string | undefined;
 }
 
-/** `userdel` refuses while a process of the user runs. An expired account has neither a login nor sudo. */
+/**
+ * Plans to remove a user. The account is expired first, which disables logins and sudo even if `userdel` then
+ * fails because the user has running processes.
+ */
 export function planRemoval(user: User, seen: SeenRemoval, endsProcesses: boolean): Operation[] {
   const [{ name, id }, { processes = [], namesake }] = [user, seen];
   const remove = removal("user", user, seen);
@@ -79,7 +82,10 @@ export function planLock({ name, id }: User, login: Login, seen: OwnIds): Operat
   return [{ kind: "run", ...wording("lock", `the account ${name}${note}`), command }];
 }
 
-/** Sets the wanted password. A lock stays, other than the `!` of an account that has never had a password. */
+/**
+ * Sets the wanted password. A locked password stays locked, except for the `!` of an account that has never
+ * had a password.
+ */
 export function planPassword(wanted: WantedLogin, login: Login): Operation[] {
   const { name, password_hash: hash = login.hash, locked } = wanted;
   if (hash === login.hash) return [];
@@ -90,7 +96,7 @@ export function planPassword(wanted: WantedLogin, login: Login): Operation[] {
   return [{ ...setPassword(name, `${isLocked ? "!" : ""}${hash}`), ...words }];
 }
 
-/** Ends the password ageing of an account without a password, which could never be renewed. */
+/** Turns off password ageing for an account without a password, whose user could never change it. */
 export function planAgeing({ name, password_hash: hash }: WantedLogin, login: Login): Operation[] {
   if ((hash ?? NO_PASSWORD) !== NO_PASSWORD) return [];
   const { blockedOnDay: today } = login;
@@ -103,7 +109,7 @@ export function planAgeing({ name, password_hash: hash }: WantedLogin, login: Lo
   }];
 }
 
-/** Unlocks an account, unless it is open. It never leaves an empty password, which would let anybody in. */
+/** Unlocks an account if it is locked. It never leaves an empty password, which would let anybody log in. */
 export function planUnlock({ name, password_hash: hash }: WantedLogin, login: Login): Operation[] {
   const { inactiveOnDay: today } = login;
   const steps: Operation[] = [
