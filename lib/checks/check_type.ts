@@ -3,7 +3,7 @@
  * reference in docs/ and the JSON Schema are derived. This is the main file of `lib/checks`.
  *
  * Invariants:
- * - A probe reaches the machine only through `context.host`, so tests can replace the host, and a token's
+ * - A probe reaches the machine only through its context, so tests can replace the host, and a token's
  *   confinement applies.
  * - A probe is called only with valid fields. It does not change the host, apart from the effects of a
  *   command or an HTTP request that the user wrote.

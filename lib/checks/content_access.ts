@@ -67,7 +67,7 @@ export interface ContentAccess {
     signal: AbortSignal,
   ): Promise<Map<string, Uint8Array>>;
   compareFolder(request: FolderRequest, signal: AbortSignal): Promise<FolderFindings>;
-  /** The chunks that store an artifact's file list; none if this node only runs checks without repairs. */
+  /** The chunks that store an artifact's file list; none if this node has no artifact cache. */
   listParts(content: ContentName, signal: AbortSignal): Promise<readonly string[]>;
   /** Fetches chunks into this node's cache. */
   pull(pull: ContentPull, signal: AbortSignal): Promise<void>;

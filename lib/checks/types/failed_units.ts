@@ -21,7 +21,7 @@ export const FAILED_UNITS: CheckType = defineCheckType({
   needsProcesses: true,
   comparedWith: {
     tools: ["systemd 252", "OpenRC 0.45"],
-    notTried: ["OpenRC as the first process"],
+    notTried: ["OpenRC as PID 1"],
   },
   example: { except: "fwupd" },
   async probe({ except = [] }, context) {

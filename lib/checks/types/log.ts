@@ -6,7 +6,7 @@
  * - The read position and the counted lines are stored as one record. After a crash, a run repeats both or
  *   neither, so no line is counted twice.
  * - A run that has timed out stores nothing.
- * - If lines may have been missed, the check does not pass.
+ * - If the check detects that lines may have been missed, it does not pass.
  * - Secrets are redacted from a line before the line is shortened for a quote. A confined check, or one with
  *   `secret: true`, quotes no lines.
  * @module

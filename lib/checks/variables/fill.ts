@@ -8,7 +8,7 @@
  * - A value is quoted or encoded for its context (shell, URL, request body), or refused if that is
  *   impossible.
  * - A secret is always literal in a pattern, a regular expression or a path.
- * - The client never has the value of a secret. It passes on only the name.
+ * - The client does not fill in secrets. It passes on only their names.
  * @module
  */
 import type { FieldValue } from "../../model/check.ts";

@@ -111,7 +111,7 @@ export const HTTP: CheckType = defineCheckType({
   addition: { fieldsOf: (url) => ({ url }), observed: ["status"] },
   comparedWith: {
     tools: ["curl 7.88", "nginx 1.22", "tinyproxy 1.11", "the server of Python 3"],
-    notTried: ["other proxies"],
+    notTried: ["proxies other than tinyproxy"],
   },
   example: { url: "https://example.com/", body: ["Example Domain"], latency: "<2s" },
   findEffect: ({ method = "GET" }) =>

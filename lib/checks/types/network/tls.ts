@@ -85,7 +85,7 @@ export const TLS: CheckType = defineCheckType({
   comparedWith: {
     tools: ["OpenSSL 3.0"],
     notTried: [
-      "servers with other TLS libraries than OpenSSL and rustls",
+      "servers with TLS libraries other than OpenSSL and rustls",
       "Ed448",
       "the CA files of Fedora and SUSE",
     ],

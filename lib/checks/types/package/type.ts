@@ -121,7 +121,10 @@ export const PACKAGE: CheckType = defineCheckType({
   },
   comparedWith: {
     tools: ["dpkg-query 1.21", "rpm 4.18", "pacman 6.0"],
-    notTried: ["apk, other than by recorded answers", "rpm and pacman on their own distributions"],
+    notTried: [
+      "a real apk (only its recorded output was tested)",
+      "rpm and pacman on their own distributions",
+    ],
   },
   excludesPackages: ({ absent }) => absent === true,
   repair: PACKAGE_REPAIR,

@@ -29,7 +29,7 @@ export const RESTART_REQUIRED: CheckType = defineCheckType({
   needsProcesses: true,
   comparedWith: {
     tools: ["systemd 252 and 257"],
-    notTried: ["real container runtimes and display managers, other than by their names"],
+    notTried: ["real container runtimes and display managers (only their unit names were tested)"],
   },
   repair: RESTART_REPAIR,
   example: { except: "postgresql" },

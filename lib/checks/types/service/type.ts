@@ -162,7 +162,7 @@ export const SERVICE: CheckType = defineCheckType({
   },
   comparedWith: {
     tools: ["systemd 252 (booted, not booted, in a chroot)", "OpenRC 0.45", "Debian's `service`"],
-    notTried: ["OpenRC as the first process", "runit, s6 and Upstart, which are not supported"],
+    notTried: ["OpenRC as PID 1", "runit, s6 and Upstart, which are not supported"],
   },
   repair: SERVICE_REPAIR,
   example: { name: "nginx", running: true, enabled: true },

@@ -106,7 +106,7 @@ export const UPDATES: CheckType = defineCheckType({
   needsProcesses: true,
   comparedWith: {
     tools: ["apt 2.6 to 3.3", "dnf 4.14 and 5.4", "zypper 1.14", "pacman 6.0"],
-    notTried: ["yum 3", "apk, other than by recorded answers", "Amazon Linux itself"],
+    notTried: ["yum 3", "a real apk (only its recorded output was tested)", "Amazon Linux itself"],
   },
   repair: UPDATE_REPAIR,
   example: { security: 0, pending: "<=20" },
