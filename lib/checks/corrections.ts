@@ -45,7 +45,7 @@ export function withSentRelease(
  * Downgrades a failure to a warning without an action, if it is caused only by a correction that is newer
  * than the schedule. A corrected pass is marked with `awaits_resend`.
  */
-export function holdCorrection(
+export function deferCorrection(
   { action, sentWith }: Check,
   outcome: Outcome,
   correctedIn: Release | undefined,

@@ -23,7 +23,7 @@ import type {
   ProbeOutcome,
 } from "./check_type.ts";
 import { Confinement } from "./confined_host.ts";
-import { holdCorrection } from "./corrections.ts";
+import { deferCorrection } from "./corrections.ts";
 import { environmentOf } from "./environment.ts";
 import { errorOutcome, transientOutcome, withShortReason } from "./outcomes.ts";
 import type { Revealed } from "./secrets/secrets.ts";
@@ -190,7 +190,7 @@ export class Prober {
         correctedIn,
         ...found
       } = await answer.promise;
-      const outcome = holdCorrection(check, found, correctedIn);
+      const outcome = deferCorrection(check, found, correctedIn);
       const weighed = check.severity === "warning" && outcome.status === "fail"
         ? { ...outcome, status: "warning" as const }
         : outcome;

@@ -52,9 +52,9 @@ const JUDGE = `
 `;
 
 /**
- * Defines `preview_changes`, which writes the changes for `$installs` and `$removals` to `$work/preview`. If it
- * fails with `REFUSED_STATUS`, `$work/refusal` has the reason. It needs `$work/before`, and the `resolve`
- * and `dependents` of a manager.
+ * Defines `preview_changes`, which writes the changes for `$installs` and `$removals` to `$work/preview`.
+ * If it fails with `REFUSED_STATUS`, `$work/refusal` has the reason. It needs `$work/before`, and the
+ * `resolve` and `dependents` of a manager.
  */
 export const RESOLVER: string = `
 refuse() { echo "$1" >"$work/refusal"; return ${REFUSED_STATUS}; }

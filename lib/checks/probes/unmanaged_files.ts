@@ -10,7 +10,7 @@ import { quote } from "../../base/quote.ts";
 import { matchesPattern } from "../../model/node_patterns.ts";
 import { type Kind, listOf } from "../fields/kinds.ts";
 import type { NamedPath, ProbeContext } from "../probe_context.ts";
-import { holdsOwnFiles } from "../repairs/own_files.ts";
+import { overlapsOwnFiles } from "../repairs/own_files.ts";
 import { refuseDeletion } from "../repairs/system_folders.ts";
 import { nonBlankLines, programError, runScript } from "./programs.ts";
 
@@ -141,7 +141,7 @@ async function listRemovable(
     );
   }
   const ownPaths = context.ownPaths?.() ?? [];
-  const mayBeOwn = names.length > 0 && await holdsOwnFiles(real, ownPaths, context);
+  const mayBeOwn = names.length > 0 && await overlapsOwnFiles(real, ownPaths, context);
   const files: UnmanagedFile[] = [];
   for (const name of names) {
     if (/[\p{Cc}\ufffd]/u.test(name)) {
@@ -150,7 +150,7 @@ async function listRemovable(
     const path = `${real}/${name}`;
     const { type } = await context.host.fileStatus(path, { ...context, follow: false }) ?? {};
     if (type !== "file" && type !== "symlink") continue;
-    if (!mayBeOwn || !await holdsOwnFiles(path, ownPaths, context)) files.push({ name, type });
+    if (!mayBeOwn || !await overlapsOwnFiles(path, ownPaths, context)) files.push({ name, type });
   }
   if (files.length === 0) return files;
   // A package may list /lib/x for /usr/lib/x.

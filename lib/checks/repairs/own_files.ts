@@ -6,7 +6,7 @@ import { isWithin } from "../../base/paths.ts";
 import type { Host } from "../../runtime/host.ts";
 
 /** Whether a real path contains, or is inside, one of the daemon's paths or their link targets. */
-export async function holdsOwnFiles(
+export async function overlapsOwnFiles(
   path: string,
   ownPaths: readonly string[],
   { host, signal }: { readonly host: Pick<Host, "realPath">; readonly signal: AbortSignal },

@@ -6,7 +6,7 @@ import { HostError } from "../../base/errors.ts";
 import { parseMounts } from "../../base/mount_table.ts";
 import { isWithin } from "../../base/paths.ts";
 import type { FolderRequest } from "../../checks/content_access.ts";
-import { holdsOwnFiles } from "../../checks/repairs/own_files.ts";
+import { overlapsOwnFiles } from "../../checks/repairs/own_files.ts";
 import { isSystemFolder, refuseDeletion } from "../../checks/repairs/system_folders.ts";
 import type { Host } from "../../runtime/host.ts";
 import type { WantedFolder } from "./compare.ts";
@@ -29,7 +29,7 @@ export async function admitDestination(
 ): Promise<Omit<WantedFolder, "list">> {
   const refusal = deletes ? refuseDeletion(path) : undefined;
   if (refusal !== undefined) throw new HostError(refusal);
-  if ((deletes || isConfined) && await holdsOwnFiles(path, ownPaths(), { host, signal })) {
+  if ((deletes || isConfined) && await overlapsOwnFiles(path, ownPaths(), { host, signal })) {
     const what = deletes ? "nothing is deleted there" : "that needs admin permissions";
     throw new HostError(`${path} contains files of the daemon: ${what}`);
   }

@@ -5,7 +5,7 @@
 import type { FileStatus } from "../../../runtime/host.ts";
 import type { FieldValues, ProbeContext } from "../../check_type.ts";
 import type { FieldProblem } from "../../fields/fields.ts";
-import { holdsOwnFiles } from "../../repairs/own_files.ts";
+import { overlapsOwnFiles } from "../../repairs/own_files.ts";
 import { findOtherOwner, type WantedOwners } from "../../probes/owners_below.ts";
 import {
   findUnmanagedFiles,
@@ -114,7 +114,7 @@ export const FILE_EXISTS_REPAIR: RepairType<SeenPath> = {
       await findOtherOwner(path, wantedOwners(fields), context) !== undefined;
     const mixedFolder = isMixed ? await host.realPath(path, context) : undefined;
     const hasOwnFiles = mixedFolder !== undefined &&
-      await holdsOwnFiles(mixedFolder, context.ownPaths?.() ?? [], context);
+      await overlapsOwnFiles(mixedFolder, context.ownPaths?.() ?? [], context);
     const found = "purge" in fields && file?.type === "directory"
       ? await findUnmanagedFiles(path, PURGE_PATTERNS.read(fields.purge!), context)
       : undefined;
