@@ -41,7 +41,7 @@ export function formatJoinToken({ peers, label, keys, id, name }: JoinToken): st
 export function parseJoinToken(text: string): JoinToken {
   const expected = "expected the line that gcheck join-token prints on a member";
   const line = text.split("\n").map((each) => each.trim()).find((each) => each.startsWith(PREFIX));
-  if (line === undefined) throw new UsageError(`stdin holds no join token: ${expected}`);
+  if (line === undefined) throw new UsageError(`stdin contains no join token: ${expected}`);
   try {
     const json = Buffer.from(line.slice(PREFIX.length), "base64url").toString();
     const { peers, label, keys, id, name } = JSON.parse(json);

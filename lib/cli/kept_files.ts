@@ -60,18 +60,20 @@ export function sharedPathWarnings(
     a.schedule !== b.schedule && overlap(a.schedule, b.schedule);
   return [
     ...keptTwice(all, meet).map(({ path, first, second }) =>
-      `the checks ${nameOf(first)} and ${nameOf(second)} both keep ${shown(path)} on the same ` +
-      "members, and may overwrite it in turn: remove one"
+      `the checks ${nameOf(first)} and ${nameOf(second)} both manage ${shown(path)} on the same ` +
+      "members, and may overwrite each other's changes: remove one"
     ),
     ...madeAndRemoved(all, meet).map(({ subject, first, second }) =>
-      `the check ${nameOf(first)} makes ${printable(subject)} and ${
+      `the check ${nameOf(first)} creates ${printable(subject)} and ${
         nameOf(second)
       } removes it on the ` +
-      "same members, so they may undo each other in turn: remove one"
+      "same members, so each may revert the other's change: remove one"
     ),
     ...keptInPrunedFolder(all, meet).map(({ path, first, second }) =>
-      `the check ${nameOf(second)} keeps ${shown(path)} in the folder of ${nameOf(first)}, which ` +
-      "deletes what its source lacks: exclude that path there, or put both into one schedule"
+      `the check ${nameOf(second)} manages ${shown(path)} in the folder of ${
+        nameOf(first)
+      }, which ` +
+      "deletes the files that are not in its source: exclude that path there, or put both into one schedule"
     ),
   ];
 }

@@ -78,9 +78,9 @@ export function describeLeftBehind(
       .map(({ subject, check }) => `${subject} (check ${check})`);
     const more = all.length > named.length ? ` and ${all.length - named.length} more (-v)` : "";
     const head = members && `no longer runs on ${members}, and so `;
-    return `schedule ${schedule} ${head}no longer keeps ${
+    return `schedule ${schedule} ${head}no longer manages ${
       named.join(", ")
     }${more}; what its repairs ` +
-      "have made stays on the members: remove it by a check, or by hand";
+      "have created stays on the members: remove it with a check, or by hand";
   });
 }

@@ -55,7 +55,7 @@ export class ProgressLine extends RedrawnLines {
     const skipped = skippedCount(now);
     const text = [
       `${now.answered}/${now.nodes} answered`,
-      ...(now.unreached === 0 ? [] : [`${now.unreached} unreached`]),
+      ...(now.unreached === 0 ? [] : [`${now.unreached} unreachable`]),
       ...(now.refused === 0 ? [] : [`${now.refused} refused`]),
       ...(skipped === 0 ? [] : [`${skipped} skipped`]),
       `${now.notPassing} ${isDryRun ? "differing" : "failing"}`,

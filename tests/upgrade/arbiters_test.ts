@@ -31,7 +31,7 @@ testRelease("0.2.0", "arbiters of %s are replaced once no member runs it", async
     const { stderr } = await fleet.gcheck("a", [...fleet.signing, "forget", "gone"]);
     assertStringIncludes(
       stderr,
-      "keeps gone among its arbiters until its members run 0.3.0 or later",
+      "keeps gone among its voters until its members run 0.3.0 or later",
     );
   });
   await repaired("new");

@@ -202,7 +202,7 @@ Deno.test("secret set sends nothing without a key, a value, members or the role 
       [SET, "", "stdin is empty"],
       [SET, "a\0b", "stdin is not text"],
       ["secret set db", FIRST, "needs the members that get it"],
-      [`secret set db ${FIRST} -nodes n1`, FIRST, "is no argument"],
+      [`secret set db ${FIRST} -nodes n1`, FIRST, "must not be an argument"],
       [`secret set db=${FIRST} -nodes n1`, FIRST, "bad name of a secret"],
       ["secret set db -target role=web,role=db", FIRST, "nothing was sent"],
       [`${SET} -server 10.0.0.1`, FIRST, "is not encrypted"],

@@ -81,7 +81,7 @@ Deno.test("a chosen arbiter is replaced after ten minutes, and a named one stays
   ]);
   assertMatch(
     (await spare.gcheck(`forget ${gone.name}`)).stderr,
-    /^[^\n]*schedule named keeps n\d among its arbiters: name others[^\n]*\n$/,
+    /^[^\n]*schedule named keeps n\d among its voters: name others[^\n]*\n$/,
   );
   await spare.addSchedule("named", `${ONE_AT_A_TIME} -arbiters auto`);
   await world.pass(10_000);

@@ -80,7 +80,7 @@ Deno.test("apply warns of a user who stays behind, or whom two checks make and r
   const [n0, n1] = world.daemons.map(({ name }) => name);
   await apply("production", n0, { bob });
   await apply("staging", n1, { bob });
-  assertStringIncludes(await apply("staging", n1, check("ok")), 'no longer keeps user "bob"');
+  assertStringIncludes(await apply("staging", n1, check("ok")), 'no longer manages user "bob"');
   assertStringIncludes(await apply("staging", n1, { bob, former }), 'which check "bob" makes');
   assertNotMatch(await apply("staging", n1, { former }), /bob/);
   assertNotMatch(await apply("staging", n1, check("ok")), /bob/);

@@ -149,7 +149,7 @@ Deno.test("a narrower target and new tags name what stays on the members", async
     "left behind, unmanaged on n2: /srv/key (check key)",
   ]);
   const warning = (node) =>
-    `web no longer runs on ${node}, and so no longer keeps /srv/key (check key);`;
+    `web no longer runs on ${node}, and so no longer manages /srv/key (check key);`;
   assertStringIncludes(await run("apply fleet.json"), warning("n2"));
   assertStringIncludes(await run("tags set role=db -nodes n1,n2"), warning("n1"));
   assertNotMatch(await run("tags set zone=a -nodes n0"), /no longer/);

@@ -126,7 +126,7 @@ Deno.test("a dropped check, a rollback and a removal name what stays on the host
   using world = await DaemonWorld.of(1);
   const [node] = world.daemons;
   const left = async (line, file?) =>
-    /no longer keeps (.*?);/.exec((await node.gcheck(line, { file })).stderr)?.[1];
+    /no longer manages (.*?);/.exec((await node.gcheck(line, { file })).stderr)?.[1];
   const [shop, blog] = [kept("shop", "a"), kept("blog", "a")];
   assertEquals(await left(ADD, { ...shop, ...check("up") }), undefined);
   assertEquals(await left(ADD, { renamed: shop.shop, ...blog }), undefined);
@@ -176,7 +176,7 @@ Deno.test("a rollback in stages changes one member at a time, and stops if it fa
     each.machine.repairHelps = false;
   }
   const bad = await n0.gcheck("schedule rollback app -batch-size 1");
-  assertMatch(bad.stderr, /all members keep the present one/);
+  assertMatch(bad.stderr, /all members keep the current version/);
   assertEquals([bad.status, world.repairs.length], [1, 1]);
   assert((await n0.gcheck("schedule show app")).stdout.includes("check new"));
   for (const each of world.daemons) each.machine.repairHelps = true;
@@ -197,7 +197,7 @@ Deno.test("accept keeps dependent checks watched but not repaired, and a silence
   });
   await world.pass(5_000);
   const warning = async (name) => (await node.gcheck(`silence add ${name} -for 1s`)).stderr;
-  assertMatch(await warning("app/conf"), /nothing watches .*: runs, answers;/);
+  assertMatch(await warning("app/conf"), /cannot alert: runs, answers;/);
   assertEquals([await warning("app/answers"), await warning("app")], ["", ""]);
   await world.pass(5_000);
   await node.gcheck("accept app/conf -for 2h -comment known");
@@ -244,11 +244,11 @@ Deno.test("schedule add returns when its folder would survive the daemon, or war
   assertEquals([quick.status, quick.stderr, pieces.size], [0, "", n0.machine.pieces.pieces.size]);
   delayMs = 15_000;
   const slow = await add({ version: 2 });
-  assertMatch(slow.stderr, /only this daemon may have .* n1 did not get them within -timeout 20s/);
+  assertMatch(slow.stderr, /may have the only copy .* n1 did not get them within -timeout 20s/);
   assertEquals(slow.status, 0);
   n1.kill();
   await world.pass(60_000);
-  assertMatch((await add({ version: 3 })).stderr, /no other member that can hold them is up/);
+  assertMatch((await add({ version: 3 })).stderr, /no other member that can store them is up/);
 });
 
 Deno.test("checks that hang starve no other schedule", async () => {

@@ -113,7 +113,7 @@ export function warnOfArbiters(
   // A daemon without `arbiter_succession` does not say which arbiters are missing.
   const info = { missingArbiters: lost, ...schedule };
   if (lacksMajority(info)) return warn(context, blockedText(info));
-  const keeps = `schedule ${name} keeps ${lost.join(", ")} among its arbiters`;
+  const keeps = `schedule ${name} keeps ${lost.join(", ")} among its voters`;
   const hasOldMember = members.some((member) =>
     !supports(member, "arbiter_succession") && member.state === "alive" &&
     (arbiters.includes(member.name) || isTargeted(member, target))

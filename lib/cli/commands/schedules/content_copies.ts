@@ -29,12 +29,12 @@ export async function awaitCopies(plan: Plan, change: ScheduleChange): Promise<v
         if (error instanceof UnreachableError) return error.message;
         throw error;
       }),
-      `interrupted; schedule ${name} is sent, but only its daemon may have its files yet`,
+      `interrupted; schedule ${name} is sent, but its files may not be on any other member yet`,
     );
     if (problem === undefined) continue;
     return warn(
       context,
-      `only this daemon may have all files of schedule ${name}, since ${problem}: keep it up; ` +
+      `this daemon may have the only copy of the files of schedule ${name}, since ${problem}: keep it running; ` +
         "repeat the command to wait again",
     );
   }
@@ -49,7 +49,7 @@ async function findProblem(
   for (let pollMs = POLL_FIRST_MS;; pollMs = Math.min(2 * pollMs, POLL_MAX_MS)) {
     const [reply] = await repliesIfKnown(context, { type: "content_copies", root }) ?? [];
     if (reply?.type !== "content_copies" || reply.complete.length > 0) return undefined;
-    if (reply.holders.length === 0) return "no other member that can hold them is up";
+    if (reply.holders.length === 0) return "no other member that can store them is up";
     if (clock.nowMs() >= deadlineMs) {
       const within = formatDuration(settings.timeoutMs);
       return `${reply.holders.join(", ")} did not get them within -timeout ${within}`;

@@ -33,7 +33,10 @@ export async function rollBack(context: CommandContext, name: string): Promise<n
   const { rollout } = context.settings;
   const endsStage = facts.versions.stage && !(rollout && isStagedRollback(facts));
   if (endsStage && rollout) {
-    warn(context, `the roll-out of ${name} has not ended, so its members go back at once`);
+    warn(
+      context,
+      `the roll-out of ${name} has not ended, so its members are all rolled back at once`,
+    );
   }
   const plan = endsStage ? planToEndStage(context, facts) : restoring(context, facts);
   const members = stagedMembers(plan, facts);
@@ -42,7 +45,10 @@ export async function rollBack(context: CommandContext, name: string): Promise<n
   await warnOfChangedSecrets(plan, facts);
   const change = await carryOut(plan, { members, signer });
   if (change.failures) {
-    warn(context, `the version before has failed, so all members keep the present one of ${name}`);
+    warn(
+      context,
+      `the previous version has failed, so all members keep the current version of ${name}`,
+    );
   }
   return printChange(context, change);
 }

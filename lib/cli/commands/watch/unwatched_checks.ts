@@ -37,8 +37,8 @@ export async function warnOfUnwatched(context: CommandContext, scope: SilenceSco
     const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
     warn(
       context,
-      `while ${name}/${pattern} fails, nothing watches the checks that depend on it: ` +
-        `${names.slice(0, NAMED_MAX).join(", ")}${more}; "gcheck accept" keeps them watched`,
+      `while ${name}/${pattern} fails, the checks that depend on it are skipped and cannot alert: ` +
+        `${names.slice(0, NAMED_MAX).join(", ")}${more}; with "gcheck accept" they keep running`,
     );
   }
 }
