@@ -7,13 +7,17 @@ import {
   briefFlagLine,
   definitionList,
   flagEntries,
+  type HelpEntry,
   programHelp,
+  toPlainText,
   withArgument,
   wrap,
+  wrapParagraphs,
 } from "../config/help.ts";
 import { CLIENT_FLAGS } from "./client_flags.ts";
 import { COMMAND_GROUPS, COMMANDS, takesFlag } from "./definitions/groups.ts";
 import { type Commands, flagsOfSteps } from "./definitions/command.ts";
+import type { ExitCodes } from "./definitions/exit_codes.ts";
 import { findBrief } from "./definitions/flag_briefs.ts";
 
 const USAGE = "gcheck [flags] COMMAND";
@@ -127,7 +131,7 @@ export function fullHelp(): string {
  */
 export function commandHelp(name: string, word = "", { isFull = false } = {}): string {
   const command = COMMANDS[name]!;
-  const { summary, details, examples, aliases, steps = {} } = command;
+  const { summary, details, exitCodes, examples, aliases, steps = {} } = command;
   const step = Object.hasOwn(steps, word) ? steps[word] : undefined;
   const ofOtherSteps = step
     ? Object.keys(flagsOfSteps(steps)).filter((flag) => !step.flags?.[flag])
@@ -156,13 +160,19 @@ export function commandHelp(name: string, word = "", { isFull = false } = {}): s
     ...aliases ? [`Aliases: ${aliases.join(", ")}`] : [],
     ...flagList(step ? `Flags of ${word}:` : "Flags:", { common: false }),
     "",
-    ...details.split("\n").flatMap((paragraph) => wrap(paragraph)),
+    ...wrapParagraphs(toPlainText(details)),
+    ...exitCodes ? ["", "Exit codes:", ...definitionList(exitCodeEntries(exitCodes))] : [],
     ...flagList("Common flags:", { common: true }),
     ...isFull || Object.keys(command.flags).length === 0
       ? []
       : ["", `"gcheck ${name}${step ? ` ${word}` : ""} -help" explains each flag in full.`],
     "",
   ].join("\n");
+}
+
+/** Each exit code with its meaning, in plain text. */
+export function exitCodeEntries(exitCodes: ExitCodes): HelpEntry[] {
+  return Object.entries(exitCodes).map(([head, meaning]) => ({ head, body: toPlainText(meaning) }));
 }
 
 function usageOf(name: string): string[] {

@@ -147,7 +147,7 @@ Deno.test("the help of a command has one line for each flag, and -help all that 
     /^ {2}-boot-timeout DURATION +how long .* \(default 10m\)$/m,
   );
   const full = helpOf("run", "--help").replace(/\s+/g, " ");
-  assertMatch(full, /-target CONDITIONS .*? all conditions must hold\..* -nodes /);
+  assertMatch(full, /-target CONDITIONS .*? all conditions must match\..* -nodes /);
 });
 
 Deno.test("the help of a step has an example and the flags of that step only", () => {
@@ -168,12 +168,15 @@ Deno.test("a flag is described as it applies to the command, and the reference h
   const textOf = (...args: string[]) => helpOf(...args).replace(/\s+/g, " ");
   assertMatch(
     textOf("tags", "-help"),
-    /-nodes [^]*?add up. Default: the daemon's member. -alive-only/,
+    /-nodes [^]*?values. Default: the member that gcheck is connected to. -alive-only/,
   );
-  assertMatch(textOf("schedule", "-help"), /-max-failures \S+ Halt all [^.]*\. Default: never\./);
+  assertMatch(
+    textOf("schedule", "-help"),
+    /-max-failures \S+ Halt the ([^.]*\. ){3}Default: no limit\./,
+  );
   assertMatch(
     textOf("check", "-help"),
-    /-max-failures \S+ With -batch-size[^.]*\.[^.]*\. Default: 0\. -/,
+    /-max-failures \S+ With -batch-size([^.]*\. ){5}Default: 0\. -/,
   );
   assertStringIncludes(textOf("ls", "-help"), "Format: text, json or jsonl.");
   assertStringIncludes(textOf("-help"), "For token: How long the token is valid. Default: never.");
@@ -198,9 +201,37 @@ Deno.test("the list of flags has a line for each, with its default", () => {
   ]);
 });
 
-Deno.test("the reference has a line for every flag", () => {
+Deno.test("a description with code and a list is rendered for Markdown and for a terminal", () => {
+  const meaning = "Like -n, for `a*` or `'b c'`, but not *:\n- `x` is fast.\n- `y` is slow.";
+  const flags = { quick: { ...FLAGS.quick, meaning } };
+  assertEquals(flagListMarkdown(flags).split("\n"), [
+    "- **`-quick`** Like `-n`, for `a*` or `'b c'`, but not \\*:",
+    "  - `x` is fast.",
+    "  - `y` is slow.",
+    "",
+    "  Default: off.",
+    "",
+  ]);
+  assertEquals(programHelp(flags, { summary: "", usage: "" }).split("\n").slice(5), [
+    `  -quick  Like -n, for "a*" or 'b c', but not *:`,
+    '            - "x" is fast.',
+    '            - "y" is slow.',
+    "          Default: off.",
+    "",
+  ]);
+});
+
+Deno.test("the help of a command explains its exit codes itself, and has no backticks", () => {
+  for (const name of Object.keys(COMMANDS)) {
+    const help = helpOf(name, "-help");
+    assert(!help.includes("`"), name);
+    if (name !== "help" && name !== "version") assertMatch(help, /^Exit codes:\n {2}0 {2}\w/m);
+  }
+});
+
+Deno.test("the reference has an item for every flag", () => {
   for (const flags of [DAEMON_SETTINGS, CLIENT_FLAGS]) {
-    const lines = flagListMarkdown(flags).trimEnd().split("\n");
+    const lines = flagListMarkdown(flags).trimEnd().split(/\n(?=- )/);
     assertEquals(lines.length, Object.keys(flags).length);
     for (const name of Object.keys(flags)) {
       assert(lines.some((line) => line.startsWith(`- **\`-${name}`)), name);

@@ -27,9 +27,9 @@ export const ACCESS_SETTINGS = {
     field: "tokenGroup",
     value: GROUP,
     unset: "none",
-    meaning: "Unix group whose users may use this daemon with admin permissions, so they can run " +
-      "any command on every member. At each start, the daemon writes a new token for them to " +
-      "/run/gossipcheck.",
+    meaning: "A Unix group whose users may use this daemon with admin permissions. These users " +
+      "can then run any command on every member. At each start, the daemon writes a new token " +
+      "for the group to `/run/gossipcheck`.",
   },
   "cli-tls-cert": {
     field: "clientCertFile",
@@ -49,7 +49,8 @@ export const ACCESS_SETTINGS = {
     field: "clientTlsBind",
     value: TLS_ADDRESS,
     default: `:${DEFAULT_CLIENT_TLS_PORT}`,
-    meaning: "With -cli-tls-cert: address to listen on for gcheck -server tls://HOST.",
+    meaning: "With -cli-tls-cert: the address on which to listen for TLS connections from " +
+      "`gcheck -server tls://HOST`.",
   },
 } as const;
 

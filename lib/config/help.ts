@@ -1,5 +1,8 @@
 /**
  * Formats help texts and the reference in docs from the tables of flags and commands.
+ *
+ * Descriptions are written in a small subset of Markdown: backticks around commands and literal values,
+ * line breaks between paragraphs, and `- ` before each item of a list. Flags need no backticks.
  * @module
  */
 import { COMMIT, VERSION } from "../base/version.ts";
@@ -56,14 +59,33 @@ export function versionText(program: string): string {
   return `${program} ${VERSION}${COMMIT === undefined ? "" : ` (commit ${COMMIT})`}\n`;
 }
 
-/** The reference's list of a program's flags, in Markdown: a line for each, ending in a newline. */
+/** A program's flags as a Markdown list for the reference, ending in a newline. */
 export function flagListMarkdown(flags: FlagTable): string {
   return Object.entries(flags).map(([name, flag]) => {
     const shown = isTyped(flag) ? `\`${defaultText(flag)}\`` : defaultText(flag);
-    return `- **\`${withPlaceholder(name, flag)}\`** ${description(flag)} Default: ${shown}.${
-      flag.note ?? ""
-    }\n`;
+    // Without an empty line, the text after a nested list would continue its last item.
+    const text = toMarkdown(describeFlag(flag, shown)).replace(/\n(?!- )/g, "\n\n")
+      .replace(/\n(?=.)/g, "\n  ");
+    return `- **\`${withPlaceholder(name, flag)}\`** ${text}\n`;
   }).join("");
+}
+
+/** Converts a description to Markdown: flags become code, and `*` and `<` are escaped. */
+export function toMarkdown(description: string): string {
+  return description.replace(
+    /`[^`]*`|(?<![\w/-])(-[a-z]+(?:-[a-z]+)*)|([*<])/g,
+    (text, flag, special) => flag ? `\`${flag}\`` : special ? `\\${special}` : text,
+  );
+}
+
+/** Converts a description for a terminal. Backticks become quotes, unless the code contains quotes. */
+export function toPlainText(description: string): string {
+  return description.replace(/`([^`]*)`/g, (_, code) => /["']/.test(code) ? code : `"${code}"`);
+}
+
+/** The first sentence of a description, in plain text and without its full stop. */
+export function firstSentence(description: string): string {
+  return toPlainText(description).split(/\.(?:\s|$)/)[0]!;
 }
 
 /** A term of a help text, and its description. */
@@ -76,7 +98,7 @@ export interface HelpEntry {
 export function flagEntries(flags: FlagTable): HelpEntry[] {
   return Object.entries(flags).map(([name, flag]) => ({
     head: withPlaceholder(name, flag),
-    body: `${description(flag)} Default: ${defaultText(flag)}.${flag.note ?? ""}`,
+    body: toPlainText(describeFlag(flag, defaultText(flag))),
   }));
 }
 
@@ -86,7 +108,7 @@ export function flagEntries(flags: FlagTable): HelpEntry[] {
  */
 export function briefFlagLine(name: string, flag: Flag, brief?: string): string {
   const head = `  ${withPlaceholder(name, flag)}  `.padEnd(HEAD_MAX + 4);
-  const sentence = flag.meaning.split(/\.(?: |$)/)[0]!.replace(
+  const sentence = firstSentence(flag.meaning).replace(
     /^.(?=[a-z ])/,
     (c) => c.toLowerCase(),
   );
@@ -108,16 +130,19 @@ export function withArgument(name: string, { argument }: CommandText): string {
   return argument === undefined ? name : `${name} ${argument}`;
 }
 
-function description(flag: Flag): string {
+/** The meaning of a flag, followed by its trade-off, its range and its default. */
+function describeFlag(flag: Flag, shownDefault: string): string {
   const range = "value" in flag && flag.value.range !== undefined
     ? `Range: ${flag.value.range}.`
     : undefined;
   const repeats = "value" in flag && flag.value.join !== undefined
-    ? flag.value.repeated ?? "If it is given several times, the lists add up."
+    ? flag.value.repeated ?? "You can repeat this flag to add more values."
     : undefined;
-  return [flag.meaning, flag.tradeOff, range, repeats].filter((part) => part !== undefined).join(
+  const rest = [flag.tradeOff, range, repeats, `Default: ${shownDefault}.`].filter(Boolean).join(
     " ",
   );
+  const separator = flag.meaning.includes("\n") ? "\n" : " ";
+  return `${flag.meaning}${separator}${rest}${flag.note ?? ""}`;
 }
 
 function defaultText(flag: Flag): string {
@@ -128,7 +153,7 @@ function defaultText(flag: Flag): string {
 
 /** Whether the default is a value that a user could type, and not a phrase. */
 function isTyped(flag: Flag): boolean {
-  return "default" in flag && flag.default !== "";
+  return "default" in flag && flag.default !== "" && !("unset" in flag);
 }
 
 /** Two columns: each head, and its body wrapped beside it; below it if the head is long. */
@@ -136,10 +161,19 @@ export function definitionList(entries: readonly HelpEntry[]): string[] {
   const fitting = entries.map(({ head }) => head.length).filter((length) => length <= HEAD_MAX);
   const column = Math.max(0, ...fitting) + 4;
   return entries.flatMap(({ head, body }) => {
-    const lines = wrap(body, WIDTH - column);
+    const lines = wrapParagraphs(body, WIDTH - column);
     if (head.length > HEAD_MAX) lines.unshift("");
     return lines.map((line, index) => ((index === 0 ? `  ${head}` : "").padEnd(column) + line));
   });
+}
+
+/** Wraps each line of a text separately. The items of a list are indented. */
+export function wrapParagraphs(text: string, width: number = WIDTH): string[] {
+  return text.split("\n").flatMap((paragraph) =>
+    paragraph.startsWith("- ")
+      ? wrap(paragraph.slice(2), width - 4).map((line, index) => (index ? "    " : "  - ") + line)
+      : wrap(paragraph, width)
+  );
 }
 
 /** Breaks a text into lines between its words. */

@@ -40,48 +40,51 @@ export const HTTP_SETTINGS = {
   http: {
     field: "http",
     value: LISTEN_ADDRESS,
-    unset: "none: no HTTP",
-    meaning: "Address on which to serve the web UI, the JSON API, the metrics and the health " +
-      "endpoints, such as 127.0.0.1:3507. gcheck ui prints a login link.",
+    unset: "none, so the daemon serves no HTTP",
+    meaning: "The address on which to serve the web UI, the JSON API, the metrics and the health " +
+      "endpoints, such as `127.0.0.1:3507`. `gcheck ui` prints a login link.",
   },
   "http-tls-cert": {
     field: "httpCertFile",
     value: FILE,
-    unset: "none: -http is not encrypted",
-    meaning: "PEM file with a certificate and its chain. -http then serves only HTTPS. SIGHUP " +
-      "reloads the file.",
+    unset: "none, so -http is not encrypted",
+    meaning: "PEM file with a certificate and its chain. The daemon then serves only HTTPS at " +
+      "the -http address. SIGHUP reloads the file.",
   },
   "http-tls-key": {
     field: "httpKeyFile",
     value: FILE,
     unset: "none",
-    meaning: "File with the private key of -http-tls-cert in PEM, as for -cli-tls-key.",
+    meaning: "PEM file with the private key of -http-tls-cert. It must be readable only by its " +
+      "owner and its group.",
   },
   "http-url": {
     field: "httpUrl",
     value: PUBLIC_URL,
     unset: "the address of -http",
-    meaning: "External URL of the web UI, for example behind a reverse proxy. It is used for the " +
-      "links in alerts and from gcheck ui.",
+    meaning: "The external URL of the web UI, for example behind a reverse proxy. The links in " +
+      "alerts, and the link that `gcheck ui` prints, use this URL.",
   },
   "http-hosts": {
     field: "httpHosts",
     value: HOST_NAMES,
     unset: "none",
-    meaning: "Additional host names for which to accept HTTP requests. IP addresses, localhost, " +
-      "the names of this host and this member, and the names in -http, -http-url and -advertise " +
-      "are always accepted.",
+    meaning: "Additional host names for which to accept HTTP requests. The daemon always accepts " +
+      "IP addresses, `localhost`, the host name and the member name. It also accepts the names " +
+      "that appear in -http, -http-url and -advertise.",
   },
   "http-open-metrics": {
     field: "httpOpenMetrics",
     on: true,
-    meaning: "Serve /metrics and /sd without a token, even if -http is not a loopback address.",
+    meaning: "Serve `/metrics` and `/sd` without a token, even if -http is not a loopback " +
+      "address.",
   },
   "agent-check": {
     field: "agentCheck",
     value: LISTEN_ADDRESS,
     unset: "none",
-    meaning: "Address on which to answer HAProxy's agent-check, such as :3508. The answer is " +
-      "drain while this member is drained or in maintenance, and ready otherwise.",
+    meaning: "The address on which to answer HAProxy's `agent-check`, such as `:3508`. The " +
+      "daemon answers `drain` while this member is drained or in maintenance, and `ready` " +
+      "otherwise.",
   },
 } as const;

@@ -32,34 +32,35 @@ export const NOTIFY_SETTINGS = {
     field: "receivers",
     value: RECEIVERS,
     unset: "none",
-    meaning: "Receivers of notifications: a list of objects, each with a name and one of " +
-      "webhook, alertmanager, email and command. They contain secrets, so prefer the " +
-      "configuration file. If several members have a receiver with the same name, only one of " +
-      "them sends.",
+    meaning: "The receivers of notifications, as a list of objects. Each object has a `name`, " +
+      "and one of the keys `webhook`, `alertmanager`, `email` and `command`. Receivers contain " +
+      "secrets, so prefer the configuration file to this flag. If several members have a " +
+      "receiver with the same name, only one of these members sends each notification.",
   },
   "notify-wait": {
     field: "notifyWaitMs",
     value: WAIT,
     default: "10s",
-    meaning: "How long to wait for further changes to group into the same notification, like " +
-      "group_wait in Alertmanager.",
+    meaning: "How long to wait before sending a notification, so that further changes can be " +
+      "grouped into it. This corresponds to `group_wait` in Alertmanager.",
     tradeOff: "A longer time sends fewer notifications. A shorter one sends them sooner.",
   },
   "alert-left-after": {
     field: "alertLeftAfterMs",
     value: durationOrNever({ least: 1_000, most: 7 * 24 * 3_600_000 }),
     default: "10m",
-    meaning: "How long a member with schedules may stay shut down before an alert is raised, or " +
-      "never. Set it on the members that have receivers. If half of -forget-after is shorter, " +
-      "that time applies.",
-    tradeOff: "It must be longer than a reboot.",
+    meaning: "Raise an alert if a member that runs schedules stays shut down for this long. " +
+      "`never` turns this alert off. Set this flag on the members that have receivers. The alert " +
+      "is raised after half of -forget-after at the latest.",
+    tradeOff: "Choose a time that is longer than a reboot takes.",
   },
   heartbeat: {
     field: "heartbeat",
     value: SECRET_URL,
     unset: "none",
-    meaning: "URL of a dead man's switch. One member calls it every minute while the cluster is " +
-      "able to send alerts.",
+    meaning: "The URL of a dead man's switch, which is an external service that alerts you when " +
+      "the calls stop. One member calls this URL every minute, as long as the cluster is able to " +
+      "send alerts.",
   },
   "heartbeat-proxy": {
     field: "heartbeatProxy",

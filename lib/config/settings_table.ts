@@ -71,42 +71,43 @@ export const DAEMON_SETTINGS = {
     value: FILE,
     only: "flag or variable",
     unset: `${DEFAULT_CONFIG_FOLDER}, if it exists`,
-    meaning: "Configuration file in YAML, TOML or JSON, whose keys are the names of these flags. " +
-      "For a directory, config.yaml and the files in config.d are read. The word none reads no " +
-      "file. A flag overrides its environment variable, such as GOSSIPCHECK_LOG_LEVEL, and a " +
-      "variable overrides a file.",
+    meaning: "The configuration file, in YAML, TOML or JSON. Its keys are the names of these " +
+      "flags. If you give a directory, the daemon reads `config.yaml` and the files in " +
+      "`config.d` there. If you give `none`, it reads no file. A flag overrides its environment " +
+      "variable, such as GOSSIPCHECK_LOG_LEVEL, and an environment variable overrides a file.",
   },
   "check-config": {
     field: "checkConfig",
     on: true,
     only: "flag",
-    meaning: "Validate the settings and the files that they refer to, print each setting with " +
-      "its value and its source (without secrets), and exit.",
+    meaning: "Validate the settings and the files that they refer to, and exit. The daemon " +
+      "prints each setting with its value and where that value came from, but hides secrets.",
   },
   bind: {
     field: "bind",
     value: LISTEN_ADDRESS,
     default: `:${DEFAULT_NODE_PORT}`,
-    meaning:
-      "Address to listen on for other members, UDP and TCP on the same port. An empty host " +
-      "means all interfaces, of IPv4 and IPv6; IPv6 is written in brackets, as in [::1]:2000.",
+    meaning: "The address on which to listen for other members. UDP and TCP use the same port. " +
+      "An empty host means all IPv4 and IPv6 interfaces. Write an IPv6 address in brackets, as " +
+      "in `[::1]:2000`.",
   },
   advertise: {
     field: "advertise",
     value: REMOTE_ADDRESS,
-    unset:
-      "the address of -bind; if that is all interfaces, the address of the interface that has " +
-      "the default route, or else the first private address of this host, or its first one that is " +
-      "not loopback",
-    meaning: "Address that other members use to reach this member. Without this flag, a member " +
-      "that listens on all interfaces detects when its host's address changes, and publishes the " +
-      "new one.",
+    unset: "the address in -bind",
+    meaning: "The address that other members use to reach this member. If you do not give this " +
+      "flag and -bind means all interfaces, the daemon picks the first of the following " +
+      "addresses that exists. It also detects when the host's address changes, and tells the " +
+      "other members.\n" +
+      "- The address of the interface that has the default route.\n" +
+      "- The first private address of this host.\n" +
+      "- The first address of this host that is not a loopback address.",
   },
   "cli-bind": {
     field: "clientBind",
     value: LISTEN_ADDRESS,
     default: `127.0.0.1:${DEFAULT_CLIENT_PORT}`,
-    meaning: "Address to listen on for gcheck, TCP.",
+    meaning: "The TCP address on which to listen for gcheck.",
   },
   "no-cli": {
     field: "clientBind",
@@ -119,17 +120,20 @@ export const DAEMON_SETTINGS = {
     default: String(GOSSIP_GROUP_DEFAULT),
     meaning: "Fan-out: the number of peers to which a member forwards a batch.",
     tradeOff: "With a higher value, a batch reaches all members in fewer hops, but each " +
-      "forwarding member sends more data. Every member receives it once in either case.",
+      "forwarding member sends more data. With any value, each member receives the batch only " +
+      "once.",
   },
   peers: {
     field: "peers",
     value: PEER_LIST,
     default: "",
     meaning: "Existing members to contact in order to join the cluster, separated by commas. The " +
-      "default port is that of -bind. Host names are resolved, all their addresses are tried, " +
-      "and failures are retried. A name is resolved again until it has been reached, and again " +
-      "if all other members are lost. srv:NAME uses the SRV records of a name, and file:/PATH " +
-      "uses the lines of a file; both are read again when they change.",
+      "default port is the port of -bind. An entry has one of these forms:\n" +
+      "- A host name or an address. The daemon tries every address of a name, and retries until " +
+      "it reaches one. It resolves the name again for each retry, and also if it later loses " +
+      "contact with all other members.\n" +
+      "- `srv:NAME` uses the SRV records of that name, and follows changes to them.\n" +
+      "- `file:/PATH` uses the lines of that file, and follows changes to them.",
   },
   name: {
     field: "name",
@@ -141,74 +145,79 @@ export const DAEMON_SETTINGS = {
     field: "tags",
     value: TAGS,
     default: "",
-    meaning: "Tags (labels) of this member, visible to all members. They must fit in the " +
-      `${META_MAX_BYTES} bytes of a member's metadata. gcheck tags overrides individual tags.`,
+    meaning: "The tags (labels) of this member, which all members can see. They must fit in the " +
+      `${META_MAX_BYTES} bytes of metadata that a member publishes. \`gcheck tags\` can override ` +
+      "individual tags.",
   },
   "forget-after": {
     field: "forgetAfterMs",
     value: FORGET_AFTER,
     unset: "24h",
-    meaning: "How long this member keeps listing a member that has failed or left. After that, " +
-      "the member no longer counts in batches or in the status, and its alerts are resolved. Use " +
-      "the same value on all members.",
-    tradeOff: "With never, a failed member stays visible until you run gcheck forget. A shorter " +
-      "time suits short-lived machines.",
+    meaning: "How long to keep listing another member after it has failed or left. After this " +
+      "time, that member is forgotten: it no longer counts in batches or in the status, and its " +
+      "alerts are resolved. Use the same value on all members.",
+    tradeOff: "With `never`, a failed member stays visible until you run `gcheck forget`. A " +
+      "shorter time suits short-lived machines.",
   },
   ephemeral: {
     field: "ephemeral",
     on: true,
-    meaning: "For autoscaling: the member does not run batches that were sent before its first " +
-      "start, is forgotten without an alert when it stops, and is not chosen as a voter " +
-      "(arbiter) while other members are available.",
+    meaning: "Mark this member as autoscaled. It then does not run batches that were sent before " +
+      "its first start. When it stops, the cluster forgets it without an alert. It is chosen as " +
+      "a voter (arbiter) for a schedule only if no other members are available.",
   },
   "advertise-interval": {
     field: "advertiseIntervalMs",
     value: durationBetween({ least: 10, most: 24 * 3_600_000 }),
     default: formatDuration(ADVERTISE_INTERVAL_DEFAULT_MS),
-    meaning: "Interval of anti-entropy: a member compares its batches with those of another " +
-      "member, and both fetch the ones that they are missing.",
-    tradeOff: "With a shorter interval, members that missed a batch and its announcements in the " +
-      "next ten seconds get it sooner. A longer one saves a little traffic.",
+    meaning: "How often a member compares its list of batches with the list of another member, " +
+      "so that each can fetch the batches that it is missing (anti-entropy).",
+    tradeOff: "This matters only for a member that has missed both a batch and the announcements " +
+      "of that batch during the following ten seconds. With a shorter interval, such a member " +
+      "gets the batch sooner. A longer interval saves a little traffic.",
   },
   encrypt: {
     field: "encryptionKey",
     value: secretText({ placeholder: "BASE64" }),
     unset: "none",
-    meaning:
-      "Cluster key, 16, 24 or 32 bytes in base64. It encrypts all traffic between members; " +
-      "traffic from members without it is dropped. Every user of this host can see it in the process " +
-      "list: prefer -keyring-file.",
+    meaning: "The cluster key, as 16, 24 or 32 bytes in base64. It encrypts all traffic between " +
+      "members, and traffic from members without the key is dropped. Every user of this host can " +
+      "see a flag in the process list, so prefer -keyring-file.",
   },
   "keyring-file": {
     field: "keyringFile",
     value: FILE,
     unset: "none",
-    meaning: "File with the cluster keys: the output of gcheck keygen, or a JSON array of base64 " +
-      "strings, as in Serf's keyring file. The first key encrypts, every key decrypts. The file " +
-      "must be readable by its owner only, unless it is on a read-only mount.",
+    meaning: "The file with the cluster keys. It contains either the output of `gcheck keygen`, " +
+      "or a JSON array of base64 strings, like a keyring file of Serf. The daemon encrypts with " +
+      "the first key, and can decrypt with any of the keys. The file must be readable only by " +
+      "its owner, or else be on a read-only mount.",
   },
   plaintext: {
     field: "plaintext",
     value: oneOf(["refuse", "accept", "send"], { placeholder: "MODE" }),
     default: "refuse",
-    meaning: "With a cluster key: how to handle unencrypted traffic. refuse drops it. accept " +
-      "accepts it, but encrypts what this member sends. send also sends unencrypted. Use it to " +
-      "turn on encryption in a running cluster. Until the mode is refuse, the member treats the " +
-      "network as if it had no key.",
+    meaning: "How a member that has a cluster key handles unencrypted traffic. Use this flag to " +
+      "turn on encryption in a running cluster. In the modes `accept` and `send`, the member " +
+      "treats the network as untrusted, as if it had no key.\n" +
+      "- `refuse` drops unencrypted traffic.\n" +
+      "- `accept` accepts unencrypted traffic, but encrypts what this member sends.\n" +
+      "- `send` accepts unencrypted traffic, and also sends without encryption.",
   },
   label: {
     field: "label",
     value: LABEL,
     default: "",
-    meaning: "Label of the cluster: traffic with another label is dropped. Not a secret.",
+    meaning: "A label that keeps this cluster apart from others on the same network. Traffic " +
+      "with a different label is dropped. The label is not a secret.",
   },
   "cluster-id": {
     field: "clusterId",
     value: CLUSTER_ID,
     unset: "learned from the other members",
-    meaning: "Id of the cluster: 16 hexadecimal digits, as generated by gcheck init. The member " +
-      "shares its state only with members of that cluster, and archives any state from another " +
-      "cluster.",
+    meaning: "The id of the cluster, which `gcheck init` generates as 16 hexadecimal digits. The " +
+      "member shares its state only with members of that cluster. If it has stored state from " +
+      "another cluster, it archives that state.",
   },
   "cluster-name": {
     field: "clusterName",
@@ -220,103 +229,106 @@ export const DAEMON_SETTINGS = {
   "state-dir": {
     field: "stateDirectory",
     value: DIRECTORY_OR_NONE,
-    unset: "/var/lib/gossipcheck as root, else $XDG_STATE_HOME/gossipcheck, else " +
-      "~/.local/state/gossipcheck",
-    meaning: "Directory for the member's state, which is stored in a subdirectory named after " +
-      "the member: the batches that it has run, undelivered results, and known members. It " +
-      "ensures that a restart loses no result and runs nothing twice. The word none keeps the " +
-      "state in memory only.",
+    unset: "`/var/lib/gossipcheck` for root. For other users, `$XDG_STATE_HOME/gossipcheck`, or " +
+      "`~/.local/state/gossipcheck` if that variable is not set",
+    meaning: "The directory in which the member stores its state, in a subdirectory with the " +
+      "member's name. The state includes the batches that the member has run, the results that " +
+      "it has not delivered yet, and the members that it knows. With this state, a restart loses " +
+      "no result and runs nothing twice. If you give `none`, the state is kept in memory only.",
   },
   "restore-cluster": {
     field: "restoreCluster",
     value: CLUSTER_ID,
     only: "flag or variable",
     unset: "none",
-    meaning: "Restore the archived state of the cluster with this id. The member archived it " +
-      "when it found itself in another cluster (state_set_aside in the log). It is needed only " +
-      "once.",
+    meaning: "Restore the archived state of the cluster with this id. A member archives its " +
+      "state when it finds that it has joined a different cluster, and logs `state_set_aside`. " +
+      "You need this flag for one start only.",
   },
   "state-moved": {
     field: "stateMoved",
     only: "flag or variable",
     on: true,
     meaning: "Use the state in -state-dir even if another machine wrote it or it is a copy, for " +
-      "example after moving a disk to new hardware. It is needed only once. Use it only if the " +
-      "original is no longer in use: two members with the same state may both run a batch if " +
-      "they cannot reach each other.",
+      "example after you have moved a disk to new hardware. You need this flag for one start " +
+      "only. Make sure that the original machine no longer uses the state: if two members with " +
+      "the same state cannot reach each other, both may run the same batch.",
   },
   "max-parallel": {
     field: "maxParallel",
     value: integerBetween({ least: 1, most: 10_000 }),
     unset: `${PARALLEL_PER_CORE} per CPU`,
-    meaning: "Maximum number of checks that run at once, and separately of actions. The others " +
-      "wait in a queue. A hanging action does not delay checks. Each schedule, and all batches " +
-      "together, may run one check beyond the limit, so hanging checks cannot starve another " +
-      "schedule.",
+    meaning: "The maximum number of checks that run at once. Further checks wait in a queue. " +
+      "Actions have a separate limit of the same size, so a hanging action does not delay " +
+      "checks. Each schedule may run one check beyond the limit, so that hanging checks cannot " +
+      "starve another schedule. All batches together also get one such extra check.",
     tradeOff: "A higher value finishes large batches sooner, but puts more load on this host.",
   },
   "max-store-size": {
     field: "maxStoreBytes",
     value: SIZE,
     unset: bytesText(STORE_DEFAULT_BYTES),
-    meaning: "Maximum size of the cache in the state directory for the large files and folders " +
-      "of copy, file_equals and directory_equals.",
+    meaning: "The maximum size of the artifact cache in the state directory. This cache stores " +
+      "the large files and folders of `gcheck copy`, `file_equals` and `directory_equals`.",
     tradeOff: "A higher value allows larger artifacts, and caches more of them for reuse.",
   },
   "token-file": {
     field: "tokenFile",
     value: FILE,
-    unset: "the file token in the member's state directory, created at the first start",
-    meaning: "File with the daemon's own access token for gcheck, 64 hex digits. The file must " +
-      "be readable only by its owner, unless it is on a read-only mount.",
+    unset: "the file `token` in the member's state directory, which is created at the first start",
+    meaning: "The file with the daemon's own access token for gcheck, as 64 hexadecimal digits. " +
+      "The file must be readable only by its owner, or else be on a read-only mount.",
   },
   ...ACCESS_SETTINGS,
   insecure: {
     field: "insecure",
     on: true,
-    meaning: "Run actions from other members without a cluster key, and accept gcheck without a " +
-      "token, on every address. Anyone who can reach the port can then run any command on this " +
-      "host.",
+    meaning: "Turn off two protections on every address: the daemon runs actions from other " +
+      "members even without a cluster key, and accepts gcheck without a token. Anyone who can " +
+      "reach its ports can then run any command on this host.",
   },
   "trusted-keys": {
     field: "trustedKeysFile",
     value: FILE,
-    unset: "none: batches need no signature",
-    meaning: "File with public keys: only batches signed by one of them are run and forwarded. " +
-      "One key per line, NAME ssh-ed25519 BASE64, as in ssh's allowed signers file, or the line " +
-      "of a .pub file. SIGHUP reloads it.",
+    unset: "none, so batches need no signature",
+    meaning: "A file with public keys. The member then runs and forwards a batch only if it is " +
+      "signed with one of these keys. Each line has one key, either in the form `NAME " +
+      "ssh-ed25519 BASE64` of an SSH allowed signers file, or as copied from a `.pub` file. " +
+      "SIGHUP reloads the file.",
   },
   "allow-member-lists": {
     field: "allowsMemberLists",
     on: true,
-    meaning: "With -trusted-keys: allow templates to list members, although their names, " +
-      "addresses and tags are not signed.",
+    meaning: "With -trusted-keys: allow templates to loop over the members of the cluster. By " +
+      "default this is refused, because the names, addresses and tags of members are not signed.",
   },
   "no-actions": {
     field: "noActions",
     on: true,
-    meaning: "Run checks but no actions; results show each action as refused.",
+    meaning: "Run checks, but no actions. The results show each action as refused.",
   },
   "allow-actions": {
     field: "allowActionsFile",
     value: FILE,
-    unset: "none: every command is allowed",
+    unset: "none, so every command is allowed",
     meaning: "File with the commands that actions may run, one per line. A command must match a " +
       "whole line exactly.",
   },
   "allow-commands": {
     field: "allowCommandsFile",
     value: FILE,
-    unset: "none: they may run the same commands as actions",
-    meaning: "File with the commands that checks of type command may run, in the format of " +
-      "-allow-actions. These commands run even with -no-actions.",
+    unset: "none, so these checks may run the same commands as actions",
+    meaning: "File with the commands that checks of type `command` may run, in the same format " +
+      "as for -allow-actions. These commands run even with -no-actions.",
   },
   "exact-commands": {
     field: "exactCommands",
     on: true,
-    meaning: "With -allow-commands or -allow-actions: a check may set environment, directory or " +
-      "user only as specified in the line of its command. Without this flag, a sender can run " +
-      "other programs through an allowed command, for example by changing its PATH.",
+    meaning: "With -allow-commands or -allow-actions: also restrict the `environment`, " +
+      "`directory` and `user` with which an allowed command runs. A check may then set these " +
+      "fields only to the values that the command's line in the file allows. Without this flag, " +
+      "anyone who can send checks can run other programs through an allowed command, for example " +
+      "by changing its PATH.",
   },
   "action-env": {
     field: "actionVariables",
@@ -330,15 +342,16 @@ export const DAEMON_SETTINGS = {
     value: VARIABLE_NAMES,
     default: "",
     meaning: "Names of the daemon's environment variables that check files may use as " +
-      "{{env.NAME}}. Anyone who can send checks can read them, except with a check token.",
+      "`{{env.NAME}}`. Anyone who can send checks can read these variables, except for users " +
+      "whose token has only check permissions.",
   },
   "secrets-dir": {
     field: "secretsDirectory",
     value: DIRECTORY,
     default: SECRETS_DIRECTORY,
-    meaning: "Directory of local secrets: check files can use the file NAME as {{secrets.NAME}}. " +
-      "Results and logs show that placeholder instead of the value. The credentials of the " +
-      "systemd unit are available in the same way.",
+    meaning: "The directory of local secrets, with one file for each. Check files can use the " +
+      "content of the file NAME as `{{secrets.NAME}}`. Results and logs show that placeholder " +
+      "instead of the value. The credentials of the systemd unit are available in the same way.",
   },
   checks: {
     field: "checkTypes",
@@ -358,6 +371,6 @@ export const DAEMON_SETTINGS = {
     field: "logFormat",
     value: oneOf(["text", "json"], { placeholder: "FORMAT" }),
     default: "text",
-    meaning: "Format of the log: text, or json for one JSON object per line.",
+    meaning: "The format of the log: `text`, or `json` for one JSON object per line.",
   },
 } as const satisfies FlagTable;

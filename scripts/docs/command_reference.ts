@@ -3,10 +3,12 @@
  * definitions of the commands of `gcheck`.
  * @module
  */
-import { referenceFlags } from "../../lib/cli/client_help.ts";
-import type { Command } from "../../lib/cli/definitions/command.ts";
+import { join } from "@std/path";
+import type { ClientFlagTable, Command } from "../../lib/cli/definitions/command.ts";
+import { ROLE_FLAGS } from "../../lib/cli/definitions/deploy.ts";
 import { COMMAND_GROUPS, COMMANDS } from "../../lib/cli/definitions/groups.ts";
-import { flagListMarkdown, withArgument } from "../../lib/config/help.ts";
+import { SHARED_FLAGS } from "../../lib/cli/definitions/shared_flags.ts";
+import { flagListMarkdown, toMarkdown, withArgument } from "../../lib/config/help.ts";
 import { table } from "./references.ts";
 
 /** The commands that each page of the guide explains. */
@@ -38,6 +40,59 @@ const GUIDES: Readonly<Record<string, readonly string[]>> = {
   "[Goss files](../goss.md)": ["convert"],
 };
 
+/** Terms that a page links at their first use: a regular expression, and the page that explains the term. */
+const TERMS: Readonly<Record<string, string>> = {
+  "members?": "concepts.md#member",
+  "batch(?:es)?": "concepts.md#batch",
+  "schedules?": "concepts.md#schedule",
+  "checks": "concepts.md#check",
+  "repairs?": "concepts.md#repair",
+  "actions?": "concepts.md#repair",
+  "a role": "concepts.md#role",
+  "drift": "concepts.md#drift",
+  "canary": "concepts.md#plan-and-deploy",
+  "secrets?": "concepts.md#secret",
+  "fleet file": "fleet-file.md",
+  "roll-outs?": "rollouts.md",
+  "silenced": "silences.md",
+  "receivers?": "receivers.md",
+  "tags and facts": "targets.md",
+  "admin token": "access.md",
+  "repair limits": "repair-limits.md",
+  "health endpoints?": "../reference/metrics.md",
+  "Goss files?": "../reference/goss.md",
+};
+
+/** A part of a long list of flags. */
+interface FlagSection {
+  readonly heading: string;
+  readonly introduction?: string;
+  readonly flags: readonly string[];
+}
+
+/** The sections of the commands that send a batch. */
+const BATCH_SECTIONS: readonly FlagSection[] = [
+  { heading: "Select the members", flags: ["target", "nodes", "failed-of", "alive-only", "limit"] },
+  {
+    heading: "Change a few members at a time",
+    introduction: "A roll-out changes the members in groups, which are called stages, and stops " +
+      "if the change fails.",
+    flags: ["batch-size", "max-failures", "stage-delay", "healthy", "healthy-timeout", "drain"],
+  },
+  {
+    heading: "Send the batch and wait for results",
+    flags: ["dry-run", "expires", "no-wait", "quiet", "sign", "timeout"],
+  },
+];
+
+/** The section of `plan` and `deploy`. */
+const ROLE_SECTION: FlagSection = {
+  heading: "Settings of the schedule",
+  introduction: "These flags apply only if FILE is a role. In a fleet file, you set them as keys " +
+    "of each schedule instead.",
+  flags: Object.keys(ROLE_FLAGS),
+};
+
 /** A table for each group of commands, with links to their pages. */
 export function commandIndex(): string {
   return Object.entries(COMMAND_GROUPS).map(([heading, commands]) => {
@@ -49,11 +104,8 @@ export function commandIndex(): string {
 
 /** The flags that every command accepts. */
 export function commonFlags(): string {
-  const isCommon = (flag: string) =>
-    Object.values(COMMANDS).some(({ flags }) => flags[flag]?.ignoredElsewhere);
-  return flagListMarkdown(
-    Object.fromEntries(Object.entries(referenceFlags()).filter(([flag]) => isCommon(flag))),
-  );
+  const flags = Object.entries<ClientFlagTable[string]>(SHARED_FLAGS);
+  return flagListMarkdown(Object.fromEntries(flags.filter(([, flag]) => flag.ignoredElsewhere)));
 }
 
 /** The whole page of each command, by its path in the project. */
@@ -65,42 +117,80 @@ export function commandPages(): Map<string, string> {
 }
 
 function renderPage(name: string, command: Command): string {
-  const { summary, details, examples, aliases } = command;
+  const { summary, details, exitCodes, examples, aliases } = command;
   const guides = Object.keys(GUIDES).filter((link) => GUIDES[link]!.includes(name));
-  return [
-    "<!-- deno-fmt-ignore-file -->\n" +
-    '<!-- "deno task docs" writes this page from lib/cli/definitions/. -->',
+  const exitRows = Object.entries(exitCodes ?? {}).map(([code, text]) => [code, toMarkdown(text)]);
+  const page = [
     `# gcheck ${name}`,
-    escapeMarkup(`${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`),
+    toMarkdown(`${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`),
     "```text\n" + `gcheck [flags] ${withArgument(name, command)}\n` + "```",
     aliases && `Aliases: \`${aliases.join("`, `")}\`.`,
-    escapeMarkup(details),
+    toMarkdown(details).replace(/^(?!- ).+\n(?=- )/gm, "$&\n"),
     guides.length > 0 && `For an introduction, see ${guides.join(" and ")}.`,
+    // Without a heading, so that a search for "exit code" finds the page that explains them all.
+    exitCodes && table(["exit code", "meaning"], exitRows),
     "## Examples",
     ["```sh", ...examples.map((example) => `gcheck ${example}`), "```"].join("\n"),
     ...describeFlags(command),
-  ].filter(Boolean).join("\n\n") + "\n";
+  ].filter(Boolean).join("\n\n");
+  return "<!-- deno-fmt-ignore-file -->\n" +
+    `<!-- "deno task docs" writes this page from lib/cli/definitions/. -->\n\n${linkTerms(page)}\n`;
 }
 
-/** The flags of the whole command, and then those that only some of its subcommands take. */
-function describeFlags({ flags, steps = {} }: Command): string[] {
-  const findSubcommands = (flag: string) =>
-    Object.keys(steps).filter((step) => steps[step]!.flags?.[flag]).join(", ");
-  const own = Object.entries(flags).filter(([, { ignoredElsewhere }]) => !ignoredElsewhere);
-  const groups = Map.groupBy(own, ([flag]) => findSubcommands(flag));
-  const list = (group: typeof own = []) => flagListMarkdown(Object.fromEntries(group)).trimEnd();
+/** The command's own flags, in sections. A common flag is listed if the command describes it differently. */
+function describeFlags(command: Command): string[] {
+  const shared: ClientFlagTable = SHARED_FLAGS;
+  const own = Object.keys(command.flags).filter((name) =>
+    !shared[name]?.ignoredElsewhere || shared[name].meaning !== command.flags[name]!.meaning
+  );
+  const sections = listSections(command, own);
+  const list = (names: readonly string[]) =>
+    flagListMarkdown(Object.fromEntries(names.map((name) => [name, command.flags[name]!])))
+      .trimEnd();
   return [
     "## Flags",
     `The command takes the [common flags](../gcheck.md#common-flags)${
-      own.length > 0 ? ", and those below" : ""
+      own.length > 0 ? " and the flags below" : ""
     }.`,
-    list(groups.get("")),
-    ...Array.from(groups).filter(([subcommands]) => subcommands !== "")
-      .flatMap(([subcommands, group]) => [`### Only for ${subcommands}`, list(group)]),
+    list(own.filter((name) => !sections.some(({ flags }) => flags.includes(name)))),
+    ...sections.flatMap(({ heading, introduction = "", flags }) => [
+      `### ${heading}`,
+      introduction,
+      list(flags),
+    ]),
   ];
 }
 
-/** Keeps Markdown from reading the wildcards and angle brackets of a help text as markup. */
-function escapeMarkup(text: string): string {
-  return text.replaceAll(/[*<]/g, "\\$&");
+/** The sections for some of the flags `own`. A flag that only some subcommands take is listed under those. */
+function listSections(
+  { flags, steps = {}, describesSchedule }: Command,
+  own: string[],
+): readonly FlagSection[] {
+  if ("failed-of" in flags) return BATCH_SECTIONS;
+  if (describesSchedule && "prune" in flags) return [ROLE_SECTION];
+  const findSubcommands = (flag: string) =>
+    new Intl.ListFormat("en-GB").format(
+      Object.keys(steps).filter((step) => steps[step]!.flags?.[flag]).map((step) => `\`${step}\``),
+    );
+  return Array.from(Map.groupBy(own, findSubcommands))
+    .filter(([subcommands]) => subcommands !== "")
+    .map(([subcommands, flags]) => ({ heading: `Only for ${subcommands}`, flags }));
+}
+
+/** Links the first use of each term. Code, headings and existing links are left alone. */
+function linkTerms(page: string): string {
+  // The longest pattern comes first, so that "repair limits" wins over "repair".
+  const unlinked = new Map(Object.entries(TERMS).sort(([a], [b]) => b.length - a.length));
+  const terms = [...unlinked.keys()].join("|");
+  const skipped = /```[^]*?```|`[^`]*`|^#.*|\[[^\]]*\]\([^)]*\)|\{\{.*?\}\}/.source;
+  return page.replace(
+    new RegExp(`${skipped}|(?<![\\w-])(${terms})(?![\\w-])`, "gm"),
+    (text, term) => {
+      const found = term &&
+        unlinked.entries().find(([pattern]) => new RegExp(`^${pattern}$`).test(term));
+      if (!found) return text;
+      unlinked.delete(found[0]);
+      return `[${text}](${join("../../guide", found[1])})`;
+    },
+  );
 }

@@ -5,11 +5,11 @@
  */
 import { VERSION } from "../../lib/base/version.ts";
 import { CHECK_TYPES } from "../../lib/checks/registry.ts";
-import { referenceFlags } from "../../lib/cli/client_help.ts";
+import { exitCodeEntries, referenceFlags } from "../../lib/cli/client_help.ts";
 import { COMMANDS } from "../../lib/cli/definitions/groups.ts";
 import { type HelpBlock, TOPIC_BLOCKS, typeBlocks } from "../../lib/cli/help_topics.ts";
 import type { FlagTable } from "../../lib/config/flag_table.ts";
-import { flagEntries } from "../../lib/config/help.ts";
+import { flagEntries, toPlainText } from "../../lib/config/help.ts";
 import { DAEMON_SETTINGS, DEFAULT_CONFIG_FOLDER } from "../../lib/config/settings_table.ts";
 
 const SPELLINGS = "-name X, -name=X, --name X and --name=X mean the same.";
@@ -31,13 +31,15 @@ export function manPages(date: Date): Map<string, string> {
 
 function clientPage(): string[] {
   const commands = Object.entries(COMMANDS).flatMap(([name, command]) => {
-    const { argument, summary, details, examples, aliases } = command;
+    const { argument, summary, details, exitCodes = {}, examples, aliases } = command;
     const flags = Object.keys(command.flags).map((flag) => `-${flag}`);
     return [
       ...item(
         `${name} ${argument ?? ""}`,
-        `${capitalized(summary)}. ${details}`.replaceAll("\n\n", " "),
+        `${capitalized(summary)}. ${toPlainText(details)}`,
       ),
+      ...exitCodeEntries(exitCodes)
+        .flatMap(({ head, body }) => [".br", ...text(`Exit code ${head}: ${body}`)]),
       ...aliases ? [".IP", ...text(`Aliases: ${aliases.join(", ")}.`)] : [],
       ...examples.flatMap((example) => [".IP", ...text(`Example: gcheck ${example}`)]),
       ...flags.length === 0 ? [] : [".IP", ...text(`Flags: ${flags.join(", ")}.`)],
@@ -107,7 +109,7 @@ function blocks(all: readonly HelpBlock[]): string[] {
 function daemonPage(): string[] {
   return [
     ".SH NAME",
-    "gossipcheckd \\- the daemon on each node of a gossipcheck cluster",
+    "gossipcheckd \\- the daemon on each member of a gossipcheck cluster",
     ".SH SYNOPSIS",
     "\\fBgossipcheckd\\fR [\\fIflags\\fR]",
     ".SH DESCRIPTION",
@@ -128,7 +130,7 @@ function daemonPage(): string[] {
     ...item("0", "Stopped by a signal."),
     ...item("1", "The state cannot be opened, or an internal error."),
     ...item("2", "Bad usage, or an address that cannot be used."),
-    ...item("5", "A live member has this node's name, or another machine wrote its state."),
+    ...item("5", "A live member has this member's name, or another machine wrote its state."),
     ...item("130", "A second signal."),
     ".SH SEE ALSO",
     ".BR gcheck (1)",
@@ -141,7 +143,11 @@ function options(flags: FlagTable): string[] {
 
 /** A tagged paragraph; the first word of the tag is bold. */
 function item(tag: string, body: string): string[] {
-  return [".TP", escaped(tag.trim()).replace(/^\S+/, "\\fB$&\\fR"), ...text(body)];
+  const lines = body.split(/\n+/).flatMap((
+    line,
+    index,
+  ) => [...index ? [".br"] : [], ...text(line)]);
+  return [".TP", escaped(tag.trim()).replace(/^\S+/, "\\fB$&\\fR"), ...lines];
 }
 
 /** Lines of text. `\&` keeps a line that begins with a dot or a quote from being a request. */

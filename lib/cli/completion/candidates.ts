@@ -5,6 +5,7 @@
  */
 import { ADDED_TYPES } from "../../checks/present_state.ts";
 import type { Flag, FlagTable } from "../../config/flag_table.ts";
+import { firstSentence } from "../../config/help.ts";
 import { DAEMON_SETTINGS } from "../../config/settings_table.ts";
 import { CLIENT_FLAGS, findCommandOfLine, flagsFor } from "../client_flags.ts";
 import { COMMANDS, findCommand } from "../definitions/groups.ts";
@@ -106,7 +107,7 @@ function readEarlier(args: readonly string[], flags: FlagTable): Earlier {
 function flagNames(flags: FlagTable, { given }: Earlier, dashes: string): Candidate[] {
   const names = Object.entries(flags)
     .filter(([name, flag]) => !given.has(name) || ("value" in flag && flag.value.join))
-    .map(([name, { meaning }]) => ({ word: dashes + name, about: meaning.split(/\.(?: |$)/)[0]! }));
+    .map(([name, { meaning }]) => ({ word: dashes + name, about: firstSentence(meaning) }));
   return [...names, { word: `${dashes}help`, about: "Show the help" }];
 }
 

@@ -7,6 +7,7 @@ import { UsageError } from "../../base/errors.ts";
 import { INPUT_FILE, oneOf, SIGNER_NAME } from "../../config/value_kinds.ts";
 import { TOKEN_PATHS } from "../flag_values.ts";
 import { defineCommand } from "./command.ts";
+import { CHANGE_EXIT_CODES, INVALID_USAGE, NO_DAEMON } from "./exit_codes.ts";
 import { ASKING, OUTPUT, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
 /** The name of a signing key without `-name`. */
@@ -17,13 +18,14 @@ export const ACCESS_COMMANDS = {
   token: defineCommand({
     brief: "manage access tokens",
     summary: "create, list and revoke access tokens for people and programs",
-    details: "create prints a token for -token-file. It is shown only once, because the members " +
-      "do not store it. Every daemon of the cluster accepts it. revoke invalidates a token and " +
-      "closes its open connections. Run revoke again to see which members have the " +
-      "revocation.\n\n" +
-      "Exit codes: 0 all members have the change, 1 a member refuses it, 2 invalid usage " +
-      "(nothing was changed), 3 a member is unreachable or its version is too old, 4 the daemon " +
-      "is unreachable, or your token is not an admin token.",
+    details: "All subcommands require an admin token.\n" +
+      "- `create NAME` prints a new token, which every daemon of the cluster accepts. Save the " +
+      "token in a file, and pass that file to gcheck with -token-file. The token is shown only " +
+      "once, because the members do not store it.\n" +
+      "- `list` shows the name and the permissions of each token.\n" +
+      "- `revoke NAME` invalidates a token, and closes the connections that use it. To see which " +
+      "members have received the revocation, run the same command again.",
+    exitCodes: CHANGE_EXIT_CODES,
     examples: [
       "token create ci -role check -paths /srv -expires 90d -out ci.token",
       "token list",
@@ -38,17 +40,20 @@ export const ACCESS_COMMANDS = {
             field: "role",
             value: oneOf(ROLES, { placeholder: "ROLE" }),
             unset: "none",
-            meaning: "The permissions of the token. metrics can read only /metrics and /sd. view " +
-              "is read-only. operator can also silence alerts, and pause and run schedules. " +
-              "check can read, and send checks that have no actions or commands. admin can do " +
-              "everything.",
+            meaning: "The permissions of the token. This flag is required, and takes one of " +
+              "these values:\n" +
+              "- `metrics` can read only the Prometheus endpoints `/metrics` and `/sd`.\n" +
+              "- `view` has read-only access.\n" +
+              "- `operator` can read, silence alerts, and pause and run schedules.\n" +
+              "- `check` can read, and send checks that run no actions or commands.\n" +
+              "- `admin` can do everything.",
           },
           paths: {
             field: "paths",
             value: TOKEN_PATHS,
-            unset: "all but the daemons' own files",
-            meaning: "With -role check: the token's checks may refer only to these files, and to " +
-              "files in these directories.",
+            unset: "all files, except for the daemons' own files",
+            meaning: "With `-role check`: restrict the files that checks sent with this token " +
+              "may read. They may then read only these files, and the files in these directories.",
           },
           expires: {
             ...SHARED_FLAGS.expires,
@@ -77,14 +82,23 @@ export const ACCESS_COMMANDS = {
   keys: defineCommand({
     brief: "rotate the cluster key",
     summary: "list the cluster's encryption keys, or rotate them on all members without downtime",
-    details: "To rotate the key that encrypts the traffic between members, install a new key, " +
-      "use it, and then remove the old one. Each subcommand is sent to every member. use and " +
-      "remove are sent only if every member can carry them out.\n\n" +
-      "Identify a key by its fingerprint, which list shows, or by -key-file. Each member needs a " +
-      "-keyring-file to store the keys.\n\n" +
-      "Exit codes: 0 every member succeeded, 1 a member failed, 2 invalid usage, or the cluster " +
-      "has no encryption (nothing was sent), 3 a member is failed or suspect, or did not report, " +
-      "4 the daemon is unreachable.",
+    details: "The cluster key encrypts the traffic between members. To rotate it, run these " +
+      "subcommands in this order:\n" +
+      "- `install` gives a new key to every member. The members can then decrypt with it.\n" +
+      "- `use` makes every member encrypt with the new key.\n" +
+      "- `remove` deletes the old key from every member.\n\n" +
+      "Before `use` and `remove`, gcheck verifies that every member can carry out the step, and " +
+      "otherwise changes nothing. `list` shows which member has which keys.\n\n" +
+      "For `use` and `remove`, identify the key either by the fingerprint that `list` shows, or " +
+      "with -key-file. The daemon of each member needs a -keyring-file, in which it stores the " +
+      "keys.",
+    exitCodes: {
+      0: "The step succeeded on every member.",
+      1: "The step failed on a member.",
+      2: "The command line is invalid, or the cluster is not encrypted. Nothing was sent.",
+      3: "A member appears to be down, or did not report its result in time.",
+      4: NO_DAEMON,
+    },
     examples: [
       "keys install -key-file new.key",
       "keys use -key-file new.key",
@@ -103,9 +117,8 @@ export const ACCESS_COMMANDS = {
         field: "keyFile",
         value: INPUT_FILE,
         unset: "none",
-        meaning:
-          "File with a cluster key in base64; - is stdin. The file must be readable by its " +
-          "owner only, unless it is on a read-only mount.",
+        meaning: "File with a cluster key in base64. To read stdin, give `-`. The file must be " +
+          "readable only by its owner, or else be on a read-only mount.",
       },
       ...shared("alive-only", "sign", "v"),
       ...ASKING,
@@ -114,26 +127,32 @@ export const ACCESS_COMMANDS = {
   }),
   keygen: defineCommand({
     brief: "generate a key",
-    summary: "generate a cluster encryption key, or with -sign, a key for signing batches",
-    details: "Without -sign, generates 32 random bytes in base64, for -keyring-file or for keys " +
-      "install -key-file.\n\n" +
-      "With -sign, generates an Ed25519 private key in PEM, for the flag -sign of other " +
-      "commands. The public key is printed as a line for the -trusted-keys file: to stdout with " +
-      "-out, and otherwise to stderr. No daemon is needed.\n\n" +
-      "Exit codes: 0 the key was generated, 2 invalid usage, or the file could not be created.",
+    summary: "generate an encryption key for a cluster, or a key for signing requests",
+    details: "By default, the command generates a cluster key, which is 32 random bytes in " +
+      "base64. Use it as the daemon's -keyring-file, or with `gcheck keys install -key-file " +
+      "FILE`.\n\n" +
+      "With -sign, the command generates an Ed25519 private key in PEM format, which you can " +
+      "pass to the -sign flag of other commands. It also prints the public key, as a line to add " +
+      "to the members' -trusted-keys file. That line goes to stdout if you give -out. Otherwise " +
+      "it goes to stderr, because the private key goes to stdout.\n\n" +
+      "No daemon is needed.",
+    exitCodes: {
+      0: "The key was generated.",
+      2: "The command line is invalid, or the file could not be created.",
+    },
     examples: ["keygen -out new.key", "keygen -sign -name ada -out ada.key"],
     flags: {
       sign: {
         field: "signKeyFile",
         on: "",
-        meaning: "Generate a signing key, and print its line for -trusted-keys.",
+        meaning: "Generate a signing key instead of a cluster key.",
       },
       ...shared("out"),
       name: {
         field: "name",
         value: SIGNER_NAME,
         unset: DEFAULT_SIGNER_NAME,
-        meaning: "With -sign: the name of the key in results and audit logs.",
+        meaning: "With -sign: the name under which results and audit logs show the key.",
       },
       ...OUTPUT,
     },
@@ -146,10 +165,16 @@ export const ACCESS_COMMANDS = {
   completion: defineCommand({
     brief: "set up tab completion",
     summary: "print the shell completion script for gcheck and gossipcheckd",
-    details: "The script completes commands, flags and their values. It gets the names of " +
-      "members, tags, batch ids and schedules from the daemon. Load it with source <(gcheck " +
-      "completion bash), in the same way for zsh, or with gcheck completion fish | source.\n\n" +
-      "Exit codes: 0 the script was printed, 2 invalid usage.",
+    details: "The script completes commands, flags and their values. It asks the daemon for the " +
+      "names of members, tags, batches and schedules. To load the script, add one of these lines " +
+      "to the start-up file of your shell:\n" +
+      "- Bash: `source <(gcheck completion bash)`\n" +
+      "- zsh: `source <(gcheck completion zsh)`\n" +
+      "- fish: `gcheck completion fish | source`",
+    exitCodes: {
+      0: "The script was printed.",
+      2: INVALID_USAGE,
+    },
     examples: ["completion bash", "completion fish | source"],
     argument: "bash|zsh|fish",
     flags: {},
@@ -157,8 +182,12 @@ export const ACCESS_COMMANDS = {
   help: defineCommand({
     brief: "explain a command",
     summary: "list the commands, or explain a command, a check type or a topic",
-    details: '"gcheck help topics" lists the topics. COMMAND -h is the same as help COMMAND, and ' +
-      "COMMAND -help explains each flag in full. -help alone shows all commands and all flags.",
+    details: "There are several forms of help:\n" +
+      "- `gcheck help` lists the commands, and `gcheck help topics` lists the topics.\n" +
+      "- `gcheck help COMMAND` shows examples, and one line for each flag. Adding -h to the " +
+      "command does the same.\n" +
+      "- Adding -help to a command explains each of its flags in full.\n" +
+      "- `gcheck -help` shows all commands and all flags.",
     examples: ["help check", "help schedule add", "help disk", "help targets"],
     argument: "[COMMAND|TYPE|TOPIC]",
     flags: {},
@@ -166,7 +195,8 @@ export const ACCESS_COMMANDS = {
   version: defineCommand({
     brief: "show the version",
     summary: "show the version, and the commit of the build",
-    details: "The same as -version. JSON has the fields version and commit.",
+    details: "`gcheck -version` does the same. The JSON output has the fields `version` and " +
+      "`commit`.",
     examples: ["version", "version -o json"],
     flags: OUTPUT,
   }),

@@ -3,12 +3,19 @@
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
-import { ACTION_TIMEOUT_MAX_MS } from "../../base/limits.ts";
+import {
+  ACTION_TIMEOUT_DEFAULT_MS,
+  ACTION_TIMEOUT_MAX_MS,
+  ACTIONS_EXPIRE_DEFAULT_MS,
+  BATCH_EXPIRES_DEFAULT_MS,
+  ROLLOUT_EXPIRES_DEFAULT_MS,
+} from "../../base/limits.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { PACKAGE_PATTERN_SYNTAX, suggestWildcards } from "../../checks/packages/pattern.ts";
 import { durationBetween, INPUT_FILE, SIZE, wordList } from "../../config/value_kinds.ts";
 import { AMOUNT_FLAG, anyText, matching } from "../flag_values.ts";
 import { defineCommand, refuseReportFlags, requireChecks } from "./command.ts";
+import { BATCH_EXIT_CODES, INVALID_USAGE, NO_DAEMON } from "./exit_codes.ts";
 import { splitPatterns } from "../../base/path_patterns.ts";
 import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
@@ -16,9 +23,9 @@ const EXCLUDE = {
   field: "excluded",
   value: wordList({ placeholder: "PATTERN,…", split: splitPatterns }),
   unset: "none",
-  meaning: "For a folder: skip the paths that match. A pattern with a slash, such as /uploads, " +
-    "is relative to the top of the folder. A pattern without one, such as *.log, matches at any " +
-    "depth.",
+  meaning: "For a folder: skip the paths that match one of these patterns. A pattern that " +
+    "contains a slash, such as `/uploads`, is relative to the top of the folder. A pattern " +
+    "without a slash, such as `*.log`, matches at any depth.",
 } as const;
 
 const ACCOUNT = /^[^\s:{}-][^\s:{}]*$/;
@@ -30,17 +37,19 @@ const SENDING = {
     field: "failedOf",
     value: anyText("ID"),
     unset: "all members",
-    meaning: "Only the members that failed in an earlier batch: a check failed or gave a warning " +
-      "or an error, or the member refused the batch or was unreachable. Members that have not " +
-      "reported yet are skipped and listed. The member that sent that batch must be alive. If " +
-      "-target or -nodes is also given, all must match.",
+    meaning: "Select only the members that failed in the earlier batch with this id. A member " +
+      "counts as failed if it was unreachable, if it refused the batch, or if a check had a " +
+      "failure, a warning or an error there. Members that have not reported yet are listed, but " +
+      "not selected. The daemon through which the earlier batch was sent must be running. You " +
+      "can narrow the selection with -target and -nodes.",
   },
   ...shared("alive-only"),
   limit: {
     field: "limit",
     value: AMOUNT_FLAG,
     unset: "no limit",
-    meaning: "Only a random sample of the selected members: N members, or N percent.",
+    meaning: "Use only a random sample of the selected members. The sample has N members, or N " +
+      "percent of the members.",
   },
   ...shared("dry-run", "batch-size", "max-failures", "stage-delay"),
   ...shared("healthy", "healthy-timeout", "drain"),
@@ -48,9 +57,20 @@ const SENDING = {
   ...ASKING,
   timeout: {
     ...SHARED_FLAGS.timeout,
-    meaning: "How long to wait for results. The batch continues after that. Without this flag, " +
-      "gcheck keeps waiting while members are running the batch, up to the batch's own time " +
-      "limits.",
+    meaning: "How long to wait for results. The batch continues on the members after gcheck " +
+      "stops waiting. If you do not give this flag, gcheck waits as long as members are still " +
+      "running the batch, up to the time limits of the batch itself. It then uses the default " +
+      "only while no member is running the batch.",
+  },
+} as const;
+
+/** The flags whose defaults differ in a command that is always a roll-out. */
+const ONE_BY_ONE = {
+  "batch-size": { ...SHARED_FLAGS["batch-size"], unset: "1" },
+  expires: {
+    ...SHARED_FLAGS.expires,
+    unset: `${formatDuration(ROLLOUT_EXPIRES_DEFAULT_MS)}, or ` +
+      `${formatDuration(ACTIONS_EXPIRE_DEFAULT_MS)} for a dry run`,
   },
 } as const;
 
@@ -60,14 +80,14 @@ const REBOOTING = {
     field: "bootTimeoutMs",
     value: durationBetween({ least: 1_000, most: ACTION_TIMEOUT_MAX_MS }),
     default: "10m",
-    meaning: "How long a member may take to reboot and start its daemon. After that, it counts " +
-      "as failed.",
+    meaning: "How long a member may take to reboot and start its daemon. A member that takes " +
+      "longer counts as failed.",
   },
   command: {
     field: "rebootCommand",
     value: matching("COMMAND", /\S/, "a shell command"),
     default: "reboot",
-    meaning: "The shell command that reboots a member, such as 'systemctl kexec'.",
+    meaning: "The shell command that reboots a member, such as `'systemctl kexec'`.",
   },
 } as const;
 
@@ -77,14 +97,17 @@ export const BATCH_COMMANDS = {
     brief: "apply a check file once",
     summary: "run checks and their repairs once on the members, and show the results that do not " +
       "pass",
-    details: "Sends the check file as one batch to all members, or to those that -target, -nodes " +
-      "and -limit select. The command returns when all of them have reported, or after -timeout. " +
-      "The batch continues after a timeout or Control-C. To keep enforcing the checks, use " +
-      "deploy.\n\n" +
-      "Exit codes: 0 all checks passed on all members, 1 a check failed or had an error, or the " +
-      "batch was stopped or cancelled before all members had run it, 2 invalid usage or file " +
-      "(nothing was sent), 3 a member is failed or suspect, or did not report, 4 the daemon is " +
-      "unreachable.",
+    details: "The command sends the check file to the members as one batch. By default, it goes " +
+      "to all members; use -target, -nodes or -limit to select some. gcheck returns when all " +
+      "selected members have reported, or after -timeout. The batch continues on the members " +
+      "after a timeout or Control-C.\n\n" +
+      "The checks run only once. To keep enforcing them, use `gcheck deploy`.",
+    exitCodes: {
+      ...BATCH_EXIT_CODES,
+      0: "All checks passed or were repaired on all members.",
+      1: "A check failed or had an error, or the batch was stopped or cancelled before all " +
+        "members had run it.",
+    },
     examples: ["check web.yaml", "check -file web.yaml -target role=web -batch-size 10%"],
     argument: "[FILE]",
     completes: "files",
@@ -95,10 +118,17 @@ export const BATCH_COMMANDS = {
       diff: {
         field: "showsFiles",
         on: true,
-        meaning: "With -dry-run: also show the diffs of the files that would change, except for " +
-          "secret files. Identical diffs are shown once. Requires an admin token.",
+        meaning: "With -dry-run: also show a diff of each file that would change. Secret files " +
+          "are left out, and a diff that is the same on several members is shown once. This flag " +
+          "requires an admin token.",
       },
       ...SENDING,
+      expires: {
+        ...SHARED_FLAGS.expires,
+        unset: `${formatDuration(ROLLOUT_EXPIRES_DEFAULT_MS)} for a roll-out. Any other batch ` +
+          `expires after ${formatDuration(ACTIONS_EXPIRE_DEFAULT_MS)} if it has a repair or an ` +
+          `action, and after ${formatDuration(BATCH_EXPIRES_DEFAULT_MS)} if it only checks`,
+      },
     },
     validate(line) {
       requireChecks(line);
@@ -112,14 +142,20 @@ export const BATCH_COMMANDS = {
     brief: "run a shell command",
     summary: "run an ad hoc command on the members, and show the output, with identical outputs " +
       "grouped",
-    details: "A single argument is run by the shell. Several arguments are run as a program and " +
-      "its arguments, without shell expansion. Put the flags of gcheck before the command. With " +
+    details: "If you give a single argument, the shell runs it. If you give several, they are " +
+      "run as a program and its arguments, without shell expansion. Put the flags of gcheck " +
+      "before the command, because everything after that point belongs to the command. With " +
       "-script, all arguments are passed to the script.\n\n" +
-      "If an output differs only slightly from that of most members, it is shown as a diff; -v " +
-      "shows it in full. The command is killed after -kill-after. Members that restrict actions " +
-      "(-no-actions) refuse it.\n\n" +
-      "Exit codes: as for check. The code is also 1 if the command exits with a non-zero code on " +
-      "any member.",
+      "The command is sent to the members as a batch. If the output of a member differs only " +
+      "slightly from the most common output, gcheck shows it as a diff; -v shows it in full. The " +
+      "command is killed if it runs longer than -kill-after. Members that restrict actions, for " +
+      "example with -no-actions, refuse to run it.",
+    exitCodes: {
+      ...BATCH_EXIT_CODES,
+      0: "The command exited with 0 on all members.",
+      1: "The command failed on a member, or the batch was stopped or cancelled before all " +
+        "members had run it.",
+    },
     examples: ["run uptime", "run -nodes 'web-*' -batch-size 1 systemctl restart nginx"],
     argument: "COMMAND [ARGUMENT…]",
     maxArguments: Infinity,
@@ -130,8 +166,9 @@ export const BATCH_COMMANDS = {
         field: "scriptFile",
         value: INPUT_FILE,
         unset: "none",
-        meaning: "Local script to run, with the interpreter in its #! line, or else with " +
-          "/bin/sh; - is stdin. The arguments of run are passed to it.",
+        meaning: "Run this local script on the members. The script runs with the interpreter in " +
+          "its `#!` line, or else with `/bin/sh`, and gets the arguments of `gcheck run`. To " +
+          "read the script from stdin, give `-`.",
       },
       stdin: {
         field: "sendsStdin",
@@ -141,21 +178,22 @@ export const BATCH_COMMANDS = {
       follow: {
         field: "follows",
         on: true,
-        meaning: "Stream the output while the command runs. Each line is prefixed with its " +
-          "member.",
+        meaning: "Stream the output while the command runs. Each line is prefixed with the name " +
+          "of its member.",
       },
       detach: {
         field: "detaches",
         on: true,
-        meaning: "Keep the command running if the daemon stops, so that it can restart the " +
-          "daemon. The restarted daemon reports the result. Only the first 64 KiB of the output " +
-          "are kept.",
+        meaning: "Keep the command running even if the member's daemon stops. Use this flag for " +
+          "a command that restarts the daemon. The restarted daemon then reports the result. " +
+          "Only the first 64 KiB of the output are kept.",
       },
       same: {
         field: "comparesOutputs",
         on: true,
-        meaning: "Fail on the members whose output differs from that of the majority, and show " +
-          "only the diffs. If there is no majority, all members fail.",
+        meaning: "Compare the outputs of the members. A member fails if its output differs from " +
+          "the output of the majority, and gcheck shows only the diffs. If no output has a " +
+          "majority, all members fail.",
       },
       ...shared("kill-after"),
       plugin: {
@@ -175,13 +213,15 @@ export const BATCH_COMMANDS = {
   copy: defineCommand({
     brief: "copy files to members",
     summary: "copy a local file or folder to the members",
-    details: "DESTINATION is an absolute path to a file or a directory, and may contain " +
-      "variables such as {{node.name}}. To read from stdin, give - as the SOURCE.\n\n" +
-      "A file is replaced atomically, and is left untouched if it is already up to date. For a " +
-      "folder, its contents are copied into DESTINATION, including permissions, symbolic links " +
-      "and empty directories. -dry-run shows the diffs. Members that restrict actions " +
-      "(-no-actions) refuse the copy.\n\n" +
-      "Exit codes: as for check.",
+    details: "SOURCE is a local file or folder. To read a file from stdin, give `-` as the " +
+      "SOURCE. DESTINATION is the absolute path of a file or a directory on the members. It may " +
+      "contain variables such as `{{node.name}}`.\n\n" +
+      "The copy is sent to the members as a batch. A file is replaced atomically, and is left " +
+      "untouched if it is already up to date. For a folder, its contents are copied into " +
+      "DESTINATION, including permissions, symbolic links and empty directories. Use -dry-run to " +
+      "see the diffs first. Members that restrict actions, for example with -no-actions, refuse " +
+      "the copy.",
+    exitCodes: BATCH_EXIT_CODES,
     examples: ["copy -mode 644 motd /etc/motd", "copy -delete -exclude /uploads site /srv/site"],
     argument: "SOURCE DESTINATION",
     maxArguments: 2,
@@ -191,17 +231,17 @@ export const BATCH_COMMANDS = {
       mode: {
         field: "mode",
         value: matching("MODE", /^0?[0-7]{3,4}$/, "an octal mode such as 644"),
-        unset: "an existing file keeps its mode; a new file gets the mode of the source, minus " +
+        unset: "an existing file keeps its mode. A new file gets the mode of the source, without " +
           "write permission for group and others",
         meaning: "Permissions of the copy, in octal.",
       },
       "file-mode": {
         field: "fileMode",
         value: matching("MODE", /^0?[0-7]{3}X?$/, "an octal mode such as 644, or 644X"),
-        unset: "those of the source",
-        meaning: "For a folder: permissions of all files, in octal. With an X after the digits, " +
-          "files that are executable in the source become executable for everyone who may read " +
-          "them.",
+        unset: "the same permissions as in the source",
+        meaning: "For a folder: the permissions of all files, in octal. Add an X, as in `644X`, " +
+          "to keep programs executable. A file that is executable in the source then becomes " +
+          "executable for everyone who may read it.",
       },
       "directory-mode": {
         field: "directoryMode",
@@ -210,35 +250,37 @@ export const BATCH_COMMANDS = {
           /^0?[0-7]?[57][0-7]{2}$/,
           "an octal mode that lets the owner enter, such as 755",
         ),
-        unset: "those of the source",
+        unset: "the same permissions as in the source",
         meaning: "For a folder: permissions of all directories, in octal.",
       },
       owner: {
         field: "owner",
         value: matching("USER", ACCOUNT, "the name or id of a user; -group sets the group"),
-        unset: "that of the file that is replaced, or else the daemon's user",
-        meaning: "Owner of the copy: a name or an id on the member.",
+        unset: "an existing file keeps its owner. A new file belongs to the user that the daemon " +
+          "runs as",
+        meaning: "The owner of the copy, as a user name or id on the member.",
       },
       group: {
         field: "group",
         value: matching("GROUP", ACCOUNT, "the name or id of a group"),
-        unset: "an existing file keeps its group; a new file gets the default group for its " +
-          "directory",
-        meaning: "Group of the copy: a name or an id on the member.",
+        unset: "an existing file keeps its group. A new file gets the same group as any other " +
+          "file that is created in its directory",
+        meaning: "The group of the copy, as a group name or id on the member.",
       },
       validate: {
         field: "validateCommand",
         value: matching("COMMAND", /\S/, "a shell command"),
         unset: "none",
-        meaning: "A shell command that validates the new file before it is installed. " +
-          "$GOSSIPCHECK_FILE is the path of that file. If the command fails, nothing changes. " +
-          "-dry-run does not run it.",
+        meaning: "A shell command that validates the new file on each member before the file is " +
+          "installed. The command finds the path of the new file in `$GOSSIPCHECK_FILE`. If the " +
+          "command fails, the destination is left unchanged. With -dry-run, the command does not " +
+          "run.",
       },
       delete: {
         field: "deletes",
         on: true,
-        meaning: "For a folder: delete the files that are not in the source, except for excluded " +
-          "paths and mount points.",
+        meaning: "For a folder: delete the files in DESTINATION that are not in SOURCE. Excluded " +
+          "paths and mount points are not deleted.",
       },
       exclude: EXCLUDE,
       "max-size": {
@@ -250,10 +292,18 @@ export const BATCH_COMMANDS = {
       template: {
         field: "isTemplate",
         on: true,
-        meaning: "Treat SOURCE as a template, which each member renders with its own values.",
+        meaning: "Treat SOURCE as a template, which each member renders with its own values. " +
+          "With this flag, you can set variables for the template with -var, -vars and " +
+          "-vars-inline.",
       },
       ...shared("var", "vars", "vars-inline"),
-      ...shared("kill-after"),
+      "kill-after": {
+        ...SHARED_FLAGS["kill-after"],
+        unset: `${formatDuration(ACTION_TIMEOUT_DEFAULT_MS)} for a file. For a folder, 10m plus ` +
+          "2 seconds for every 5 MB of its size",
+        meaning: "Stop the copy on a member if it takes longer than this. If you copy a file and " +
+          "give -timeout without this flag, the copy is stopped shortly before that timeout.",
+      },
       ...SENDING,
     },
     validate({ args, settings, given }) {
@@ -268,15 +318,22 @@ export const BATCH_COMMANDS = {
   }),
   fetch: defineCommand({
     brief: "fetch files from members",
-    summary: "download a file or folder from each member to FOLDER/NODE/NAME",
+    summary: "download a file or folder from each member",
     details: "PATH is the absolute path of a file or folder on the members, or a wildcard " +
-      "pattern in quotes.\n\n" +
-      "A downloaded file gets its final name only when it is complete and its checksum is " +
-      "verified. Only you can read it. If a file grows during the transfer, you get the bytes " +
-      "that it had at the start. Members that restrict commands (-no-actions) refuse the " +
-      "request, and no member sends its daemon's keys, secrets or configuration.\n\n" +
-      "Exit codes: 0 all files were downloaded, 1 a member does not have the file, refuses it or " +
-      "cannot read it, 2 invalid usage, 3 a member is unreachable, 4 the daemon is unreachable.",
+      "pattern in quotes. FOLDER is a local folder, in which each member gets a subfolder with " +
+      "its name. For example, `gcheck fetch /var/log/syslog logs` writes `logs/web-1/syslog`.\n\n" +
+      "A downloaded file gets its final name only when it is complete and its checksum has been " +
+      "verified. Only you can read it. If a file grows during the transfer, you get only the " +
+      "bytes that it had when the transfer started.\n\n" +
+      "Members that restrict commands, for example with -no-actions, refuse the request. A " +
+      "member never sends the keys, secrets or configuration of its own daemon.",
+    exitCodes: {
+      0: "All files were downloaded.",
+      1: "A member does not have the file, cannot read it, or refuses to send it.",
+      2: INVALID_USAGE,
+      3: "A member is unreachable.",
+      4: NO_DAEMON,
+    },
     examples: ["fetch /var/log/syslog logs", "fetch -nodes db-1 -max-size 8G /srv/db.dump ."],
     argument: "PATH FOLDER",
     maxArguments: 2,
@@ -287,43 +344,47 @@ export const BATCH_COMMANDS = {
       ...shared("target", "nodes"),
       "alive-only": {
         ...SHARED_FLAGS["alive-only"],
-        meaning: "Skip the members that are currently failed or suspect. They are listed, but do " +
-          "not count as unreachable.",
+        meaning: "Skip the members that appear to be down, that is, whose state is `failed` or " +
+          "`suspect`. The report lists them, but does not count them as unreachable.",
       },
       "max-size": {
         field: "maxFileBytes",
         value: SIZE,
         default: "1G",
-        meaning: "Maximum size to download from each member. A larger file or folder is not " +
-          "sent, and is reported as an error.",
+        meaning: "The maximum size to download from each member. If the file or folder is " +
+          "larger, the member does not send it, and reports an error.",
       },
       exclude: EXCLUDE,
       ...shared("sign"),
       expires: {
         ...SHARED_FLAGS.expires,
         unset: "1h",
-        meaning: "With -sign: how long after signing a member may still start the transfer.",
+        meaning: "With -sign: how long the signed request stays valid. After this time, no " +
+          "member starts a transfer for it.",
       },
       ...shared("v"),
       ...ASKING,
       timeout: {
         ...SHARED_FLAGS.timeout,
-        meaning: "How long to wait for a member that does not respond. A transfer has no time " +
-          "limit while it makes progress.",
+        meaning: "How long to wait for a member that does not respond. A transfer may take " +
+          "longer than this, as long as it makes progress.",
       },
     },
   }),
   reboot: defineCommand({
     brief: "do a rolling reboot",
     summary: "reboot members one at a time, and wait until each is back",
-    details: "Select the members with -target or -nodes. On a terminal, rebooting all members " +
-      "requires -nodes '*'. Use -batch-size to reboot several at once.\n\n" +
-      "Before it reboots, a member waits for its running changes and for the package manager's " +
-      "lock. The reboot is complete when the member has a new boot id and has finished booting. " +
-      "The member is then shown as repaired. If a member is not back after -boot-timeout, the " +
-      "roll-out stops. The member that coordinates the roll-out reboots last. Members that " +
-      "restrict actions must allow the reboot command.\n\n" +
-      "Exit codes: as for check.",
+    details: "Select the members with -target or -nodes. As a safety check, a command that you " +
+      "type in a terminal must have a selection; to reboot all members, give `-nodes '*'`. The " +
+      "reboot is sent as a batch, and rolled out to one member at a time. Use -batch-size to " +
+      "reboot several members at once.\n\n" +
+      "Before a member reboots, it waits until its other changes have finished and the package " +
+      "manager has released its lock. The reboot is complete when the member's kernel reports a " +
+      "new boot id and the system has finished booting. The report then shows the member as " +
+      "`repaired`. If a member is not back within -boot-timeout, the roll-out stops.\n\n" +
+      "The member that gcheck is connected to coordinates the roll-out, and so it reboots last. " +
+      "A member that restricts actions must allow the reboot command.",
+    exitCodes: BATCH_EXIT_CODES,
     examples: ["reboot -nodes web-2", "reboot -target role=web -if-required"],
     rollout: { reboots: true },
     onClusters: "change",
@@ -331,29 +392,30 @@ export const BATCH_COMMANDS = {
       "if-required": {
         field: "ifRequired",
         on: true,
-        meaning: "Reboot only the members that need a reboot, according to the reboot_required " +
-          "check.",
+        meaning: "Reboot only the members that need a reboot, for example after a kernel update. " +
+          "The check type `reboot_required` decides this.",
       },
       force: {
         field: "forces",
         on: true,
-        meaning: "Do not wait for other changes or for the package manager's lock. Use it for a " +
-          "member that is stuck.",
+        meaning: "Reboot without waiting for other changes or for the package manager's lock. " +
+          "Use this flag for a member that is stuck.",
       },
       ...REBOOTING,
       ...SENDING,
-      "batch-size": { ...SHARED_FLAGS["batch-size"], unset: "1" },
+      ...ONE_BY_ONE,
     },
   }),
   patch: defineCommand({
     brief: "install package updates",
     summary: "install pending package updates, on one member at a time",
-    details: "Select the members with -target or -nodes. On a terminal, patching all members " +
-      "requires -nodes '*'.\n\n" +
+    details: "Select the members with -target or -nodes. As a safety check, a command that you " +
+      "type in a terminal must have a selection; to patch all members, give `-nodes '*'`. The " +
+      "upgrade is sent as a batch, and rolled out to one member at a time.\n\n" +
       "Each member refreshes its package index, completes any interrupted installation, and " +
-      "installs the updates with apt, dnf or zypper. The upgrade is non-interactive, and keeps " +
-      "configuration files that were edited. It continues if the daemon restarts.\n\n" +
-      "Exit codes: as for check.",
+      "installs the updates with apt, dnf or zypper. The upgrade asks no questions, and keeps " +
+      "configuration files that you have edited. It continues even if the daemon restarts.",
+    exitCodes: BATCH_EXIT_CODES,
     examples: [
       "patch -target role=web -dry-run",
       "patch -target role=web -drain 10s -healthy web -restart -reboot",
@@ -366,15 +428,17 @@ export const BATCH_COMMANDS = {
       reboot: {
         field: "reboots",
         on: true,
-        meaning: "Afterwards, reboot the member if that is required, while it is still drained. " +
-          "The reboot waits for blocking systemd inhibitor locks.",
+        meaning: "After the upgrade, reboot the member if it needs a reboot. With -drain, the " +
+          "member stays out of the load balancer during the reboot. If a program has blocked " +
+          "shutdowns with a systemd inhibitor lock, the reboot waits until that lock is released.",
       },
       restart: {
         field: "restartsServices",
         on: true,
-        meaning: "Afterwards, restart the services that still run outdated code, while the " +
-          "member is still drained. With -reboot, reboot instead if one of them cannot be " +
-          "restarted, such as dbus.",
+        meaning: "After the upgrade, restart the services that still run outdated code. With " +
+          "-drain, the member stays out of the load balancer during the restarts. Some services, " +
+          "such as dbus, cannot be restarted. If such a service is outdated and you also give " +
+          "-reboot, the member reboots instead.",
       },
       autoremove: {
         field: "autoremoves",
@@ -385,18 +449,21 @@ export const BATCH_COMMANDS = {
       exclude: {
         ...EXCLUDE,
         value: wordList({ placeholder: "PATTERN,…" }),
-        meaning: "Do not upgrade these packages, but list their updates; * and ? are wildcards.",
+        meaning: "Do not upgrade the packages that match these patterns. Their pending updates " +
+          "are still listed. `*` and `?` are wildcards.",
       },
       "skip-unavailable": {
         field: "skipsUnavailable",
         on: true,
-        meaning: "Continue if a repository is unreachable. The outcome is then a warning.",
+        meaning: "Continue even if a package repository is unreachable. The member then reports " +
+          "a warning.",
       },
       ...REBOOTING,
       "kill-after": {
         ...SHARED_FLAGS["kill-after"],
         unset: formatDuration(ACTION_TIMEOUT_MAX_MS),
-        meaning: "Kill the upgrade after this time. The next patch completes it.",
+        meaning: "Kill the upgrade if it is still running after this time. The next `gcheck " +
+          "patch` completes the interrupted upgrade.",
       },
       ...SENDING,
       "dry-run": {
@@ -404,7 +471,7 @@ export const BATCH_COMMANDS = {
         meaning: "Only refresh the package index and show the pending updates, on all members at " +
           "once.",
       },
-      "batch-size": { ...SHARED_FLAGS["batch-size"], unset: "1" },
+      ...ONE_BY_ONE,
     },
     validate({ given, settings }) {
       const bad = settings.excluded?.find((pattern) => !PACKAGE_PATTERN_SYNTAX.test(pattern));
@@ -429,16 +496,24 @@ export const BATCH_COMMANDS = {
   }),
   results: defineCommand({
     brief: "show batches and results",
-    summary: "list recent batches (runs of check, run, copy and similar commands), or show the " +
-      "results of one",
-    details: "Without an ID, lists the batches that the daemon knows, each with its command or " +
-      "checks, its sender, and the numbers of reports, failures and repairs.\n\n" +
-      "With an ID, or a unique prefix of one, shows the current results of that batch, and the " +
-      "members that have yet to run it. With -timeout it waits that long for missing results. " +
-      "You can ask any daemon: it gets the results from the member that sent the batch. If that " +
-      "member is unreachable, the daemon shows only its own results.\n\n" +
-      "Exit codes: as for check. The code is 3 while members have not reported yet, and if the " +
-      "results are partial.",
+    summary: "list recent batches, or show the results of one batch",
+    details: "A batch is one invocation of `gcheck check`, `run`, `copy` or a similar " +
+      "command.\n\n" +
+      "Without an ID, the command lists the batches that the daemon knows. For each batch, it " +
+      "shows the command or the checks, who sent it, and how many members have reported, have " +
+      "failed or were repaired.\n\n" +
+      "With an ID, the command shows the current results of that batch, and the members that " +
+      "have yet to run it. A unique prefix of the id is enough. With -timeout it waits that long " +
+      "for missing results.\n\n" +
+      "You can ask any daemon. It gets the results from the daemon through which the batch was " +
+      "sent. If that daemon is unreachable, you see only the results of the member that you " +
+      "asked.",
+    exitCodes: {
+      ...BATCH_EXIT_CODES,
+      0: "The batches were listed, or the batch with this ID succeeded on all members.",
+      2: "The command line is invalid, or there is no such batch.",
+      3: "A member has not reported yet, or only some of the results are available.",
+    },
     examples: ["results -since 2h", "results 01JG"],
     argument: "[ID]",
     completes: "batches",
@@ -447,8 +522,8 @@ export const BATCH_COMMANDS = {
       ...ASKING,
       timeout: {
         ...SHARED_FLAGS.timeout,
-        meaning: "How long to wait for the daemon's response. If it is given with an ID, also " +
-          "how long to wait for missing results.",
+        meaning: "How long to wait for the daemon's response. If you give this flag together " +
+          "with an ID, gcheck also waits this long for missing results.",
       },
     },
     validate({ args: [id], given, settings }) {
@@ -466,12 +541,17 @@ export const BATCH_COMMANDS = {
   cancel: defineCommand({
     brief: "stop a batch",
     summary: "stop a batch on every member: kill its running actions, and start no new ones",
-    details: "ID is the id of a batch, or a unique prefix of it. Any daemon that knows the batch " +
-      "can cancel it. The command returns as soon as that daemon has started to send the " +
-      "cancellation. Members that are down get it if they return before the batch expires. If " +
-      "all members have already reported, the command says that the batch has ended.\n\n" +
-      "Exit codes: 0 the cancellation is being sent, 2 no such batch, 4 the daemon is " +
-      "unreachable.",
+    details: "ID is the id of a batch, or a unique prefix of that id. `gcheck results` lists the " +
+      "ids. You can cancel a batch through any daemon that knows it.\n\n" +
+      "The command returns as soon as the daemon has started to send the cancellation. A member " +
+      "that is down receives the cancellation if it comes back before the batch expires. If all " +
+      "members have already reported their results, the command only says that the batch has " +
+      "ended.",
+    exitCodes: {
+      0: "The cancellation is being sent.",
+      2: "There is no such batch.",
+      4: NO_DAEMON,
+    },
     examples: ["cancel 01JG", "cancel 01JG -cluster production"],
     argument: "ID",
     completes: "batches",
@@ -480,10 +560,16 @@ export const BATCH_COMMANDS = {
   pause: defineCommand({
     brief: "pause a roll-out",
     summary: "pause the roll-out of a batch, so that no further stage starts",
-    details: "Members that are already running the batch finish it. The others are skipped until " +
-      "you run resume. To pause a schedule, use schedule pause.\n\n" +
-      "Exit codes: 0 the roll-out is paused, 2 no such roll-out, or it has no further stage, 4 " +
-      "the daemon, or the member that sent the batch, is unreachable.",
+    details: "ID is the id of the batch, or a unique prefix of that id. Members that are already " +
+      "running the batch finish it. The remaining members are skipped until you run `gcheck " +
+      "resume`.\n\n" +
+      "This command is for batches only. To pause a schedule, use `gcheck schedule pause`.",
+    exitCodes: {
+      0: "The roll-out is paused.",
+      2: "There is no such roll-out, or it has no stage left to start.",
+      4: "The daemon is unreachable, or the daemon through which the batch was sent is " +
+        "unreachable.",
+    },
     examples: ["pause 01JG", "pause 01JG -cluster production"],
     argument: "ID",
     completes: "batches",
@@ -492,10 +578,11 @@ export const BATCH_COMMANDS = {
   resume: defineCommand({
     brief: "resume a roll-out",
     summary: "resume a stopped or paused roll-out on the members that it skipped",
-    details: "Members that have already run the batch do not run it again. The failures that " +
-      "stopped the roll-out no longer count against -max-failures. The command waits for the " +
-      "roll-out to end, and shows the results of all its members.\n\n" +
-      "Exit codes: as for check.",
+    details: "ID is the id of the batch, or a unique prefix of that id. Members that have " +
+      "already run the batch do not run it again. The failures that stopped the roll-out no " +
+      "longer count towards its -max-failures. The command waits for the roll-out to end, and " +
+      "then shows the results of all its members.",
+    exitCodes: BATCH_EXIT_CODES,
     examples: ["resume 01JG", "resume 01JG -no-wait"],
     argument: "ID",
     completes: "batches",

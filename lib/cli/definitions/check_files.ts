@@ -6,6 +6,7 @@ import { UsageError } from "../../base/errors.ts";
 import { SECRETS_DIRECTORY } from "../../base/secret_paths.ts";
 import { DIRECTORY, durationBetween } from "../../config/value_kinds.ts";
 import { defineCommand, requireChecks } from "./command.ts";
+import { NO_DAEMON } from "./exit_codes.ts";
 import { ASKING, OUTPUT, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
 /** The group in the order of help. */
@@ -13,20 +14,29 @@ export const CHECK_FILE_COMMANDS = {
   add: defineCommand({
     brief: "generate checks",
     summary: "generate checks from the current state of this host",
-    details: "TYPE is file, process, service, package, user, group, port, listening, mount, " +
-      "interface, kernel_param, http, dns, cert_file or command. Each NAME gets a check that " +
-      "passes now. If the thing does not exist, the check expects it to be absent, and a message " +
-      "says so.\n\n" +
-      "Without -file, the checks are printed. With -file, they are appended to that file, which " +
-      "is created if necessary; its existing content is not changed. No daemon is needed.\n\n" +
-      "Exit codes: 0 the checks were written, 1 the state could not be read, 2 invalid usage, or " +
-      "a check with that name exists.",
+    details: "For each NAME, the command inspects this host, and generates a check that passes " +
+      "in the host's current state. For example, `gcheck add service nginx` generates a check " +
+      "for the service nginx. If the named item does not exist, the check expects it to be " +
+      "absent, and gcheck prints a notice.\n\n" +
+      "TYPE is one of file, process, service, package, user, group, port, listening, mount, " +
+      "interface, kernel_param, http, dns, cert_file and command.\n\n" +
+      "By default, the checks are printed. With -file, they are appended to that file, which is " +
+      "created if necessary. The existing content of the file is not changed. No daemon is " +
+      "needed.",
+    exitCodes: {
+      0: "The checks were written.",
+      1: "The current state could not be read.",
+      2: "The command line is invalid, or the file already has a check with the same name.",
+    },
     examples: ["add -file web.yaml service nginx", "add package nginx curl"],
     argument: "TYPE NAME…",
     maxArguments: Infinity,
     flags: {
       file: { ...SHARED_FLAGS.file, meaning: "The check file to append to.", unset: "stdout" },
-      format: { ...SHARED_FLAGS.format, unset: "that of -file, or else yaml" },
+      format: {
+        ...SHARED_FLAGS.format,
+        unset: "the format of the file that -file names, or else yaml",
+      },
     },
     permissions: { processes: true, files: true },
     validate({ settings: { files = [] } }) {
@@ -38,9 +48,13 @@ export const CHECK_FILE_COMMANDS = {
   validate: defineCommand({
     brief: "check a file's syntax",
     summary: "show every error in a check file or a fleet file, with its position",
-    details: "Sends nothing, and needs no daemon. Each FILE is validated separately. Files that " +
-      "are given by a repeated -file are validated together, as one.\n\n" +
-      "Exit codes: 0 all files are valid, 2 a file is invalid.",
+    details: "The command sends nothing, and needs no daemon. Each FILE argument is validated " +
+      "separately. To validate several files together, as if they were one file, give each of " +
+      "them with -file instead.",
+    exitCodes: {
+      0: "All files are valid.",
+      2: "A file is invalid.",
+    },
     examples: ["validate web.yaml", "validate fleet.yaml db.yaml"],
     argument: "[FILE…]",
     maxArguments: Infinity,
@@ -51,9 +65,13 @@ export const CHECK_FILE_COMMANDS = {
   "local-check": defineCommand({
     brief: "run checks on this host",
     summary: "run checks on this host only, without repairs, actions or a daemon",
-    details: "Shows the outcome of every check in the file.\n\n" +
-      "Exit codes: 0 all checks passed, 1 a check failed or had an error, 2 invalid usage or " +
-      "file.",
+    details: "The command shows the outcome of every check in the file. It is useful for trying " +
+      "out a check file before you send it to the cluster.",
+    exitCodes: {
+      0: "All checks passed.",
+      1: "A check failed or had an error.",
+      2: "The command line or the file is invalid.",
+    },
     examples: ["local-check web.yaml", "local-check web.yaml -retry-timeout 1m -output junit"],
     argument: "[FILE]",
     completes: "files",
@@ -63,8 +81,8 @@ export const CHECK_FILE_COMMANDS = {
         field: "retryTimeoutMs",
         value: durationBetween({ least: 0, most: 24 * 3_600_000 }),
         default: "0",
-        meaning: "Retry all checks until they pass or this time has passed; 0 runs them once. " +
-          "Only the results of the last attempt are printed.",
+        meaning: "Run all checks again and again, until they all pass or this time is over. Only " +
+          "the results of the last attempt are printed. With 0, the checks run once.",
       },
       sleep: {
         field: "sleepMs",
@@ -76,7 +94,8 @@ export const CHECK_FILE_COMMANDS = {
         field: "secretsDirectory",
         value: DIRECTORY,
         default: SECRETS_DIRECTORY,
-        meaning: "Directory of secrets: the file NAME in it is the value of {{secrets.NAME}}.",
+        meaning: "The directory that contains the secrets, with one file for each. " +
+          "`{{secrets.NAME}}` in a check is replaced by the content of the file NAME.",
       },
       ...shared("quiet", "v"),
       ...OUTPUT,
@@ -87,11 +106,19 @@ export const CHECK_FILE_COMMANDS = {
   render: defineCommand({
     brief: "render a template",
     summary: "render the template of a check for one member, and print the result",
-    details: "Name the check as SCHEDULE/CHECK, which requires an admin token, or as a check in " +
-      "-file. Nothing runs on the member. Secrets and the member's environment variables are " +
-      "shown as placeholders.\n\n" +
-      "Exit codes: 0 the file was printed, 1 the template has an error for this member, 2 " +
-      "invalid usage or file, 4 the daemon is unreachable.",
+    details: "Use this command to preview the file that a member would get from a template. " +
+      "Select exactly one member with -nodes, and name the check in one of two ways:\n" +
+      "- `SCHEDULE/CHECK` is a check of a schedule in the cluster. This form requires an admin " +
+      "token.\n" +
+      "- `CHECK` is a check in the local file that you give with -file.\n\n" +
+      "Nothing runs on the member. Secrets and the member's environment variables are shown as " +
+      "placeholders.",
+    exitCodes: {
+      0: "The rendered file was printed.",
+      1: "The template has an error for this member.",
+      2: "The command line or a file is invalid.",
+      4: NO_DAEMON,
+    },
     examples: ["render -nodes lb-1 lb/conf", "render -nodes web-1 -file web.yaml conf"],
     argument: "[SCHEDULE/]CHECK",
     flags: { ...READING, ...shared("nodes", "v"), ...ASKING },
@@ -99,9 +126,13 @@ export const CHECK_FILE_COMMANDS = {
   convert: defineCommand({
     brief: "convert Goss files",
     summary: "convert check files or Goss files to one check file in YAML",
-    details: "Prints the checks, with all includes expanded. Variables such as {{vars.x}} are " +
-      "kept, but the templates of a Goss file are rendered. No daemon is needed.\n\n" +
-      "Exit codes: 0 the checks were printed, 2 invalid usage or file.",
+    details: "The command prints the checks to stdout, with all includes expanded. It leaves " +
+      "variables such as `{{vars.x}}` as they are. However, if a Goss file contains template " +
+      "expressions, those are rendered. No daemon is needed.",
+    exitCodes: {
+      0: "The checks were printed.",
+      2: "The command line or a file is invalid.",
+    },
     examples: ["convert -file goss.yaml > web.yaml", "convert -file web.yaml -var port=8080"],
     flags: READING,
     validate: requireChecks,

@@ -2,6 +2,8 @@
  * The commands that show and change the members, and those that set up the service of this host.
  * @module
  */
+import { formatDuration } from "../../base/duration.ts";
+import { ACTIONS_EXPIRE_DEFAULT_MS } from "../../base/limits.ts";
 import {
   LABEL,
   LISTEN_ADDRESS,
@@ -11,6 +13,7 @@ import {
 } from "../../config/value_kinds.ts";
 import { COLUMNS } from "../inventory_columns.ts";
 import { defineCommand } from "./command.ts";
+import { BATCH_EXIT_CODES, CHANGE_EXIT_CODES, INVALID_USAGE, NO_DAEMON } from "./exit_codes.ts";
 import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
 /** The flags that describe the node of this host. */
@@ -30,7 +33,7 @@ const NODE = {
   advertise: {
     field: "advertise",
     value: REMOTE_ADDRESS,
-    unset: "as for gossipcheckd",
+    unset: "the daemon detects the address of this host",
     meaning: "The address that other members use to reach this member.",
   },
   http: {
@@ -44,12 +47,14 @@ const NODE = {
     field: "nodeAgentCheck",
     value: LISTEN_ADDRESS,
     unset: "none",
-    meaning: "The address on which this member answers HAProxy's agent-check.",
+    meaning: "The address on which this member answers HAProxy's `agent-check`, which tells " +
+      "HAProxy when to stop sending it traffic.",
   },
   ephemeral: {
     field: "ephemeral",
     on: true,
-    meaning: "This host is autoscaled; see -ephemeral of gossipcheckd.",
+    meaning: "Mark this host as autoscaled. When it stops, the cluster forgets it without an " +
+      "alert. The -ephemeral flag of gossipcheckd has the details.",
   },
 } as const;
 const LOCAL_DAEMON = shared("server", "token-file", "timeout");
@@ -59,10 +64,17 @@ export const CLUSTER_COMMANDS = {
   "list-members": defineCommand({
     brief: "list the members (ls)",
     summary: "list the members of the cluster, as the daemon sees them",
-    details: "Shows each member that -target and -nodes select, with its name, address, state " +
-      "(alive, suspect, left or failed), gossipcheck version and tags.\n\n" +
-      "Exit codes: 0 the members were listed, 2 invalid usage, or a name in -nodes is unknown, 4 " +
-      "the daemon is unreachable.",
+    details: "For each member, the command shows the name, address, state, gossipcheck version " +
+      "and tags. Use -target or -nodes to list only some members. The state is one of these:\n" +
+      "- `alive`: the member responds.\n" +
+      "- `suspect`: the member has stopped responding, and may be down.\n" +
+      "- `failed`: the member is considered down.\n" +
+      "- `left`: the member's daemon was shut down cleanly.",
+    exitCodes: {
+      0: "The members were listed.",
+      2: "The command line is invalid, or -nodes names a member that does not exist.",
+      4: NO_DAEMON,
+    },
     examples: ["list-members -target role=web", "list-members -output csv"],
     aliases: ["members", "ls"],
     hasRows: true,
@@ -72,12 +84,18 @@ export const CLUSTER_COMMANDS = {
   facts: defineCommand({
     brief: "show OS, memory and more",
     summary: "show the facts of the members, such as their OS, CPUs and memory, grouped by value",
-    details: "Shows the operating system, architecture, kernel, CPUs, memory and other facts of " +
-      "the members that -target and -nodes select. You can use the name of each fact in -target. " +
-      "For a member that is not alive, the last known facts are shown. With -columns or -output " +
-      "csv, the output is an inventory with one row for each member.\n\n" +
-      "Exit codes: as for list-members. The code is 3 if a member did not report the value of a " +
-      "column.",
+    details: "Facts are values that each member detects about itself, such as its operating " +
+      "system, architecture, kernel, CPUs and memory. You can use any fact in a -target " +
+      "condition, as in `-target os=debian`. For a member that is down, the command shows the " +
+      "last known facts.\n\n" +
+      "By default, members with the same value are grouped together. With -columns or `-output " +
+      "csv`, the output is an inventory with one row for each member.",
+    exitCodes: {
+      0: "The facts were shown.",
+      2: "The command line is invalid, or -nodes names a member that does not exist.",
+      3: "A member did not report the value of a column.",
+      4: NO_DAEMON,
+    },
     examples: [
       "facts -nodes 'web-*'",
       "facts -columns os,uptime,tags.role,package:nginx -output csv",
@@ -89,9 +107,10 @@ export const CLUSTER_COMMANDS = {
         field: "inventoryColumns",
         value: COLUMNS,
         unset: "all facts",
-        meaning: "The columns of the inventory. Each is a fact, address, version, tags, " +
-          "tags.KEY, uptime or package:NAME. The last two are queried from the members in a " +
-          "batch, which requires a check or admin token.",
+        meaning: "The columns of the inventory. A column is the name of a fact, or one of " +
+          "`address`, `version`, `tags`, `tags.KEY`, `uptime` and `package:NAME`. For `uptime` " +
+          "and `package:NAME`, gcheck has to query the members, which requires a token with " +
+          "check or admin permissions.",
       },
       ...shared("target", "nodes", "sign", "v"),
       ...ASKING,
@@ -99,11 +118,14 @@ export const CLUSTER_COMMANDS = {
   }),
   tags: defineCommand({
     brief: "set or unset tags",
-    summary: "set or unset the tags (labels) of the daemon's member, or of the members in -nodes",
-    details: "set takes KEY=VALUE, and unset takes KEY. A change persists across restarts and " +
-      "reloads, until the member's configuration changes the same tag. Members that restrict " +
-      "actions (-no-actions) refuse it.\n\n" +
-      "Exit codes: as for check.",
+    summary: "set or unset the tags (labels) of members",
+    details: "`set` takes one or more tags as KEY=VALUE, and `unset` takes one or more keys. " +
+      "Without -nodes, the command changes the member that gcheck is connected to, which is " +
+      "usually this host.\n\n" +
+      "A change persists when the daemon restarts or reloads. It lasts until you change the same " +
+      "tag in the member's configuration. The change is sent as a batch, and members that " +
+      "restrict actions, for example with -no-actions, refuse it.",
+    exitCodes: BATCH_EXIT_CODES,
     examples: ["tags set role=web -nodes web-1", "tags unset role"],
     argument: "TAG…",
     maxArguments: Infinity,
@@ -113,23 +135,28 @@ export const CLUSTER_COMMANDS = {
     },
     defaultsToOwnNode: true,
     flags: {
-      nodes: { ...SHARED_FLAGS.nodes, unset: "the daemon's member" },
-      ...shared("alive-only", "expires", "sign", "v"),
+      nodes: { ...SHARED_FLAGS.nodes, unset: "the member that gcheck is connected to" },
+      ...shared("alive-only"),
+      expires: { ...SHARED_FLAGS.expires, unset: formatDuration(ACTIONS_EXPIRE_DEFAULT_MS) },
+      ...shared("sign", "v"),
       ...ASKING,
       timeout: { ...SHARED_FLAGS.timeout, meaning: "How long to wait for results." },
     },
   }),
   forget: defineCommand({
     brief: "remove failed members",
-    summary: "remove members that have failed or left from the cluster",
-    details: "Each NAME is written as for -nodes. A pattern matches only members that have " +
-      "failed or left.\n\n" +
-      "Forgotten members no longer appear in list-members, in new batches or in the status, and " +
-      "their alerts are resolved. Members that are down or join later learn of the removal too. " +
-      "If a forgotten member comes back, it joins again.\n\n" +
-      "Exit codes: 0 all members have the change, 1 a member refuses it, 2 invalid usage, or the " +
-      "member is alive or unknown, 3 a member is unreachable or its version is too old, 4 the " +
-      "daemon is unreachable.",
+    summary: "remove members that are down or shut down from the cluster",
+    details: "Each NAME is the name of a member, or a pattern such as `'worker-*'` or " +
+      "`web-[08-10]`. You can forget only members whose state is `failed` or `left`, and a " +
+      "pattern matches only such members.\n\n" +
+      "A forgotten member no longer appears in `gcheck list-members` or in the status, new " +
+      "batches no longer target it, and its alerts are resolved. Other members that are down, or " +
+      "that join later, also learn of the removal. If the forgotten member comes back, it joins " +
+      "the cluster again.",
+    exitCodes: {
+      ...CHANGE_EXIT_CODES,
+      2: "The command line is invalid, or the named member is still alive or does not exist.",
+    },
     examples: ["forget web-3", "forget 'worker-*'"],
     argument: "NAME…",
     maxArguments: Infinity,
@@ -140,10 +167,14 @@ export const CLUSTER_COMMANDS = {
     brief: "start a new cluster",
     summary: "start a new cluster on this host: create a key, write the configuration, and start " +
       "the service",
-    details: "Requires root and the systemd unit gossipcheck.service. The command is idempotent. " +
-      "It refuses a host that already has a different configuration.\n\n" +
-      "Exit codes: 0 the service is running, 1 it did not start (the written files are removed), " +
-      "2 invalid usage (nothing was changed).",
+    details: "The command requires root and systemd, and starts the daemon as " +
+      "`gossipcheck.service`. It is idempotent, so you can safely run it again. If the host is " +
+      "already configured differently, the command refuses to change it.",
+    exitCodes: {
+      0: "The service is running.",
+      1: "The service did not start. The files that the command wrote were removed again.",
+      2: "The command line is invalid. Nothing was changed.",
+    },
     examples: [
       "init -cluster-name production -tags role=web",
       "init -advertise 10.0.0.5:3505 -http 127.0.0.1:3507",
@@ -162,7 +193,8 @@ export const CLUSTER_COMMANDS = {
         field: "label",
         value: LABEL,
         unset: "none",
-        meaning: "The label of the cluster. Members drop traffic that has another label.",
+        meaning: "A label that keeps this cluster apart from others on the same network. Members " +
+          "drop any traffic that has a different label.",
       },
       ...LOCAL_DAEMON,
     },
@@ -171,10 +203,13 @@ export const CLUSTER_COMMANDS = {
   "join-token": defineCommand({
     brief: "print a join token",
     summary: "print the secret token that gcheck join needs to add a host to this cluster",
-    details: "The token contains addresses of members, and the cluster's name, label, id and " +
-      "keys. Anyone who has it can run commands on the members.\n\n" +
-      "Exit codes: 0 the token was printed, 2 the configuration has no key or cannot be read, 4 " +
-      "the daemon is unreachable.",
+    details: "The token contains the addresses of some members, and the name, label, id and keys " +
+      "of the cluster. Keep it secret, because anyone who has it can run commands on all members.",
+    exitCodes: {
+      0: "The token was printed.",
+      2: "The configuration of this host has no cluster key, or cannot be read.",
+      4: NO_DAEMON,
+    },
     examples: [
       "join-token | ssh web-2 sudo gcheck join",
       "join-token | ssh db-1 sudo gcheck join -tags role=db",
@@ -185,12 +220,17 @@ export const CLUSTER_COMMANDS = {
   join: defineCommand({
     brief: "join a cluster",
     summary: "add this host to a cluster: read a join token from stdin, and start the service",
-    details: "Requires root and the systemd unit gossipcheck.service. The command is idempotent. " +
-      "It refuses a host that already has a different configuration. It waits up to -timeout " +
-      "until this host has joined and another member can reach it, and otherwise explains what " +
-      "is wrong.\n\n" +
-      "Exit codes: 0 the host has joined, 1 it has not (the written files are removed), 2 " +
-      "invalid usage or token (nothing was changed).",
+    details: "Get the join token by running `gcheck join-token` on an existing member. The " +
+      "command requires root and systemd, and starts the daemon as `gossipcheck.service`. It is " +
+      "idempotent, so you can safely run it again. If the host is already configured " +
+      "differently, the command refuses to change it.\n\n" +
+      "The command waits until this host has joined and another member can reach it. If that " +
+      "does not happen within -timeout, it explains what is wrong.",
+    exitCodes: {
+      0: "The host has joined.",
+      1: "The host has not joined. The files that the command wrote were removed again.",
+      2: "The command line or the token is invalid. Nothing was changed.",
+    },
     examples: ["join -tags role=db < token", "join -node-name worker-7 -ephemeral < token"],
     argumentRefusal: "join takes no argument: it reads the token from stdin",
     flags: {
@@ -206,11 +246,16 @@ export const CLUSTER_COMMANDS = {
   leave: defineCommand({
     brief: "leave the cluster",
     summary: "remove this host from the cluster, and stop and disable its service",
-    details: "Requires root. Removes the key and the configuration that init or join wrote, but " +
-      "keeps the state directory. The command is idempotent.\n\n" +
-      "Exit codes: 0 the host has left, 2 invalid usage, 3 it has left, but could not notify any " +
-      "member (run forget on one of them), 4 the daemon is running but does not respond (nothing " +
-      "was changed).",
+    details: "The command requires root. It removes the key and the configuration that `gcheck " +
+      "init` or `gcheck join` wrote, but keeps the daemon's state directory. It is idempotent, " +
+      "so you can safely run it again.",
+    exitCodes: {
+      0: "The host has left the cluster.",
+      2: INVALID_USAGE,
+      3: "The host has left, but could not notify any other member. Run `gcheck forget NAME` on " +
+        "another member.",
+      4: "The daemon is running, but does not respond. Nothing was changed.",
+    },
     examples: ["leave"],
     flags: { ...shared("sign"), ...LOCAL_DAEMON },
     permissions: { processes: true, files: true },

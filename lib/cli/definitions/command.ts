@@ -8,7 +8,8 @@
  * cancel: defineCommand({
  *   brief: "stop a batch",
  *   summary: "stop a batch on every node",
- *   details: "Exit status: …",
+ *   details: "ID is the id of a batch, or a unique prefix of that id.",
+ *   exitCodes: { 0: "The cancellation is being sent.", 4: NO_DAEMON },
  *   examples: ["cancel 01JG"],
  *   argument: "ID",
  *   completes: "batches",
@@ -29,6 +30,7 @@ import type { RolloutOptions } from "../../model/progress.ts";
 import { reportFormat } from "../../status/formats/registry.ts";
 import type { NameKind } from "../completion/name_kinds.ts";
 import { adviseWithout, suggestStep } from "../synonyms.ts";
+import type { ExitCodes } from "./exit_codes.ts";
 
 /** Flags of `gcheck` by name, in the order of help. */
 export type ClientFlagTable = Readonly<
@@ -77,8 +79,9 @@ export interface Step {
 export interface Command extends CommandText {
   /** For the overview of `gcheck help`: at most 24 characters. */
   readonly brief: string;
-  /** The rest of `gcheck help COMMAND`. */
+  /** The description for `gcheck help COMMAND` and for the reference, in the markup of `config/help.ts`. */
   readonly details: string;
+  readonly exitCodes?: ExitCodes;
   /** Command lines after `gcheck`: at least one, and one for each step. */
   readonly examples: readonly string[];
   /** Other names that are accepted. */

@@ -6,6 +6,7 @@ import { formatDuration } from "../../base/duration.ts";
 import type { RolloutOptions } from "../../model/progress.ts";
 import { anyText } from "../flag_values.ts";
 import { defineCommand } from "./command.ts";
+import { NO_DAEMON } from "./exit_codes.ts";
 import { SCHEDULE_FLAGS } from "./schedules.ts";
 import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
@@ -28,13 +29,14 @@ export const ROLE_FLAGS = {
     field: "name",
     value: anyText("NAME"),
     unset: "the name of the file, without its extension",
-    meaning: "The name of the schedule that is created from a role.",
+    meaning: "The name of the schedule that is created from the role.",
   },
   ...shared("format", "var", "vars", "vars-inline"),
   ...SETTINGS,
   every: {
     ...SETTINGS.every,
-    unset: `that of the existing schedule, or else ${formatDuration(ROLE_EVERY_MS)}`,
+    unset: `the interval of the existing schedule, or ${formatDuration(ROLE_EVERY_MS)} for a new ` +
+      "schedule",
   },
 } as const;
 
@@ -42,14 +44,16 @@ const PRUNE = {
   prune: {
     field: "prunes",
     on: true,
-    meaning: "Also remove the schedules that are not in the fleet file. If the file has the key " +
-      "secrets, also remove the secrets that a fleet file has set and that are no longer in it.",
+    meaning: "Also remove the schedules that are not in the fleet file. If the file has a " +
+      "`secrets` section, also remove the secrets that are missing from that section. A secret " +
+      "is removed only if a fleet file had set it, so secrets from `gcheck secret set` stay.",
   },
 } as const;
 
-const ABOUT_FILE = "FILE is a fleet file or a role. A role becomes a schedule that is named " +
-  "after its file. If that schedule exists, it keeps the settings that you do not give, but not " +
-  "its variables. Without a terminal, a new schedule requires -target or -nodes.";
+const ABOUT_FILE = "FILE is a fleet file or a role. A role becomes one schedule, which is named " +
+  "after the file. If that schedule already exists, it keeps each setting that you do not " +
+  "override with a flag. Its variables are not kept, so give -var and -vars again each time. In " +
+  "a script, you must give -target or -nodes for a new schedule.";
 
 /** The commands in the order of help. */
 export const DEPLOY_COMMANDS = {
@@ -57,11 +61,17 @@ export const DEPLOY_COMMANDS = {
     brief: "preview a deploy",
     summary: "show what deploy would change on the members, without changing anything (a dry run)",
     details: `${ABOUT_FILE}\n\n` +
-      "The plan shows the diffs of files, package changes, service restarts, drift, and what " +
-      "would no longer be managed. Checks run, but repairs and actions do not. With a view " +
-      "token, plan only compares the definitions.\n\n" +
-      "Exit codes: 0 the plan can be applied, 1 one of its steps cannot work, 2 invalid usage or " +
-      "file, 3 a member is unreachable, 4 the daemon is unreachable.",
+      "The plan shows the diffs of files, package changes, service restarts and drift. It also " +
+      "lists what would no longer be managed. To make the plan, the members run the checks, but " +
+      "no repairs or actions. If your token has only view permissions, the members run nothing, " +
+      "and gcheck only compares FILE with the schedules that are stored in the cluster.",
+    exitCodes: {
+      0: "The plan can be deployed.",
+      1: "A step of the plan cannot work, or you gave -strict and something would change.",
+      2: "The command line or a file is invalid.",
+      3: "A member is unreachable.",
+      4: NO_DAEMON,
+    },
     examples: ["plan fleet.yaml", "plan web.yaml -target role=web", "plan fleet.yaml -strict"],
     argument: "FILE",
     completes: "files",
@@ -79,12 +89,18 @@ export const DEPLOY_COMMANDS = {
     brief: "roll out a role or fleet",
     summary: "show the plan, roll it out to a canary and then in stages, and roll back on failure",
     details: `${ABOUT_FILE}\n\n` +
-      "Schedules are deployed one after another. A member that is down or silenced is skipped, " +
-      "and gets the change later. Jobs and cron schedules are stored, but not run. If the " +
-      "command is interrupted, run it again to continue.\n\n" +
-      "Exit codes: 0 everything is deployed (a new plan would be empty), 1 the deployment failed " +
-      "or was refused, 2 invalid usage or file (nothing was sent), 3 a member is down or " +
-      "silenced, or a schedule is paused, 4 the daemon is unreachable.",
+      "The schedules of a fleet file are deployed one after another. A member that is down or " +
+      "silenced is skipped, and gets the change later. A schedule with -job or -cron is only " +
+      "stored, and runs at its scheduled time. If the command is interrupted, run it again to " +
+      "continue.",
+    exitCodes: {
+      0: "Everything is deployed, so a new plan would show no changes.",
+      1: "The deployment failed or was refused.",
+      2: "The command line or a file is invalid. Nothing was sent.",
+      3: "The deployment is incomplete, because a member is down or silenced, or a schedule is " +
+        "paused.",
+      4: NO_DAEMON,
+    },
     examples: [
       "deploy fleet.yaml",
       "deploy web.yaml -target role=web",
@@ -104,23 +120,28 @@ export const DEPLOY_COMMANDS = {
       force: {
         field: "forces",
         on: true,
-        meaning: "Deploy even if the plan has a new step that cannot work, or a target that " +
-          "looks mistyped or would lose all its members. Also store a schedule that no member " +
-          "can test. A failure is still rolled back.",
+        meaning: "Deploy in the following cases, in which gcheck would otherwise stop. A change " +
+          "that fails is still rolled back.\n" +
+          "- Your change adds a step that the plan marks as `cannot work`.\n" +
+          "- A new target looks mistyped, or no longer selects any member.\n" +
+          "- No member can test the change, for example because all are down. The schedule is " +
+          "then stored untested.",
       },
       "batch-size": {
         ...SHARED_FLAGS["batch-size"],
-        meaning: "Change N members at a time, or N percent of them. In a list such as 1,10%,50%, " +
-          "the last size repeats.",
+        meaning: "Change N members at a time, or N percent of the members. You can give a list " +
+          "of sizes, of which the last one repeats: `1,10%,50%` changes one member, then 10%, " +
+          "and then 50% at a time.",
         tradeOff: undefined,
-        unset: "that of the fleet file, or else 1,25%",
+        unset: "the value in the fleet file, or else `1,25%`",
       },
       "stage-delay": {
         ...SHARED_FLAGS["stage-delay"],
-        meaning: "How long to monitor a stage for failures. It applies to the first stage, and " +
-          "to each later stage before the next one starts.",
-        unset: `that of the fleet file, or else ${formatDuration(CANARY_WATCH_MS)} for a first ` +
-          "stage that has restarted or reloaded a service",
+        meaning: "How long to monitor the members of a stage for failures before the next stage " +
+          "starts. The first stage is monitored even if it is the only stage.",
+        unset: "the value in the fleet file. Without such a value, only the first stage is " +
+          `monitored, for ${formatDuration(CANARY_WATCH_MS)}, and only if it has restarted or ` +
+          "reloaded a service",
       },
       ...PRUNE,
       ...ROLE_FLAGS,

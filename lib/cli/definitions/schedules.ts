@@ -9,6 +9,7 @@ import { durationBetween, integerBetween, wordList } from "../../config/value_ki
 import { AMOUNT_FLAG } from "../flag_values.ts";
 import { DEFAULT_TIME_ZONE } from "../time_zones.ts";
 import { defineCommand, requireTextForDiff } from "./command.ts";
+import { CHANGE_EXIT_CODES } from "./exit_codes.ts";
 import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
 /** The values of the flags that are not given. */
@@ -28,8 +29,10 @@ const NAMES = wordList({ placeholder: "NAME,…" });
 const STAGES = {
   "batch-size": {
     ...SHARED_FLAGS["batch-size"],
-    meaning: "Roll out a new version in stages of N members, or N percent of them. If it fails " +
-      "on a member, roll it back on all. In a list such as 1,10%,50%, the last size repeats.",
+    meaning: "Roll out a new version of the schedule in stages of N members, or of N percent of " +
+      "the members. If the new version fails on one member, it is rolled back on all members. " +
+      "You can give a list of sizes, of which the last one repeats: `1,10%,50%` changes one " +
+      "member, then 10%, and then 50% at a time.",
     tradeOff: undefined,
     unset: "all members at once",
   },
@@ -42,29 +45,30 @@ export const SCHEDULE_FLAGS = {
     field: "everyMs",
     value: PERIOD,
     unset: "none",
-    meaning: "How often the schedule runs. The members spread their runs over this interval.",
+    meaning: "How often the schedule runs. The members do not all run at the same moment, but " +
+      "spread their runs over this interval.",
   },
   ...shared("cron", "time-zone", "target", "nodes"),
   job: {
     field: "isJob",
     on: true,
-    meaning: "Treat the repairs as planned work, such as patching. A check that is waiting for " +
-      "its repair is shown as due, and does not alert. A failed repair, an error or a missed run " +
-      "does alert.",
+    meaning: "Treat the repairs as planned work, such as patching, rather than as faults. A " +
+      "check that is waiting for its repair is then shown as `due`, and raises no alert. A " +
+      "failed repair, an error or a missed run still raises an alert.",
   },
   "max-repairing": {
     field: "maxRepairing",
     value: AMOUNT_FLAG,
     unset: "no limit",
-    meaning: "Concurrency limit: at most N members, or N percent of the targeted ones, repair " +
-      "for this schedule at once. A member that cannot reach a quorum of the voters (-arbiters) " +
-      "does not repair.",
+    meaning: "Limit how many members may repair for this schedule at the same time, as a number " +
+      "or as a percentage of the targeted members. A few members, the voters, enforce this limit " +
+      "(see -arbiters). A member that cannot reach a majority of the voters does not repair.",
   },
   "max-repairs": {
     field: "maxRepairs",
     value: COUNT,
     unset: String(SCHEDULE_DEFAULTS.maxRepairs),
-    meaning: "Repair limit: how often a member may repair the same check within -repair-window.",
+    meaning: "Limit how many times a member may repair the same check within -repair-window.",
   },
   "repair-window": {
     field: "repairWindowMs",
@@ -74,70 +78,80 @@ export const SCHEDULE_FLAGS = {
   },
   "max-failures": {
     ...SHARED_FLAGS["max-failures"],
-    meaning: "Halt all repairs as soon as repairs have failed on this many members, so 1 halts " +
-      "at the first failure (the roll-out of a batch tolerates that many).",
-    unset: "never",
+    value: { ...SHARED_FLAGS["max-failures"].value, placeholder: "N" },
+    meaning: "Halt the schedule's repairs on all members as soon as repairs have failed on this " +
+      "many members. With 1, the first failure halts them. Note that -max-failures of a batch " +
+      "counts differently: there, 1 tolerates one failure, and stops at the second.",
+    unset: "no limit",
   },
   arbiters: {
     field: "arbiters",
     value: NAMES,
-    unset: "the schedule's current voters, or else auto",
-    meaning: "The voters: the members that enforce -max-repairing and -max-failures by quorum. " +
-      "Three or five are best. With auto, up to five members are chosen, and are replaced if " +
-      "they are forgotten or stay down.",
+    unset: "the current voters of an existing schedule, or else `auto`",
+    meaning: "The members that act as voters. The voters enforce -max-repairing and " +
+      "-max-failures by majority (quorum), so three or five voters are best. With `auto`, " +
+      "gossipcheck chooses up to five voters, and replaces a voter that stays down or is removed " +
+      "with `gcheck forget`.",
   },
   drain: {
     ...SHARED_FLAGS.drain,
-    meaning: "Take a member out of the load balancer this long before its repairs. Its health " +
-      "endpoints return 503 until it is healthy again. The next member starts when it has been " +
-      "back for the same time. A member that fails stays drained, and raises an alert. With this " +
-      "flag, -max-repairing defaults to 1.",
+    meaning: "Take a member out of the load balancer, and wait this long before it starts its " +
+      "repairs. The member's health endpoints return 503 until it is healthy again. When the " +
+      "member is back in service, the next member waits for the same time again before it " +
+      "starts. If the repairs fail, the member stays out of the load balancer and raises an " +
+      "alert. With this flag, -max-repairing defaults to 1.",
   },
   healthy: {
     ...SHARED_FLAGS.healthy,
     unset: "the schedule itself",
-    meaning: "With -drain: the schedules that a member must pass after its repairs, as a health " +
-      "check. If the target has several members, the last healthy one is not drained.",
+    meaning: "With -drain: the schedules that serve as the health check. A member must pass them " +
+      "after its repairs. The last healthy member of the target is not taken out of the load " +
+      "balancer, unless the target has only that member.",
   },
   "healthy-timeout": {
     ...SHARED_FLAGS["healthy-timeout"],
-    meaning: "With -drain: how long a member has to become healthy after its repairs. After " +
-      "that, it counts as failed.",
+    meaning: "With -drain: how long a member may take to become healthy after its repairs. A " +
+      "member that takes longer counts as failed.",
   },
   "alert-after": {
     field: "alertAfter",
     value: COUNT,
-    unset: "2, or 1 for log checks and if runs can be more than 10 minutes apart",
+    unset: "2. It is 1 for checks of logs, and for schedules whose runs can be more than 10 " +
+      "minutes apart",
     meaning: "Alert when a check has failed in this many consecutive runs.",
   },
   "alert-when": {
     field: "alertWhen",
     value: AMOUNT_FLAG,
     unset: "1",
-    meaning: "Alert only if a check fails on at least N members, or N percent of the targeted " +
-      "ones.",
+    meaning: "Alert only if a check fails on at least N members, or on at least N percent of the " +
+      "targeted members.",
   },
   "fail-when": {
     field: "failWhen",
     value: AMOUNT_FLAG,
     unset: "1",
-    meaning: "Like -alert-when, but it also applies to the status and the web UI. With 100%, a " +
-      "check passes as long as it passes on one member, and its failures on the others are " +
-      "listed as tolerated.",
+    meaning: "Count a check as failing only if it fails on at least N members, or on at least N " +
+      "percent of the targeted members. Unlike -alert-when, this flag affects not only alerts, " +
+      "but also the status and the web UI. For example, with `100%`, a check passes as long as " +
+      "it passes on one member. Its failures on the other members are listed as `tolerated`.",
   },
   ...STAGES,
 } as const;
 
 const DRY_RUN = {
-  "dry-run": { ...SHARED_FLAGS["dry-run"], meaning: "Only show how the schedule would change." },
+  "dry-run": {
+    ...SHARED_FLAGS["dry-run"],
+    meaning: "Change nothing, and only show how the schedule would change.",
+  },
 } as const;
 const WAITING = {
   wait: {
     field: "awaitsResults",
     on: true,
-    meaning: "Wait until each targeted member has run the checks and their repairs. Exit with " +
-      "code 1 if a check still fails, and with 3 if a member has no result. The command does not " +
-      "wait for a -cron run that is due after -timeout.",
+    meaning: "Wait until each targeted member has run the checks and their repairs. The exit " +
+      "code is then 1 if a check still fails, and 3 if a member has not reported a result. For a " +
+      "schedule with -cron, gcheck waits only if the next run is due within -timeout.",
   },
 } as const;
 const CHANGING = shared("comment", "sign");
@@ -145,7 +159,8 @@ const RUNNING = {
   retry: {
     field: "endsBackOff",
     on: true,
-    meaning: "Reset the back-off after failed repairs, so that this run retries them.",
+    meaning: "Retry failed repairs in this run. Normally, a member waits longer and longer " +
+      "before it retries a repair that has failed (the back-off).",
   },
   "no-repairs": {
     field: "skipsRepairs",
@@ -164,19 +179,31 @@ export const SCHEDULE_COMMANDS = {
     brief: "run checks periodically",
     summary: "run checks and their repairs periodically on the members, to monitor them and " +
       "correct drift",
-    details: "add NAME creates a schedule from -file, with -every or -cron. Every targeted " +
-      "member runs it, including members that join later. If the name exists, add replaces the " +
-      "schedule and shows the diff; an identical schedule changes nothing. With -batch-size, a " +
-      "new version runs on a few members first, and is rolled back if it fails there.\n\n" +
-      "list and show display schedules. run runs one now. pause stops its runs. resume restarts " +
-      "them, and resets all repair limits. rollback restores the previous version, or ends an " +
-      "interrupted roll-out. remove deletes the schedule. export DIRECTORY writes all schedules " +
-      "as a fleet file with its check files.\n\n" +
-      "After pause or remove, /healthz/NAME returns 503 on every member. To stop only the " +
-      "repairs, use silence add -hold repairs.\n\n" +
-      "Exit codes: 0 all members have the change, 1 a member refuses it, a stage has failed, an " +
-      "export is not exact, or you declined a pause, 2 invalid usage or file (nothing was sent), " +
-      "3 a member is unreachable or its version is too old, 4 the daemon is unreachable.",
+    details: "A schedule is a set of checks that each targeted member runs repeatedly. Members " +
+      "that join later run it too. The subcommands are:\n" +
+      "- `add NAME` creates a schedule from the checks in -file. Give either -every or -cron. If " +
+      "the schedule already exists, `add` replaces it and shows the diff; if nothing differs, " +
+      "nothing changes. With -batch-size, the new version runs on a few members first, and is " +
+      "rolled back if it fails there.\n" +
+      "- `list` lists all schedules, and `show NAME` shows one schedule in full.\n" +
+      "- `run NAME` runs the schedule now.\n" +
+      "- `pause NAME` stops the schedule from running.\n" +
+      "- `resume NAME` lets the schedule run again, and resets the counts of all its repair " +
+      "limits.\n" +
+      "- `rollback NAME` restores the previous version. If a roll-out was interrupted, it rolls " +
+      "back that roll-out instead.\n" +
+      "- `remove NAME` deletes the schedule.\n" +
+      "- `export DIRECTORY` writes all schedules to that directory, as a fleet file with its " +
+      "check files.\n\n" +
+      "After `pause` or `remove`, the health endpoint `/healthz/NAME` returns 503 on every " +
+      "member, so a load balancer that uses it takes all members out of service. To stop only " +
+      "the repairs, use `gcheck silence add -hold repairs` instead.",
+    exitCodes: {
+      ...CHANGE_EXIT_CODES,
+      1: "A member refused the change, a stage failed, an export does not match the schedules " +
+        "exactly, or you declined to pause.",
+      2: "The command line or a file is invalid. Nothing was sent.",
+    },
     examples: [
       "schedule add web -file web.yaml -every 1m",
       "schedule add web -file web.yaml -cron @daily -target role=web",
@@ -219,17 +246,24 @@ export const SCHEDULE_COMMANDS = {
   }),
   apply: defineCommand({
     brief: "sync schedules to a file",
-    summary: "update the cluster's schedules to match a fleet file, without the plan and canary " +
-      "of deploy",
-    details: "FILE lists the schedules by name under the key schedules. Their keys are the flags " +
-      "of schedule add, and paths are relative to the file. Under the key secrets, each secret " +
-      "has a target, and a file or env that provides its value.\n\n" +
-      "apply shows how the definitions differ, and sends only those that have changed. Nothing " +
-      "is sent unless the whole file is valid. With -batch-size, each changed schedule is tried " +
-      "on a few members first. If one fails, it is rolled back, and the remaining schedules are " +
-      "not changed. If the command is interrupted, run it again to continue.\n\n" +
-      "Exit codes: as for schedule. With -dry-run -strict, the code is 1 if anything would " +
-      "change.",
+    summary: "update the cluster's schedules to match a fleet file, without the plan and the " +
+      "canary that deploy adds",
+    details: "FILE is a fleet file. Its `schedules` section lists the schedules by name. The " +
+      "keys of each schedule are the flags of `gcheck schedule add`, and paths are relative to " +
+      "the fleet file. In the `secrets` section, each secret has a target, and gets its value " +
+      "from a file (the key `file`) or from an environment variable (the key `env`).\n\n" +
+      "The command shows how each schedule in the file differs from the schedule in the cluster, " +
+      "and sends only the schedules that have changed. If any part of the file is invalid, " +
+      "nothing is sent.\n\n" +
+      "With -batch-size, each changed schedule is tested on a few members first. If a schedule " +
+      "fails there, it is rolled back, and the remaining schedules are not changed. If the " +
+      "command is interrupted, run it again to continue.",
+    exitCodes: {
+      ...CHANGE_EXIT_CODES,
+      1: "A member refused the change, or a stage failed. With `-dry-run -strict`, something " +
+        "would change.",
+      2: "The command line or a file is invalid. Nothing was sent.",
+    },
     examples: ["apply fleet.yaml -dry-run", "apply fleet.yaml -prune -batch-size 1,50%"],
     argument: "FILE",
     completes: "files",
@@ -238,8 +272,10 @@ export const SCHEDULE_COMMANDS = {
       prune: {
         field: "prunes",
         on: true,
-        meaning: "Also remove the schedules that are not in the file. If the file has the key " +
-          "secrets, also remove the secrets that apply has set and that are no longer in it.",
+        meaning: "Also remove the schedules that are not in the fleet file. If the file has a " +
+          "`secrets` section, also remove the secrets that are missing from that section. A " +
+          "secret is removed only if a fleet file had set it, so secrets from `gcheck secret " +
+          "set` stay.",
       },
       ...STAGES,
       ...DRY_RUN,
@@ -247,8 +283,9 @@ export const SCHEDULE_COMMANDS = {
       diff: {
         field: "showsFiles",
         on: true,
-        meaning: "Also show the diffs of the files of file_equals checks, except for secret " +
-          "files, and list the changed files of folders. Requires an admin token and text output.",
+        meaning: "Also show a diff of each file that a `file_equals` check manages, and list the " +
+          "changed files in managed folders. Secret files are left out. This flag requires an " +
+          "admin token and text output.",
       },
       strict: {
         ...SHARED_FLAGS.strict,

@@ -4,6 +4,7 @@
  */
 import { UsageError } from "../../base/errors.ts";
 import { defineCommand } from "./command.ts";
+import { CHANGE_EXIT_CODES } from "./exit_codes.ts";
 import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
 const SECRET_CHANGE = {
@@ -12,7 +13,10 @@ const SECRET_CHANGE = {
     meaning: "Send nothing. Show whether the secret would change, and which members would get or " +
       "lose it.",
   },
-  comment: { ...SHARED_FLAGS.comment, meaning: "The reason for the change, for the audit logs." },
+  comment: {
+    ...SHARED_FLAGS.comment,
+    meaning: "A note on why you are making the change, for the audit logs.",
+  },
   ...shared("sign"),
 } as const;
 
@@ -21,15 +25,20 @@ export const SECRET_COMMANDS = {
   secret: defineCommand({
     brief: "manage secrets",
     summary: "set, list, roll back and remove the secrets that checks use as {{secrets.NAME}}",
-    details: "set reads the value from stdin, and sends it only to the targeted members. If a " +
-      "targeted member is down or joins later, it gets the value from the members that have it. " +
-      "The cluster must have an encryption key.\n\n" +
-      "list shows which members have which version, and which are missing it. rollback restores " +
-      "the previous value, which members keep for a day. remove deletes all values of the secret " +
-      "on all members.\n\n" +
-      "Exit codes: 0 all targeted members have the change, 1 a member refuses it, 2 invalid " +
-      "usage (nothing was sent), 3 a member is unreachable or its version is too old, 4 the " +
-      "daemon is unreachable, or the token is not an admin token.",
+    details: "A secret is a value, such as a password, that is sent only to the members that " +
+      "need it. The cluster must have an encryption key, and changing a secret requires an admin " +
+      "token. The subcommands are:\n" +
+      "- `set NAME` reads the value from stdin or from -file, and sends it to the members that " +
+      "you select with -target or -nodes. If such a member is down, or joins later, it gets the " +
+      "value from another member that has it.\n" +
+      "- `list` shows which members have which version of each secret, and which members are " +
+      "missing it.\n" +
+      "- `rollback NAME` restores the previous value, which members keep for one day.\n" +
+      "- `remove NAME` deletes the current and the previous value on all members.",
+    exitCodes: {
+      ...CHANGE_EXIT_CODES,
+      0: "All targeted members have received the change.",
+    },
     examples: [
       "secret set db -target role=web",
       "secret set tls.key -file site.key -nodes 'lb-*'",
@@ -38,7 +47,7 @@ export const SECRET_COMMANDS = {
       "secret remove db",
     ],
     argument: "[NAME]",
-    argumentRefusal: "the value of a secret is no argument, since other users could see that: " +
+    argumentRefusal: "a secret must not be an argument, because other users could see it: " +
       "pipe it to gcheck secret set NAME, or give -file FILE",
     steps: {
       set: {
@@ -47,19 +56,21 @@ export const SECRET_COMMANDS = {
         flags: {
           file: {
             ...SHARED_FLAGS.file,
-            value: { ...SHARED_FLAGS.file.value, repeated: "Give it once." },
+            value: { ...SHARED_FLAGS.file.value, repeated: "You can give this flag only once." },
             unset: "stdin",
-            meaning: "File with the value: text of at most 64 KiB. It may be a FIFO.",
+            meaning: "Read the value from this file, which may be a named pipe (FIFO). The value " +
+              "must be text of at most 64 KiB.",
           },
           binary: {
             field: "isExact",
             on: true,
-            meaning: "Store the exact bytes, up to 32 KiB, for example of a keytab. If they are " +
-              "not text, the secret can only be used as the whole content of a file, or as the " +
-              "whole stdin of a command.",
+            meaning: "Store the exact bytes of the value, up to 32 KiB. Use this flag for binary " +
+              "data, such as a Kerberos keytab. A secret that is not text cannot be embedded in " +
+              "other text: it can only be the whole content of a file, or the whole stdin of a " +
+              "command.",
           },
-          target: { ...SHARED_FLAGS.target, unset: "none; -target or -nodes is required" },
-          nodes: { ...SHARED_FLAGS.nodes, unset: "none; -target or -nodes is required" },
+          target: { ...SHARED_FLAGS.target, unset: "none. You must give -target or -nodes" },
+          nodes: { ...SHARED_FLAGS.nodes, unset: "none. You must give -target or -nodes" },
           ...SECRET_CHANGE,
         },
       },

@@ -10,7 +10,6 @@ import {
   ACTION_TIMEOUT_DEFAULT_MS,
   ACTION_TIMEOUT_MAX_MS,
   ACTIONS_EXPIRE_DEFAULT_MS,
-  BATCH_EXPIRES_DEFAULT_MS,
   BATCH_EXPIRES_MAX_MS,
   BATCH_LINES_MAX,
   COMMENT_MAX_BYTES,
@@ -51,7 +50,7 @@ const TARGET: ValueKind<string> = {
   placeholder: "CONDITIONS",
   parse: validTarget,
   join: (texts) => validTarget(texts.join(", ")),
-  repeated: "If it is given several times, all conditions must hold.",
+  repeated: "If you repeat this flag, all conditions must match.",
 };
 const NODES: ValueKind<readonly string[]> = {
   placeholder: "NAME,…",
@@ -95,78 +94,83 @@ export const SHARED_FLAGS = {
     field: "files",
     value: INPUT_FILES,
     unset: "none",
-    meaning: "Check file in JSON, YAML or TOML, or a directory of them; - is stdin. It may be " +
-      "a FIFO.",
+    meaning: "A check file in JSON, YAML or TOML, or a directory of check files. The file may be " +
+      "a named pipe (FIFO). To read stdin, give `-`.",
   },
   format: {
     field: "format",
     value: oneOf(FORMAT_NAMES, { placeholder: "FORMAT" }),
-    unset: "by the name of each file, or else by its content",
+    unset: "detected from the name of each file, or else from its content",
     meaning: `Format of the check files: ${FORMAT_NAMES.join(", ")}.`,
   },
   var: {
     field: "variables",
     value: VARIABLE_VALUES,
     unset: "none",
-    meaning: "Set a variable, which check files read as {{vars.NAME}}. It overrides a variable " +
-      "from -vars.",
+    meaning: "Set a variable, which files can use as `{{vars.NAME}}`. This flag overrides a " +
+      "variable of the same name from -vars.",
   },
   vars: {
     field: "variableFiles",
     value: INPUT_FILES,
     unset: "none",
-    meaning: "File with variables, in JSON, YAML or TOML; - is stdin. A later file overrides an " +
-      "earlier one.",
+    meaning: "A file of variables in JSON, YAML or TOML. To read stdin, give `-`. If several " +
+      "files set the same variable, the last file wins.",
   },
   "vars-inline": {
     field: "inlineVariables",
     value: OBJECTS,
     unset: "none",
-    meaning: 'Typed variables, in JSON or YAML: \'{"tls": false, "port": 80}\'. They override ' +
-      "those from -vars, and -var overrides them.",
+    meaning: 'Set variables from an object in JSON or YAML, such as `\'{"tls": false, "port": ' +
+      "80}'`. Unlike -var, this flag can set numbers and booleans. It overrides -vars, and is " +
+      "overridden by -var.",
   },
   "kill-after": {
     field: "killAfterMs",
     value: durationBetween({ least: 1, most: ACTION_TIMEOUT_MAX_MS }),
-    unset: `${
-      formatDuration(ACTION_TIMEOUT_DEFAULT_MS)
-    }; if you give -timeout, slightly less than that timeout`,
-    meaning: "Kill the command and all its child processes after this time. Its output is kept.",
+    unset: formatDuration(ACTION_TIMEOUT_DEFAULT_MS),
+    meaning: "Kill the command and all its child processes if it is still running after this " +
+      "time. The output up to that point is kept. If you give -timeout without this flag, the " +
+      "command is killed shortly before that timeout.",
   },
   server: {
     field: "server",
     value: SERVER_ADDRESS,
     default: `127.0.0.1:${DEFAULT_CLIENT_PORT}`,
-    meaning:
-      `Address of the daemon: its -cli-bind (port ${DEFAULT_CLIENT_PORT}), or after tls:// its ` +
-      `-cli-tls-bind (port ${DEFAULT_CLIENT_TLS_PORT}). The variable GOSSIPCHECK_SERVER replaces the default.`,
+    meaning: `Address of the daemon to connect to. The default port is ${DEFAULT_CLIENT_PORT}, ` +
+      "which the daemon sets with -cli-bind. With `tls://`, the default port is " +
+      `${DEFAULT_CLIENT_TLS_PORT}, which the daemon sets with -cli-tls-bind. If the environment ` +
+      "variable GOSSIPCHECK_SERVER is set, it replaces the default address.",
     ignoredElsewhere: true,
   },
   cluster: {
     field: "cluster",
     value: CLUSTER_NAME,
-    unset: "the one in the variable GOSSIPCHECK_CLUSTER, unless -server is given",
-    meaning: "Read -server, -ca-file, -token-file and -sign from " +
-      "~/.config/gossipcheck/clusters/NAME.yaml, like a kubectl context. Flags override that " +
-      "file. status, history, list-members, facts, schedule list, run, check, copy, fetch, " +
-      "reboot, patch, silence, plan, deploy and apply also accept several clusters: a list, a " +
-      "pattern such as 'eu-*', or all.",
+    unset: "the value of the environment variable GOSSIPCHECK_CLUSTER, which is ignored if you " +
+      "give -server",
+    meaning: "Connect to a named cluster, like a context in kubectl. gcheck then reads -server, " +
+      "-ca-file, -token-file and -sign from `~/.config/gossipcheck/clusters/NAME.yaml`. Flags on " +
+      "the command line override that file. Some commands can work on several clusters at once, " +
+      "which you select with a list, a pattern such as `'eu-*'`, or the word `all`. These " +
+      "commands are status, history, list-members, facts, schedule list, run, check, copy, " +
+      "fetch, reboot, patch, silence, plan, deploy and apply.",
     ignoredElsewhere: true,
   },
   "ca-file": {
     field: "caFile",
     value: FILE,
-    unset: "the CAs of this host",
-    meaning: "For -server tls://HOST: PEM file with the certificate of the daemon's CA, or of " +
-      "the daemon itself.",
+    unset: "the CAs that this host trusts",
+    meaning: "With `-server tls://HOST`: a PEM file with the certificate to trust. This is the " +
+      "certificate of the daemon's CA, or of the daemon itself.",
     ignoredElsewhere: true,
   },
   "token-file": {
     field: "tokenFile",
     value: FILE,
-    unset: "the file in the environment variable GOSSIPCHECK_TOKEN, or else the file that the " +
-      "daemon names",
-    meaning: "File with an access token: one from token create, or the daemon's own.",
+    unset: "the file whose path is in the environment variable GOSSIPCHECK_TOKEN. If that " +
+      "variable is not set, gcheck asks the daemon where its token file is",
+    meaning: "File with the access token to use. This is either a token from `gcheck token " +
+      "create` or the daemon's own token.",
     ignoredElsewhere: true,
   },
   timeout: {
@@ -180,103 +184,111 @@ export const SHARED_FLAGS = {
     field: "dryRun",
     on: true,
     off: false,
-    meaning: "Change nothing. Show which members are selected, what would run, and what each " +
-      "member's policy would refuse. The checks still run, on all members at once.",
+    meaning: "Change nothing. Show which members are selected, what would run on them, and what " +
+      "a member would refuse because of its own restrictions, such as -no-actions. Checks still " +
+      "run, on all members at once and without their repairs.",
   },
   "no-wait": {
     field: "wait",
     on: false,
     off: true,
-    meaning: "Print the id of the batch, and do not wait for results. The exit code is 3 if a " +
-      "member is failed or suspect.",
+    meaning: "Print the id of the batch and return, without waiting for results. The exit code " +
+      "is 3 if a selected member appears to be down.",
   },
   target: {
     field: "where",
     value: TARGET,
     unset: "all members",
-    meaning: "Only the members whose tags and facts match these conditions, such as role=web, " +
-      "zone!=b or 'os=debian, memory>=4G, not (zone=a or zone=b)'. gcheck facts shows the facts.",
+    meaning: "Select only the members whose tags and facts match these conditions, such as " +
+      "`role=web`, `zone!=b` or `'os=debian, memory>=4G, not (zone=a or zone=b)'`. `gcheck " +
+      "facts` shows the facts. If you also give -nodes, a member must match both flags.",
   },
   nodes: {
     field: "targetNodes",
     value: NODES,
     unset: "all members",
-    meaning: "Only the members with these names. * matches any characters, ? matches one, and " +
-      "web-[08-10,12] means web-08, web-09, web-10 and web-12, as in the output of gcheck. If " +
-      "-target is also given, both must match.",
+    meaning: "Select only the members with these names. In a name, `*` matches any characters, " +
+      "and `?` matches one character. You can also write ranges, as gcheck does in its output: " +
+      "`web-[08-10,12]` means web-08, web-09, web-10 and web-12.",
   },
   since: {
     field: "since",
     value: SINCE,
     unset: `the newest ${BATCH_LINES_MAX} batches`,
-    meaning: "Only show what happened after this time: an age such as 90m or 7d, today, " +
-      "yesterday, or a time such as 2025-01-31 or 2025-01-31T14:00. A time is local unless it " +
-      "ends in Z or an offset.",
+    meaning: "Show only what happened after this time. Give an age such as `90m` or `7d`, the " +
+      "word `today` or `yesterday`, or a time such as `2025-01-31` or `2025-01-31T14:00`. A time " +
+      "is in the local time zone, unless it ends in `Z` or a UTC offset.",
   },
   "alive-only": {
     field: "aliveOnly",
     on: true,
     off: false,
-    meaning: "Skip the members that are currently failed or suspect. They are listed, but do not " +
-      "count as unreachable. If one returns before the batch expires, it still runs the batch.",
+    meaning: "Do not wait for the members that appear to be down, that is, whose state is " +
+      "`failed` or `suspect`. The report lists them, but does not count them as unreachable. " +
+      "Such a member still runs the batch if it comes back before the batch expires.",
   },
   "batch-size": {
     field: "batchSize",
     value: STAGE_SIZES,
-    unset: "all members at once; 1 with -healthy",
-    meaning: "Roll out in stages of N members, or N percent of them, in random order. In a list " +
-      "such as 1,10%,50%, the last size repeats. A stage starts when every member of the " +
-      "previous stage has reported, refused or failed.",
-    tradeOff: "Larger stages finish sooner. With smaller ones, a bad change breaks fewer members " +
-      "before the roll-out stops.",
+    unset: "all members at once, or 1 if you give -healthy",
+    meaning: "Roll the change out in stages of N members, or of N percent of the members. The " +
+      "members are taken in random order. You can give a list of sizes, of which the last one " +
+      "repeats: `1,10%,50%` changes one member, then 10%, and then 50% at a time. A stage starts " +
+      "when every member of the previous stage has reported its result, refused the batch or " +
+      "gone down.",
+    tradeOff: "Larger stages finish sooner, but a bad change then breaks more members before the " +
+      "roll-out stops.",
   },
   "max-failures": {
     field: "maxFailures",
     value: FAILURE_LIMIT,
     default: "0",
-    meaning: "With -batch-size: the number or percentage of failed members to tolerate, so 1 " +
-      "stops the roll-out at the second failure (a schedule halts at the first). A member has " +
-      "failed if it is unreachable, refuses the batch, or has a check that fails or has an " +
-      "error; warnings do not count.",
+    meaning: "With -batch-size: how many members may fail without stopping the roll-out, as a " +
+      "number or a percentage. With 0, the first failure stops the roll-out, and with 1, the " +
+      "second failure stops it. A member counts as failed if it is unreachable, if it refuses " +
+      "the batch, or if a check fails or has an error there. Warnings do not count. Note that " +
+      "-max-failures of a schedule counts differently: there, 1 halts repairs at the first " +
+      "failure.",
   },
   "stage-delay": {
     field: "stageDelayMs",
     value: durationBetween({ least: 0, most: STAGE_DELAY_MAX_MS }),
     unset: "none",
-    meaning: "With -batch-size: the time between the end of a stage and the start of the next.",
+    meaning: "With -batch-size: how long to wait after a stage has ended, before the next stage " +
+      "starts.",
   },
   strict: {
     field: "strict",
     on: true,
     off: false,
-    meaning: "Exit with code 1 even if a failing check was repaired. A repair does not stop a " +
-      "roll-out.",
+    meaning: "Exit with code 1 if a check needed a repair, even if the repair succeeded. A " +
+      "successful repair still does not stop a roll-out.",
   },
   expires: {
     field: "expiresInMs",
     value: durationOrNever({ least: 1_000, most: BATCH_EXPIRES_MAX_MS }),
-    unset: `${formatDuration(ROLLOUT_EXPIRES_DEFAULT_MS)} with -batch-size; otherwise ` +
-      `${formatDuration(ACTIONS_EXPIRE_DEFAULT_MS)} for run, copy, tags and batches with an ` +
-      `action, and ${formatDuration(BATCH_EXPIRES_DEFAULT_MS)} for all others`,
-    meaning: "Members do not start the batch once this time has passed since it was sent.",
-    tradeOff: "A longer time includes members that come back late. A shorter one prevents a new " +
-      "member from running old batches.",
+    unset: `${formatDuration(ROLLOUT_EXPIRES_DEFAULT_MS)} for a roll-out, and otherwise ` +
+      `${formatDuration(ACTIONS_EXPIRE_DEFAULT_MS)}`,
+    meaning: "How long the batch stays valid after you send it. A member that is down still runs " +
+      "the batch if it comes back within this time, and so does a new member that joins. After " +
+      "this time, no member starts the batch.",
   },
   sign: {
     field: "signKeyFile",
     value: { ...INPUT_FILE, placeholder: "KEYFILE" },
     unset: "none",
-    meaning: "Sign the batch or change with this Ed25519 key from keygen -sign or ssh-keygen. " +
-      "Members with -trusted-keys accept only what one of their trusted keys has signed. If " +
-      "KEYFILE is a .pub file or has a passphrase, gcheck asks ssh-agent to sign. A private " +
-      "key file must be readable only by its owner, unless it is on a read-only mount.",
+    meaning: "Sign the request with this Ed25519 key. You need this flag if the members run with " +
+      "-trusted-keys, because they then accept only requests that are signed with a key that " +
+      "they trust. Create a key with `gcheck keygen -sign` or `ssh-keygen`. If KEYFILE is a " +
+      "`.pub` file, or is protected by a passphrase, gcheck asks ssh-agent to sign. A private " +
+      "key file must be readable only by its owner, or else be on a read-only mount.",
   },
   out: {
     field: "outFile",
     value: OUTPUT_FILE,
     unset: "stdout",
-    meaning: "Write the new key or token to this file, readable only by its owner. An existing " +
-      "file is not overwritten.",
+    meaning: "Write the new key or token to this file, and make the file readable only by its " +
+      "owner. An existing file is not overwritten.",
   },
   v: {
     field: "verbose",
@@ -295,9 +307,9 @@ export const SHARED_FLAGS = {
     field: "output",
     value: FORMAT,
     default: "text",
-    meaning: `Format: ${
-      REPORT_FORMATS.map(({ name, summary }) => `${name} (${summary})`).join(", ")
-    }.`,
+    meaning: "The format of the output. Commands that report on checks support all of these " +
+      "formats. Most other commands support only text, json and jsonl.\n" +
+      REPORT_FORMATS.map(({ name, summary }) => `- \`${name}\`: ${summary}`).join("\n"),
     ignoredElsewhere: true,
   },
   o: {
@@ -311,47 +323,51 @@ export const SHARED_FLAGS = {
     field: "cron",
     value: CRON,
     unset: "none",
-    meaning: "When the schedule runs, as a cron expression: '30 4 * * 1-5' or @daily. The " +
-      "members start within 30 seconds of each time.",
+    meaning: "Run the schedule at the times given by this cron expression, such as `'30 4 * * " +
+      "1-5'` or `@daily`. Each member starts its run within 30 seconds after the given time.",
   },
   "time-zone": {
     field: "timeZone",
     value: ZONE,
     unset: DEFAULT_TIME_ZONE,
-    meaning: "With -cron: its time zone, such as Europe/Berlin.",
+    meaning: "The time zone of the -cron expression, such as `Europe/Berlin`.",
   },
   comment: {
     field: "comment",
     value: COMMENT,
     unset: "none",
-    meaning: "The reason for the change or the silence. Other users see it with your name.",
+    meaning: "A note on why you are doing this. Other users see it together with your name.",
   },
   healthy: {
     field: "healthy",
     value: anyText("SCHEDULE,…"),
     unset: "none",
-    meaning: "Use this schedule as the health check of a roll-out, which by default changes one " +
-      "member at a time. A stage ends when its members have passed a new run of the schedule. " +
-      "Unhealthy members are changed first. The roll-out stops if a changed member becomes " +
-      "unhealthy. It also stops if the next stage would take down the last healthy member, " +
-      "unless that is the only member. With several schedules, each applies to the members " +
-      "that it targets.",
+    meaning: "Use this schedule as the health check of the roll-out. Without -batch-size, the " +
+      "members are then changed one at a time.\n" +
+      "- Members that are already unhealthy are changed first.\n" +
+      "- After its change, a member must pass a new run of the schedule before the next stage " +
+      "starts.\n" +
+      "- The roll-out stops if a changed member becomes unhealthy.\n" +
+      "- The roll-out also stops before a stage that would take the last healthy member out of " +
+      "service. This rule does not apply if you have selected only one member.\n" +
+      "- If you name several schedules, each member must pass the schedules that run on it.",
   },
   "healthy-timeout": {
     field: "healthyTimeoutMs",
     value: durationBetween({ least: 1_000, most: GUARD_MAX_MS }),
     unset: formatDuration(HEALTHY_TIMEOUT_MS),
-    meaning: "With -healthy: how long a member has to become healthy after its change. After " +
-      "that, it counts as failed.",
+    meaning: "With -healthy: how long a member may take to become healthy after its change. A " +
+      "member that takes longer counts as failed.",
   },
   drain: {
     field: "drainMs",
     value: durationBetween({ least: 0, most: GUARD_MAX_MS }),
     unset: "none",
-    meaning: "With -healthy: take each member out of the load balancer this long before its " +
-      "change. Until it is healthy again, its health endpoints return 503, and its schedules " +
-      "neither alert nor repair. The next stage starts when it has been back for the same time. " +
-      "A member that fails stays drained, and raises an alert.",
+    meaning: "With -healthy: take each member out of the load balancer, and wait this long " +
+      "before changing it. Until the member is healthy again, its health endpoints return 503, " +
+      "and its schedules neither alert nor repair. When the member is back in service, the " +
+      "roll-out waits for the same time again before the next stage. If the change fails, the " +
+      "member stays out of the load balancer and raises an alert.",
   },
 } as const satisfies ClientFlagTable;
 

@@ -10,6 +10,7 @@ import { type Hold, HOLDS } from "../../status/silence_model.ts";
 import { type From, parseFrom } from "../../status/since.ts";
 import { textUpTo } from "../flag_values.ts";
 import { defineCommand } from "./command.ts";
+import { CHANGE_EXIT_CODES } from "./exit_codes.ts";
 import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
 const NAME: ValueKind<string> = textUpTo(NAME_MAX_BYTES, "NAME");
@@ -33,8 +34,8 @@ const SILENCING = {
     field: "silenceMs",
     value: DURATION,
     unset: "none",
-    meaning: "How long the silence lasts, or with -cron, how long each window lasts. The maximum " +
-      "is 30d.",
+    meaning: "How long the silence lasts. With -cron, this is the length of each recurring " +
+      "window. The maximum is 30d.",
   },
   ...shared("nodes", "target", "comment", "sign"),
 } as const;
@@ -44,22 +45,24 @@ const TIMING = {
     field: "from",
     value: FROM,
     unset: "now",
-    meaning: "When the silence starts: after a delay such as 2h, at the next 22:00, or at a time " +
-      "such as 2025-01-31T14:00. A time without an offset is in this machine's time zone.",
+    meaning: "When the silence starts. Give a delay such as `2h`, a time of day such as `22:00`, " +
+      "or a date and time such as `2025-01-31T14:00`. A time of day means its next occurrence. A " +
+      "time without a UTC offset is in the time zone of the machine on which you run gcheck.",
   },
   cron: {
     ...SHARED_FLAGS.cron,
-    meaning: "Repeat the silence at the times given by this cron expression, such as '0 3 * * 0' " +
-      "or @daily. -for sets how long it lasts each time.",
+    meaning: "Repeat the silence at the times given by this cron expression, such as `'0 3 * * " +
+      "0'` or `@daily`. Use -for to set how long it lasts each time.",
   },
   ...shared("time-zone"),
 } as const;
 
-const COMPARISON = '"gcheck help silences" compares silence, maintenance, ack and accept.';
+const COMPARISON = "Four commands suppress alerts in different ways: `silence`, `maintenance`, " +
+  "`ack` and `accept`. To compare them, run `gcheck help silences`.";
 
 const OWN_NODE = {
-  nodes: { ...SHARED_FLAGS.nodes, unset: "the daemon's member" },
-  target: { ...SHARED_FLAGS.target, unset: "the daemon's member" },
+  nodes: { ...SHARED_FLAGS.nodes, unset: "the member that gcheck is connected to" },
+  target: { ...SHARED_FLAGS.target, unset: "the member that gcheck is connected to" },
 } as const;
 
 /** The commands in the order of help. */
@@ -67,14 +70,17 @@ export const SILENCE_COMMANDS = {
   silence: defineCommand({
     brief: "suppress alerts, repairs",
     summary: "suppress alerts and block repairs for a time, once or in recurring windows",
-    details: "add requires -for, and at least one of NAME, -nodes, -target, -schedule and " +
-      "-check. If you give several of these, the silence covers only what matches them all. NAME " +
-      "is a schedule, a check or SCHEDULE/CHECK. The checks keep running. With -cron, the " +
-      "silence recurs until it is removed.\n\n" +
-      "list shows all silences that have not ended, including those from maintenance, ack and " +
-      "accept. remove ends one by its id, or by a prefix of the id.\n\n" +
-      `${COMPARISON}\n\n` +
-      "Exit codes: as for schedule.",
+    details: "During a silence, the checks keep running, but they raise no alerts and are not " +
+      "repaired. The subcommands are:\n" +
+      "- `add` creates a silence, and requires -for. Say what to silence with at least one of " +
+      "NAME, -nodes, -target, -schedule and -check. NAME is the name of a schedule or of a " +
+      "check, or has the form SCHEDULE/CHECK. If you give several of these, all of them must " +
+      "match. With -cron, the silence recurs until you remove it.\n" +
+      "- `list` shows all silences that have not ended. This includes the silences that were " +
+      "created with `maintenance`, `ack` and `accept`.\n" +
+      "- `remove ID` ends a silence. A unique prefix of the id is enough.\n\n" +
+      `${COMPARISON}`,
+    exitCodes: CHANGE_EXIT_CODES,
     examples: [
       "silence add -nodes db-1 -for 2h -comment 'new disk'",
       "silence add web/nginx -for 30m",
@@ -94,20 +100,21 @@ export const SILENCE_COMMANDS = {
             field: "silencedSchedule",
             value: NAME,
             unset: "all schedules",
-            meaning: "Silence only this schedule; * and ? are wildcards.",
+            meaning: "Silence only the schedules with this name. `*` and `?` are wildcards.",
           },
           check: {
             field: "silencedCheck",
             value: NAME,
             unset: "all checks",
-            meaning:
-              "Silence only the checks with this name, or SCHEDULE/CHECK; * and ? are wildcards.",
+            meaning: "Silence only the checks with this name. To name the check of one schedule, " +
+              "write SCHEDULE/CHECK. `*` and `?` are wildcards.",
           },
           hold: {
             field: "hold",
             value: HOLD,
-            unset: "both",
-            meaning: "Only suppress alerts, or only block repairs.",
+            unset: "the silence does both",
+            meaning: "Limit what the silence does. With `alerts`, it only suppresses alerts. " +
+              "With `repairs`, it only blocks repairs.",
           },
         },
       },
@@ -140,12 +147,14 @@ export const SILENCE_COMMANDS = {
     brief: "drain members for work",
     summary: "take members out of their load balancers, suppress their alerts and block their " +
       "repairs",
-    details: "From start until end, or until -for has passed, the members' health endpoints " +
-      "(/healthz/SCHEDULE and /readyz) return 503. The checks keep running. Without -nodes and " +
-      "-target, the command applies to the member that gcheck is connected to, usually this " +
-      "host.\n\n" +
-      `${COMPARISON}\n\n` +
-      "Exit codes: as for schedule.",
+    details: "`start` begins the maintenance, which is a kind of silence. The maintenance lasts " +
+      "until you run `end`, or until the time in -for has passed. During that time, the members' " +
+      "health endpoints (`/healthz/SCHEDULE` and `/readyz`) return 503, so that load balancers " +
+      "stop sending them traffic. The checks keep running.\n\n" +
+      "If you give neither -nodes nor -target, the command applies to the member that gcheck is " +
+      "connected to, which is usually this host.\n\n" +
+      `${COMPARISON}`,
+    exitCodes: CHANGE_EXIT_CODES,
     examples: ["maintenance start -nodes web-2 -for 30m -comment deploy", "maintenance end"],
     steps: {
       start: {
@@ -160,12 +169,16 @@ export const SILENCE_COMMANDS = {
   ack: defineCommand({
     brief: "acknowledge a problem",
     summary: "acknowledge a problem, which stops its reminders until it is resolved",
-    details: "NAME is SCHEDULE/CHECK, a schedule or a check. Without a NAME, all problems of the " +
-      "members in -nodes are acknowledged, including that a member is down. Only current " +
-      "problems are covered: a new problem, or the same one on another member, still alerts. " +
-      "Repairs continue.\n\n" +
-      `${COMPARISON}\n\n` +
-      "Exit codes: as for schedule. The code is also 2 if there is no such problem.",
+    details: "NAME is the name of a schedule or of a check, or has the form SCHEDULE/CHECK. If " +
+      "you leave out NAME, the command acknowledges all problems of the members that you select " +
+      "with -nodes or -target. This includes the alert that a member is down.\n\n" +
+      "An acknowledgement covers only the problems that exist now. A new problem still raises an " +
+      "alert, and so does the same problem on another member. Repairs continue.\n\n" +
+      `${COMPARISON}`,
+    exitCodes: {
+      ...CHANGE_EXIT_CODES,
+      2: "The command line is invalid, or there is no such problem.",
+    },
     examples: ["ack web/nginx", "ack -nodes db-2 -comment 'disk ordered'"],
     argument: "[NAME]",
     completes: "schedules and checks",
@@ -188,12 +201,13 @@ export const SILENCE_COMMANDS = {
   accept: defineCommand({
     brief: "accept a known failure",
     summary: "accept a known failure for up to a year, with a reason",
-    details: "CHECK is a check or SCHEDULE/CHECK; * and ? are wildcards. -for and -comment are " +
-      "required. The check still runs, but its failure does not alert, is not repaired, and does " +
-      'not make the status fail. The status lists it as accepted, with the comment. "gcheck ' +
-      'silence remove" ends the acceptance.\n\n' +
-      `${COMPARISON}\n\n` +
-      "Exit codes: as for schedule.",
+    details: "CHECK is the name of a check, or has the form SCHEDULE/CHECK. `*` and `?` are " +
+      "wildcards. You must give -for and -comment.\n\n" +
+      "The check still runs. However, its failure raises no alert, is not repaired, and does not " +
+      "make `gcheck status` fail. The status lists the failure as accepted, together with your " +
+      "comment. To end the acceptance early, use `gcheck silence remove`.\n\n" +
+      `${COMPARISON}`,
+    exitCodes: CHANGE_EXIT_CODES,
     examples: [
       "accept cis/rule_12 -for 180d -comment 'ticket 12'",
       "accept base/swap -nodes db-1 -for 30d -comment 'no swap by design'",

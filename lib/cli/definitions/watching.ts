@@ -5,6 +5,7 @@
 import { UsageError } from "../../base/errors.ts";
 import { SINCE } from "../flag_values.ts";
 import { defineCommand, requireTextForDiff } from "./command.ts";
+import { INVALID_USAGE, NO_DAEMON } from "./exit_codes.ts";
 import { SCHEDULE_COMMANDS } from "./schedules.ts";
 import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 import { SILENCE_COMMANDS } from "./silences.ts";
@@ -15,16 +16,23 @@ export const WATCH_COMMANDS = {
   status: defineCommand({
     brief: "show failing checks",
     summary: "show the scheduled checks that are failing: where, since when and why",
-    details: "Any daemon can report the status of the whole cluster. With a SCHEDULE or " +
-      "SCHEDULE/CHECK, only that is shown, and only that determines the exit code.\n\n" +
-      "On a terminal, the output also has a headline and shows how long each check has been " +
-      "failing. A schedule with many failures, such as an audit, is shortened to one line " +
-      "there; give its name to see them all. The last known state is shown for a member that " +
-      "has failed or left, whose results are overdue, or whose release is too old to run " +
-      "schedules. -v also shows the passing checks.\n\n" +
-      "Exit codes: 0 all checks pass on all members, 1 a check does not pass, 2 invalid usage or " +
-      "no such name, 3 a member's results are missing or stale, a member stays drained, or there " +
-      "is no schedule, 4 the daemon is unreachable.",
+    details: "Any daemon can report the status of the whole cluster. If you name a SCHEDULE or a " +
+      "SCHEDULE/CHECK, the output and the exit code cover only that schedule or check. -v also " +
+      "shows the checks that pass.\n\n" +
+      "On a terminal, the output starts with a summary line, and shows how long each check has " +
+      "been failing. A schedule with many failures, such as a security audit, is shortened to " +
+      "one line on a terminal. To see all its failures, give the name of that schedule.\n\n" +
+      "If a member has no current results, the status shows its last known results. This happens " +
+      "if the member is down or shut down, if its results are overdue, or if its gossipcheck " +
+      "version is too old to run schedules.",
+    exitCodes: {
+      0: "All checks pass on all members.",
+      1: "A check does not pass.",
+      2: "The command line is invalid, or there is no schedule or check with that name.",
+      3: "A member's results are missing or out of date, a member is still out of the load " +
+        "balancer after a failed change, or the cluster has no schedules.",
+      4: NO_DAEMON,
+    },
     examples: ["status", "status web/nginx", "status web -watch"],
     argument: "[SCHEDULE[/CHECK]]",
     completes: "schedules and checks",
@@ -34,8 +42,8 @@ export const WATCH_COMMANDS = {
       watch: {
         field: "watch",
         on: true,
-        meaning: "Show the status again whenever it changes, until Control-C. On a terminal, the " +
-          "screen is redrawn.",
+        meaning: "Keep running, and show the status again whenever it changes, until you press " +
+          "Control-C. On a terminal, the screen is redrawn.",
       },
       ...shared("quiet", "v"),
       ...ASKING,
@@ -50,33 +58,38 @@ export const WATCH_COMMANDS = {
     brief: "show past events",
     summary: "show past events: failures, repairs, roll-outs, and changes to schedules and " +
       "silences",
-    details: "NAME is a check, a schedule, or SCHEDULE/CHECK. Each member keeps its own events " +
-      "for 30 days. -v shows the output of repairs.\n\n" +
-      "Exit codes: 0 the events are shown, 2 invalid usage, 3 the events of an unreachable " +
-      "member are missing, 4 the daemon is unreachable.",
+    details: "NAME limits the history to one schedule or check, and may have the form " +
+      "SCHEDULE/CHECK. Each member keeps its own events for 30 days. -v also shows the output of " +
+      "repairs.",
+    exitCodes: {
+      0: "The events were shown.",
+      2: INVALID_USAGE,
+      3: "A member is unreachable, so its events are missing.",
+      4: NO_DAEMON,
+    },
     examples: ["history -since 7d web", "history -diff -nodes web-2"],
     argument: "[NAME]",
     completes: "schedules and checks",
     onClusters: "question",
     flags: {
-      since: { ...SHARED_FLAGS.since, unset: "24h before -until" },
+      since: { ...SHARED_FLAGS.since, unset: "24 hours before the time in -until" },
       until: {
         field: "until",
         value: SINCE,
         unset: "now",
-        meaning: "Only show the events before this time: an age or a time, as for -since.",
+        meaning: "Show only the events before this time. Give an age or a time, as for -since.",
       },
       timeline: {
         field: "timeline",
         on: true,
-        meaning: "Include batches, and changes to schedules and silences, in JSON output, as " +
-          "text output always does. These events have no check.",
+        meaning: "Add batches, and changes to schedules and silences, to the JSON output. The " +
+          "text output always includes them. Unlike other events, they do not name a check.",
       },
       diff: {
         field: "showsFiles",
         on: true,
-        meaning: "Also show the diffs of the files that members have replaced, and whether the " +
-          "cause was a new version or drift. Requires an admin token and text output.",
+        meaning: "Also show a diff of each file that a member has replaced, and say whether a " +
+          "new version or drift was the cause. This flag requires an admin token and text output.",
       },
       ...shared("nodes", "v"),
       ...ASKING,
@@ -87,10 +100,15 @@ export const WATCH_COMMANDS = {
   notify: defineCommand({
     brief: "test alert receivers",
     summary: "send a test notification to the daemon's alert receivers",
-    details: "The daemon sends a test notification to each receiver in its configuration, and " +
-      "calls its heartbeat URL. With a NAME, it tests only that receiver.\n\n" +
-      "Exit codes: 0 all receivers accepted the test, 1 one did not, 2 invalid usage or no such " +
-      "receiver, 4 the daemon is unreachable.",
+    details: "The daemon sends a test notification to each receiver in its configuration. If a " +
+      "heartbeat URL is configured, the daemon calls that URL too. To test only one receiver, " +
+      "give its NAME.",
+    exitCodes: {
+      0: "All receivers accepted the test.",
+      1: "A receiver did not accept the test.",
+      2: "The command line is invalid, or there is no such receiver.",
+      4: NO_DAEMON,
+    },
     examples: ["notify test", "notify test pager"],
     argument: "[NAME]",
     steps: { test: { mayHaveArgument: true } },
@@ -99,10 +117,14 @@ export const WATCH_COMMANDS = {
   ui: defineCommand({
     brief: "log in to the web UI",
     summary: "print a login link for the web UI",
-    details: "The daemon must be started with -http. The link works once, within 5 minutes. The " +
-      "browser session has the same permissions as your token.\n\n" +
-      "Exit codes: 0 the link was printed, 2 invalid usage, or the daemon has no -http, 4 the " +
-      "daemon is unreachable.",
+    details: "The daemon serves the web UI only if it was started with -http. The link works " +
+      "once, and expires after 5 minutes. The browser session gets the same permissions as the " +
+      "token that gcheck used.",
+    exitCodes: {
+      0: "The link was printed.",
+      2: "The command line is invalid, or the daemon was started without -http.",
+      4: NO_DAEMON,
+    },
     examples: ["ui", "ui -token-file view.token"],
     flags: ASKING,
   }),
