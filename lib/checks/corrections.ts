@@ -75,7 +75,7 @@ export function deferCorrection(
 }
 
 /** Skips a check whose condition passes only because of a correction. Otherwise returns `undefined`. */
-export function holdDependent(condition: string, passed: Outcome): Outcome | undefined {
+export function deferDependent(condition: string, passed: Outcome): Outcome | undefined {
   if (passed.status !== "pass" || !passed.codes?.some(({ type }) => type === "awaits_resend")) {
     return undefined;
   }

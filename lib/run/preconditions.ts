@@ -6,7 +6,7 @@ import { type Check, type Condition, isSettled, isSuccess, type Outcome } from "
 import { dependencyReason, listAwaited } from "../model/dependencies.ts";
 import { matchesTarget, type TargetedMember } from "../model/target.ts";
 import { quote } from "../base/quote.ts";
-import { holdDependent } from "../checks/corrections.ts";
+import { deferDependent } from "../checks/corrections.ts";
 import type { Probe, Prober } from "../checks/probe.ts";
 import { joinProjections, type Projection } from "../checks/repairs/projection.ts";
 import { checkType } from "../checks/registry.ts";
@@ -80,7 +80,7 @@ export class Dependencies {
     let waiting: Outcome | undefined;
     for (const name of dependsOn) {
       const outcome = await this.#decided.get(name)?.promise;
-      const held = outcome && holdDependent(`depends_on ${quote(name)}`, outcome);
+      const held = outcome && deferDependent(`depends_on ${quote(name)}`, outcome);
       if (held !== undefined) return held;
       if (outcome !== undefined && outcome.status !== "skipped" && isSettled(outcome)) continue;
       if (outcome && outcome.status !== "skipped" && this.#isAccepted?.(name)) continue;
@@ -135,7 +135,7 @@ export async function unmetCondition(
   const memory = both && { ...both, own: <T>(role: string) => both.own<T>(`only_if ${role}`) };
   const options = { ...probe.options, memory };
   const outcome = await prober.outcome({ ...probe, check, type, options });
-  if (isSuccess(outcome)) return holdDependent("only_if", outcome);
+  if (isSuccess(outcome)) return deferDependent("only_if", outcome);
   const { status, reason } = outcome;
   if (status === "skipped") return outcome;
   if (status !== "error" && onlyIf.passesOtherwise) return { status: "pass" };

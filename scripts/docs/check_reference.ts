@@ -74,7 +74,8 @@ function describeFields({ name, fields, atLeastOneOf, addition, needsProcesses }
   const notes = [
     atLeastOneOf && `At least one of \`${atLeastOneOf.join("`, `")}\` is required.`,
     "The check also takes the [fields of every check](../check-types.md#fields-of-every-check).",
-    "[Field types](../check-types.md#field-types) explains the types in parentheses.",
+    "The types in parentheses are explained under [Field types](../check-types.md#field-types), " +
+    "and the difference between fail and error under [Outcomes](../../guide/checks.md#outcomes).",
     Object.values(fields).some(({ kind }) => kind.name.includes("matcher")) &&
     "A [matcher](../check-types.md#matchers) is either the expected value itself, or a " +
       "condition such as `{ not: 0 }`.",

@@ -1,5 +1,5 @@
 /**
- * What a change needs to know of a unit of systemd, and the program that restarts one.
+ * Reads the state of a systemd unit for a change, and provides the program that restarts a unit.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
@@ -19,7 +19,10 @@ import { listDependents } from "../probes/unit_relations.ts";
 import type { ProgramOperation } from "./repair.ts";
 import { isInUnitFolder } from "./unit_reload.ts";
 
-/** A unit that has started too often refuses a start until it is reset. The journal says why it fails. */
+/**
+ * Runs a systemctl command on a unit. It resets the unit first, since systemd refuses to start a unit that
+ * has started too often. On failure it prints the unit's journal.
+ */
 const RESTART = {
   name: "restart-unit",
   text: `${TOOL_ENVIRONMENT}
@@ -35,7 +38,7 @@ exit 1`,
 /** What a change does to a unit. */
 export type UnitCommand = Verb | "start" | "stop";
 
-/** A unit at one time. */
+/** The state of a unit at one moment. */
 export interface UnitState {
   readonly unit: string;
   /** `crashed`: it has failed, or waits for an automatic restart. */
@@ -43,13 +46,13 @@ export interface UnitState {
   readonly isAwaitingRestart: boolean;
   /** systemd's id of its last start. */
   readonly invocation?: string | undefined;
-  /** Differs after each change of its state, also after a reload. */
+  /** A timestamp that changes with each state change, including a reload. */
   readonly changedAt?: string | undefined;
   /** The number of automatic restarts since it was last started, reloaded by a change, or reset. */
   readonly restarts: number;
   /** Whether systemd has noticed that a file of the unit has changed. */
   readonly needsUnitReload: boolean;
-  /** Whether it is inactive again when it has done its work. */
+  /** Whether the unit becomes inactive again when it has finished its work. */
   readonly isOneshot: boolean;
 }
 
@@ -70,7 +73,7 @@ export async function readUnit(name: string, context: ProbeContext): Promise<Uni
   return toUnitState(name, await serviceStatus(name, context));
 }
 
-/** Reads a service that is to be a part of a change. Rejects with `HostError` if it cannot be one now. */
+/** Reads a service before a change. Rejects with `HostError` if the service cannot be changed now. */
 export async function readUnitBefore(
   name: string,
   verbs: readonly Verb[],
@@ -100,7 +103,10 @@ export async function readUnitBefore(
   };
 }
 
-/** The program for a command. A unit that cannot reload is restarted, and one that is down is started. */
+/**
+ * The program that runs a command on a unit. For `reload`, a unit that cannot reload is restarted, and a
+ * stopped one is started.
+ */
 export function unitProgram(command: UnitCommand, unit: string): ProgramOperation {
   const verb = command === "reload" ? "reload-or-restart" : command;
   return { kind: "run", script: RESTART, command: [verb, unit] };
