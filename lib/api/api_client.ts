@@ -17,7 +17,10 @@ import type { SilenceInfo } from "../status/silence_model.ts";
 import type { LastReply, Reply, ReplyOf, Request } from "./protocol.ts";
 import type { SecretInfo } from "../status/secret_model.ts";
 
-/** Sends a request and returns all its replies. Raises an `error` reply, and if the last is missing. */
+/**
+ * Sends a request and returns all its replies. Throws if a reply is an `error`, or if the last reply is
+ * missing.
+ */
 export type RequestSender = (request: Request) => Promise<readonly Reply[]>;
 
 /** Makes requests of one daemon. `entry_changes.ts` has the requests that write entries. */
@@ -61,8 +64,8 @@ export class ApiClient {
   }
 
   /**
-   * A member's status with all its checks, which the daemon fetches from it. After an error for which
-   * `isUnanswered` holds, the member is stale.
+   * A member's status with all its checks, which the daemon fetches from that member. If the request fails
+   * and `isUnanswered` returns true for the error, the member is returned as stale.
    */
   async withDetails(
     member: MemberStatus,

@@ -1,5 +1,6 @@
 /**
- * Whether a caller may make a request: its role, and what the role `check` may send and steer.
+ * Authorizes requests: checks the caller's role, and restricts what the role `check` may send, pause and
+ * cancel.
  * @module
  */
 import {
@@ -28,7 +29,7 @@ import { REQUESTS } from "./requests.ts";
 /** What the daemon knows of a batch; only its sender if the batch has expired. */
 export type KnownBatch = Partial<Pick<Batch, "sender" | "body">>;
 
-/** The collections that the role `operator` may write. None of them holds a command. */
+/** The collections that the role `operator` may write. None of them contains a command. */
 const OPERATED: readonly string[] = [...SILENCE_COLLECTIONS, CONTROLS, RUN_REQUESTS];
 
 /** Why a caller may not make a request, in one line; undefined if it may. */
@@ -72,8 +73,8 @@ function neededRole(request: Request): NeededRole {
 }
 
 /**
- * An unsigned order with the caller's token as its sender and with the confinement of that token,
- * whatever the client states.
+ * Sets the sender and the path restrictions of an unsigned order from the caller's token, overriding whatever
+ * the client has sent.
  */
 export function withSender(given: Order, caller: Caller): Order {
   if (given.type === "signed") return given;
@@ -97,13 +98,16 @@ export function signedContent(order: Order): BatchContent | undefined {
 function excessOfOrder(batch: Order | BatchContent): string | undefined {
   if (!("body" in batch)) return "the batch cannot be read";
   const effect = effectOf(readBody(batch.body));
-  // Its rank would delay the batches that change hosts.
+  // A batch with a precedence would delay the batches that change hosts.
   const isRanked = "precedence" in batch && batch.precedence !== undefined;
   return effect ??
     (isRanked ? "the batch is queued with the batches that change hosts" : undefined);
 }
 
-/** The name of a revoked token can be given again, with a lower role: so the body counts too. */
+/**
+ * Why a `check` token may not pause or cancel a batch. The body is checked too, because a revoked token's
+ * name can be reused with a lower role.
+ */
 function excessOfSteering({ sender, body }: KnownBatch, { token }: Caller): string | undefined {
   if (sender?.token !== token) return "it has not sent this batch";
   return body && effectOf(readBody(body));

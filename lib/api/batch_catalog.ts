@@ -41,7 +41,6 @@ export type BatchLookup = Pick<
   "batches" | "batch" | "isCancelled" | "collections" | "collection"
 >;
 
-/** Options of `BatchCatalog`. */
 export interface BatchCatalogOptions {
   readonly batches: BatchLookup;
   /** Name of this node. */
@@ -103,7 +102,10 @@ export class BatchCatalog {
     return { batchId, counts, rollout, ...causes && { causes } };
   }
 
-  /** Whether one of the named members has a part in a batch, or is in the target of another origin's. */
+  /**
+   * Whether one of the named members takes part in a batch. For another origin's batch, whether the target
+   * selects one of them.
+   */
   #isFor(id: BatchId, nodes: readonly string[]): boolean {
     const { batches, peers } = this.#options;
     const members = batches.collection(id)?.members;
@@ -192,7 +194,7 @@ export class BatchCatalog {
       refused: inState("refused"),
       notPassing: parts.filter((part) => part.state === "done" && !part.passed).length,
       repaired: parts.reduce((sum, part) => sum + listRepairs(part).length, 0),
-      ...parts.some(hasActedInVain) && { hasActed: true },
+      ...parts.some(failsAfterAction) && { hasActed: true },
       ...planned > 0 && { planned },
       ...verdictCounts(parts),
       ...countEffects(parts, this.#description(batchId)),
@@ -231,14 +233,15 @@ function summaryOfReport(bytes: Uint8Array): BodySummary | undefined {
 const REPAIRED = new TextEncoder().encode("repaired");
 
 function listRepairs(progress: MemberProgress): CheckResult[] {
-  // To decode all reports of a large cluster would stall the daemon, and few have a repair.
+  // Search the bytes first. Decoding all reports of a large cluster would block the daemon, and few contain a
+  // repair.
   if (progress.state !== "done" || indexOfNeedle(progress.report, REPAIRED) === -1) return [];
   const answered = nodeResults({ node: "", ...progress });
   const results = answered.state === "done" ? answered.results : [];
   return results.filter(({ outcome }) => outcome.status === "repaired");
 }
 
-/** The answers of `listFailures`, by report. */
+/** Caches the results of `listFailures` by report. */
 const FAILURES = new WeakMap<Uint8Array, CheckResult[]>();
 
 /** The first failures and errors of a member that does not pass, or else its other findings. */
@@ -278,15 +281,15 @@ function findCauses(
     findFirst(listFailures) ?? findFirst((progress) => toCauses(listRepairs(progress)));
 }
 
-/** The bytes of the ends of an action that has started. */
+/** The encoded values of `end` that mean that an action was started. */
 const STARTED_ENDS = ["exited", "signaled", "timed_out", "aborted", "interrupted"]
   .map((end) => new TextEncoder().encode(end));
 
-/** The answers of `hasActedInVain`, by report: each is searched once. */
+/** Caches the results of `failsAfterAction` by report. */
 const HAS_ACTED = new WeakMap<Uint8Array, boolean>();
 
 /** Whether an action has started on a member that does not pass. */
-function hasActedInVain(progress: MemberProgress): boolean {
+function failsAfterAction(progress: MemberProgress): boolean {
   if (progress.state !== "done" || progress.passed) return false;
   const { report } = progress;
   const search = () => {
@@ -304,10 +307,10 @@ function hasActedInVain(progress: MemberProgress): boolean {
 
 const WOULD_RUN = new TextEncoder().encode("would_run");
 
-/** The answers of `onlyPlans`, by report. */
+/** Caches the results of `onlyPlans` by report. */
 const ONLY_PLANS = new WeakMap<Uint8Array, boolean>();
 
-/** Whether a member does not pass a dry run only because it would change. */
+/** Whether a member fails a dry run only because it has changes to make. */
 function onlyPlans(progress: MemberProgress): boolean {
   if (progress.state !== "done" || progress.passed) return false;
   const search = () => {
@@ -326,7 +329,7 @@ function onlyPlans(progress: MemberProgress): boolean {
 /** By report: its results without the text of their outputs. Each report is decoded once. */
 const DIGESTED = new WeakMap<Uint8Array, NodeResults>();
 
-/** The members of a `run -same`, of which those that differ have not passed. */
+/** Applies `run -same`: marks the members whose output differs as not passing. */
 function withComparison(
   members: ReadonlyMap<string, MemberProgress>,
 ): ReadonlyMap<string, MemberProgress> {

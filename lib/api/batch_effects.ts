@@ -1,5 +1,6 @@
 /**
- * The changes of a batch that its outcomes do not count: those of a dry run, and of the `copy` of a file.
+ * Counts the changes that outcomes do not show: the planned changes of a dry run, and the `copy` of a single
+ * file.
  * @module
  */
 import type { BatchDescription } from "../model/description.ts";

@@ -23,12 +23,11 @@ import type { Submission } from "../batches/types.ts";
 import { KEY_OPERATION_EXPIRES_MS } from "../base/limits.ts";
 import type { KeyChanges } from "../node/key_changes.ts";
 
-/** Options of a `BatchIssuer`. */
 export interface BatchIssuerOptions {
   readonly batches: Pick<Dissemination, "submit">;
   /** The precedence of the next batch that changes hosts. */
   readonly precedence: () => Precedence;
-  /** Whether too many batches that change hosts wait for their turn on this node. */
+  /** Whether too many batches that change hosts are queued on this node. */
   readonly isQueueFull: () => boolean;
   /** Validates key operations. */
   readonly keys: Pick<KeyChanges, "refusal" | "latest">;
@@ -97,10 +96,12 @@ export class BatchIssuer {
   }
 
   /**
-   * Validates a batch before it is issued, so that no batch is sent that nodes cannot decode. Returns
-   * its place among other batches: a precedence, or for a key operation an id. Raises `WireError`,
-   * `BusyError`, and `UsageError` for a key operation that is not for all members, or would not count
-   * as the newest.
+   * Validates a batch before it is issued, so that nodes never receive a batch that they cannot decode.
+   * Returns its position in the order of batches: a precedence, or for a key operation the id that it
+   * follows.
+   *
+   * Raises `WireError` and `BusyError`. Raises `UsageError` for a key operation that is not for all members,
+   * or that would not count as the newest.
    */
   #validate(
     { order, limit, rollout }: Request<"check">,

@@ -49,7 +49,10 @@ function replyAbout(nodes: readonly string[], reply: Reply): Reply {
   return { ...reply, state: { ...reply.state, left: left?.length ? left : undefined } };
 }
 
-/** Raises `UsageError` if a member that `source` names has no part in a stored batch. */
+/**
+ * Raises `UsageError` if `nodes` names a member that does not take part in a stored batch. `source` names the
+ * flag or parameter.
+ */
 export function requireParts(
   { batchId, state, nodes: parts }: BatchReport,
   nodes: readonly string[] | undefined,

@@ -32,7 +32,6 @@ import {
 } from "./origin_results.ts";
 import { ProgressFeed, progressReplies } from "./progress_feed.ts";
 
-/** Options of `BatchResults`. */
 export interface BatchResultsOptions {
   readonly batches: BatchLookup & Pick<Dissemination, "progress" | "hasSeen">;
   readonly members: Members;
@@ -150,7 +149,7 @@ export class BatchResults {
     return { type: "batches", ...list, batches: boundCauses(batches) };
   }
 
-  /** Why nothing of a batch can be stopped any more; undefined if something can. */
+  /** Why a batch has nothing left to cancel; undefined if it is still active. */
   endOf(batchId: BatchId): BatchEnd | undefined {
     const { batches, store } = this.#options;
     const members = batches.progress(batchId) ?? store.collection(batchId)?.members;
@@ -299,7 +298,10 @@ export class BatchResults {
     return { ...state, left: unlessEmpty(left), ...this.#gaps(batchId, state.target) };
   }
 
-  /** What only the origin can add to a batch in the list, beside its counts. Like those, `ranOn` covers only `nodes`. */
+  /**
+   * The fields of a listed batch that only its origin knows, other than the counts. Like the counts, `ranOn`
+   * covers only `nodes`.
+   */
   #originFields(
     batchId: BatchId,
     target: Target,

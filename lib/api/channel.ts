@@ -14,7 +14,6 @@ import { freeBytes } from "../base/free_bytes.ts";
 /** Length of the authentication code at the start of a frame. */
 const CODE_BYTES = 32;
 
-/** Options of `FrameChannel`. */
 export interface ChannelOptions {
   /** Which end this is. */
   readonly self: ClientEnd;

@@ -14,15 +14,14 @@ import type { Reply, Request } from "./protocol.ts";
 export type { DaemonIdentity } from "./dialer.ts";
 
 /**
- * How long after its last request a connection is used again. The daemon closes an idle one after
- * `CLIENT_FRAME_TIMEOUT_MS`, and a request that meets that would be lost.
+ * How long after its last request a connection may be reused. The daemon closes an idle connection after
+ * `CLIENT_FRAME_TIMEOUT_MS`, and a request sent at that moment would be lost.
  */
 export const REUSE_MS = CLIENT_FRAME_TIMEOUT_MS / 2;
 
 /** Further connections to a daemon that does not multiplex, for requests that are made together. */
 const FURTHER_CONNECTIONS_MAX = 10;
 
-/** Options of `Client`. */
 export interface ClientOptions extends DialerOptions {
   /**
    * With a clock, the connection stays open between requests, until `close`. Without one, it is closed

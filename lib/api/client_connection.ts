@@ -1,6 +1,6 @@
 /**
- * One connection of a client, and the requests that are open on it. Replies are read only while a
- * request waits for one, and no other has many unread ones: a slow reader slows the daemon down.
+ * One connection of a client, and its open requests. Replies are read only while a request is waiting for one
+ * and no request has many unread replies. A slow reader therefore applies backpressure to the daemon.
  * @module
  */
 import { StreamError } from "../base/errors.ts";
@@ -53,13 +53,13 @@ export class ClientConnection {
     return !this.#isRetired;
   }
 
-  /** Counts a user. */
+  /** Registers a user of the connection. */
   retain(): this {
     this.#users++;
     return this;
   }
 
-  /** Counts a user less. */
+  /** Unregisters a user of the connection. */
   release(): void {
     if (--this.#users === 0 && (this.#isRetired || !this.#staysOpen)) this.#close();
   }
@@ -128,7 +128,7 @@ export class ClientConnection {
     this.#writing = this.#writing
       .then(() => signal?.aborted ? undefined : this.#frames!.send({ id, payload }))
       .catch((error) => {
-        // The reader notices a broken connection too, and first reads why the daemon has closed it.
+        // Leave a broken connection to the reader, which first reads the daemon's reason for closing it.
         if (!(error instanceof StreamError)) this.#fail(error);
       });
   }

@@ -1,11 +1,12 @@
 /**
- * Compatibility of `gcheck` with daemons of other releases.
+ * Compatibility of `gcheck` with daemons of other releases. The protocol changes only by additions, under the
+ * same `CLIENT_PROTOCOL_VERSION`.
  *
- * The protocol grows by additions, under the same `CLIENT_PROTOCOL_VERSION`. A daemon ignores the
- * fields of a request that it does not know, so `gcheck` must not send them: the daemon names its
- * release in `welcome`, and `gcheck` compares it with the release that its request needs. In the other
- * direction, a daemon may add fields and error codes to its replies, but may send a new type of reply
- * or a new state only in answer to a request or a field that is as new.
+ * A daemon silently ignores request fields that it does not know, so `gcheck` must not send them. The daemon
+ * states its release in `welcome`, and `gcheck` compares that with the release that the request needs.
+ *
+ * A daemon may add fields and error codes to its replies. It may send a new reply type or state only in
+ * response to a request or field that is at least as new.
  * @module
  */
 import { FIRST_RELEASE, isOlder } from "../base/features.ts";
@@ -23,7 +24,7 @@ export function releaseNeededBy(request: Request): string {
     .reduce((needed, since) => isOlder(needed, since) ? since : needed, FIRST_RELEASE);
 }
 
-/** The first release of an object, and those of the fields that it sets. */
+/** The release that introduced an object, and the releases that introduced the fields that it sets. */
 function releasesOf(
   values: Readonly<Record<string, unknown>>,
   fields: Readonly<Record<string, Codecs>>,

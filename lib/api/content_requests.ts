@@ -1,5 +1,5 @@
 /**
- * Answers the requests by which a client stores the pieces of a content.
+ * Handles the requests with which a client uploads the chunks of an artifact.
  * @module
  */
 import { HostError } from "../base/errors.ts";
@@ -11,7 +11,7 @@ export type ContentService =
   | Pick<Contents, "offer" | "upload" | "listPulls" | "list" | "findCopies">
   | undefined;
 
-/** The reply of `work`, or the refusal of a store that is missing or full. */
+/** Runs `work`. Returns a refusal if the artifact cache is missing or full. */
 export async function withContents<R>(
   contents: ContentService,
   work: (contents: NonNullable<ContentService>) => Promise<R>,

@@ -1,6 +1,6 @@
 /**
- * The tokens that a daemon offers to one client in the handshake, and the caller that a proof of each
- * makes.
+ * The tokens that a daemon offers to a client during the handshake, and the caller that each token
+ * authenticates.
  * @module
  */
 import { type Caller, OWNER } from "../access/caller.ts";
@@ -83,7 +83,7 @@ function ownOffer(
   const tokenFile = utf8Length(path ?? "") <= TOKEN_PATH_MAX_BYTES ? path : undefined;
   const prove = ({ secrets }: Required<ClientSession>, file: string | undefined) =>
     proofOf({ prover: "daemon", ...secrets, texts: helloTexts(node, file, release) });
-  // Both paths share the bound, since a hello has one too.
+  // The two paths share one limit, because the size of a hello is limited.
   const fits = group && utf8Length((tokenFile ?? "") + group.file) <= TOKEN_PATH_MAX_BYTES;
   const ofGroup = fits ? session({ token: group.name, role: "admin" }, group.token) : undefined;
   return {

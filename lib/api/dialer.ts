@@ -1,5 +1,6 @@
 /**
- * Opens a connection to the daemon, with the client's part of the handshake, and words its errors.
+ * Opens a connection to the daemon, performs the client's part of the handshake, and builds the error
+ * messages.
  * @module
  */
 import { type NamedToken, tokenProof, verifierOf } from "../access/named_token.ts";
@@ -29,7 +30,6 @@ import {
 
 const DIAL_ATTEMPTS = 3;
 
-/** Options of `Dialer`. */
 export interface DialerOptions {
   /** Where connections are made. */
   readonly network: Pick<Network, "connect" | "resolve">;
@@ -58,7 +58,7 @@ export interface DaemonIdentity {
   readonly node: string;
   /** Its release, such as `0.2.0`. */
   readonly release: string;
-  /** What it says about the client's token. To wait for that may take a round trip. */
+  /** The daemon's information about the client's token. Waiting for it may take a round trip. */
   readonly grant?: Promise<WelcomedToken>;
 }
 
@@ -251,7 +251,7 @@ export class Dialer {
     };
   }
 
-  /** The release that the daemon names. A relay that removes it can only make requests fail. */
+  /** The release that the daemon states. If a relay removes it, the only effect is that requests fail. */
   #releaseOf(
     { release, proof }: Handshake & { type: "welcome" },
     secrets?: SessionSecrets,
@@ -273,7 +273,7 @@ export class Dialer {
     );
   }
 
-  /** The token that this client has, of those that the daemon offers. */
+  /** Selects the token that this client has from the tokens that the daemon offers. */
   #offered({ proof, tokenFile: file, group }: Handshake & { type: "hello" }): Offered {
     const { token, findToken, findGroupToken } = this.#options;
     if (token instanceof Uint8Array) return { token, proof, about: file };
@@ -305,7 +305,7 @@ export class Dialer {
     }
   }
 
-  /** The error for the user, from one that a request has raised. */
+  /** Converts an error from a request into the error to show to the user. */
   explain(error: unknown): unknown {
     if (!(error instanceof GossipcheckError)) return error;
     // A usage error comes from the function that makes the request: nothing was sent.

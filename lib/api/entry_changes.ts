@@ -1,8 +1,7 @@
 /**
- * A client's changes of replicated entries, such as schedules and silences.
- *
- * A write is the request `entry`, which gets the newest version, and then `put_entry` with the next
- * one. The client encodes and signs that version, so the daemon never holds the private key.
+ * How a client changes replicated entries, such as schedules and silences. It reads the newest version with
+ * the request `entry`, and writes the next version with `put_entry`. The client encodes and signs that
+ * version, so the daemon never needs the private key.
  * @module
  */
 import { encodeContent, type Entry, entryOf, nextContent } from "../cluster/replication/entry.ts";
@@ -29,7 +28,7 @@ export interface EntryChange {
   readonly key: string;
   /** `undefined` removes the key. */
   readonly value: Uint8Array | undefined;
-  /** Whether it is to win against all versions that were written without knowledge of it. */
+  /** Whether this version should win against all concurrent versions. */
   readonly overrules?: boolean;
   /** Without the token, which the daemon names. */
   readonly author?: Author;
@@ -40,7 +39,7 @@ export interface EntrySigner {
   sign(content: Uint8Array): Uint8Array | Promise<Uint8Array>;
 }
 
-/** An entry that the daemon has stored, and which members hold it. */
+/** An entry that the daemon has stored, and which members have received it. */
 export interface WrittenEntry {
   readonly entry: Entry;
   readonly receipts: readonly MemberReceipt[];
@@ -59,7 +58,9 @@ export class EntryWriter {
     this.#signer = signer;
   }
 
-  /** Sends an entry as it is; the daemon may hold it already. Without `confirm` there are no receipts. */
+  /**
+   * Sends an entry unchanged, even if the daemon already has it. Without `confirm`, there are no receipts.
+   */
   async put(entry: Entry, { confirm = true } = {}): Promise<WrittenEntry> {
     const { receipts } = await this.#api.ask({ type: "put_entry", entry, confirm });
     return { entry, receipts };

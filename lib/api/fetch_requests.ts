@@ -1,6 +1,5 @@
 /**
- * Answers the request `fetch`: makes the order for the members, chooses them as for a batch, and
- * yields their files.
+ * Handles the request `fetch`: builds the order, selects the members as for a batch, and yields their files.
  * @module
  */
 import { UsageError, WireError } from "../base/errors.ts";
@@ -66,7 +65,10 @@ function readOrder(
   }
 }
 
-/** The nodes that the target means, and that are not among its members. */
+/**
+ * The reasons why a fetch may miss targeted nodes: members that have left, name conflicts, and an unjoined
+ * cluster.
+ */
 function describeGaps(
   { target }: Batch,
   nodes: readonly string[],

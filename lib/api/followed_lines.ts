@@ -20,7 +20,7 @@ const INTERVAL_MS = 250;
 const MESSAGE_MAX_SIZE = 16 * 1024;
 /** Size of the lines that a client gets in a second from all members. */
 const CLIENT_SIZE_PER_SECOND = 256 * 1024;
-/** What a line counts beside its characters, so that empty lines are limited too. */
+/** The size that is added for each line, so that empty lines count toward the limit too. */
 const LINE_SIZE = MESSAGE_MAX_SIZE / LINES_MAX;
 /** The result of a command waits for its last lines, so this is short. */
 const CALL_TIMEOUT_MS = 2_000;
@@ -87,7 +87,7 @@ export class Followers {
     if (follower === undefined) return "unfollowed" as const;
     if (sequence <= (follower.sequences.get(node) ?? -1)) return "shown" as const;
     const nowMs = this.#clock.nowMs();
-    // A client that does not read gets no new allowance, which bounds its queue.
+    // Renew the allowance only if the client has read everything. This bounds its queue.
     if (nowMs - follower.sinceMs >= 1_000 && follower.queue.length === 0) {
       follower.sinceMs = nowMs;
       follower.size = 0;

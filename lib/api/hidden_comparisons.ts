@@ -1,6 +1,7 @@
 /**
- * Tells a role that cannot read the private values of a schedule which of them differ from its own.
- * Each answer tests a guess, so after a difference the next answer for that schedule waits.
+ * Tells a caller that cannot read a schedule's private values which of them differ from the caller's own
+ * values. Each response confirms or refutes a guess, so after a difference the next comparison of that
+ * schedule is delayed.
  * @module
  */
 import type { Check } from "../model/check.ts";

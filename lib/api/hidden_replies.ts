@@ -1,6 +1,6 @@
 /**
- * Applies the table of `visibility.ts` to the replies for every role but `admin`. All replies pass
- * here, whether they go to `gcheck` or to the HTTP API.
+ * Redacts replies for every role except `admin`, according to the table in `visibility.ts`. All such replies
+ * pass through this filter, whether they go to `gcheck` or to the HTTP API.
  * @module
  */
 import { createHmac } from "node:crypto";
@@ -28,10 +28,10 @@ import { type Coded, withoutStaleCodes } from "../model/outcome_code.ts";
 /** The hash at the start of a version or an id; a mark may follow it. */
 const ENTRY_HASH = new RegExp(`^[0-9a-f]{${2 * HASH_BYTES}}`);
 
-/** Stands for a text that only `admin` gets. */
+/** Replaces a string that only `admin` may read. */
 const NOTICE = `${HIDDEN}; a token of the role admin shows it`;
 
-/** The line that stands for each kind of excerpt. */
+/** The line that replaces each kind of excerpt. */
 const NOTICES = {
   difference: `difference: ${NOTICE}`,
   service_log: `log of the service: ${NOTICE}\n`,
@@ -39,9 +39,12 @@ const NOTICES = {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Hides the replies of one daemon. */
+/** Redacts the replies of one daemon. */
 export class ReplyFilter {
-  /** Keys the hashes that other roles get, so that they can compare them, and guess nothing. */
+  /**
+   * The HMAC key for the hashes that other roles get. They can compare these hashes, but cannot use them to
+   * guess content.
+   */
   readonly #key = crypto.randomUUID();
   readonly #hashes = new BoundedMap<string, string>({ max: 1_000 });
 
@@ -54,7 +57,7 @@ export class ReplyFilter {
     output: hiddenOutput,
     digest: (hash: string) => this.#keyed(hash),
     report: (report: Uint8Array) => this.#report(report),
-    // The reply as a whole says that its entry was changed.
+    // `hiddenEntry` redacts this later, because it must also set `hidden` on the reply.
     definition: (entry: unknown) => entry,
   };
 
@@ -64,7 +67,10 @@ export class ReplyFilter {
     return hidden.type === "entry" ? hiddenEntry(hidden) : hidden;
   }
 
-  /** Copies only what changes: the status of a large fleet has many results, and few to hide. */
+  /**
+   * Redacts a value, copying only the parts that change. The status of a large fleet has many results, and
+   * few need redaction.
+   */
   #shaped(value: unknown, shape: Shape | undefined): unknown {
     if (shape === undefined || (!shape.parts && !shape.admin)) return value;
     if (Array.isArray(value)) {
@@ -115,7 +121,10 @@ function withoutExcerpts(action: ActionTexts): ActionTexts {
   return { ...open, output };
 }
 
-/** Of an output with a difference only the lines before it stay: its digest is one of the file. */
+/**
+ * Removes a file's diff from an output, keeping only the lines before it. The digest is dropped too, because
+ * it would reveal the file.
+ */
 function hiddenOutput(output: CommandOutput): CommandOutput {
   const text = withoutDifference(output.text);
   return text === output.text ? output : { text, droppedBytes: 0, status: output.status };

@@ -1,7 +1,7 @@
 /**
- * The phases of a roll-out: each member tells the origin which one it enters, and the origin shows
- * that to clients. Nothing else depends on it, so it is neither stored nor sent again. Phases only
- * advance, which makes a call that is late or repeated harmless.
+ * The phases of a roll-out. Each member reports its phase to the origin, which shows it to clients. Nothing
+ * else depends on phases, so they are neither stored nor resent. Phases only advance, so a late or repeated
+ * call is harmless.
  * @module
  */
 import { boolean, oneOf, row } from "../base/msgpack_codec.ts";
@@ -19,14 +19,14 @@ export interface PhaseMessage {
   readonly phase: Phase;
 }
 
-/** Tells the origin of a batch a phase. The response says whether that was news. */
+/** Reports a phase to the origin of a batch. The response says whether the phase was new. */
 export const ENTER_PHASE: Method<PhaseMessage, boolean> = {
   name: "rollout.phase",
   request: row<PhaseMessage>({ batchId: BATCH_ID_TEXT, phase: oneOf(PHASES) }),
   response: boolean,
 };
 
-/** A member's side: returns the function that tells the origin of a batch a phase, once. */
+/** The member's side: returns a function that reports each phase to the origin once. */
 export function makePhaseSender(calls: PeerCalls): (batch: Batch, phase: Phase) => void {
   const sent = new WeakMap<Batch, Phase>();
   return (batch, phase) => {
@@ -36,7 +36,6 @@ export function makePhaseSender(calls: PeerCalls): (batch: Batch, phase: Phase) 
   };
 }
 
-/** Options of `MemberPhases`. */
 export interface MemberPhasesOptions {
   readonly calls: PeerCalls;
   readonly clock: Clock;
@@ -47,7 +46,7 @@ export interface MemberPhasesOptions {
 /** The origin's side: the last phase of each member. */
 export class MemberPhases {
   readonly #options: MemberPhasesOptions;
-  /** By the members of a batch, so that the phases leave memory with them. */
+  /** Keyed by a batch's map of members, so that the phases are garbage-collected with it. */
   readonly #phases = new WeakMap<object, Map<string, { phase: Phase; sinceMs: number }>>();
 
   constructor(options: MemberPhasesOptions) {
@@ -55,7 +54,7 @@ export class MemberPhases {
     options.calls.serve(ENTER_PHASE, (message, from) => this.#receive(message, from));
   }
 
-  /** A member's progress, with its phase if it is running and has told one. */
+  /** A member's progress, with its phase if it is running and has reported one. */
   withPhase(batchId: BatchId, node: string, progress: MemberProgress): MemberProgress {
     if (progress.state !== "running") return progress;
     const { batches, clock } = this.#options;

@@ -86,7 +86,7 @@ import { CHECK_RESULT } from "../model/check.ts";
 
 /** The name of a member or of the daemon's own node. */
 export const NODE_NAME: Codec<string> = text({ min: 1, max: NAME_MAX_BYTES });
-/** A text that a daemon sends for people. */
+/** A human-readable string from a daemon. */
 export const FREE_TEXT: Codec<string> = text({ max: 64 * 1024 });
 
 /** The fields of a roll-out, by the release that added them. */
@@ -192,7 +192,7 @@ export const STATE_FIELDS: Fields<BatchState> = {
   unjoinedPeers: optional(list(FREE_TEXT)),
 };
 
-/** What holds for a batch as a whole. */
+/** The state of a batch as a whole. */
 export const BATCH_STATE = record<BatchState>(STATE_FIELDS);
 
 const SUMMARY = tagged<BodySummary, "type">("type", {
@@ -236,10 +236,10 @@ export const RAN_ON_MAX_LENGTH = 60;
 /** The names of those members. */
 export const RAN_ON = optional(text({ max: 3 * RAN_ON_MAX_LENGTH }));
 
-/** A row of the list of batches has the reasons of at most so many checks. */
+/** Maximum number of checks whose reasons are included in a row of the list of batches. */
 export const CAUSES_MAX = 3;
 
-/** Those checks. */
+/** The checks that explain a batch's verdict. */
 export const CAUSES = optional(list(CHECK_RESULT, CAUSES_MAX));
 
 /** A row of the list of batches. */
@@ -321,7 +321,9 @@ export const MEMBER_STATUS = record<Omit<MemberStatus, "stamp" | "repairNotes">>
 /** A silence with its id. */
 export const SILENCE_INFO = record<SilenceInfo>(SILENCE_INFO_FIELDS);
 
-/** That of `lib/notify`, which the page's type check must not reach through this file. */
+/**
+ * A copy of the type in `lib/notify`. The web UI's type check must not reach that module through this file.
+ */
 type ReceiverTest = { name: string; kind: ReceiverKind | "heartbeat"; error?: string };
 
 /** The result of a test notification at one receiver. */
@@ -337,7 +339,7 @@ export const TOKEN_INFO = mapped<TokenInfo, SentGrant & Pick<TokenInfo, "name" |
   { write: sentGrant, read: receivedGrant },
 );
 
-/** Whether a member holds an entry. `replaced`: it holds a newer version. */
+/** Whether a member has stored an entry. `replaced`: it has a newer version. */
 export interface MemberReceipt {
   readonly node: string;
   readonly state: "held" | "replaced" | "refused" | "unreached" | "too_old";
@@ -352,7 +354,7 @@ export const RECEIPT = record<MemberReceipt>({
   reason: optional(text({ max: REASON_MAX_BYTES })),
 });
 
-/** A secret, and what the members have of it. */
+/** A secret, and its state on each member. */
 export const SECRET_INFO = record<SecretInfo>({
   name: ENTRY_NAME,
   version: count(),

@@ -22,7 +22,7 @@ export interface RequestFrame {
   readonly payload: Uint8Array;
 }
 
-/** The frames of a channel with their ids. If it is not multiplexed, none is sent, and each is 0. */
+/** Sends and receives frames with request ids. Without multiplexing, no id is sent and every id is 0. */
 export class RequestFrames {
   readonly #channel: FrameChannel;
   readonly isMultiplexed: boolean;

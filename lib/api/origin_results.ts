@@ -47,7 +47,9 @@ const CAUSES_MAX_BYTES = 64 * 1024;
 /** Size of the bitmap of final results: for 524,288 members. */
 const BITMAP_MAX_BYTES = 64 * 1024;
 
-/** A place in the results: the position of a member in the origin's order, and a byte of its report. */
+/**
+ * A position in the results: the index of a member in the origin's order, and a byte offset in its report.
+ */
 export interface ResultsCursor {
   readonly position: number;
   readonly offset: number;
@@ -65,7 +67,7 @@ export interface Page {
   readonly state: BatchState;
   /** Whether no member is awaited any more. */
   readonly settled: boolean;
-  /** The report of the first one starts at the request's offset; that of the last one may be cut. */
+  /** The first member's report starts at the request's offset. The last member's report may be incomplete. */
   readonly members: readonly { readonly position: number; readonly progress: NodeProgress }[];
   /** Absent on the last page. */
   readonly next?: ResultsCursor;
@@ -127,7 +129,7 @@ export const RESULTS_COUNTS: Method<CountsRequest, readonly OriginCounts[]> = {
   ),
 };
 
-/** The rows of a list, of which only the first have their `causes`, so that the list fits in one message. */
+/** Removes `causes` from the later rows of a list, so that the list fits in one message. */
 export function boundCauses<Row extends Pick<BatchInfo, "causes">>(rows: readonly Row[]): Row[] {
   let bytes = 0;
   return rows.map((row) => {
@@ -155,7 +157,6 @@ export interface CollectedResults {
   readonly members: Iterable<NodeProgress>;
 }
 
-/** Options of `OriginResults`. */
 export interface OriginResultsOptions {
   readonly calls: PeerCalls;
   readonly timers: Timers;
@@ -254,7 +255,7 @@ export class OriginResults {
       }
       if (state === undefined) {
         yield { type: "accepted", batchId, nodes: [] };
-        // If the client stops waiting between two pages, it must not take a part for the whole.
+        // Mark the state as partial until the last page, in case the client stops waiting between two pages.
         yield { type: "state", state: { ...page.state, partial: true } };
       }
       state = page.state;
@@ -300,7 +301,7 @@ function pageOf({ members: all, ...batch }: CollectedResults, request: PageReque
   return { ...batch, members };
 }
 
-/** Follows the pages of one batch, from the first again after the last, and joins cut reports. */
+/** Reads the pages of one batch in a loop, and reassembles reports that span pages. */
 class PageReader {
   readonly #batchId: BatchId;
   readonly #final: number[] = [];

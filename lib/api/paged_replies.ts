@@ -14,7 +14,7 @@ import { PIECE_BYTES } from "../model/content.ts";
 const MEMBERS_PER_REPLY = 1_000;
 /** Members of the status, or events, in one reply; the largest of them fit in a frame. */
 const ITEMS_PER_REPLY = 200;
-/** A reply with more checks takes no further member. */
+/** Once a reply has more checks than this, no further member is added. */
 const CHECKS_PER_REPLY = 1_000;
 /** Replaced files in one reply; the largest of them fit in a frame. */
 const FILES_PER_REPLY = 8;
@@ -63,7 +63,7 @@ export function replacedFilePages({ files, ...rest }: GatheredFiles): ReplyOf<"r
   ));
 }
 
-/** The encoded list of a content in parts. */
+/** The encoded file list of an artifact, split into parts. */
 export function listPages(list: Uint8Array): ReplyOf<"list_part">[] {
   return Array.from({ length: Math.ceil(list.length / PIECE_BYTES) }, (_, part) => (
     { type: "list_part", data: list.subarray(part * PIECE_BYTES, (part + 1) * PIECE_BYTES) }
@@ -82,7 +82,8 @@ function listMembers(members: Members, peers: MembershipPeers): MemberInfo[] {
   return Array.from(members.members(), (member): MemberInfo => {
     const meta = peers.meta(member);
     const { runsGossipcheck, tags, facts, version, unsupported, ephemeral } = meta;
-    // No ack over UDP gets back to a node that is unreachable: that says nothing of the member.
+    // If this node is unreachable, no UDP ack gets back to it, so a missing ack says nothing about the
+    // member.
     const degraded = isUnreachable ? undefined : member.degraded;
     const unreachable = member.name === self ? isUnreachable : meta.unreachable;
     return {

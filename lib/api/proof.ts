@@ -50,7 +50,7 @@ export function isProof(proof: Uint8Array | undefined, input: ProofInput): boole
   return proof !== undefined && areEqual(proof, digest(input));
 }
 
-/** Whether two codes are equal, compared in constant time. */
+/** Whether two MACs are equal, compared in constant time. */
 export function areEqual(code: Uint8Array, expected: Uint8Array): boolean {
   return code.length === expected.length && timingSafeEqual(code, expected);
 }

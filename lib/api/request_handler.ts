@@ -1,6 +1,15 @@
 /**
- * Handles the requests of the API, whatever carries them: authorizes each, and passes it to the part
- * of the daemon that answers it.
+ * Handles API requests from any transport. It authorizes each request, and passes it to the part of the
+ * daemon that answers it.
+ *
+ * Invariants:
+ * - Requests from `gcheck` and from the HTTP API both go through `handle`, which checks the caller's role
+ *   first.
+ * - Replies to every role except `admin` pass through `ReplyFilter`, and `visibility.ts` declares every field
+ *   of every reply.
+ * - The sender of an unsigned batch is set from the caller's token. A signed batch must name that token.
+ * - A new batch is confirmed with `accepted` only after it is stored. It continues if the client disconnects.
+ * - The protocol changes only by additions, and each request field belongs to a release (`compatibility.ts`).
  * @module
  */
 import type { Caller } from "../access/caller.ts";
@@ -42,7 +51,7 @@ import type { StoredInputs } from "./stored_inputs.ts";
 import { type ContentService, withContents } from "./content_requests.ts";
 import { putSecret, type SecretService } from "./secret_requests.ts";
 
-/** A link that logs in to the daemon's page once. */
+/** A single-use login link for the web UI. */
 export type LoginLink = Omit<ReplyOf<"login_link">, "type">;
 
 /** The methods of dissemination that requests use. */
@@ -50,7 +59,6 @@ export type BatchOperations =
   & BatchLookup
   & Pick<Dissemination, "submit" | "cancel" | "progress" | "hasSeen">;
 
-/** Options of a `RequestHandler`. */
 export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsOptions {
   readonly batches: BatchOperations;
   readonly steering: Pick<Steering, "steer">;
@@ -60,22 +68,25 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
     readonly silences: Pick<Silences, "list">;
     /** Sends a test to each receiver, or to the one with a name. */
     test(name?: string): Promise<ReceiverTest[]>;
-    /** What no receiver gets of a schedule. */
+    /** The parts of a schedule that no receiver matches. */
     findUnmatched?(schedule: ScheduleInfo): UnmatchedAlerts;
-    /** Sentences about all that the matches of receivers leave out. */
+    /** Warnings about everything that no receiver matches. */
     listWarnings?(): string[];
   };
   /** Whether a member can open a TCP connection to this node. */
   readonly connectsBack: (member: string) => Promise<boolean>;
-  /** Why a request gets no answer now, since it would be false. Default: all get one. */
+  /**
+   * Returns why a request cannot be answered correctly right now, or undefined if it can. By default, all
+   * requests are answered.
+   */
   readonly findObstacle?: (request: Request, signal: AbortSignal) => Promise<string | undefined>;
   /** Why this node has not joined its cluster. */
   readonly joinFailure?: () => string | undefined;
   readonly entries: EntryService;
   readonly tokens: Pick<Tokens, "list">;
-  /** Makes a link; undefined if the daemon serves no web UI. */
+  /** Creates a login link; undefined if the daemon serves no web UI. */
   readonly links: (caller: Caller) => LoginLink | undefined;
-  /** Records that a token other than the daemon's own asks for a change that is no batch. */
+  /** Writes an audit record for a change other than a batch. The daemon's own token is not recorded. */
   readonly audit: (change: { token: string; request: string; subject: string }) => void;
   readonly inputs: Pick<StoredInputs, "put">;
   readonly files: FetchService;
@@ -84,7 +95,7 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
   readonly secrets: SecretService;
 }
 
-/** Answers one type of request: with its only reply or a list of all, or reply by reply. */
+/** Handles one type of request. It returns a single reply, a list of replies, or a stream of replies. */
 type Handler<T extends Request["type"]> = (
   request: Request<T>,
   signal: AbortSignal,
@@ -95,10 +106,13 @@ type Replies<R> = R | R[];
 
 const SETTLED = { type: "settled" } as const;
 
-/** Sessions in the reply `identity`: enough for two member lists that differ a little. */
+/**
+ * Maximum sessions in the reply `identity`. This is enough for two slightly different member lists to
+ * overlap.
+ */
 const SESSIONS_MAX = 32;
 
-const NO_PAGE = 'the daemon serves no page: add "http: 127.0.0.1:3507" to its configuration, ' +
+const NO_PAGE = 'the daemon serves no web UI: add "http: 127.0.0.1:3507" to its configuration, ' +
   "or give it -http 127.0.0.1:3507, and restart it";
 
 /** Handles the requests of clients. */
@@ -282,7 +296,7 @@ export class RequestHandler implements ClientService {
     const obstacle = await this.#options.findObstacle?.(request, signal);
     if (obstacle !== undefined) return yield { type: "error", code: "busy", message: obstacle };
     const { token } = caller;
-    // The casts: the type checker cannot relate a request to the table entries of its type.
+    // The casts are needed because the type checker cannot relate a request to the table entry for its type.
     const subject = REQUESTS[request.type].changes?.(request as never);
     if (token && subject) this.#options.audit({ token, request: request.type, subject });
     const answer = this.#handlers[request.type](request as never, signal, caller);

@@ -1,7 +1,7 @@
 /**
- * The requests of the client protocol and their replies. Types, codecs, authorization, the check of
- * the daemon's release and the reference in `docs/design/protocol.md` all follow from these two
- * tables. `request_handler.ts` has the handlers, so that `gcheck` does not load them.
+ * The requests of the client protocol and their replies. The types, codecs, authorization, release checks and
+ * the reference in `docs/design/protocol.md` are all derived from these two tables. The handlers are in
+ * `request_handler.ts`, so that `gcheck` does not load them.
  * @module
  */
 import type { Role } from "../access/caller.ts";
@@ -61,7 +61,7 @@ import { SALTED_VALUE, SIGNED_COMPARISON } from "../secrets/entry.ts";
 /** The most names in `entriesOf`. A cluster cannot have that many schedules. */
 export const ENTRY_NAMES_MAX = 256;
 
-/** Pieces in one `offer_pieces`. */
+/** Maximum chunks in one `offer_pieces`. */
 export const OFFERED_MAX = 512;
 
 /** The definition of a request. */
@@ -87,9 +87,9 @@ export const REQUESTS = {
       "0.1.0": {
         /** The batch. */
         order: ORDER,
-        /** A random sample of the target of this size; absent for all of it. */
+        /** The size of a random sample of the target. If absent, the whole target runs the batch. */
         limit: optional(AMOUNT),
-        /** In stages; absent if all start at once. */
+        /** The stages of a roll-out. If absent, all members start at once. */
         rollout: optional(ROLLOUT),
         /** Whether to leave out members that are failed or suspect. Default false. */
         aliveOnly: optional(boolean),
@@ -97,7 +97,7 @@ export const REQUESTS = {
         wait: boolean,
       },
       "0.2.0": {
-        /** Whether to send `lines` of the commands with the field `follow` too. Default false. */
+        /** Whether to also send `lines` replies for commands that have the field `follow`. Default false. */
         follow: optional(boolean),
       },
       "0.4.0": {
@@ -169,49 +169,52 @@ export const REQUESTS = {
     },
     last: "done",
   }),
-  /** Asks which pieces of a content the daemon lacks, and keeps the others. Error: `refused`, if it has no room. */
+  /**
+   * Asks which chunks of an artifact the daemon lacks. The daemon keeps the chunks that it already has.
+   * Error: `refused`, if its cache is full.
+   */
   offer_pieces: request({
     role: "admin",
     fields: {
       "0.5.0": {
-        /** Each an array of its SHA-256 and its size. */
+        /** Each chunk is an array of its SHA-256 and its size. */
         pieces: list(PIECE_RECORD, OFFERED_MAX),
       },
     },
     last: "lacking_pieces",
   }),
-  /** Stores a piece of a content, for the batch or schedule that follows. Error: `refused`. */
+  /** Stores a chunk of an artifact, for the batch or schedule that follows. Error: `refused`. */
   put_piece: request({
     role: "admin",
     fields: {
       "0.5.0": { piece: bytes({ max: PIECE_BYTES }) },
       "0.6.0": {
-        /** Further pieces, if `lacking_pieces` has `takesMore`. */
+        /** Further chunks, if the reply `lacking_pieces` had `takesMore`. */
         more: optional(list(bytes({ max: PIECE_BYTES }), OFFERED_MAX)),
       },
     },
     last: "done",
   }),
-  /** Asks how far the members are with a content of a batch that this daemon has issued. */
+  /** Asks for the members' download progress of an artifact, for a batch that this daemon has issued. */
   pulls: request({
     role: "admin",
     fields: { "0.5.0": { root: text({ min: 64, max: 64 }) } },
     last: "pulls",
   }),
-  /** Reads the list of the files of a content that a schedule names. */
+  /** Reads the file list of an artifact that a schedule uses. */
   content_list: request({
     role: "admin",
     fields: { "0.6.0": { root: text({ min: 64, max: 64 }) } },
     replies: ["list_part"],
     last: "settled",
   }),
-  /** Asks which other members hold a content that a schedule names. */
+  /** Asks which other members have a copy of an artifact that a schedule uses. */
   content_copies: request({
     role: "admin",
     fields: { "0.6.0": { root: text({ min: 64, max: 64 }) } },
     last: "content_copies",
   }),
-  /** Brings one file of each targeted member. The daemon reads only as fast as the client does. */
+  /** Downloads one file from each targeted member. The daemon reads only as fast as the client does. */
   fetch: request({
     role: "admin",
     fields: {
@@ -224,7 +227,7 @@ export const REQUESTS = {
         patienceMs: count(),
       },
       "0.5.0": {
-        /** Whether a folder or a pattern may come, as an archive. */
+        /** Whether the client accepts a folder or the matches of a pattern as an archive. */
         takesArchive: optional(boolean),
       },
     },
@@ -250,15 +253,18 @@ export const REQUESTS = {
     last: "done",
     changes: ({ batchId }) => batchId,
   }),
-  /** Lists the schedules that the daemon holds, in the order of their names. */
+  /** Lists the schedules that the daemon knows, sorted by name. */
   schedules: request({
     role: "view",
     fields: {
       "0.2.0": {},
       "0.4.0": {
-        /** Also the replies to `entry` for these schedules, in this order, after one exchange with a peer. */
+        /**
+         * Also returns the `entry` replies for these schedules, in this order, after synchronizing with one
+         * peer.
+         */
         entriesOf: optional(list(ENTRY_NAME, ENTRY_NAMES_MAX)),
-        /** With `entriesOf`: after those, the entries of all other listed schedules. */
+        /** With `entriesOf`: also returns the entries of all other listed schedules. */
         allEntries: optional(boolean),
       },
     },
@@ -272,9 +278,15 @@ export const REQUESTS = {
       "0.2.0": {
         /** Absent for all members. */
         target: optional(TARGET),
-        /** Also the silences that a client without `silence_kinds` would misread. Such a daemon has none. */
+        /**
+         * Also returns the silences that a client without `silence_kinds` would misread. A daemon without
+         * that feature has none.
+         */
         allKinds: optional(boolean),
-        /** Whether members that pass may only be counted. A daemon without `brief_status` sends them all. */
+        /**
+         * Whether passing members may be counted instead of listed. A daemon without `brief_status` lists
+         * them all.
+         */
         brief: optional(boolean),
         /** With `brief`: the `SCHEDULE` or `SCHEDULE/CHECK` that the client shows; absent for all. */
         name: optional(FREE_TEXT),
@@ -310,7 +322,7 @@ export const REQUESTS = {
     replies: ["replaced_files"],
     last: "settled",
   }),
-  /** Reads for how long the schedules were good. */
+  /** Reads the availability of the schedules. */
   availability: request({
     role: "view",
     fields: {
@@ -319,7 +331,7 @@ export const REQUESTS = {
         period: PERIOD,
         /** Only this schedule, and its checks. */
         schedule: optional(FREE_TEXT),
-        /** Only this check of it. */
+        /** Only this check of that schedule. */
         check: optional(FREE_TEXT),
       },
     },
@@ -330,7 +342,10 @@ export const REQUESTS = {
     role: "view",
     fields: {
       "0.2.0": {
-        /** Also the silences that a client without `silence_kinds` would misread. Such a daemon has none. */
+        /**
+         * Also returns the silences that a client without `silence_kinds` would misread. A daemon without
+         * that feature has none.
+         */
         allKinds: optional(boolean),
       },
     },
@@ -358,14 +373,14 @@ export const REQUESTS = {
     last: "entry",
   }),
   /**
-   * Writes the next version of a key, and replies once it is durable. All maps but those of silences
-   * and `schedule_controls` and `schedule_runs` need the role `admin`.
+   * Writes the next version of a key, and replies once it is durable. The role `operator` may write silences,
+   * `schedule_controls` and `schedule_runs`. All other maps need the role `admin`.
    */
   put_entry: request({
     role: "operator",
     fields: {
       "0.2.0": {
-        /** It may also be the version that the daemon holds. */
+        /** The new version. Sending the version that the daemon already has is allowed. */
         entry: ENTRY,
         /** Whether to ask all alive members for their receipts before the reply. */
         confirm: boolean,
@@ -404,9 +419,15 @@ export const REQUESTS = {
     role: "admin",
     fields: {
       "0.6.0": {
-        /** Of the map `secrets`. Its value is an array that begins with the target, the commitment and the fleet file. */
+        /**
+         * An entry of the map `secrets`. Its value is an array that begins with the target, the commitment
+         * and the fleet file.
+         */
         entry: ENTRY,
-        /** An array of the salt and the text. The commitment is the HMAC-SHA-256 of the text by the salt. */
+        /**
+         * An array of the salt and the secret value. The commitment is the HMAC-SHA-256 of the value, with
+         * the salt as the key.
+         */
         value: SALTED_VALUE,
       },
       "0.7.0": {
@@ -417,7 +438,7 @@ export const REQUESTS = {
     last: "secret",
     changes: ({ entry }) => `${entry.collection}/${entry.key}`,
   }),
-  /** Asks a member that has a secret whether its value is the client's. */
+  /** Asks a member that has a secret whether its value equals the client's value. */
   compare_secret: request({
     role: "admin",
     fields: {
@@ -430,9 +451,9 @@ export const REQUESTS = {
   }),
   /** Lists the named tokens. */
   tokens: request({ role: "admin", fields: { "0.2.0": {} }, last: "tokens" }),
-  /** Asks for a link that logs in to the daemon's page, with the role of the client's token. */
+  /** Asks for a login link for the web UI, with the role of the client's token. */
   login_link: request({ role: "view", fields: { "0.2.0": {} }, last: "login_link" }),
-  /** Asks what tells this cluster from others, and for the role of the client's token. */
+  /** Asks for the data that identifies this cluster, and for the role of the client's token. */
   identity: request({ role: "view", fields: { "0.4.0": {} }, last: "identity" }),
 };
 
@@ -445,9 +466,12 @@ export const REPLIES = {
     nodes: list(NODE_NAME),
     /** If `wait` is false: the members that cannot get the batch now; absent if there are none. */
     missing: optional(list(PROGRESS)),
-    /** Present beside `missing`, if targeted members have left, and if the daemon has not joined. */
+    /**
+     * Present if `missing` is present, if targeted members have left, or if the daemon has not joined its
+     * cluster.
+     */
     state: optional(BATCH_STATE),
-    /** For a new batch with actions: a line for each silence that holds repairs of its members. */
+    /** For a new batch with actions: a line for each silence that blocks repairs on its members. */
     warnings: optional(list(text({ max: REASON_MAX_BYTES }))),
   },
   /** The current progress of some members. */
@@ -466,7 +490,7 @@ export const REPLIES = {
   /** The next bytes of a member's file. */
   file_part: {
     node: NODE_NAME,
-    /** Of the whole file; 0 if that is not known yet. */
+    /** The size of the whole file; 0 if that is not known yet. */
     sizeBytes: count(),
     /** Empty if the member is still reading. */
     data: bytes({ max: FETCH_PART_BYTES }),
@@ -479,21 +503,21 @@ export const REPLIES = {
     /** A map of `status`, `reason`, and for a whole file `sha256` and `modifiedMs`. */
     end: FETCH_END,
   },
-  /** The pieces that the client is to send. */
+  /** The chunks that the client must send. */
   lacking_pieces: {
     /** Their positions in the offer, from 0. */
     places: list(count(OFFERED_MAX), OFFERED_MAX),
     /** Whether `put_piece` may have `more`. Absent before 0.6.0. */
     takesMore: optional(boolean),
   },
-  /** The members that have begun to pull a content. */
+  /** The members that have started to download an artifact. */
   pulls: {
-    /** Each an array of its name, the bytes that it has got, and those that it needs. */
+    /** Each member is an array of its name, the bytes that it has received, and the bytes that it needs. */
     members: list(MEMBER_PULL),
   },
   /** All members have reported or are unreached, or the daemon has sent all that it has. */
   settled: {},
-  /** The place of the next batch among those that change hosts. */
+  /** The position of the next batch in the order of batches that change hosts. */
   precedence: {
     /** For the content of the batch; absent if the daemon does not order batches. */
     precedence: optional(PRECEDENCE),
@@ -517,9 +541,12 @@ export const REPLIES = {
     collectors: list(NODE_NAME),
     /** The peers of `-peers` that the daemon has not reached, if it is not in its cluster. */
     unjoinedPeers: optional(list(FREE_TEXT)),
-    /** With `brief`: the members that are only counted, and their checks. The pages add up. */
+    /**
+     * With `brief`: the number of members that are not listed, and of their checks. Sum the values of all
+     * pages.
+     */
     passing: optional(PASSING_MEMBERS),
-    /** On the first page: a line for the members that lack a secret for the same reason. */
+    /** On the first page: one line for each group of members that lack a secret for the same reason. */
     secretGaps: optional(list(FREE_TEXT)),
   },
   /** The state of one schedule on a member. */
@@ -539,27 +566,30 @@ export const REPLIES = {
     files: list(REPLACED_FILE),
     /** On the first page: the selected members that do not answer. */
     unanswered: list(NODE_NAME),
-    /** On the first page: those whose release keeps no files. */
+    /** On the first page: the members whose release does not save replaced files. */
     tooOld: list(NODE_NAME),
     /** Whether older files were left out. */
     more: boolean,
   },
-  /** One part of the list of a content. */
+  /** One part of the file list of an artifact. */
   list_part: { data: bytes({ max: PIECE_BYTES }) },
-  /** Whether a content would survive this daemon. */
+  /** Which other members have a copy of an artifact, so that it survives the loss of this daemon. */
   content_copies: {
-    /** The other members that are to hold it, and are up. */
+    /** The other live members that are supposed to store a copy. */
     holders: list(NODE_NAME),
-    /** The holders that have the whole content. */
+    /** The members in `holders` that have the complete artifact. */
     complete: list(NODE_NAME),
   },
   /** The availability in a period. */
   availability: {
     /** The start of the first step, in Unix milliseconds. */
     fromMs: TIME,
-    /** For each step, the seconds ok, warning, failing and unknown; without a check for a whole schedule. */
+    /**
+     * For each step: the seconds spent as ok, warning, failing and unknown. A row without a check covers the
+     * whole schedule.
+     */
     rows: list(AVAILABILITY_ROW),
-    /** The members whose past is missing. */
+    /** The members that did not return their history. */
     unanswered: list(NODE_NAME),
   },
   /** One silence. */
@@ -585,12 +615,12 @@ export const REPLIES = {
   },
   /** The entry is stored. */
   entry_put: {
-    /** With `confirm`: of each member that runs gossipcheck and has not left. */
+    /** With `confirm`: a receipt for each member that runs gossipcheck and has not left. */
     receipts: list(RECEIPT),
   },
   /** The result of a comparison. */
   hidden_differences: {
-    /** The hidden fields that differ, each an array of the names of its check and of itself. */
+    /** The hidden fields that differ. Each is an array of the check's name and the field's name. */
     fields: list(FIELD_NAME),
   },
   /** One secret, without its value. */
@@ -604,14 +634,16 @@ export const REPLIES = {
   tokens: { tokens: list(TOKEN_INFO) },
   /** A link that logs in once. */
   login_link: {
-    /** Holds a secret. */
+    /** Contains a secret. */
     url: text({ max: 4_096 }),
     /** In Unix milliseconds. */
     expiresAtMs: count(8.64e15),
   },
   /** The cluster and the client, as the daemon knows them. */
   identity: {
-    /** The lowest sessions of the live members. Two daemons of one cluster share some. */
+    /**
+     * The lowest session ids of the live members. Two daemons belong to the same cluster if they share some.
+     */
     sessions: list(FREE_TEXT),
     /** The name of the client's token; absent for the daemon's own. */
     token: optional(ENTRY_NAME),
@@ -631,7 +663,9 @@ export const REPLIES = {
     code: ERROR_CODE,
     /** One line for the operator. */
     message: FREE_TEXT,
-    /** `unsigned` or `unknown_member`, if that is the fault. A client ignores a kind that it does not know. */
+    /**
+     * `unsigned` or `unknown_member`, if that is the cause. A client ignores a kind that it does not know.
+     */
     kind: optional(FREE_TEXT),
   },
 };

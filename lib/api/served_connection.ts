@@ -24,10 +24,12 @@ import {
 import type { Reply, Request } from "./protocol.ts";
 import { freeBytes } from "../base/free_bytes.ts";
 
-/** Requests about entries that are handled at once: each calls members, which accept few calls at once. */
+/**
+ * Maximum concurrent requests about entries. Each one calls other members, which accept only a few concurrent
+ * calls.
+ */
 const PARALLEL_ENTRIES_MAX = 8;
 
-/** Options of `ServedConnection`. */
 export interface ServedConnectionOptions {
   readonly stream: ByteStream;
   readonly frames: RequestFrames;
@@ -122,7 +124,7 @@ export class ServedConnection {
     if ("type" in admitted) return await this.#write(id, admitted);
     using _counted = admitted;
     using slot = this.#entrySlots.slot();
-    // An entry may be the revocation of the caller's own token.
+    // Do not abort `put_entry` on revocation, because the entry may revoke the caller's own token.
     const revoked = request.type === "put_entry" ? undefined : caller.revoked;
     using ending = new LinkedAbort([cancelled, revoked]);
     let isAnswered = false;

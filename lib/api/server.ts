@@ -1,6 +1,11 @@
 /**
- * The daemon's end of the client protocol. Connections are bounded in number, and every step has a
- * deadline, so that a client that sends or reads nothing holds one slot for a short time.
+ * The daemon's end of the client protocol.
+ *
+ * Invariants:
+ * - No request is read before the handshake is complete. The token itself is never sent.
+ * - The number of connections is limited. At the limit, the oldest unauthenticated connection is closed.
+ * - Every step has a deadline, so a client that neither sends nor reads occupies a slot only briefly.
+ * - Requests that wait for results have their own limit, so they cannot block short requests.
  * @module
  */
 import { type Caller, confinementOf } from "../access/caller.ts";
@@ -46,7 +51,6 @@ export interface ClientService {
   handle(request: Request, signal: AbortSignal, caller: Caller): AsyncIterable<Reply>;
 }
 
-/** Options of `ClientServer`. */
 export interface ClientServerOptions extends Credentials {
   /** Where clients connect; the server closes it. */
   readonly listener: StreamListener;

@@ -58,7 +58,7 @@ export interface SilenceOrder extends SilenceScope {
   readonly comment?: string;
 }
 
-/** The fields that each kind does not take. */
+/** The fields that each kind does not accept. */
 const UNUSED: Readonly<Record<SilenceKind, readonly (keyof SilenceOrder)[]>> = {
   silence: [],
   maintenance: ["schedule", "check", "hold"],
@@ -66,7 +66,6 @@ const UNUSED: Readonly<Record<SilenceKind, readonly (keyof SilenceOrder)[]>> = {
   accept: ["hold", "from", "cron"],
 };
 
-/** Options of `SilenceChanges`. */
 export interface SilenceChangesOptions {
   readonly api: ApiClient;
   readonly writer: EntryWriter;
@@ -77,7 +76,10 @@ export interface SilenceChangesOptions {
   readonly warn: (problem: string) => void;
 }
 
-/** Raises `UsageError` unless the fields go together. `named` writes a field as its user does: `-for`. */
+/**
+ * Raises `UsageError` if the fields are inconsistent. `named` formats a field name as the user wrote it, such
+ * as `-for`.
+ */
 export function checkOrder(order: SilenceOrder, named: (field: string) => string): void {
   const { kind, nodes, target, schedule, check, cron, comment } = order;
   const refuse = (problem: string) => {
@@ -139,15 +141,16 @@ export class SilenceChanges {
   }
 
   /**
-   * Ends the maintenance of some members; by default, of the daemon's. Other members of the same
-   * silence get a new one first, or several if they are many.
+   * Ends the maintenance of some members, by default of the daemon's own member. If a silence also covers
+   * other members, they first get a new silence, or several if there are many members.
    */
   async endMaintenance(given: Pick<SilenceScope, "nodes" | "target">): Promise<SilenceChange[]> {
     const { api, clock, warn } = this.#options;
     const members = await api.members();
     const scope = withMembers(orSelf(given, members), members);
     const silences = withEffect(await api.silences(), "drain");
-    // A member ends the drain of a failed roll-out when a maintenance that names it is removed.
+    // A member ends the drain from a failed roll-out when a maintenance that names it is removed. So add one
+    // and remove it.
     const drained = (await api.status()).members
       .filter(({ name, drain }) => drain?.isChanging === false && coversMember(scope, name));
     const ofDrains: SilenceInfo[] = [];
@@ -178,7 +181,9 @@ export class SilenceChanges {
     return changes;
   }
 
-  /** The scope with only the problems and members of now, so that a further one is not covered. */
+  /**
+   * Narrows the scope to the problems and members that fail now, so that later problems are not acknowledged.
+   */
   async #withProblem(scope: ListedScope): Promise<ListedScope> {
     const { schedule, check } = scope;
     const { problems } = problemsIn(scope, await this.#options.api.status());
@@ -226,7 +231,7 @@ export class SilenceChanges {
   }
 }
 
-/** The names of the members that know only plain silences, or none. */
+/** The names of the members whose release supports only plain silences, or no silences. */
 function oldOf(members: readonly MemberInfo[]): string[] {
   return members.filter((member) => !supports(member, "silence_kinds"))
     .map(({ name }) => name);

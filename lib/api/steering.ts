@@ -1,6 +1,6 @@
 /**
- * Pauses and resumes a roll-out through any member. Only the origin keeps a roll-out, so another
- * member passes the request on to it.
+ * Pauses and resumes a roll-out through any member. Only the origin controls a roll-out, so other members
+ * forward the request to it.
  * @module
  */
 import { BoundedMap } from "../base/bounded_map.ts";
@@ -39,7 +39,6 @@ export const STEER: Method<Steer & { readonly nonce: number }, SteerAnswer> = {
   response: record<SteerAnswer>({ refusal: optional(text({ max: 1_000 })) }),
 };
 
-/** Options of `Steering`. */
 export interface SteeringOptions {
   /** The name of this node. */
   readonly self: () => string;
@@ -48,7 +47,9 @@ export interface SteeringOptions {
   readonly random: Random;
 }
 
-/** Steers the roll-outs of this node for all members, and asks other origins for its own clients. */
+/**
+ * Pauses and resumes this node's roll-outs on request, and forwards its clients' requests to other origins.
+ */
 export class Steering {
   readonly #options: SteeringOptions;
   readonly #answers = new BoundedMap<number, SteerAnswer>({ max: ANSWERS_MAX });

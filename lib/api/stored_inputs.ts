@@ -17,7 +17,7 @@ import { REQUESTS } from "./requests.ts";
 /** Names one part of an input. */
 export type InputPartId = Pick<Request<"put_input">, "sha256" | "index">;
 
-/** Parts that an origin holds: 16 inputs of maximum size. */
+/** Maximum parts that an origin stores: enough for 16 inputs of maximum size. */
 const PARTS_MAX = 16 * INPUT_MAX_BYTES / INPUT_PART_BYTES;
 /** All members fetch at once, so a part may wait long at the origin. */
 const FETCH_TIMEOUT_MS = 30_000;
@@ -25,14 +25,17 @@ const FETCH_ATTEMPTS = 5;
 
 const PUT_INPUT = REQUESTS.put_input.fields["0.2.0"];
 
-/** Fetches a part; no response value if the origin does not hold it. */
+/** Fetches a part. The response is empty if the origin does not have it. */
 export const FETCH_INPUT: Method<InputPartId, Uint8Array | undefined> = {
   name: "input.fetch",
   request: row<InputPartId>({ sha256: PUT_INPUT.sha256, index: PUT_INPUT.index }),
   response: optional(PUT_INPUT.part),
 };
 
-/** Holds inputs in memory, each part until `INPUT_KEEP_MS` after its last use, and fetches those of others. */
+/**
+ * Keeps inputs in memory until `INPUT_KEEP_MS` after each part's last use, and fetches inputs from other
+ * origins.
+ */
 export class StoredInputs {
   readonly #calls: PeerCalls;
   readonly #timers: Timers;

@@ -1,30 +1,32 @@
 /**
- * Who sees what: every field of every reply is declared here, as open to all roles that may make the
- * request, or as for `admin` only. `hidden_replies.ts` hides by this table, and `visibility_test.ts`
- * fails for a field of a codec that it lacks. JSON records and pages are made from replies alone, so
- * they show no more.
+ * Declares who may see each field of each reply: either every role that may make the request, or only
+ * `admin`. `hidden_replies.ts` redacts by this table, and `visibility_test.ts` fails if a codec has a field
+ * that the table lacks. JSON records and the web UI are built only from replies, so they cannot reveal more.
  * @module
  */
 
-/** What other roles get of a field that is for `admin` only. */
+/** What other roles get instead of a field that is only for `admin`. */
 export type Hiding =
   /** Nothing. */
   | "all"
   /** A line that says who can read it. */
   | "notice"
-  /** The command without the passwords that it can be seen to have. */
+  /** The command, with any recognizable passwords removed. */
   | "passwords"
-  /** The reason without what it quotes of a file, and without the digest of one. */
+  /** The reason, without quoted file content and without file digests. */
   | "content"
-  /** The text up to the difference of a file. */
+  /** The text before a file's diff. */
   | "difference"
-  /** A command's output up to the difference of a file; likewise its end, bytes and digest. */
+  /**
+   * A command's output before a file's diff. If there is a diff, the output's end, bytes and digest are
+   * removed too.
+   */
   | "output"
-  /** Another hash, which is equal for equal hashes. */
+  /** A keyed hash, which can still be compared for equality. */
   | "digest"
-  /** The encoded report, hidden as `Report`. */
+  /** The encoded report, redacted by the shape `Report`. */
   | "report"
-  /** The entry of a schedule without the private values of its checks; any other entry whole. */
+  /** A schedule's entry without the private values of its checks. Other entries are unchanged. */
   | "definition";
 
 /** The fields of an object, or of all variants of a union. */
@@ -114,12 +116,12 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     parts: { outcome: "Outcome", action: "Action" },
     admin: { output: "output", validateOutput: "notice", errorLine: "all" },
   },
-  // Its codes have only texts of its reason, and go if one of these is hidden.
+  // The codes contain only parts of the reason, and are dropped if one of those parts is redacted.
   Outcome: {
     open: "status planned accepted due tolerated noAction codes",
     admin: { reason: "content" },
   },
-  // Its excerpts are encoded in its output, and other roles get a line in their place.
+  // The excerpts are encoded in the output. Other roles get a notice instead.
   Action: {
     open: "droppedBytes durationMs",
     parts: { end: "ActionEnd" },

@@ -1,6 +1,6 @@
 /**
- * Sends the bodies of answers. A large one is compressed once however many clients get it, and is
- * handed to each in pieces as it reads, so that a slow reader holds no copy.
+ * Sends response bodies. A large body is compressed only once, however many clients receive it. It is
+ * streamed to each client in chunks, so that a slow reader needs no copy of its own.
  * @module
  */
 import { promisify } from "node:util";
@@ -18,7 +18,7 @@ const COMPRESS_MIN_BYTES = 8 * 1024;
 /** Bytes that a `Response` accepts. */
 export type Bytes = Uint8Array<ArrayBuffer>;
 
-/** A body that many answers may share. */
+/** A body that many responses can share. */
 export class Body {
   #gzipped: Promise<Bytes> | undefined;
   /** Not compressed. */

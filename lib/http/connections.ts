@@ -1,7 +1,7 @@
 /**
- * Accepts the connections of HTTP clients, and passes their bytes to and from the engine. Their
- * number is limited, each holds two small buffers, and one whose client neither asks nor reads is
- * closed.
+ * Accepts HTTP connections, and relays their bytes to and from the HTTP engine. The number of connections is
+ * limited, and each uses two small buffers. A connection on which nothing is sent to the client for too long
+ * is closed.
  * @module
  */
 import { errorText } from "../base/errors.ts";
@@ -20,12 +20,14 @@ const REQUEST_BUFFER_BYTES = 4 * 1024;
 const ANSWER_BUFFER_BYTES = 32 * 1024;
 /** How long answers that are under way may take when the server closes. */
 const CLOSE_GRACE_MS = 500;
-/** How a connection of HTTP/2 begins, which could have hundreds of requests open. No browser sends it. */
+/**
+ * The first bytes of an HTTP/2 connection. It is refused, because it could have hundreds of open requests.
+ * Browsers never send this.
+ */
 const HTTP2_START = "PRI";
 /** The time that the engine has to refuse a request that is too long. */
 const REFUSAL_MS = 2_000;
 
-/** Options of `Connections`. */
 export interface ConnectionsOptions {
   readonly listener: StreamListener;
   readonly engine: Pick<HttpEngine, "connect">;
@@ -43,7 +45,7 @@ export class Connections {
   readonly #options: ConnectionsOptions;
   readonly #limit: ConnectionLimit;
   readonly #pause: EvictionPause;
-  /** By client: the other end. */
+  /** For each client: its connection to the engine. */
   readonly #pipes = new Map<ByteStream, Pipe>();
   #onEmpty = () => {};
 
@@ -99,7 +101,8 @@ export class Connections {
         sentAtMs = clock.nowMs();
         this.#limit.markActive(client);
       };
-      // An engine that has refused a request reads no more of it, and its answer is still to be sent.
+      // If the engine refuses a request, it stops reading. Keep the connection open until its response is
+      // sent.
       const requests = passBytes(input, pipe, REQUEST_BUFFER_BYTES);
       void requests.then((end) => end === "source" && this.#end(client));
       await passBytes(pipe, { write }, ANSWER_BUFFER_BYTES);
@@ -131,8 +134,8 @@ export class Connections {
 }
 
 /**
- * The bytes of a client. They end early if they are HTTP/2, or if too many have no answer: the limits
- * of the engine are too generous for strangers.
+ * The input from a client. It ends early if the client speaks HTTP/2, or sends too many bytes without getting
+ * a response. The engine's own limits are too high for unauthenticated clients.
  */
 class BoundedInput {
   readonly #client: Pick<ByteStream, "read">;

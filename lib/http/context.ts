@@ -1,8 +1,8 @@
 /**
- * What the routes get of their daemon.
+ * The parts of the daemon that the routes can use.
  *
- * In a bundle, this module and all that it imports are a script of their own. So nothing here shares
- * a class or a variable with the daemon: `instanceof` does not recognize the daemon's errors.
+ * In a bundle, this module and its imports are a separate script. It therefore shares no classes or variables
+ * with the daemon, and `instanceof` does not recognize the daemon's errors.
  * @module
  */
 import type { Caller } from "../access/caller.ts";
@@ -23,7 +23,7 @@ export interface HttpSettings {
   readonly tls: boolean;
   /** Where browsers reach it; ends with a slash. */
   readonly url: string;
-  /** The names that it answers for, besides IP addresses and `localhost`. */
+  /** The host names that the server accepts, in addition to IP addresses and `localhost`. */
   readonly hosts: readonly string[];
   /** Whether `/metrics` and `/sd` need no token. */
   readonly opensMetrics: boolean;
@@ -47,7 +47,7 @@ export interface HttpContext {
   readonly metrics: MetricSource;
   readonly readReceivers: () => Promise<ReceiverSendersRecord[]>;
   readonly readHostFigures: HostFiguresReader;
-  /** Absent if the daemon has no page. */
+  /** The files of the web UI; absent if the daemon has none. */
   readonly page?: Promise<PageFiles> | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -58,7 +58,7 @@ export interface HttpContext {
 /** The authenticated sender of a request. */
 export interface Visitor {
   readonly caller: Caller;
-  /** The Unix time at which its session ends; absent if it has sent a token. */
+  /** The Unix time at which the session ends; absent if the request used a bearer token. */
   readonly expiresAtMs?: number;
   /** Whether its token, and its session if it has one, are still valid. */
   readonly isValid: () => boolean;

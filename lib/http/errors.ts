@@ -22,15 +22,15 @@ export type HttpErrorCode = keyof typeof ERROR_STATUS;
 
 /** The body of every error of the API. */
 export interface ErrorRecord {
-  /** One line for people. */
+  /** A one-line message for people. */
   readonly error: string;
-  /** Stable, for programs. */
+  /** A stable code for programs. */
   readonly code: HttpErrorCode;
 }
 
 /** A request cannot be answered. */
 export class HttpError extends Error {
-  /** Stable, for programs. */
+  /** A stable code for programs. */
   readonly code: HttpErrorCode;
 
   /** `message` says what failed, the value, what was expected and what to do. */
@@ -40,7 +40,7 @@ export class HttpError extends Error {
   }
 }
 
-/** What a client is told of an error; undefined for an internal one. */
+/** The error response for a client; undefined for an internal error. */
 export function errorRecord(error: unknown): ErrorRecord | undefined {
   if (error instanceof HttpError) return { error: error.message, code: error.code };
   return error instanceof UsageError ? { error: error.message, code: "bad_request" } : undefined;

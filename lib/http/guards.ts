@@ -1,6 +1,6 @@
 /**
- * Protects an operator's browser: the content security policy, and the refusal of requests that
- * another site has caused, directly or through a name that it points at this host (DNS rebinding).
+ * Protects the operator's browser. It sets the content security policy, and refuses cross-site requests and
+ * DNS rebinding, in which another site points its own host name at this host.
  * @module
  */
 import { isIp } from "../base/address.ts";
@@ -15,7 +15,7 @@ const HEADERS = Object.entries({
   "cross-origin-resource-policy": "same-origin",
   "referrer-policy": "same-origin",
   "x-content-type-options": "nosniff",
-  // Without `no-transform`, Deno 2.6 and proxies compress, and hold back the events of a stream.
+  // Without `no-transform`, Deno 2.6 and proxies compress the response, which buffers the event stream.
   "cache-control": "no-store, no-transform",
 });
 
@@ -65,7 +65,10 @@ export function crossSiteGuard(publicUrl: string | undefined): MiddlewareHandler
   };
 }
 
-/** A client of HTTP/1.0 may name no host, and is then no browser; the URL then has a socket's path. */
+/**
+ * The requested host. An HTTP/1.0 client may send none, and the URL then contains a socket path. Such a
+ * client is not a browser, so it counts as `localhost`.
+ */
 function hostOf(c: Context): string {
   return c.req.header("host") ?? /^[^/]*\/\/(?!%2F)([^/]*)/.exec(c.req.url)?.[1] ?? "localhost";
 }

@@ -1,6 +1,6 @@
 /**
- * Random secrets that stand for a caller for a time: the codes of links, and the ids of sessions.
- * They are kept by their hashes, so that neither the disk nor the time of a lookup reveals one.
+ * Random, expiring secrets that identify a caller: the codes of login links, and session ids. Only their
+ * hashes are stored, so that neither the disk nor the timing of a lookup reveals a secret.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -21,13 +21,13 @@ import { SESSIONS_PER_TOKEN_MAX, WALL_SESSION_MS } from "./limits.ts";
 
 const SECRET_BYTES = 32;
 
-/** What a secret stands for, until a Unix time. */
+/** The caller that a secret identifies, and the Unix time at which it expires. */
 export interface Grant {
   readonly caller: Caller;
   readonly expiresAtMs: number;
 }
 
-/** A grant as it is kept. It is valid only while its token has the same stamp. */
+/** A stored grant. It is valid only while its token has the same stamp, so replacing the token ends it. */
 interface Kept {
   readonly token?: string;
   readonly stamp: string;
@@ -42,17 +42,18 @@ const KEPT = record<Kept>({
   expiresAtMs: count(),
 });
 
-/** Options of `IssuedSecrets`. */
 export interface SecretsOptions {
   readonly lifetimeMs: number;
   readonly tokens: Pick<Tokens, "stamped" | "isCatchingUp">;
-  /** Without it, the secrets end with the daemon. */
+  /** Where the secrets are stored. If absent, they are lost when the daemon stops. */
   readonly records?: Records;
   readonly clock: Clock;
   readonly random: Pick<Random, "bytes">;
 }
 
-/** The secrets of one kind. No caller can evict those of another one. */
+/**
+ * The secrets of one kind. Each token has its own limit, so one caller cannot evict another caller's secrets.
+ */
 export class IssuedSecrets {
   readonly #options: SecretsOptions;
   /** By hash, the first to expire first. */
@@ -68,7 +69,10 @@ export class IssuedSecrets {
     this.#grants = new Map(stored.sort(([, a], [, b]) => a.expiresAtMs - b.expiresAtMs));
   }
 
-  /** Makes a new secret, which is safe in a URL and in a cookie. That of a wall display only views. */
+  /**
+   * Creates a secret that is safe to use in a URL or cookie. A secret for a wall display has only `view`
+   * permissions.
+   */
   issue({ token }: Caller, { isWall = false } = {}): { secret: string; expiresAtMs: number } {
     const { clock, random, lifetimeMs, tokens } = this.#options;
     const own: string[] = [];

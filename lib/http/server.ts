@@ -1,6 +1,15 @@
 /**
- * The HTTP server of `-http`: which routes there are, and who may use them. It is the only file of
- * this module that the daemon imports.
+ * The HTTP server of `-http`: its routes, and who may use them. This is the only file of the module that the
+ * daemon imports.
+ *
+ * Invariants:
+ * - Data about the fleet requires a token or a session. The only exception is `/metrics` and `/sd` when
+ *   `opensMetrics` is set.
+ * - The health endpoints need no token, and reveal nothing but `ok` or `unavailable`.
+ * - Every other request must have a known `Host`, and the API also refuses cross-site requests.
+ * - Every response has the security headers of `guards.ts`.
+ * - The details of an internal error go to the log, and never to the client.
+ * - Connections, request sizes, streams and unread responses are limited (`limits.ts`).
  * @module
  */
 import { gunzipSync } from "node:zlib";
@@ -19,7 +28,10 @@ import { Unsent } from "./unsent.ts";
 
 export { Connections } from "./connections.ts";
 
-/** Load balancers ask for these with any `Host`, and they say nothing but a status. */
+/**
+ * Load balancers request these paths with arbitrary `Host` headers. That is safe, because the responses
+ * contain only a status.
+ */
 const HEALTH_PATHS = /^\/(?:readyz|healthz(?:\/.*)?)$/s;
 
 /** Answers the HTTP requests of one daemon. */
@@ -98,8 +110,8 @@ export class HttpServer {
 }
 
 /**
- * Adds `/` and `/assets/NAME`. These files hold no data of the fleet, so they need no token. If they
- * cannot be read, they answer with 500 and the log has the reason.
+ * Adds `/` and `/assets/NAME`. These files contain no data about the fleet, so they need no token. If they
+ * cannot be read, the response is 500 and the reason is logged.
  */
 function mountPage(app: App, { page, log }: HttpContext): void {
   if (page === undefined) return;

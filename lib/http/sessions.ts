@@ -10,7 +10,7 @@ import { HttpError } from "./errors.ts";
 import { LINK_MS, SESSION_MS } from "./limits.ts";
 import { hashOf, IssuedSecrets } from "./secrets.ts";
 
-/** What a session begins with. */
+/** The credential that starts a session. */
 export type Credential = ({ readonly code: string } | { readonly token: string }) & {
   readonly wall: boolean;
 };
@@ -20,7 +20,7 @@ export class LoginSessions {
   readonly #context: HttpContext;
   readonly #links: IssuedSecrets;
   readonly #sessions: IssuedSecrets;
-  /** Browsers do not tell the cookies of two ports apart, so each daemon has its own name. */
+  /** The name of the cookie. Browsers share cookies across ports, so each daemon uses a different name. */
   readonly #cookie: string;
 
   /** Raises `StoreError`. */
@@ -32,7 +32,7 @@ export class LoginSessions {
     this.#cookie = `gossipcheck_${hashOf(`${node}:${settings.port}`).slice(0, 8)}`;
   }
 
-  /** A link that logs in once. Its code is in the fragment, which no server or proxy gets to log. */
+  /** A single-use login link. The code is in the URL fragment, so that no server or proxy can log it. */
   link(caller: Caller): { readonly url: string; readonly expiresAtMs: number } {
     const { secret, expiresAtMs } = this.#links.issue(caller);
     return { url: `${this.#context.settings.url}#login=${secret}`, expiresAtMs };
@@ -41,7 +41,7 @@ export class LoginSessions {
   /** The sender of a request. Raises `HttpError`. */
   authenticate(c: Context, needed: Role = "view"): Visitor {
     const header = c.req.header("authorization") ?? "";
-    // Another scheme is for a proxy in front of the daemon.
+    // Ignore other authentication schemes, which are meant for a reverse proxy.
     const token = /^Bearer(?: +(.*))?$/i.exec(header);
     if (token !== null) {
       const caller = this.#callerOf(token[1] ?? "", needed);
@@ -58,7 +58,9 @@ export class LoginSessions {
     );
   }
 
-  /** Begins a session in place of the request's, and sets its cookie. Raises `HttpError`. */
+  /**
+   * Starts a session that replaces the request's current session, and sets the cookie. Raises `HttpError`.
+   */
   logIn(c: Context, credential: Credential): Visitor {
     const caller = "token" in credential
       ? this.#callerOf(credential.token)
@@ -90,7 +92,7 @@ export class LoginSessions {
     this.#sessions.take(deleteCookie(c, this.#cookie, { path: this.#pathOf(c) }) ?? "");
   }
 
-  /** Other applications behind the proxy of `-http-url` must not get the cookie. */
+  /** The path of the cookie. Other applications behind the proxy of `-http-url` must not receive it. */
   #pathOf(c: Context): string {
     const url = URL.parse(this.#context.settings.url);
     const isThere = url !== null && url.origin === c.req.header("origin");

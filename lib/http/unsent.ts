@@ -1,5 +1,5 @@
 /**
- * Hands large bodies to clients in pieces, and bounds the memory of those that are not read.
+ * Streams large bodies to clients in chunks, and limits the memory of bodies that are not read yet.
  * @module
  */
 import { HttpError } from "./errors.ts";
@@ -22,7 +22,7 @@ export class Unsent {
       );
     }
     let offset = 0;
-    // It counts from the first read on: the answer to HEAD is neither read nor cancelled.
+    // Count the body only from the first read, because the response to HEAD is never read or cancelled.
     return new ReadableStream({
       pull: (controller) => {
         if (offset === 0) this.#count(bytes, 1);

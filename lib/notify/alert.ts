@@ -8,7 +8,10 @@ import type { AlertKind } from "./kinds.ts";
 
 /** The time for which a flapping alert must have no incident before it is resolved. */
 export const FLAP_WINDOW_MS: number = 10 * 60_000;
-/** The largest alert in which each incident has a record with its own reason and times. */
+/**
+ * Maximum number of incidents in an alert for which each incident gets its own record, with its own reason
+ * and times.
+ */
 export const ALERT_RECORDS_MAX = 100;
 
 /** What an alert is about. The same problem on any number of members is one alert. */
@@ -26,27 +29,31 @@ export interface Incident {
   readonly id: number;
   readonly node: string;
   readonly reason: string;
-  /** The worst that has lasted for long enough; if none has, that of its last run. */
+  /** The worst severity that has lasted long enough to alert. If none has, the severity of the last run. */
   readonly severity: Severity;
   /** The end of a repair, which distinguishes the repairs on one member. */
   readonly atMs?: number;
-  /** Since when it has lasted; for a check by the member's clock. Absent if that is not known. */
+  /** When the problem began, if known. For a check, this is by the member's clock. */
   readonly sinceMs?: number | undefined;
   /** The severity of its last run, if that has not lasted for long enough. */
   readonly rising?: Severity | undefined;
   /** Set if its check flaps at its severity. */
   readonly isFlapping?: true | undefined;
-  /** Set if it is only the last known state of the member. That begins no incident. */
+  /** Set if this is only the member's last known state, which cannot open an incident. */
   readonly isStale?: true | undefined;
-  /** Set if its cause is the same on all members, so that `per_member` does not divide them. */
+  /** Set if the cause is the same on all members, so that `per_member` does not split the alert. */
   readonly isShared?: true | undefined;
   /** Set if it is acknowledged, so that it causes no reminder. */
   readonly isAcknowledged?: true;
-  /** Set if it has lines of a log, and a hold covers it. It is a warning, which is told after the hold. */
+  /**
+   * Set if the incident has log lines and is suppressed. It is sent as a warning when the suppression ends.
+   */
   readonly isSilenced?: true;
-  /** A hash of the words of its log line, or the `news` of its check's state. Another value is news. */
+  /** A hash of the wording of the log line, or the `news` of the check's state. A change causes an update. */
   readonly news?: number | undefined;
-  /** In an `overflow` alert: set if it stands for one of the unlisted alerts, and for no member. */
+  /**
+   * In an `overflow` alert: set if this incident represents one of the unlisted alerts instead of a member.
+   */
   readonly part?: Alert;
 }
 
@@ -54,7 +61,7 @@ export interface Incident {
 export interface Alert extends AlertSubject {
   /** The incidents that a receiver should know of. */
   readonly incidents: readonly Incident[];
-  /** The others: they are silenced or paused, or have not lasted long enough. */
+  /** The suppressed incidents: they are silenced or paused, or have not lasted long enough. */
   readonly held: readonly Incident[];
   readonly title?: string | undefined;
   /** The description of its check. */
@@ -63,9 +70,9 @@ export interface Alert extends AlertSubject {
   readonly seenAtMs?: number | undefined;
   /** The setting `http-url`. */
   readonly pageUrl?: string | undefined;
-  /** The time within which all members find a failure that they share. */
+  /** The time within which every member detects a failure that affects them all. */
   readonly spreadMs?: number;
-  /** Set if its first failing run is an incident, so that members join it within `spreadMs`. */
+  /** Set if the first failing run is already an incident, so that more members may join within `spreadMs`. */
   readonly isInstant?: boolean;
 }
 
@@ -82,11 +89,11 @@ export interface AlertNews extends AlertSubject {
   readonly state: "firing" | "update" | "flapping" | "reminder" | "resolved";
   readonly severity: Severity;
   readonly title?: string;
-  /** That of its check. */
+  /** The description of the check. */
   readonly description?: string;
   /** When the problem began, in ISO 8601; absent if an older node has sent the alert without it. */
   readonly started_at?: string;
-  /** Its view on the page; absent without `http-url`. */
+  /** The link to the alert in the web UI; absent without `http-url`. */
   readonly url?: string;
   /** Why a `resolved` alert is over, such as `the check was removed`; absent if the members pass. */
   readonly ended?: string;
@@ -96,13 +103,16 @@ export interface AlertNews extends AlertSubject {
   readonly nodes?: readonly string[];
   /** The number of further members that had the problem, and whose state is not known now. */
   readonly unknown?: number;
-  /** Set if it is `flapping` because the alert has begun again and again, on whichever members. */
+  /**
+   * Set if the alert is `flapping` because it has repeatedly resolved and fired again, possibly on different
+   * members.
+   */
   readonly recurring?: true;
   /** The members by their reason, the most frequent first. Long lists are cut. */
   readonly reasons: readonly ReasonGroup[];
   /**
-   * The members whose problem was over before it could be sent, with its longest duration. If no member
-   * has the problem now, `count` and `reasons` are those of these members.
+   * The members whose problem ended before it could be sent, with the longest duration. If no member has the
+   * problem now, `count` and `reasons` describe these members.
    */
   readonly past?: readonly (ReasonGroup & { readonly duration_ms: number })[];
   /** Set if no member has the problem now, although the alert is not resolved yet. */
@@ -113,7 +123,9 @@ export interface AlertNews extends AlertSubject {
 
 /** One message to a receiver. A webhook and a command get it as JSON. */
 export interface Notification {
-  /** The same in each retry, and if another node takes over and sees the same. */
+  /**
+   * Stays the same across retries. Another sender that takes over with the same data computes the same id.
+   */
   readonly id: string;
   /** The setting `cluster-name`, or else the start of `cluster_id`. */
   readonly cluster: string;
@@ -166,13 +178,18 @@ export function findWorst(incidents: readonly { readonly severity: Severity }[])
   return incidents.some(({ severity }) => severity === "critical") ? "critical" : "warning";
 }
 
-/** The incidents of an alert that need a record: those that are told now, and those told after a hold. */
+/**
+ * The incidents of an alert that need a record: the incidents to send now, and the incidents to send when
+ * their suppression ends.
+ */
 export function listOwed({ incidents, held }: Alert): readonly Incident[] {
   const silenced = held.filter(({ isSilenced }) => isSilenced);
   return silenced.length === 0 ? incidents : [...incidents, ...silenced];
 }
 
-/** The alert with only some of its incidents; none if that leaves none, held or not. */
+/**
+ * Filters the incidents of an alert, including the suppressed ones. Returns an empty list if none remains.
+ */
 export function narrowAlert(alert: Alert, isKept: (incident: Incident) => boolean): Alert[] {
   const [incidents, held] = [alert.incidents.filter(isKept), alert.held.filter(isKept)];
   return incidents.length + held.length > 0 ? [{ ...alert, incidents, held }] : [];

@@ -1,9 +1,12 @@
 /**
- * The kinds of alerts: what ends an incident of each, how it is sent, and its words.
+ * The kinds of alerts: what ends an incident of each kind, how it is sent, and its wording.
  * @module
  */
 
-/** The names of the kinds. `overflow` stands for the alerts of a schedule that a log has no place for. */
+/**
+ * The names of the kinds. `overflow` represents the alerts of a schedule that do not fit into the
+ * notification log.
+ */
 export const ALERT_KINDS = [
   "check",
   "repair",
@@ -22,17 +25,17 @@ export type AlertKind = typeof ALERT_KINDS[number];
 /** What the alerts of one kind have in common. */
 export interface KindRules {
   /**
-   * What proves the end of an incident that the status no longer shows:
-   *
+   * What proves that an incident has ended, once the status no longer shows it:
    * - `result`: a later result of its check.
-   * - `repair`: that, or a repair of its check.
+   * - `repair`: a later result or a repair of its check.
    * - `run`: a later run of its schedule.
    * - `return`: its member is alive.
-   * - `state`: nothing more, since every node holds that state.
-   * - `age`: a current summary. It is an event, which has no recovery or reminder and does not flap.
+   * - `state`: no proof is needed, because every node has that state.
+   * - `age`: a current summary. The incident is an event, so it has no recovery or reminder and does not
+   *   flap.
    */
   readonly endedBy: "result" | "repair" | "run" | "return" | "state" | "age";
-  /** Set if a sender concludes it from not hearing of a member. */
+  /** Set if a sender infers the alert from not hearing from a member. */
   readonly isAbsence?: true;
   /** Set if it affects all members of its schedule, whichever ones it names. */
   readonly affectsAll?: true;
@@ -40,19 +43,23 @@ export interface KindRules {
   readonly isUndivided?: true;
   /** Set if `per_member` applies to it only if it names one member. */
   readonly isDividedAlone?: true;
-  /** Set if an update names only what is new. */
+  /** Set if an update lists only the new incidents. */
   readonly listsNews?: true;
-  /** Set if its check can flap. Any alert but an event also flaps if it keeps returning. */
+  /** Set if the alert's check can flap. Any alert except an event also flaps if it keeps returning. */
   readonly checkFlaps?: true;
-  /** Between its name and its members. Absent if the headline of the status has words for it. */
+  /**
+   * The words between the alert's name and its members. Absent if the headline of the status is used instead.
+   */
   readonly problem?: string;
-  /** The same for a problem that is over. For an alert about members, it follows their names. */
+  /**
+   * Like `problem`, for a problem that has ended. In an alert about members, these words follow their names.
+   */
   readonly past?: string;
-  /** After its name, when it is resolved. */
+  /** The words after the alert's name when it is resolved. */
   readonly recovery: string;
-  /** For an alert about members: what one and several do when it is resolved. */
+  /** For an alert about members: the singular and plural phrase when it is resolved. */
   readonly returns?: readonly [string, string];
-  /** Distinguishes the alerts of one name that end without a recovery. */
+  /** Distinguishes alerts with the same name when they end without a recovery. */
   readonly topic: string;
 }
 
@@ -147,7 +154,7 @@ export function findRules(
   return KINDS[kind === "brake" && check === undefined ? "halt" : kind];
 }
 
-/** Whether an alert tells of something that has happened, and is no lasting problem. */
+/** Whether an alert reports a one-time event instead of an ongoing problem. */
 export function isEvent(subject: Parameters<typeof findRules>[0]): boolean {
   return findRules(subject).endedBy === "age";
 }

@@ -1,6 +1,17 @@
 /**
- * The notifier of a node. It reads the status while the node is a sender of a receiver, and calls the
- * heartbeat. A node without receivers sets no timer.
+ * The notifier of a node. While the node is a sender for a receiver, it reads the status and sends
+ * notifications. It also calls the heartbeat URL.
+ *
+ * Invariants:
+ * - There is no message queue. What is due is computed in each round from the status and the notification
+ *   log, so a crash loses nothing.
+ * - Delivery is at least once: when in doubt, a sender prefers a duplicate to a lost notification.
+ * - An incident is closed only when its end is proven (`observe/proofs.ts`), and never because data is
+ *   missing.
+ * - Each receiver has at most three senders, and other nodes do not read the status for it. A node without
+ *   receivers or a heartbeat sets no timer.
+ * - Reasons pass through `withoutContent`, so notifications do not quote the content of managed files.
+ * - The heartbeat is not called while the cluster cannot alert, for example because a receiver is down.
  * @module
  */
 import { supports } from "../base/features.ts";
@@ -49,7 +60,7 @@ import { Turns } from "./send/turns.ts";
 export const ROUND_MS = 2_000;
 /** Time between two calls of the heartbeat. */
 export const HEARTBEAT_MS = 60_000;
-/** How long a node that has started waits for a peer's logs before it sends alerts by its own. */
+/** How long a newly started node waits for a peer's logs before it sends alerts based on its own log. */
 const START_MS = 15_000;
 /** The heartbeat in the lists of senders; no receiver can have this name. */
 const HEARTBEAT = "/heartbeat";
@@ -62,7 +73,7 @@ export interface NotifySettings extends ObserverSettings {
   /** The URL of an HTTP proxy. */
   readonly heartbeatProxy?: string;
   readonly heartbeatCaFile?: string;
-  /** How long a change waits for others that go into the same notification. */
+  /** How long a change waits, so that other changes can be sent in the same notification. */
   readonly notifyWaitMs: number;
 }
 
@@ -183,7 +194,7 @@ export class Notifier {
     });
   }
 
-  /** What no receiver of the cluster gets of a schedule. */
+  /** The parts of a schedule that no receiver of the cluster matches. */
   findUnmatched(info: ScheduleInfo): UnmatchedAlerts {
     const names = new Set([...this.#senders.all(), ...this.#channels.keys()]);
     const matches = [...names].filter((name) => name !== HEARTBEAT).map((name) => {
@@ -194,7 +205,7 @@ export class Notifier {
     return findUnmatched(info, matches, (name) => this.#listMembers(name));
   }
 
-  /** Sentences about this node's matches that select nothing, and about what no receiver gets. */
+  /** Warnings about this node's matches that select nothing, and about checks that no receiver matches. */
   listWarnings(): string[] {
     const schedules = this.#options.schedules.list();
     return [
@@ -255,7 +266,10 @@ export class Notifier {
     );
   }
 
-  /** Only a node that reads the status reports idle receivers, so that not all members do. */
+  /**
+   * Updates the list of idle receivers. Only senders report them, so that the warning does not appear on
+   * every member.
+   */
   #reviewMatches(observed: Observation | undefined): void {
     if (observed === this.#reviewed) return;
     this.#reviewed = observed;
@@ -327,7 +341,7 @@ export class Notifier {
     return agreed?.receiver ?? own;
   }
 
-  /** What a receiver gets. It is the same object while the observation is the same. */
+  /** The part of an observation that a receiver gets. The result is cached until the observation changes. */
   #select(observed: Observation, receiver: Receiver): Observation {
     const [of, known] = this.#selected.get(receiver) ?? [];
     if (of === observed) return known!;

@@ -1,5 +1,5 @@
 /**
- * The settings of notifications, and their parsers. No error repeats a URL or a command: they hold
+ * The settings of notifications, and their parsers. Errors never quote a URL or a command, which may contain
  * secrets.
  * @module
  */
@@ -32,7 +32,7 @@ export const TEXT_MIN_BYTES = 500;
 const OWN_HEADERS = /^(?:host|connection|content-length|transfer-encoding)$/i;
 const MAILBOX = /^[^\s@<>,]+@[^\s@<>,]+$/;
 
-/** A server of HTTP. */
+/** An HTTP server. */
 export interface Endpoint {
   /** May have a user and a password. */
   readonly url: string;

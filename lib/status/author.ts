@@ -1,5 +1,5 @@
 /**
- * Who has changed a schedule or a silence: the event, and the author in text and in JSON.
+ * The history event for a change of a schedule or silence, and its author as text and as JSON.
  * @module
  */
 import { readSilenceEdit } from "../model/reason_patterns.ts";
@@ -9,7 +9,7 @@ import type { SenderRecord, Time } from "./records/json_types.ts";
 import { isoTime } from "./text/times.ts";
 import type { Target } from "../model/target.ts";
 
-/** What it means that a kind of silence is added, and removed. */
+/** For each kind of silence: the labels of the events that add it and remove it. */
 const SILENCE_LABELS: Readonly<Record<SilenceEdit["kind"], readonly [string, string]>> = {
   maintenance: ["maintenance started", "maintenance ended"],
   drain_end: ["drain ended", "drain ended"],
@@ -18,7 +18,7 @@ const SILENCE_LABELS: Readonly<Record<SilenceEdit["kind"], readonly [string, str
   accept: ["accepted", "acceptance withdrawn"],
 };
 
-/** The same for one that has not begun. */
+/** The labels that replace `SILENCE_LABELS` for a silence that has not started yet. */
 const PLANNED_LABELS: Partial<typeof SILENCE_LABELS> = {
   maintenance: ["maintenance planned", "maintenance cancelled"],
   silence: ["silence planned", "silence cancelled"],
@@ -32,13 +32,13 @@ export interface Edited {
   readonly name: string;
   /** Such as `added` or `removed`. */
   readonly change: string;
-  /** Of a schedule. */
+  /** The new version, if a schedule has changed. */
   readonly version?: number;
   /** The schedule that has changed, or that a silence names. */
   readonly schedule?: string;
   /** The check that a silence names. */
   readonly check?: string;
-  /** The names and patterns of the members that it concerned, unless they are many. */
+  /** The names and patterns of the affected members. Absent if there are too many. */
   readonly nodes?: readonly string[] | undefined;
   /** One line that says what has changed. */
   readonly detail?: string;
@@ -56,11 +56,11 @@ export interface Edited {
 
 /** A change as a node publishes it. */
 export interface PublishedEdit extends Omit<Edited, "nodes"> {
-  /** The members that it concerns: of a schedule, those before and after it. */
+  /** The affected members. For a schedule, these are its targets before and after the change. */
   readonly targets: readonly Target[];
 }
 
-/** Who made a change, when by their own clock, and why. */
+/** Who made a change, when, and why. The time is from the author's clock. */
 export interface AuthorRecord extends SenderRecord {
   readonly at: Time;
   /** The text of `-comment`. */
@@ -80,9 +80,11 @@ export function findSilenceEdit(
 }
 
 /**
- * What a change of a schedule, or of a `silence`, is called: `schedule paused`, `maintenance started`. It is
- * `planned` if the silence had not begun at the Unix time `atMs`. Without that time it is for the table that
- * scripts read, where a plain silence is `silence added`.
+ * The label of a change, such as `schedule paused` or `maintenance started`. `silence` is undefined if a
+ * schedule has changed.
+ *
+ * If the silence had not started at the Unix time `atMs`, the label says `planned`. Omit `atMs` for piped
+ * output, in which scripts expect `silence added` for a plain silence.
  */
 export function editLabel(change: string, silence: SilenceEdit | undefined, atMs?: number): string {
   if (silence === undefined || silence.kind === "silence" && atMs === undefined) {

@@ -1,5 +1,5 @@
 /**
- * Availability: for how long schedules and checks were good, in the steps of a period.
+ * Availability: how long schedules and checks were healthy during each step of a period.
  * @module
  */
 import type { Integer, Time } from "./records/json_types.ts";
@@ -7,7 +7,9 @@ import { isoTime } from "./text/times.ts";
 
 const HOUR_MS = 3_600_000;
 
-/** The steps of each period. They begin at multiples of their length, and the last is under way. */
+/**
+ * The steps of each period. Each step starts at a multiple of its length. The last step is still in progress.
+ */
 export const PERIODS = {
   hour: { stepMs: HOUR_MS / 30, steps: 30 },
   day: { stepMs: HOUR_MS, steps: 24 },
@@ -18,10 +20,13 @@ export const PERIODS = {
 /** A key of `PERIODS`. */
 export type Period = keyof typeof PERIODS;
 
-/** The checks of a schedule that one answer has. */
+/** Maximum number of checks of a schedule in one response. */
 export const AVAILABILITY_CHECKS_MAX = 500;
 
-/** For each step, the oldest first, the seconds `[ok, warning, failing, unknown]` of all members. */
+/**
+ * For each step, oldest first: the seconds spent as `[ok, warning, failing, unknown]`, summed over all
+ * members.
+ */
 export type Bar = readonly (readonly Integer[])[];
 
 /** Without `schedule`, selects all schedules and no checks. */
@@ -31,7 +36,7 @@ export interface AvailabilityQuery {
   readonly check?: string;
 }
 
-/** The bar of a check; without `check`, that of a schedule as a whole. */
+/** The timeline of a check. If `check` is absent, the timeline of the whole schedule. */
 export interface AvailabilityRow {
   readonly schedule: string;
   readonly check?: string;
@@ -46,11 +51,17 @@ export interface Availability {
   readonly unanswered: readonly string[];
 }
 
-/** For how long something was good. */
+/** The availability of a schedule or a check, and its timeline. */
 export interface FiguresRecord {
-  /** The share of `ok` and `warning` in all four, from 0 to 1; null if the bar is empty. */
+  /**
+   * The time in the states ok and warning divided by the time in all four states, from 0 to 1. Null if `bar`
+   * has no data.
+   */
   readonly availability: number | null;
-  /** For each step, the seconds `[ok, warning, failing, unknown]`, summed over the members. */
+  /**
+   * For each step of the period: the seconds spent as `[ok, warning, failing, unknown]`, summed over all
+   * members.
+   */
   readonly bar: Bar;
 }
 
@@ -59,10 +70,13 @@ export interface CheckAvailabilityRecord extends FiguresRecord {
   readonly check: string;
 }
 
-/** The availability of a schedule. At each time, a member counts with its worst check. */
+/** The availability of a schedule. At any moment, a member counts with the state of its worst check. */
 export interface ScheduleAvailabilityRecord extends FiguresRecord {
   readonly schedule: string;
-  /** Only if the request names the schedule: its first 500 checks, or the one that is named. */
+  /**
+   * Present if the request has the parameter `schedule`. Lists the first 500 checks of that schedule, or only
+   * the check in the parameter `check`.
+   */
   readonly checks?: readonly CheckAvailabilityRecord[];
 }
 
@@ -72,7 +86,10 @@ export interface AvailabilityRecord {
   /** The start of the first step. */
   readonly from: Time;
   readonly step_ms: Integer;
-  /** The members whose past is missing. The time since one of them failed counts as unknown. */
+  /**
+   * The members that did not return their history. For a failed member, the time since its failure counts as
+   * unknown.
+   */
   readonly unanswered: readonly string[];
   readonly schedules: readonly ScheduleAvailabilityRecord[];
 }
@@ -89,7 +106,7 @@ export function availabilityRecord(
   return { period, from: isoTime(fromMs), step_ms: PERIODS[period].stepMs, unanswered, schedules };
 }
 
-/** Rounds down, so that only a period without any failure is 1. */
+/** Rounds the availability down, so that it is 1 only if the period had no failure at all. */
 function figuresOf(bar: Bar): FiguresRecord {
   const sum = (kinds: number) => bar.flatMap((step) => step.slice(0, kinds)).reduce(add, 0);
   return { availability: sum(4) === 0 ? null : Math.floor(sum(2) * 1e6 / sum(4)) / 1e6, bar };

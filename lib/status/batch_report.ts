@@ -25,28 +25,30 @@ export interface BatchReport {
   readonly verdict: Verdict;
   /** True if a repair counts as a failure. */
   readonly strict?: boolean;
-  /** The exit status of the verdict: 0, 1 or 3. */
+  /** The exit code of the verdict: 0, 1 or 3. */
   readonly exitStatus: number;
   /** Time from sending to the end of the wait, in milliseconds; absent for `results`. */
   readonly elapsedMs?: number;
-  /** True if the outputs were compared, so that a text shows only those that differ. */
+  /**
+   * True if the outputs were compared (`run -same`). The text format then shows only the outputs that differ.
+   */
   readonly isCompared?: boolean;
   /** True for a dry run, which starts no action. */
   readonly dryRun?: boolean;
   /** Present if it is the report of `gcheck status`, which has no batch. */
   readonly fleet?: FleetDetails;
-  /** Present if it is the report on several clusters: theirs, and the lines under the table. */
+  /** Present in a report on several clusters: the report of each cluster, and the notes under the table. */
   readonly clusters?: {
     readonly parts: readonly ClusterPart<BatchReport>[];
     readonly notes: readonly string[];
   };
 }
 
-/** What the report on the fleet has beyond that on a batch. */
+/** The additional data of the report of `gcheck status`, which a batch does not have. */
 export interface FleetDetails {
-  /** The results to show: also the last known ones of members that are unreached. */
+  /** The results to show, including the last known results of unreachable members. */
   readonly shown: readonly AnsweredNode[];
-  /** Since when a result has been a success or none, in Unix milliseconds. */
+  /** For each result: since when the check has been succeeding or failing, in Unix milliseconds. */
   readonly since: ReadonlyMap<CheckResult, number>;
   /** The members whose results are missing or old. */
   readonly gaps: ReadonlyMap<string, { readonly standing: string; readonly why: string }>;
@@ -71,7 +73,7 @@ export class ReportBuilder {
   state: BatchState | undefined;
   readonly #checks: readonly string[];
   readonly #nodes = new Map<string, NodeResults>();
-  /** The members that only count for the majority of a comparison. */
+  /** Members that the report omits, but whose outputs count toward the majority in a comparison. */
   readonly #voters = new Map<string, NodeResults>();
   readonly #strict: boolean;
   readonly #isCompared: boolean;
@@ -90,9 +92,10 @@ export class ReportBuilder {
   #provisional = 0;
 
   /**
-   * `checks`: the names of the checks that were sent, so that an outcome missing from a report does
-   * not count as a pass; absent if they are not known. `strict`: whether an outcome `repaired`
-   * counts as a failure. `isCompared`: as in `BatchState`, for a daemon that does not say it.
+   * - `checks`: the names of the checks that were sent, if known. A check that is missing from a member's
+   *   report then counts as an error instead of a pass.
+   * - `strict`: whether the outcome `repaired` counts as a failure.
+   * - `isCompared`: as in `BatchState`, for an older daemon that does not send that field.
    */
   constructor(
     options: { checks?: readonly string[]; strict?: boolean; isCompared?: boolean } = {},
@@ -112,8 +115,8 @@ export class ReportBuilder {
   }
 
   /**
-   * Updates the state of one member. Returns the results of a report that is new or replaces a
-   * provisional one; any other later report is ignored.
+   * Updates the state of one member. Returns the member's results if its report is new or replaces a
+   * provisional report. Any other repeated report is ignored.
    */
   update(progress: NodeResults): readonly CheckResult[] | undefined {
     const before = this.#nodes.get(progress.node);
@@ -138,12 +141,12 @@ export class ReportBuilder {
     this.#voters.set(progress.node, progress);
   }
 
-  /** Whether the outputs are compared, so that an outcome is known only when all have answered. */
+  /** Whether the outputs are compared. If so, no outcome is final until all members have reported. */
   get isCompared(): boolean {
     return this.#isCompared || this.state?.isCompared === true;
   }
 
-  /** Whether a member has said that it runs the batch, and has not reported yet. */
+  /** Whether some member has started the batch and has not reported yet. */
   get isRunning(): boolean {
     return this.#states.running > 0;
   }
@@ -207,7 +210,8 @@ export class ReportBuilder {
   }
 
   #complete({ about, results }: AnsweredNode): readonly CheckResult[] {
-    // An error of the whole batch covers every check; a pass of the whole batch covers none.
+    // An error of the whole batch applies to every check. A pass of the whole batch proves nothing about a
+    // check.
     if (about !== "checks" && !allPassed(results)) return results;
     const reported = new Set(results.map(({ check }) => check));
     const missing = this.#checks.filter((name) => !reported.has(name)).map((
@@ -231,8 +235,8 @@ const SUM_OF = {
 } as const;
 
 /**
- * The report with other results in place of those of each member that reported, counted again. The
- * results are derived, so no member owes them.
+ * Returns the report with each member's results replaced by `resultsOf`, and with new counts. `owed` is empty
+ * in the result.
  */
 export function withResults(
   report: BatchReport,
@@ -251,7 +255,7 @@ export function withResults(
   };
 }
 
-/** Whether the daemon may have more results later. Only the origin ever has. */
+/** Whether the daemon may have more results later. That is possible only if it is the origin of the batch. */
 export function mayChange({ counts, state }: BatchReport): boolean {
   const { nodes, unreached, unanswered, provisional } = counts;
   return state?.partial !== true && (nodes === 0 || unreached + unanswered + provisional > 0);

@@ -1,18 +1,21 @@
 /**
- * An outcome in a few words for people, by its codes. A pipe, JSON and `-v` have the exact reason.
+ * Shortens the reason of an outcome for the terminal and the web UI, using its codes. Piped output, JSON and
+ * `-v` keep the exact reason.
  * @module
  */
 import type { Coded, OutcomeCode } from "../model/outcome_code.ts";
 import { findCode, findCodes, FOLDER_STEPS } from "../model/reason_patterns.ts";
 import { plural } from "./text/counts.ts";
 
-/** How dash, bash and BusyBox begin their own errors in the shell that runs a command. */
+/**
+ * The prefix that dash, bash and BusyBox put before their own error messages when they run a check's command.
+ */
 const SHELL_PREFIX = /^gossipcheck-action: (?:(?:line )?\d+: |eval: ){0,3}/gm;
 
-/** The states of a service that say no more than whether it runs. */
+/** Service states that add nothing to "running" or "not running", and are therefore omitted. */
 const PLAIN_STATES = ["active", "inactive", "running", "started", "stopped"];
 
-/** What the kinds of the code `updates` count. */
+/** The noun for each `kind` of the code `updates`. */
 const UPDATE_NOUNS: Readonly<Record<string, string>> = {
   security: "security update",
   unneeded: "package",
@@ -23,21 +26,21 @@ export interface Worded extends Coded {
   readonly status?: string;
 }
 
-/** The cause of an outcome, and what only says where it comes from. */
+/** The cause of an outcome, and optionally the command that reported it. */
 export interface Cause {
   readonly cause: string;
   readonly source?: string;
 }
 
-/** An output in which the errors of the shell begin with `sh:`, and do not show how it was started. */
+/** Replaces the internal name of the shell in its error messages by `sh:`. */
 export function withPlainShellName(output: string): string {
   return output.replace(SHELL_PREFIX, "sh: ");
 }
 
 /**
- * A reason in short: `nginx has failed`, `1 update pending: shoplib`; in the past tense if it is
- * `repaired`. A command's own words are the cause, and `exit 1 of "lag.sh"` is their source. A clause
- * without a code stays as it is.
+ * Shortens a reason, for example to `nginx has failed` or `1 update pending: shoplib`. The result is in the
+ * past tense if the outcome is `repaired`. For a failed command, the cause is its error message, and the
+ * source is `exit 1 of "lag.sh"`. Parts of the reason that have no code are unchanged.
  */
 export function shortReason(outcome: Worded): Cause {
   return reword(outcome, findCodes(outcome));
@@ -48,16 +51,16 @@ export function shortReasonText(outcome: Worded): string {
   return joinCause(shortReason(outcome));
 }
 
-/** The reason of an alert, in which only the words of a command are put first. */
+/** Rewords the reason of an alert so that the error message of a failed command comes first. */
 export function withCauseFirst(reason: string): string {
   const codes = findCodes({ reason }).filter(({ type }) => type === "command_failed");
   return joinCause(reword({ reason }, codes));
 }
 
 /**
- * What the repair of a folder has done or would do, in files: `copied 41 files to /srv/big`, `would copy
- * 41 files to /srv/big, then reload nginx`. `words` are those of its dry run, or the last line of its
- * output. Undefined for other repairs.
+ * Describes the repair of a folder by its number of files: `copied 41 files to /srv/big`, or
+ * `would copy 41 files to /srv/big, then reload nginx`. `words` is the plan from a dry run, or the last line
+ * of the repair's output. Returns undefined for other repairs.
  */
 export function describeCopy(outcome: Worded, words: string): string | undefined {
   const { path, files = 0, removed = 0 } = findCode(outcome, "folder") ?? {};
@@ -126,7 +129,7 @@ function describeCode(code: OutcomeCode, isPast: boolean): string {
     case "no_majority": {
       const { noun, scope, groups } = code;
       const names = groups.split(" | ");
-      // A group with a blank or a range has several members, or names its value.
+      // A space or a bracket means that a group has several members, or includes its value.
       if (/[ []/.test(names.join(""))) {
         return `the ${noun} differs among the members${scope}: ${groups}`;
       }

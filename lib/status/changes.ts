@@ -1,6 +1,6 @@
 /**
- * What a batch has changed on its members, or would change. The terminal and the page say that in place
- * of "passed" and "failed"; the verdict and the exit status do not depend on it.
+ * Finds what a batch has changed, or would change in a dry run. The terminal and the web UI show this instead
+ * of "passed" and "failed". It does not affect the verdict or the exit code.
  * @module
  */
 import type { CheckResult } from "../model/check.ts";
@@ -17,13 +17,15 @@ export interface EffectSource {
 /** `changed`: a repair has succeeded, or a file was copied. `planned`: a dry run would do that. */
 export type ChangeEffect = "changed" | "planned";
 
-/** The effects of a batch. */
+/** The number of changes that a batch has made or would make. */
 export interface ChangeCounts {
   /** `planned` for a dry run. */
   readonly effect: ChangeEffect;
-  /** The members with such a result. */
+  /** The number of members with at least one change. */
   readonly members: number;
-  /** By outcome: such results. The dry run of a repair fails, and that of a file's copy passes. */
+  /**
+   * The number of changes by outcome. In a dry run, a planned repair is `fail` and a planned copy is `pass`.
+   */
   readonly results: Readonly<Record<string, number>>;
 }
 
@@ -36,12 +38,12 @@ export function toEffectSource({ outcome, action, output }: CheckResult): Effect
   };
 }
 
-/** Whether the command of a batch is that of `gcheck copy`. */
+/** Whether a batch's command was sent by `gcheck copy`. */
 export function isCopy(command = ""): boolean {
   return command.startsWith("copy ");
 }
 
-/** The effect of a result, if it has one. `command` is that of its batch, if that has one. */
+/** Whether a result is a change or a planned change. `command` is the command of its batch, if any. */
 export function findEffect(
   { status, action, output = "" }: EffectSource,
   command?: string,

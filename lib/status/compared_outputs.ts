@@ -1,5 +1,5 @@
 /**
- * `gcheck run -same`: the command fails on the members whose output differs from that of the majority.
+ * `gcheck run -same`: the command fails on the members whose output differs from the majority's output.
  * @module
  */
 import { printable } from "../base/printable.ts";
@@ -9,8 +9,8 @@ import type { AnsweredNode, NodeResults } from "./node_results.ts";
 import { groupOutputs } from "./text/command_output.ts";
 
 /**
- * Compares the outputs of all members of a batch. The returned function gives the results of one of
- * them, with that failure. A command that has failed by itself keeps its reason.
+ * Compares the outputs of all members of a batch. The returned function gives one member's results, marked as
+ * failed if its output differs. A command that had already failed keeps its own reason.
  */
 export function compareOutputs(
   all: readonly NodeResults[],

@@ -7,14 +7,14 @@ import { printable } from "../base/printable.ts";
 /** The first characters that make a cell a formula in a spreadsheet, with their full-width forms. */
 const FORMULA = /^[\s"]*[=+\-@\uff1d\uff0b\uff0d\uff20]/;
 const NEGATIVE_NUMBER = /^-\d+(?:\.\d+)?$/;
-/** Where the comma is the decimal mark, a spreadsheet divides at semicolons, also within quotes. */
+/** In locales with a decimal comma, a spreadsheet splits cells at semicolons, even inside quotes. */
 const FORMULA_AFTER_SEPARATOR = /(?<=[;\n])(?=[ "]*[=+\-@])/g;
 /** The longest cell of Excel has 32,767 characters; it spills a longer one into the next row. */
 const CELL_MAX_LENGTH = 32_000;
 
 /**
- * Formats rows. A cell that could be taken for a formula gets an apostrophe before it. A text beyond
- * ASCII begins with a byte order mark, without which Excel does not read it as UTF-8.
+ * Formats rows as CSV. A cell that could be interpreted as a formula is prefixed with an apostrophe.
+ * Non-ASCII output starts with a byte order mark, which Excel needs to read it as UTF-8.
  */
 export function csvText(rows: readonly (readonly string[])[]): string {
   const text = rows.map((row) => `${row.map(formatCell).join(",")}\r\n`).join("");

@@ -1,18 +1,20 @@
 /**
- * The words for a check whose repair has failed, for the drain of its member and for its alert.
+ * Describes a check whose repair has failed. The text is used in the reason of a drain and in alerts.
  * @module
  */
 import { actionLine } from "../model/action_line.ts";
 import { type CheckResult, endText } from "../model/check.ts";
 
-/** The reason of a failed check, with the end and the error line of its action if that has failed. */
+/**
+ * The reason of a failed check. If its action has failed too, the result starts with `describeActionError`.
+ */
 export function describeFailure(result: CheckResult): string {
   const [error, { reason = "" }] = [describeActionError(result), result.outcome];
-  // The error comes first, since the contents of a file are cut from the end of a reason.
+  // The error comes first, because redacting a file's content removes the end of the reason.
   return error === undefined ? reason : `${error}; ${reason}`;
 }
 
-/** The end and the error line of an action that has failed: `exit 1: unknown setting`. */
+/** How a failed action ended, and its error message: `exit 1: unknown setting`. */
 export function describeActionError(
   { action, validateOutput, isUndone }: CheckResult,
 ): string | undefined {

@@ -1,6 +1,6 @@
 /**
- * A report as a flat list, for formats that know only test cases: each result, each member without
- * a report, and each problem of the batch as a whole.
+ * Flattens a report into test cases, for formats such as JUnit and TAP. There is one case for each result,
+ * each member without a report, and each problem of the batch as a whole.
  * @module
  */
 import { type CheckResult, endText, isAccepted, isDue } from "../model/check.ts";
@@ -19,7 +19,7 @@ import { wholeOutput } from "../model/excerpts.ts";
 
 /** Shown in place of a node's name for a problem of the batch as a whole. */
 const CLUSTER_LABEL = "(cluster)";
-/** Shown in place of a check's name for the standing of a member in the status. */
+/** Shown in place of a check's name for a member whose results are missing or old in `gcheck status`. */
 const MEMBER_LABEL = "(member)";
 
 /** How a finding counts. `unknown`: the check was not decided, or a result is missing. */
@@ -66,7 +66,10 @@ export function listReportCases(report: BatchReport): ReportCase[] {
   return [...findings, wholeNode(CLUSTER_LABEL, "unknown", "incomplete", message)];
 }
 
-/** The findings of each cluster, and one for its gap. If no cluster counts, their gaps are problems. */
+/**
+ * The cases of each cluster, plus one for its gap. If the target selects no member anywhere, the gaps are
+ * problems.
+ */
 function listClustersCases(parts: readonly ClusterPart<BatchReport>[]): ReportCase[] {
   const isEmpty = parts.every(({ gap }) => gap?.state === "not_selected");
   return parts.flatMap(({ cluster, report, gap }) => {

@@ -16,27 +16,32 @@ import type { SilenceInfo } from "./silence_model.ts";
 export interface CheckState {
   /** Of the last run, with its outputs cut. */
   readonly result: CheckResult;
-  /** Since when it has succeeded in every run, or in none. */
+  /** Since when the check has been succeeding, or has been failing, without interruption. */
   readonly sinceMs: number;
-  /** The number of these runs. In a summary it may lag once it has reached `alertAfter`. */
+  /**
+   * The number of runs since `sinceMs`. In a summary, it may be outdated once it has reached `alertAfter`.
+   */
   readonly runs: number;
   /** Bit `n` is set if it did not succeed `n` runs ago. */
   readonly recent: number;
-  /** Whether it changes again and again between success and failure, or between warning and failure. */
+  /** Whether the check keeps alternating between success and failure, or between warning and failure. */
   readonly flapping: boolean;
   /** Why the last run did not repair it. */
   readonly held?: HoldReason;
-  /** Repairs after which it passed. */
+  /** The number of repairs after which the check passed. */
   readonly repairs: number;
-  /** All other repairs. */
+  /** The number of repairs after which the check did not pass. */
   readonly failedRepairs: number;
   /** When the last repair ended. */
   readonly lastRepairAtMs?: number;
-  /** Absent if `criticalSeries` finds the same without it. */
+  /** Absent if `criticalSeries` can derive it from the other fields. */
   readonly critical?: Series;
-  /** Changes when a further part of a lasting failure has lasted too, such as a second full disk. */
+  /**
+   * Changes when another part of an already failing check has also failed for long enough, such as a second
+   * full disk.
+   */
   readonly news?: number;
-  /** The parts that have failed lately. No summary has them. */
+  /** The parts that have failed recently. Summaries omit them. */
   readonly parts?: readonly FailedPart[];
 }
 
@@ -44,66 +49,71 @@ export interface CheckState {
 export interface FailedPart {
   /** A hash of its name and the severity. */
   readonly id: number;
-  /** The runs in a row in which it has failed, until it is known. */
+  /**
+   * The number of consecutive runs in which the part has failed. Counting stops when the failure has lasted
+   * long enough.
+   */
   readonly runs: number;
-  /** Present once it is known: the runs since it has last failed. */
+  /** Present once the failure has lasted long enough: the number of runs since the part last failed. */
   readonly goodRuns?: number;
 }
 
 /** What one check with `same` has found on one member. */
 export interface ComparedValue {
-  /** Stands for the name of the check; see `comparedKey`. */
+  /** The hash of the check's name; see `comparedKey`. */
   readonly key: number;
-  /** A short text, or a digest. */
+  /** A short string, or a digest. */
   readonly value: string;
   /** Since when it has had this value, in Unix seconds. */
   readonly sinceS: number;
-  /** The runs with this value, up to the number from which it is steady. */
+  /** The number of runs with this value. Counting stops when the value is considered stable. */
   readonly runs: number;
-  /** The further runs after which a difference may alert. */
+  /** The number of further runs before a difference may alert. */
   readonly settling: number;
-  /** The value that it had before its present maintenance or drain, if that is another one. */
+  /** The value from before the member's current maintenance or drain, if it was different. */
   readonly vote?: string;
-  /** If it has had other values: when it had the first one, in Unix seconds. */
+  /** Present if the value has ever changed: when the member had its first value, in Unix seconds. */
   readonly firstS?: number;
-  /** The last steady values before this one, the newest first: their `hashValue`, and their end. */
+  /** The previous stable values, newest first. Each has its `hashValue` and the time at which it ended. */
   readonly former?: readonly { readonly hash: number; readonly untilS: number }[];
 }
 
-/** The counts of a check as in `CheckState`, but for its runs that were worse than a warning. */
+/** The counters of `CheckState`, but counting only outcomes worse than a warning as failures. */
 export type Series = Pick<CheckState, "runs" | "recent" | "flapping">;
 
 /** The last run of a schedule on one member. */
 export interface RunState {
   readonly schedule: string;
   readonly version: ScheduleVersion;
-  /** Its start. In a summary, later runs may have had the same outcomes. */
+  /**
+   * The start of the run. A summary is not resent for later runs with the same outcomes, so it may be old.
+   */
   readonly atMs: number;
   readonly durationMs: number;
   /** Its checks by outcome. */
   readonly counts: Readonly<Record<Outcome["status"], number>>;
   /** All checks; in a summary only those that flap or whose outcome is not `pass`. */
   readonly checks: readonly CheckState[];
-  /** For how many of those the summary had no room. */
+  /** The number of such checks that did not fit into the summary. */
   readonly omitted?: number;
   /** If some are omitted, the outcomes of all checks; see `findingsOf`. Absent without `summary_outcomes`. */
   readonly outcomes?: Uint8Array;
   /** As in `ScheduleRan`. */
   readonly provisional?: boolean;
   /**
-   * Whether the member has read this run from its disk at its start. A later run may have been lost,
-   * so it proves no recovery. Absent if the member's release does not say.
+   * Whether the member read this run from disk at startup. Such a run does not prove a recovery, because a
+   * later run may have been lost. Absent from older releases.
    */
   readonly isRestored?: boolean;
-  /** Of a job: whether a check is due. */
+  /** For a job: whether a check has work pending. */
   readonly awaitsTurn?: boolean;
   /** The values of its passing checks with `same`. Clients do not get them. */
   readonly compared?: readonly ComparedValue[];
-  /** Beside `outcomes`, if warnings and failures of a check alternate; see `findingsOf`. */
+  /** Supplements `outcomes` if a check alternates between warning and failure; see `findingsOf`. */
   readonly criticals?: Uint8Array;
   /**
-   * Beside `compared`, if a job has had work on the member since this run began: the start of that
-   * job's run, in Unix seconds.
+   * Supplements `compared`. Present if a job has had work on the member since this run began: the start of
+   * that job's run, in Unix seconds.
    */
   readonly jobSinceS?: number;
 }
@@ -112,11 +122,11 @@ export interface RunState {
 export interface Repair {
   readonly schedule: string;
   readonly atMs: number;
-  /** While it runs, what the check found. */
+  /** While the repair runs, this is the result of the check before the repair. */
   readonly result: CheckResult;
 }
 
-/** Older repairs are no news, for example to a new receiver. */
+/** Repairs older than this are not notified, for example to a receiver that was just added. */
 export const REPAIR_NEWS_MS = 3_600_000;
 
 /** A repair that has ended, without its details. */
@@ -133,22 +143,28 @@ export interface OwnState {
   readonly runs: readonly RunState[];
   /** The schedules that should have run by now and have not. */
   readonly overdue: readonly string[];
-  /** The schedules without a recent run of their present version, which is not due yet. */
+  /** The schedules whose current version has no recent run, but is not overdue yet. */
   readonly waiting: readonly string[];
   /** The repairs that run now. */
   readonly repairing: readonly Repair[];
   /** The latest repairs that have ended, the oldest first. */
   readonly repairs: readonly Repair[];
   readonly receivers: readonly ReceiverState[];
-  /** The ids of the holds under which its findings may have been made; see `lib/silences/holds.ts`. */
+  /**
+   * The ids of the silences and drains that may have been active when these results were found; see
+   * `lib/silences/holds.ts`.
+   */
   readonly heldBy?: readonly string[];
-  /** The schedules with `same` whose runs may show a roll-out of which it is the origin. */
+  /** The schedules with `same` whose results may be affected by a roll-out that this member has issued. */
   readonly rollingOut?: readonly string[];
-  /** The last repair of each check, if it is news. A summary leaves out those in `repairs`. */
+  /**
+   * The last repair of each check, if it is within `REPAIR_NEWS_MS`. A summary omits repairs that are in
+   * `repairs`.
+   */
   readonly repairNotes?: readonly RepairNote[] | undefined;
 }
 
-/** The standings of a member. Only `ok` is good. */
+/** The overall statuses of a member. Every status except `ok` is a problem. */
 export const STANDINGS = [
   "ok",
   "failing",
@@ -162,9 +178,11 @@ export const STANDINGS = [
 /** One of `STANDINGS`. */
 export type Standing = typeof STANDINGS[number];
 
-/** Why the health routes of a member answer 503 for a roll-out with `-drain`. */
+/** Why the health endpoints of a member answer 503 for a roll-out with `-drain`. */
 export interface Drain {
-  /** Whether a roll-out changes it now, so that its schedules neither alert nor repair. */
+  /**
+   * Whether a roll-out is changing the member now. Its schedules neither alert nor repair during that time.
+   */
   readonly isChanging: boolean;
   /** Why it has stayed drained after a roll-out. */
   readonly failure?: string;
@@ -180,7 +198,7 @@ export interface SummaryStamp {
   readonly sequence: number;
 }
 
-/** One member, with its summary; that is empty if none is known. */
+/** One member with its summary. The summary's fields are empty if none is known. */
 export interface MemberStatus extends OwnState {
   readonly name: string;
   readonly state: MemberInfo["state"];
@@ -188,7 +206,10 @@ export interface MemberStatus extends OwnState {
   /** Its release. */
   readonly version?: string;
   readonly standing: Standing;
-  /** Why results are missing or old; present unless the standing is `ok` or `failing`, and may be then. */
+  /**
+   * Why results are missing or old. Always present, except that it is optional if `standing` is `ok` or
+   * `failing`.
+   */
   readonly why?: string;
   /** Whether the summary is only its last known state. */
   readonly stale: boolean;
@@ -205,8 +226,8 @@ export interface MemberStatus extends OwnState {
 }
 
 /**
- * Whether a schedule applies to a member or its record, in its own view or in that of the node that
- * answers. Other members do not count for the verdict on the fleet.
+ * Whether any schedule applies to a member, according to the member itself or to the responding node. Members
+ * without a schedule do not count toward the fleet's verdict.
  */
 export function isWatched(member: Record<"schedules" | "runs", readonly unknown[]>): boolean {
   return member.schedules.length + member.runs.length > 0;
@@ -216,7 +237,7 @@ export function isWatched(member: Record<"schedules" | "runs", readonly unknown[
 export interface PassingMembers {
   readonly members: number;
   readonly passed: number;
-  /** As their check files say, so these are successes. */
+  /** The checks that were skipped as their check files specify, which counts as success. */
   readonly skipped: number;
 }
 
@@ -237,14 +258,18 @@ export interface FleetStatus {
   readonly secretGaps?: readonly string[] | undefined;
 }
 
-/** What may happen to a member. It records `started` and `stopped` itself; collectors record the rest. */
+/**
+ * The membership events. A member records `started` and `stopped` itself, and collectors record the others.
+ */
 export const MEMBER_CHANGES = ["started", "stopped", "failed", "left", "returned"] as const;
 
 /** One entry of the history. */
 export type HistoryEvent =
   /**
-   * `change`: the outcome is another than in the run before. `flapping`: changes are not recorded
-   * until it is steady. `held`: a brake or a silence keeps it from being repaired. `repair`: one has ended.
+   * - `change`: the outcome differs from the previous run.
+   * - `flapping`: the check flaps, so its changes are not recorded until it is stable.
+   * - `held`: a repair limit or a silence blocks the repair.
+   * - `repair`: a repair has ended.
    */
   | {
     readonly type: "change" | "flapping" | "held" | "repair";
@@ -254,7 +279,7 @@ export type HistoryEvent =
     readonly result: CheckResult;
   }
   | EditLost & { readonly atMs: number; readonly node: string }
-  /** `node` is the one through which the change was made. */
+  /** `node` is the member through which the change was made. */
   | Omit<Edited, "origin"> & { readonly atMs: number; readonly node: string }
   | {
     readonly type: "member";
@@ -301,11 +326,11 @@ export interface History<Event = HistoryEvent> {
   readonly more: boolean;
 }
 
-/** The fleet, for reading. No method rejects because of another member. */
+/** Read access to the fleet. No method rejects because another member fails to respond. */
 export interface FleetView {
   /** This node, with all its checks. */
   own(): OwnState;
-  /** Asks the collectors for what has changed, so it may be called every second. */
+  /** Fetches only the changes from the collectors, so it is cheap enough to call every second. */
   status(target?: Target): Promise<FleetStatus>;
   /** Asks a bounded number of members for the details that their summaries omit. */
   detailed(status: FleetStatus): Promise<FleetStatus>;

@@ -5,7 +5,7 @@
 import { formatAddress } from "../base/address.ts";
 import type { MemberInfo } from "./read_model.ts";
 
-/** The columns that the list of members has beside facts and single tags. */
+/** The columns of the member list other than facts and individual tags. */
 export const MEMBER_COLUMNS: Readonly<Record<string, (member: MemberInfo) => string | undefined>> =
   {
     address: ({ address }) => formatAddress(address),
@@ -25,7 +25,10 @@ export interface InventoryRecord {
   readonly problem?: string | undefined;
 }
 
-/** The value of a column that is known without asking the member: also a fact, or `tags.KEY`. */
+/**
+ * The value of a column that is known without querying the member: one of `MEMBER_COLUMNS`, a fact, or
+ * `tags.KEY`.
+ */
 export function readColumn(member: MemberInfo, column: string): string | undefined {
   if (Object.hasOwn(MEMBER_COLUMNS, column)) return MEMBER_COLUMNS[column]!(member);
   const [values = {}, key] = column.startsWith("tags.")

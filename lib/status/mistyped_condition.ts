@@ -11,13 +11,15 @@ import { findFact } from "../model/facts.ts";
 import { nearWord } from "../base/near_word.ts";
 import type { MemberInfo } from "./read_model.ts";
 
-/** Signs of wildcards, alternatives, a further condition or a comment. */
+/** Characters that suggest a wildcard, alternatives, a second condition or a comment. */
 const NO_SINGLE_VALUE = /[*?|;=~<>#]/;
 
 /**
- * The message about the first condition that is probably mistyped; undefined if there is none. Such
- * a condition names a tag or fact that no member has, or excludes a value that no member has and
- * that is close to one of theirs, as `role!=bd` does, or is no single value: `role!=`, `role!=db*`.
+ * Returns a message about the first condition that is probably mistyped, or undefined. A condition is suspect
+ * if it:
+ * - names a tag or fact that no member has;
+ * - excludes a value that no member has but that resembles an existing value, such as `role!=bd`;
+ * - excludes something that is not a single value, such as `role!=` or `role!=db*`.
  */
 export function mistypedCondition(
   where: string,
@@ -51,7 +53,10 @@ export function mistypedCondition(
   return undefined;
 }
 
-/** Names a fact that lacks its prefix, or an address that is compared with a network. With `!=`, all members meet those. */
+/**
+ * Returns a message about a fact that lacks the prefix `facts.`, or an address that is compared with a
+ * network. With `!=`, such a condition would select every member.
+ */
 export function findMisreadFact(
   where: string,
   members: readonly Pick<MemberInfo, "tags" | "facts">[],
@@ -88,7 +93,7 @@ function findContradiction(expression: TargetExpression): string | undefined {
   return undefined;
 }
 
-/** Names the first tag, fact or value of a condition that no member has, if one is near it. */
+/** Returns a message about the first tag, fact or value that no member has, if a similar one exists. */
 export function findNearMiss(
   where: string,
   members: readonly Pick<MemberInfo, "tags" | "facts">[],
@@ -106,7 +111,7 @@ export function findNearMiss(
   return undefined;
 }
 
-/** A value that differs in a number, as eu-3 from eu-1, is another value and no typing error. */
+/** The most similar known value. Values that differ only in digits, such as eu-3 and eu-1, are not typos. */
 function nearValue(value: string, values: ReadonlySet<string>): string | undefined {
   return nearWord(
     value,

@@ -7,9 +7,9 @@ import { cutText } from "./text/display_width.ts";
 
 /** Up to this many names are listed without folding. */
 const LISTED_MAX = 8;
-/** Fewer names that differ in one number are not folded. */
+/** Minimum number of names that are folded into a range. */
 const FOLD_MIN = 3;
-/** Numbers of a name that may become ranges; further ones are kept as they are. */
+/** Only this many numbers in a name are considered for ranges. */
 const NUMBERS_MAX = 8;
 
 /**
@@ -82,8 +82,8 @@ function candidates(names: readonly string[]): readonly Candidate[] {
 }
 
 /**
- * The names as one text, such as `412 nodes: web-[1-400], db-[1-12]`. Three names or fewer have no
- * count in front. A text wider than `maxColumns` is cut, with `…` as its end.
+ * Formats names as one string, such as `412 nodes: web-[1-400], db-[1-12]`. The count is omitted for up to
+ * three names. A result wider than `maxColumns` is truncated with `…`.
  */
 export function describeNames(
   names: readonly string[],
@@ -102,8 +102,8 @@ interface Run {
 }
 
 /**
- * The ranges of numbers in natural order, such as `1-4` and `7`. A range has the width of its first
- * number: 09 and 10 are in one, 9 and 010 are not.
+ * Groups sorted numbers into ranges, such as `1-4` and `7`. A range keeps the zero padding of its first
+ * number, so 09 and 10 form a range, but 9 and 010 do not.
  */
 function runs(numbers: readonly string[]): string[] {
   const found: Run[] = [];

@@ -1,12 +1,13 @@
 /**
- * What does not pass in a run, without the details. Every node has the list of a schedule's checks, so
- * a summary gives each outcome by its position in that list, and never has to cut one.
+ * A compact encoding of the outcomes of a run, without details. Every node knows the list of a schedule's
+ * checks, so a summary identifies each check by its position and never has to omit an outcome.
  *
- * A byte below 128 is one check: its outcome in bits 0 to 2, then `isLasting`, `flapping`, and two bits
- * for its brake. A byte of 127 + n repeats the check before it n times.
+ * A byte below 128 encodes one check: bits 0 to 2 are the outcome, bit 3 is `isLasting`, bit 4 is `flapping`,
+ * and bits 5 and 6 say why its repair is blocked. The byte 127 + n repeats the previous check n times.
  *
- * `criticals` has the same form. Its bits 0 and 1 say that `isCriticalLasting` and `isCriticalFlapping`
- * are not as usual: they are false after a warning, and otherwise as `isLasting` and `flapping`.
+ * `criticals` uses the same run-length encoding. Bits 0 and 1 are set if `isCriticalLasting` and
+ * `isCriticalFlapping` differ from their usual values. The usual values are false after a warning, and
+ * otherwise follow `isLasting` and `flapping`.
  * @module
  */
 import { REASON_MAX_BYTES } from "../base/limits.ts";
@@ -22,7 +23,7 @@ import type { CheckState, RunState, Series } from "./fleet_model.ts";
 import { type HoldReason, type ScheduleInfo, scheduleOfVersion } from "./schedule_model.ts";
 
 const reason = 'no details here; "gcheck status -nodes NAME" has them';
-/** By their codes, which are part of the protocol between nodes. */
+/** The outcomes, indexed by their codes. The codes are part of the protocol between nodes. */
 const OUTCOMES: readonly Outcome[] = [
   { status: "pass" },
   { status: "repaired", reason },
@@ -35,11 +36,17 @@ const OUTCOMES: readonly Outcome[] = [
 ];
 const [PLANNED, ACCEPTED] = [6, 7];
 const [WARNING, ERROR] = [2, 4];
-/** The holds that alert, by their codes. The others are details. */
+/**
+ * The reasons for a blocked repair that raise an alert, indexed by their codes. Other reasons are not
+ * encoded.
+ */
 const BRAKES: readonly (HoldReason | undefined)[] = [undefined, "max_repairs", "no_lease"];
 const [LASTING, FLAPPING, BRAKE_SHIFT] = [0b1000, 0b1_0000, 5];
 const REPEAT = 128;
-/** Only clients get this code. An accepted finding has no brake, so older ones read it as `ACCEPTED`. */
+/**
+ * Only clients get this code. It reuses the bits for a blocked repair, which an accepted failure never has,
+ * so older clients read it as `ACCEPTED`.
+ */
 const TOLERATED = ACCEPTED | 3 << BRAKE_SHIFT;
 const TOLERATED_OUTCOME = excusedOutcome("tolerated", `below -fail-when (${reason})`);
 
@@ -50,7 +57,7 @@ export interface Finding {
   /** Whether it flaps, or has had this outcome in as many runs as its schedule alerts after. */
   readonly isLasting: boolean;
   readonly flapping: boolean;
-  /** As `isLasting` and `flapping`, if its warnings count as successes. */
+  /** The values that `isLasting` and `flapping` would have if warnings counted as successes. */
   readonly isCriticalLasting: boolean;
   readonly isCriticalFlapping: boolean;
   readonly held: HoldReason | undefined;
@@ -61,7 +68,7 @@ export interface Finding {
 /** The findings of a run. */
 export interface Findings {
   readonly findings: readonly Finding[];
-  /** False if some are missing, because the run is of another version than the schedule. */
+  /** False if some findings cannot be decoded, because the run belongs to another version of the schedule. */
   readonly isComplete: boolean;
 }
 
@@ -76,8 +83,8 @@ export function isCritical({ status }: Outcome): boolean {
 }
 
 /**
- * Whether a finding counts as worse than a warning: it fails, flaps into failures, or was skipped for a
- * dependency that hides how bad it is.
+ * Whether a finding counts as worse than a warning. That is the case if the check fails, flaps between
+ * failures and other outcomes, or was skipped because of a dependency, so that its real state is unknown.
  */
 export function isGrave(
   { outcome, isCriticalFlapping }: Pick<Finding, "outcome"> & Partial<Finding>,
@@ -103,7 +110,10 @@ export function encodeOutcomes(checks: readonly CheckState[], alertAfter: number
   );
 }
 
-/** Encodes what `encodeOutcomes` leaves open about critical runs; undefined if that is nothing. */
+/**
+ * Encodes `criticals`, the part of the state that `encodeOutcomes` omits. Returns undefined if all values are
+ * the usual ones.
+ */
 export function encodeCriticals(
   checks: readonly CheckState[],
   alertAfter: number,
@@ -184,8 +194,9 @@ export function runOfCheck(run: RunState, info: ScheduleInfo, check: string): Ru
 export type Excuse = "accepted" | "tolerated";
 
 /**
- * A run in which some failures do not count; the same object if all do. `whyExcused` gives the reason
- * for a check, or undefined if its failure stands. `info` is needed only for a run that omits details.
+ * Marks some failures of a run as accepted or tolerated. Returns the same object if there are none.
+ * `whyExcused` returns the reason for a check, or undefined if its failure counts. `info` is needed only if
+ * the run omits details.
  */
 export function excuseFailures(
   run: RunState,
@@ -218,8 +229,8 @@ export function excuseFailures(
 }
 
 /**
- * A run in which some failures are only warnings; the same object if none is. `whyLowered` gives the
- * reason for a check, or undefined if its failure stands.
+ * Downgrades some failures of a run to warnings. Returns the same object if there are none. `whyLowered`
+ * returns the reason for a check, or undefined if it remains a failure.
  */
 export function lowerFailures(
   run: RunState,
@@ -248,13 +259,13 @@ export function lowerFailures(
   return { ...run, counts, checks, ...(outcomes && { outcomes }), ...(criticals && { criticals }) };
 }
 
-/** A failure as a warning, with the reason for that before its own. */
+/** Downgrades a failure to a warning, and puts `why` before the original reason. */
 export function lowerResult(result: CheckResult, why: string): CheckResult {
   const { text: reason } = truncateUtf8(`${why} (${result.outcome.reason})`, REASON_MAX_BYTES);
   return { ...result, outcome: { status: "warning", reason } };
 }
 
-/** A failure that does not count: a planned skip, which readers of all releases count as a success. */
+/** Turns a failure into a planned skip, which all releases count as a success. */
 export function excuseResult(
   { action: _, ...result }: CheckResult,
   as: Excuse,
@@ -298,7 +309,7 @@ function codeOf({ outcome, isLasting, flapping, held }: Finding): number {
   return status | (isLasting ? LASTING : 0) | (flapping ? FLAPPING : 0) | brake << BRAKE_SHIFT;
 }
 
-/** One code for each check. It stops soon after `expected` codes. */
+/** Decodes one code for each check. Decoding stops soon after `expected` codes, which bounds the work. */
 function decodeOutcomes(bytes: Iterable<number>, expected: number): number[] {
   const codes: number[] = [];
   for (const byte of bytes) {

@@ -1,5 +1,16 @@
 /**
- * The read model: what a daemon knows of members and batches, as every client gets it.
+ * The read model: what a daemon knows about members and batches, in the form that every client receives. The
+ * other files of `lib/status` turn it and the other models into reports, JSON and text.
+ *
+ * Invariants:
+ * - This module only transforms data. It does no I/O, and the caller passes in the current time.
+ * - A missing result never counts as a pass. A report is `incomplete` if it has no members, or if any result
+ *   is missing or provisional.
+ * - The verdict and the exit code do not depend on the output format, except for `nagios`. A terminal may
+ *   show another label, such as `PLAN`.
+ * - Text from members and users passes through `printable` or the format's own escaping before it is printed.
+ * - Scripts read piped text, so friendlier words (`member`, `blocked`, `unreachable`) are used only on a
+ *   terminal.
  * @module
  */
 import type { BodySummary } from "../model/body.ts";
@@ -39,7 +50,7 @@ export interface MemberInfo {
   readonly degraded?: "udp" | "tcp";
   /** Whether the answering daemon reaches it only through other members. */
   readonly indirect?: boolean;
-  /** Whether it has found that no member reaches it at `address`, although it reaches them. */
+  /** Whether the member has detected that it can reach other members, but none can reach it at `address`. */
   readonly unreachable?: boolean;
   /** The address of another live node with the same name; absent if there is none. */
   readonly conflict?: Address;
@@ -57,7 +68,7 @@ export function isUp(member: { readonly state: MemberState | "failed" } | undefi
   return member?.state === "alive" || member?.state === "suspect";
 }
 
-/** A name that two live nodes have: at most one of them takes part in a batch. */
+/** A name that two live nodes share. At most one of them takes part in a batch. */
 export interface NameConflict {
   /** The name. */
   readonly name: string;
@@ -77,7 +88,7 @@ export interface BatchState {
   readonly originUnreached?: boolean;
   /** The command of `gcheck run`; absent for a check file. */
   readonly command?: string;
-  /** Whether it fails on the members whose output differs from that of the majority. Default false. */
+  /** Whether the batch fails on members whose output differs from the majority's output. Default false. */
   readonly isCompared?: boolean;
   /** Who sent it; absent if its client or its origin lacks `batch_senders`. */
   readonly sender?: Sender;
@@ -93,18 +104,21 @@ export interface BatchState {
   readonly signer?: string;
   /** The state of its roll-out; absent if all start at once, and if the daemon is not its origin. */
   readonly rollout?: RolloutStanding;
-  /** Members that the target selects and that have left, so that they have no part; absent if none. */
+  /**
+   * Members that the target selects, but that have left the cluster and do not take part. Absent if there are
+   * none.
+   */
   readonly left?: readonly string[];
   /** Names among its members that two live nodes have now; absent if there are none. */
   readonly conflicts?: readonly NameConflict[];
   /**
-   * The peers of `-peers` that the daemon has not reached, if it has never had another member: it is
-   * not in its cluster. Absent if there are none.
+   * The peers of `-peers`, if the daemon has not reached any of them and so has not joined its cluster.
+   * Otherwise absent.
    */
   readonly unjoinedPeers?: readonly string[];
 }
 
-/** The counts of a batch in the list that only its verdict needs. */
+/** The counts of a listed batch that are needed only to compute its verdict. */
 export interface VerdictCounts {
   /** Members whose results may still change; absent if there are none, and without `verdict_counts`. */
   readonly provisional?: number;
@@ -124,7 +138,10 @@ export interface BatchInfo extends BatchState {
   readonly summary: BodySummary;
   /** The selected members that have started it, in words; absent if they are many, or not known. */
   readonly ranOn?: string;
-  /** If it has acted: the first checks that do not pass on one of those members, or else the first repaired ones; absent for old batches of a long list. */
+  /**
+   * Present if the batch has run an action: the first failing checks of one member, or the first repaired
+   * checks if none fails. Absent for the older batches of a long list.
+   */
   readonly causes?: readonly CheckResult[] | undefined;
   /** Numbers of members by progress; absent if its origin is another node that did not answer. */
   readonly counts?: VerdictCounts & {
@@ -146,14 +163,20 @@ export interface BatchInfo extends BatchState {
     readonly repaired?: number;
     /** Set if an action has started on a member that does not pass; absent before release 0.5.0. */
     readonly hasActed?: boolean;
-    /** Of `notPassing`, those that a dry run would only change; absent if 0, and before release 0.6.0. */
+    /**
+     * How many of the `notPassing` members fail only because a dry run has found changes to make. Absent if
+     * 0, and before release 0.6.0.
+     */
     readonly planned?: number;
-    /** Of a dry run or a `copy`: the results that are changes, or would be; absent in the same way. */
+    /**
+     * For a dry run or a `copy`: the number of changes or planned changes. Absent if 0, and before release
+     * 0.6.0.
+     */
     readonly changes?: number;
   };
 }
 
-/** Why nothing of a batch can be stopped any more. */
+/** Why a batch has nothing left to cancel. */
 export interface BatchEnd {
   /** `reported`: each targeted member has reported or does not run it. `expired`: the batch expired. */
   readonly reason: "reported" | "expired";

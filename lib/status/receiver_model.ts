@@ -12,34 +12,45 @@ export const RECEIVER_KINDS = ["webhook", "alertmanager", "email", "command"] as
 /** One of `RECEIVER_KINDS`. */
 export type ReceiverKind = typeof RECEIVER_KINDS[number];
 
-/** A receiver on one member. It holds no secret. Counts are since the start of the daemon. */
+/**
+ * The state of a receiver on one member. It contains no secrets. The counts start at 0 when the daemon
+ * starts.
+ */
 export interface ReceiverState {
   readonly name: string;
   readonly kind: ReceiverKind;
-  /** Notifications that wait for a retry. */
+  /** The number of notifications that are waiting to be retried. */
   readonly queued: Integer;
-  /** Notifications that the receiver has accepted. */
+  /** The number of notifications that the receiver has accepted. */
   readonly sent: Integer;
-  /** Attempts that have failed. */
+  /** The number of failed delivery attempts. */
   readonly failed: Integer;
-  /** Why the last attempt failed; absent unless the receiver is down. */
+  /** Why the last attempt failed. Present only while the receiver is down. */
   readonly error?: string;
-  /** Notifications that were given up, or that a recipient did not get. Absent from older daemons. */
+  /**
+   * The number of notifications that were abandoned, or that did not reach one of their recipients. Absent
+   * from older daemons.
+   */
   readonly refused?: Integer;
-  /** When and why the last of these was refused: `at TIME: REASON`; absent after a day. */
+  /** When and why the last notification was refused, as `at TIME: REASON`. It is removed after a day. */
   readonly refusal?: string;
-  /** Why it can get no alert: its `match` selects nothing. */
+  /** Present if the receiver's `match` selects nothing, so that it gets no alerts. Says why. */
   readonly idle?: string;
-  /** Which of its settings differ from the version that all its senders use. */
+  /**
+   * Present if this member's settings for the receiver differ from the settings that the senders use. Names
+   * the settings that differ.
+   */
   readonly differs?: string;
 }
 
 /** A receiver of the cluster. */
 export interface ReceiverSendersRecord {
   readonly name: string;
-  /** The members that send to it and are up: at most three. */
+  /** The live members that send notifications to this receiver. There are at most three. */
   readonly senders: readonly string[];
-  /** Its state on those of them that have answered. One of an older release may not. */
+  /**
+   * The state of the receiver on each sender that responded. A sender with an older release may not respond.
+   */
   readonly states: readonly ReceiverState[];
 }
 
@@ -55,7 +66,7 @@ export function receiverProblems(
   ];
 }
 
-/** Sentences about what no receiver gets of a schedule. */
+/** Warnings about the parts of a schedule that no receiver matches. */
 export function describeUnmatched(schedule: ScheduleInfo): string[] {
   const { name, unmatched, unmatchedChecks: checks, unmatchedNodes: nodes } = schedule;
   const some = (names: readonly string[]) =>

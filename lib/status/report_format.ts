@@ -1,5 +1,5 @@
 /**
- * The interface of report formats. Each format is one file in `formats/` and one line in
+ * The interface of report formats. To add a format, add a file in `formats/` and a line in
  * `formats/registry.ts`.
  * @module
  */
@@ -37,19 +37,22 @@ export interface ReportFormat {
   readonly name: string;
   /** What it prints, in a few words, for help. */
   readonly summary: string;
-  /** Whether other outputs than reports exist in this format too. Default false. */
+  /** Whether commands that print no report support this format too. Default false. */
   readonly isGeneral?: boolean;
   /** Formats results as they arrive. Only a streaming format has this method. */
   stream?(arrived: ArrivedResults): string;
   /** Formats the report at the end; a streaming format leaves out what `stream` has formatted. */
   write(report: BatchReport, options: ReportOptions): string;
-  /** The exit status of `gcheck`, if the format has its own. Default: that of the report. */
+  /** The exit code of `gcheck`, if the format defines its own. Default: the exit code of the report. */
   exitStatus?(report: BatchReport): number;
-  /** What to print and how to exit if there is no report, for a format whose readers need both. */
+  /**
+   * The output and exit code for a command that fails without a report. Only formats whose readers always
+   * expect output have this method.
+   */
   failure?(message: string): FormatFailure;
 }
 
-/** The output and the exit status of a command that has no report. */
+/** The output and the exit code of a command that has no report. */
 export interface FormatFailure {
   readonly text: string;
   readonly exitStatus: number;

@@ -1,11 +1,11 @@
 /**
- * Finds the roll-outs of schedules in a history, in which each stage is an edit of its own.
+ * Finds the roll-outs of schedules in a history, where each stage is recorded as a separate edit.
  * @module
  */
 import type { TimelineEvent } from "./fleet_model.ts";
 import { plural } from "./text/counts.ts";
 
-/** After a longer pause, the next edit is the work of another command. */
+/** Edits that are further apart than this belong to different commands. */
 const STAGE_GAP_MAX_MS = 3_600_000;
 
 type Edit = TimelineEvent & { readonly type: "edited" };
@@ -18,8 +18,8 @@ export interface FoldedRollouts {
 }
 
 /**
- * Makes one event, at the time of the first stage, of the stages and the edit that completes them. A
- * rollback stays an event of its own, after the failure that has caused it.
+ * Merges the stages of a roll-out and its final edit into one event, at the time of the first stage. A
+ * rollback remains a separate event, after the failure that caused it.
  */
 export function foldRollouts(all: readonly TimelineEvent[]): FoldedRollouts {
   const events: TimelineEvent[] = [];

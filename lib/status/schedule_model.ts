@@ -26,11 +26,11 @@ export interface ScheduledCheck {
 /** Pausing and resuming keep the version; `add` makes a new one. */
 export interface ScheduleVersion {
   readonly counter: number;
-  /** Tells apart versions that were written at the same time. */
+  /** Distinguishes concurrent versions that have the same counter. */
   readonly hash: string;
 }
 
-/** A schedule as one node holds it. `brakes.arbiters` are the present arbiters. */
+/** A schedule as one node knows it. `brakes.arbiters` lists the current voters. */
 export interface ScheduleInfo extends ScheduleSettings, UnmatchedAlerts {
   readonly name: string;
   readonly version: ScheduleVersion;
@@ -50,25 +50,28 @@ export interface ScheduleInfo extends ScheduleSettings, UnmatchedAlerts {
   readonly paused: boolean;
   /** The members whose failed repairs have halted all repairs; absent if they are not halted. */
   readonly haltedBy?: readonly string[];
-  /** Whether an operator has named the arbiters, so that they are not replaced. */
+  /** Whether an operator chose the voters, so that they are not replaced automatically. */
   readonly arbitersNamed?: boolean;
-  /** The arbiters that are down or have lost their state; absent if there is none. */
+  /** The voters that are down or have lost their state. Absent if there are none. */
   readonly missingArbiters?: readonly string[];
-  /** In Unix milliseconds by this node's clock; absent if it is paused, or is no job and does not apply here. */
+  /**
+   * In Unix milliseconds, by this node's clock. Absent if the schedule is paused. Also absent if it does not
+   * target this node, except for a job.
+   */
   readonly nextRunAtMs?: number;
   /** Whether this node has booted and not run it since. */
   readonly awaitsRun?: boolean;
 }
 
-/** What no receiver gets of a schedule. The API adds these fields. */
+/** The parts of a schedule that no receiver matches. The API adds these fields. */
 export interface UnmatchedAlerts {
   /** Whether the cluster has no receiver at all. The other fields are absent then. */
   readonly lacksReceiver?: boolean;
-  /** Whether no receiver gets anything of it. The other fields are absent then. */
+  /** Whether no receiver matches any part of the schedule. The other fields are absent then. */
   readonly unmatched?: boolean;
-  /** The checks that no receiver gets from any member. */
+  /** The checks that no receiver matches on any member. */
   readonly unmatchedChecks?: readonly string[];
-  /** The members from which no receiver gets one of the other checks. */
+  /** The members on which no receiver matches some check that is matched elsewhere. */
   readonly unmatchedNodes?: readonly string[];
 }
 
@@ -80,7 +83,10 @@ export interface ScheduleStage {
 
 const STAGED_MARK = "+";
 
-/** The version in the runs of the members of a stage. No release takes it for that of the others. */
+/**
+ * The version that members in a stage report in their runs. Its hash differs, so that no release confuses it
+ * with the old version.
+ */
 export function stagedVersion({ counter, hash }: ScheduleVersion): ScheduleVersion {
   return { counter, hash: hash + STAGED_MARK };
 }
@@ -95,7 +101,10 @@ export function scheduleOn(info: ScheduleInfo, node: string): ScheduleInfo {
   return info.stage?.nodes.includes(node) ? staged(info) : info;
 }
 
-/** A schedule with the checks of a run's version; undefined if that is no present version. */
+/**
+ * The schedule as it is in a given version. Undefined if that version is neither current nor being rolled
+ * out.
+ */
 export function scheduleOfVersion(
   info: ScheduleInfo | undefined,
   { hash }: ScheduleVersion,
@@ -108,19 +117,25 @@ function staged({ stage, ...info }: ScheduleInfo): ScheduleInfo {
   return { ...info, version: stagedVersion(info.version), checks: stage!.checks };
 }
 
-/** The checks that any member runs: those of the present version, and the further ones of a stage. */
+/**
+ * The checks that any member runs: the checks of the current version, plus the new checks of a version that
+ * is being rolled out.
+ */
 export function allChecks({ checks, stage }: ScheduleInfo): readonly ScheduledCheck[] {
   if (stage === undefined) return checks;
   const names = new Set(checks.map(({ name }) => name));
   return [...checks, ...stage.checks.filter(({ name }) => !names.has(name))];
 }
 
-/** Whether a check fails for the lines of a log. These are events: none flaps, and each is told. */
+/**
+ * Whether a check counts log lines. Log lines are events, so such a check never flaps, and each new line is
+ * notified.
+ */
 export function countsLines(check: { readonly type: string } | undefined): boolean {
   return check?.type === "log";
 }
 
-/** Whether so many arbiters of a schedule are missing that no member gets a lease. */
+/** Whether a schedule's voters have no quorum, so that no member can get a lease. */
 export function lacksMajority({ brakes, missingArbiters = [] }: ScheduleInfo): boolean {
   return missingArbiters.length > 0 && 2 * missingArbiters.length >= brakes.arbiters.length;
 }
@@ -143,9 +158,9 @@ export function checkOf(
 }
 
 /**
- * The first of a schedule's results that is worse than a warning, as a text; undefined if the member is
- * healthy. A check of the severity `warning` cannot be worse, decided or not. `isExcused` is as in
- * `ScheduleView`.
+ * Describes the first result that makes a member unhealthy, or returns undefined if it is healthy. Warnings
+ * do not count. Neither do checks with the severity `warning`, even if their outcome is `error`. `isExcused`
+ * is as in `ScheduleView`.
  */
 export function healthProblem(
   results: Iterable<CheckResult>,
@@ -186,7 +201,10 @@ export type HoldReason = typeof HOLD_REASONS[number];
 /** A repair that a run did not start. The check's result has a `refused` action that explains it. */
 export interface HeldRepair {
   readonly check: string;
-  /** The further ones do not leave the node. `postponed`: a job waits for another change. */
+  /**
+   * `booting` and `postponed` are never sent to other nodes. `postponed` means that a job waits for another
+   * change.
+   */
   readonly why: HoldReason | "booting" | "postponed";
 }
 
@@ -201,20 +219,23 @@ export interface ScheduleRan {
   /** One for each check, in their order. */
   readonly results: readonly CheckResult[];
   readonly held: readonly HeldRepair[];
-  /** The checks that wait for the end of a repair or of the boot: their results count as no run. */
+  /** The checks that wait for a repair or the boot to finish. Their results do not count as a run. */
   readonly pending?: ReadonlySet<string>;
   /**
-   * Further checks whose results count as no run, and so begin no alert: new ones that only wait for their
-   * turn, and all but the first of a change that has failed.
+   * Other checks whose results do not count as a run, and so start no alert. These are new checks whose
+   * repair is only queued, and all checks of a failed change except the first.
    */
   readonly uncounted?: ReadonlySet<string>;
-  /** Of a job: the checks whose repairs are under way or still to come, and their dependents. */
+  /** For a job: the checks whose repairs are running or queued, and the checks that depend on them. */
   readonly due?: ReadonlySet<string>;
-  /** The checks whose results an earlier event had. */
+  /** The checks whose results were already published in an earlier event. */
   readonly repeated?: ReadonlySet<string>;
-  /** For each check that has waited for the repair of a dependency: the Unix time of its end. */
+  /** For each check that waited for the repair of a dependency: the Unix time at which the wait ended. */
   readonly resumedAtMs?: ReadonlyMap<string, number>;
-  /** Set if a check is pending, or in a stage if a repair may have outdated the results. Newer ones follow. */
+  /**
+   * Set if newer results will follow: a check is pending, or a repair during a stage may have made the
+   * results outdated.
+   */
   readonly provisional?: boolean;
 }
 
@@ -229,7 +250,7 @@ export interface RepairEvent {
   readonly result: CheckResult;
 }
 
-/** An edit of a schedule that was made through this node has lost against a concurrent one. */
+/** An edit of a schedule that was made through this node was overridden by a concurrent edit. */
 export interface EditLost {
   readonly type: "edit_lost";
   readonly schedule: string;
@@ -241,29 +262,34 @@ export type ScheduleEvent = ScheduleRan | RepairEvent | EditLost | {
   readonly type: "schedules_changed";
 };
 
-/** The schedules that a node holds, for reading. */
+/** Read access to the schedules that a node knows. */
 export interface ScheduleView {
   /** In the order of their names. */
   list(): ScheduleInfo[];
   /** Whether a schedule exists and its target names a member; it may be paused. */
   applies(name: string, member: TargetedMember): boolean;
   /**
-   * The age of its last run from which a member is overdue now; `Infinity` if the schedule is paused
-   * or unknown. For a cron schedule it changes with the time. `lastRunMs` is how long that run took.
+   * How old a member's last run may be before the member is overdue. Returns `Infinity` if the schedule is
+   * paused or unknown. For a cron schedule, the result depends on the current time. `lastRunMs` is the
+   * duration of the last run.
    */
   overdueAfterMs(name: string, lastRunMs?: number): number;
   /**
-   * Whether an `-every` schedule should have run on this node since a run that began at `atMs`. The last
-   * run of a cron schedule needs no such test, since it is overdue as soon as the next one is missed.
+   * Whether an `-every` schedule should have run again on this node since the run that began at `atMs`. Cron
+   * schedules do not need this test, because they are overdue as soon as they miss one run.
    */
   hasMissedRun(name: string, atMs: number): boolean;
-  /** Whether the failure of a check is accepted or only a change on its way, and leaves this node healthy. */
+  /**
+   * Whether a check's failure leaves this node healthy, because it is accepted or is only a pending change.
+   */
   isExcused(name: string, check: string): boolean;
-  /** Whether this node was healthy by its last results, also if a rollback has withdrawn them. */
+  /**
+   * Whether this node was healthy according to its last results, even if a rollback has since discarded them.
+   */
   wasHealthy(name: string): boolean;
   /** Whether a run of a job was due on this node, and has not happened. */
   isJobOverdue(name: string): boolean;
-  /** Whether no operator has chosen the `alertAfter` of a schedule. */
+  /** Whether the schedule's `alertAfter` is the default, and was not set by an operator. */
   hasDefaultAlertAfter(name: string): boolean;
   /** The Unix time at which the run of a job began on this node; undefined if none is under way. */
   findJobStartMs(name: string): number | undefined;

@@ -18,7 +18,7 @@ export const PREVIOUS_MS: number = 24 * 3_600_000;
 /** The width at which a line of the status cuts its names. */
 const NAMES_MAX_COLUMNS = 1_000;
 
-/** What a member can have of a secret; `SecretMemberRecord` explains them. */
+/** The states of a secret on a member; `SecretMemberRecord` explains them. */
 export const SECRET_STATES = [
   "held",
   "own_file",
@@ -41,20 +41,23 @@ export interface SecretMember {
   readonly reason?: string | undefined;
   /** For `outside`: when it will delete the value, in Unix milliseconds. */
   readonly untilMs?: number | undefined;
-  /** When it has last got or lost a version, by its own clock. Absent if that was before its start. */
+  /**
+   * When the member last received or lost a version, by its own clock. Absent if that was before its daemon
+   * started.
+   */
   readonly changedAtMs?: number | undefined;
 }
 
 /** A secret, without its value. */
 export interface SecretInfo {
   readonly name: string;
-  /** Of the current value. */
+  /** The version of the current value. */
   readonly version: number;
-  /** Of a value that `deploy` has staged. */
+  /** The version of a value that `deploy` is rolling out. */
   readonly stagedVersion?: number | undefined;
   /** Whether a member has the value that a rollback would restore. */
   readonly hasPrevious?: boolean | undefined;
-  /** The node through which another value was set at the same time, which this one has replaced. */
+  /** The node through which a concurrent value was set. The current value has replaced that value. */
   readonly lostOrigin?: string | undefined;
   /** Absent if the secret is removed. */
   readonly target?: Target | undefined;
@@ -85,7 +88,7 @@ export function formatRepeatCommand(secret: SecretInfo): string {
   return `gcheck ${step}${isSigned ? " -sign KEYFILE" : ""}`;
 }
 
-/** What is to say about a member, after its name; undefined if all is well. */
+/** Describes a member's problem with a secret, to follow its name. Undefined if there is no problem. */
 export function describeSecretMember(
   { state, version, reason, untilMs }: SecretMember,
   secret: SecretInfo,
@@ -118,7 +121,7 @@ export function describeSecretMember(
   }
 }
 
-/** Lines such as `web-3: lacks version 2`, one for all members of which the same is to say. */
+/** Lines such as `web-3: lacks version 2`. Members with the same problem share a line. */
 export function describeSecretMembers(
   secret: SecretInfo,
   formatNames: (names: readonly string[]) => string,
@@ -141,7 +144,7 @@ export function describeLoss(secret: SecretInfo): string[] {
   ];
 }
 
-/** The lines of a status about a lost value, and about the members that are up and lack the newest one. */
+/** The lines in the status about a lost value, and about live members that lack the newest value. */
 export function describeGaps(secret: SecretInfo): string[] {
   const members = secret.members.filter(({ state }) =>
     state === "lacking" || state === "refused" || state === "too_old"

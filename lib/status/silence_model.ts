@@ -15,15 +15,15 @@ export const SILENCE_KINDS = ["silence", "maintenance", "ack", "accept"] as cons
 /** One of `SILENCE_KINDS`. */
 export type SilenceKind = typeof SILENCE_KINDS[number];
 
-/** What a plain silence holds: both, or the one that it names. */
+/** The values of `-hold`. By default, a plain silence both suppresses alerts and blocks repairs. */
 export const HOLDS = ["alerts", "repairs"] as const;
 
 /** One of `HOLDS`. */
 export type Hold = typeof HOLDS[number];
 
 /**
- * What a silence does. It holds `alerts`, `repairs` or `reminders`; with `drain` the health routes
- * answer 503; with `accept` a failure counts as a success.
+ * What a silence does. `alerts` and `reminders` are suppressed, and `repairs` are blocked. With `drain`, the
+ * health endpoints return 503. With `accept`, a failure counts as a success.
  */
 export type Effect = Hold | "reminders" | "drain" | "accept";
 
@@ -34,7 +34,7 @@ const EFFECTS: Readonly<Record<SilenceKind, readonly Effect[]>> = {
   accept: [...HOLDS, "accept"],
 };
 
-/** What a silence covers: all that it names must match. Names may have `*` and `?`. */
+/** What a silence covers. All fields that are present must match. Names may contain `*` and `?`. */
 export interface SilenceScope {
   readonly nodes?: readonly string[];
   /** Conditions on tags and facts, as for `-target`. */
@@ -43,21 +43,29 @@ export interface SilenceScope {
   readonly check?: string;
 }
 
-/** A problem that was acknowledged: of a check, of a whole schedule, or else of members themselves. */
+/**
+ * An acknowledged problem. With `check`, it is the failure of that check. With only `schedule`, it concerns
+ * the whole schedule. With neither, it concerns the members themselves, for example because they are down.
+ */
 export interface AcknowledgedProblemRecord {
   readonly schedule?: string;
   readonly check?: string;
-  /** Those that had it; absent if they are too many to list. */
+  /** The members that had the problem. Absent if there are too many to list. */
   readonly nodes?: readonly string[];
-  /** Present if it was only a warning. It is not acknowledged once it is critical. */
+  /**
+   * Present if the problem was only a warning. The acknowledgement no longer applies if it becomes critical.
+   */
   readonly severity?: "warning";
 }
 
 /** The scope of a silence that a node has listed. */
 export interface ListedScope extends SilenceScope {
-  /** Of an `ack` that names no single check: it covers only these. */
+  /**
+   * For an `ack` that does not name a single check: the problems that existed when it was added. It covers
+   * only these problems.
+   */
   readonly problems?: readonly AcknowledgedProblemRecord[];
-  /** With `target`: the members that match it and `nodes` now. */
+  /** If `target` is present: the members that currently match both `target` and `nodes`. */
   readonly matched?: readonly string[];
 }
 
@@ -68,11 +76,11 @@ export interface Windows {
   readonly durationMs: number;
 }
 
-/** A time in which alerts or repairs are held. Times are Unix milliseconds. */
+/** A period in which alerts are suppressed or repairs are blocked. Times are Unix milliseconds. */
 export interface Silence extends SilenceScope {
   /** Default: `silence`. */
   readonly kind?: SilenceKind;
-  /** Its only effect. Default: those of its kind. */
+  /** Restricts the silence to this effect. Default: all effects of its kind. */
   readonly hold?: Hold;
   readonly problems?: readonly AcknowledgedProblemRecord[];
   readonly createdAtMs: number;
@@ -84,7 +92,7 @@ export interface Silence extends SilenceScope {
   readonly comment: string;
 }
 
-/** A silence that a node holds, and that has not ended. */
+/** A silence that a node knows, and that has not ended. */
 export interface SilenceInfo extends Silence, ListedScope {
   readonly id: string;
   /** When it next takes effect; absent while it is in effect. */
@@ -93,22 +101,28 @@ export interface SilenceInfo extends Silence, ListedScope {
   readonly untilMs?: number;
 }
 
-/** A silence. It covers what matches all of `nodes`, `target`, `schedule` and `check` that it has. */
+/**
+ * A silence. The fields `nodes`, `target`, `schedule` and `check` define what it covers. All of them that are
+ * present must match.
+ */
 export interface SilenceRecord extends ListedScope {
   readonly id: string;
   readonly kind: SilenceKind;
-  /** Some of `alerts`, `repairs`, `reminders`, `drain` and `accept`. */
+  /**
+   * What the silence does: it suppresses `alerts` or `reminders`, blocks `repairs`, drains the member
+   * (`drain`), or accepts a failure (`accept`).
+   */
   readonly effects: readonly string[];
-  /** False before its start, and between its windows. */
+  /** False before the silence starts, and between the windows of a recurring silence. */
   readonly active: boolean;
   readonly author: string;
   readonly comment: string;
   readonly created_at: Time;
-  /** When it next takes effect; absent if it is `active`. */
+  /** When the silence next takes effect. Absent while it is `active`. */
   readonly starts_at?: Time;
-  /** With `cron`: the end of the present or the next window. */
+  /** When the silence ends. For a recurring silence, the end of the current or next window. */
   readonly ends_at: Time;
-  /** The times at which its windows begin. */
+  /** For a recurring silence: the times at which its windows begin. */
   readonly cron?: string;
   readonly time_zone?: string;
   readonly window_ms?: number;
@@ -119,9 +133,12 @@ export interface SilencesRecord {
   readonly silences: readonly SilenceRecord[];
 }
 
-/** What the end of maintenance has changed. */
+/** The changes that `gcheck maintenance end` has made. */
 export interface SilenceChangesRecord {
-  /** Those that were removed, and those that were added for the members that stay in maintenance. */
+  /**
+   * The silences that were removed. If one of them also covered members that stay in maintenance, the list
+   * includes the new silences for those members.
+   */
   readonly silences: readonly SilenceChangeRecord[];
 }
 
@@ -129,7 +146,7 @@ export interface SilenceChangesRecord {
 export interface SilenceChangeRecord extends SilenceRecord {
   readonly change: "added" | "removed";
   readonly members: readonly ReceiptRecord[];
-  /** In the API: the names of a new silence that match nothing. */
+  /** Only in the HTTP API: warnings about names in a new silence that match nothing. */
   readonly warnings?: readonly string[];
 }
 
@@ -147,7 +164,7 @@ export interface Silenced {
   readonly node: string;
   readonly schedule?: string;
   readonly check?: string;
-  /** Of its problem, if it has one and that is known. */
+  /** The severity of the subject's problem, if there is one and it is known. */
   readonly severity?: Severity;
 }
 

@@ -59,7 +59,9 @@ export function periodOf(
   );
 }
 
-/** A start: a delay, Unix milliseconds, or the next `HH:MM`, which may have an offset. */
+/**
+ * A start time: a delay, Unix milliseconds, or the next occurrence of `HH:MM`, optionally with a UTC offset.
+ */
 export type From =
   | { readonly delayMs: number }
   | { readonly timeMs: number }
@@ -80,11 +82,11 @@ export function parseFrom(text: string): From {
   );
 }
 
-/** The Unix time of a `From`. A time of day whose minute has not ended is now. */
+/** The Unix time of a `From`. If the time of day is the current minute, the result is the current time. */
 export function fromTimeMs(from: From, nowMs: number): number {
   if ("delayMs" in from) return nowMs + from.delayMs;
   if ("timeMs" in from) return from.timeMs;
-  // The date of the zone may be a day before that of UTC.
+  // Start a day early, because the local date may be one day behind UTC.
   for (let dayMs = nowMs - DAY_MS;; dayMs += DAY_MS) {
     const timeMs = Date.parse(`${new Date(dayMs).toJSON().slice(0, 10)}T${from.timeOfDay}`);
     if (timeMs + 60_000 > nowMs) return Math.max(timeMs, nowMs);
@@ -100,7 +102,7 @@ function ageOf(text: string): Since | undefined {
 function timeOf(text: string): { readonly timeMs: number } | undefined {
   const [, date, time = "00:00", offset = ""] = TIME.exec(text) ?? [];
   const timeMs = Date.parse(`${date}T${time}${offset}`);
-  // `Date` takes February 30 for a day of March.
+  // `Date` would read February 30 as a day in March.
   if (date === undefined || !new Date(date).toJSON()?.startsWith(date)) return undefined;
   return Number.isNaN(timeMs) ? undefined : { timeMs };
 }

@@ -4,8 +4,8 @@
  */
 
 /**
- * `tag_NAME` for each tag. Of tags with the same label name, the one that needs no change wins, or
- * else the first by name.
+ * A label `tag_NAME` for each tag. If several tags map to the same label, a tag whose name needed no change
+ * wins. Otherwise the first tag by name wins.
  */
 export function tagLabels(tags: ReadonlyMap<string, string>): Record<string, string> {
   const labels: Record<string, string> = {};

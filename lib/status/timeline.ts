@@ -9,8 +9,8 @@ import { foldNames } from "./name_list.ts";
 import type { BatchInfo } from "./read_model.ts";
 
 /**
- * The newest `limit` events before `untilMs`. A page has all events of its first millisecond or none,
- * so that the next page can end there.
+ * The newest `limit` events before `untilMs`. A page never splits the events of one millisecond, so that the
+ * next page can end at that time.
  */
 export function timelineOf(
   history: History,
@@ -39,8 +39,9 @@ export function batchSubject(
 }
 
 /**
- * The members that have run a batch, and its target: `web-1, web-2 (target: role=web)`. Many are counted if
- * not all have run it: `role=web (100 of 300)`. `isBrief` leaves out `(target: all members)`.
+ * The members that have run a batch, and its target: `web-1, web-2 (target: role=web)`. If there are too many
+ * to name and not all have run it, they are counted: `role=web (100 of 300)`. `isBrief` omits
+ * `(target: all members)`.
  */
 export function describeReach(
   { target: { nodes, where }, counts, ranOn }: BatchInfo,
@@ -62,8 +63,8 @@ export function editText({ version, detail, author }: Omit<Edited, "origin">): s
 }
 
 /**
- * Why a batch has not run on all members, if an operator has stopped it and no member has failed. Its
- * verdict is then `fail` only because the others have skipped it.
+ * Whether an operator paused or cancelled a batch that has not failed on any member. Its verdict is then
+ * `fail` only because the remaining members skipped it.
  */
 export function findInterruption(
   { cancelled, rollout, counts }: BatchInfo,
@@ -76,7 +77,10 @@ function changesTags({ summary, command }: BatchInfo): boolean {
   return summary.type === "checks" && command === undefined && summary.names.some(isTagsLabel);
 }
 
-/** A member that has not reported may be in the middle of an action, or have died in it. */
+/**
+ * Whether a batch may have changed hosts. A member that has not reported may be running an action, or may
+ * have crashed during one.
+ */
 function mayChangeHosts(batch: BatchInfo): boolean {
   const { summary, command, rollout, held, counts } = batch;
   if (summary.type !== "checks" || summary.dryRun) return false;

@@ -1,5 +1,5 @@
 /**
- * The counts of a batch, and the verdict and exit status that follow from them.
+ * The counts of a batch, and the verdict and exit code that follow from them.
  * @module
  */
 import type { MemberProgress, SkipReason } from "../model/progress.ts";
@@ -22,7 +22,7 @@ export interface BatchCounts {
   readonly unanswered: number;
   /** Members that skipped the batch, by reason. */
   readonly skippedNodes: Readonly<Record<SkipReason, number>>;
-  /** Members with an outcome that is no success. */
+  /** Members with an outcome that is not a success. */
   readonly notPassing: number;
   readonly passed: number;
   readonly repaired: number;
@@ -32,11 +32,13 @@ export interface BatchCounts {
   readonly skipped: number;
   /** Of the skipped checks of a status, the accepted findings; absent if there is none. */
   readonly accepted?: number;
-  /** Likewise the checks of jobs that are due. */
+  /**
+   * Of the skipped checks of a status, the checks that a job is going to repair; absent if there are none.
+   */
   readonly due?: number;
   /** Of the accepted findings, the failures that stay below `-fail-when`; absent if there is none. */
   readonly tolerated?: number;
-  /** Skipped checks that are no success, because the check file did not ask to skip them. */
+  /** Skipped checks that do not count as a success, because the check file did not ask to skip them. */
   readonly undecided: number;
 }
 
@@ -58,7 +60,7 @@ export const NO_SKIPS: BatchCounts["skippedNodes"] = {
  */
 export type Verdict = "pass" | "warning" | "fail" | "incomplete";
 
-/** The exit status of `gcheck` for each verdict. */
+/** The exit code of `gcheck` for each verdict. */
 export const EXIT_STATUS_OF: Readonly<Record<Verdict, number>> = {
   pass: EXIT_STATUS.ok,
   warning: EXIT_STATUS.failed,
@@ -91,8 +93,8 @@ export function verdictOf(
 }
 
 /**
- * The verdict on a batch in the list. Its counts have no outcomes, so a warning counts as `fail`. An
- * origin that does not say why members skipped the batch makes it incomplete.
+ * The verdict on a batch in the list. The list does not count outcomes, so a warning counts as `fail`. If
+ * members skipped the batch and an older origin does not say why, the verdict is `incomplete`.
  */
 export function listedVerdict(batch: BatchInfo): Verdict {
   if (batch.counts === undefined) return "incomplete";

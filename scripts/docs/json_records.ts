@@ -186,7 +186,8 @@ export function outputReference(): string {
   const records = jsonRecords().sort((a, b) => a.title < b.title ? -1 : 1);
   return records.map(({ title, comment, fields }) => {
     const base = fields.find(({ from }) => from)?.from;
-    const head = linked(comment) + (base ? ` It has the fields of ${link(base)}, and` : "");
+    const head = linked(comment) +
+      (base ? ` It has all fields of ${link(base)}, plus the following fields.` : "");
     const rows = fields.filter(({ from }) => !from).map(fieldCells);
     return `### ${title}\n\n${head}\n\n${table(["field", "type", "meaning"], rows)}`;
   }).join("\n\n");
@@ -195,7 +196,7 @@ export function outputReference(): string {
 function fieldCells({ name, oldName, type, isOptional, comment }: Field): string[] {
   return [
     `\`${name}\`${oldName ? ` (old: \`${oldName}\`)` : ""}`,
-    (type === "true" ? type : wordsOf(schemaOf(type))) + (isOptional ? ", or absent" : ""),
+    (type === "true" ? type : wordsOf(schemaOf(type))) + (isOptional ? " (optional)" : ""),
     linked(comment),
   ];
 }
@@ -207,10 +208,10 @@ function wordsOf(schema: Schema): string {
   if (schema.enum) return `one of ${listed(schema.enum)}`;
   if (format) return Array.isArray(type) ? "time or null" : "time";
   if (items) return `list of ${wordsOf(items)}`;
-  if (values) return `object of ${wordsOf(values)}`;
+  if (values) return `map to ${wordsOf(values)}`;
   if (required) return `object with ${listed(required)}`;
   if (typeof type !== "string") return type.join(" or ");
-  return type === "string" ? "text" : type === "boolean" ? "true or false" : type;
+  return type;
 }
 
 function link(title: string): string {

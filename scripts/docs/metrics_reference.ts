@@ -19,10 +19,10 @@ export function metricsReference(): string {
 export function metricBounds(): string {
   const rows = Object.entries({
     "schedules": SCHEDULES_MAX,
-    "checks with series of their own": bounds.CHECKS_EXPORTED_MAX,
+    "checks that have their own series": bounds.CHECKS_EXPORTED_MAX,
     "measured values of one check": bounds.VALUES_PER_CHECK_MAX,
     "measured values of all checks": bounds.VALUES_MAX,
     "bytes of the `name` and the `unit` of a value": bounds.VALUE_LABEL_MAX_BYTES,
   }).map(([what, max]) => `| ${what} | ${max.toLocaleString("en")} |`);
-  return ["| on one node | at most |", "| --- | --- |", ...rows].join("\n");
+  return ["| on one member | at most |", "| --- | --- |", ...rows].join("\n");
 }

@@ -1,6 +1,14 @@
 /**
- * Mounts the routes of the API: authenticates each request, reads its input, and shares costly
- * answers among the clients.
+ * Mounts the API's routes. It authenticates each request, parses its input, and shares expensive responses
+ * among clients.
+ *
+ * Invariants:
+ * - Routes call the same request handler as `gcheck`, so the same permissions and redaction apply.
+ * - A shared response is computed either for `admin` or for `view`, and the cache key says which. A caller
+ *   without `admin` never gets a response that was computed for `admin`.
+ * - A request that changes something clears the shared responses, so the caller then reads its own change.
+ * - No route sends a command or a check to a member.
+ * - An unknown parameter or field is an error, because an ignored filter would give a wrong result.
  * @module
  */
 import { type Caller, OWNER } from "../../access/caller.ts";
@@ -21,10 +29,10 @@ import { type ApiRoute, ROUTES, sessionRecord } from "./routes.ts";
 import { Shared } from "./shared.ts";
 import { whyNot } from "./writes.ts";
 
-/** Where the routes are. */
+/** The URL prefix of the routes. */
 export const API_PATH = "/api/v1";
 
-/** Reads what all clients share. Every role may read that. */
+/** The caller for shared responses. Every role that can use the API may read what `view` can. */
 const VIEWER: Caller = { role: "view" };
 
 /** The routes under `API_PATH`. */
@@ -100,7 +108,7 @@ export class Api {
     };
     this.#answering++;
     try {
-      // All other roles see the same.
+      // All roles except `admin` see the same data.
       const isAdmin = visitor.caller.role === "admin";
       const asked = () => JSON.stringify([route.path, key, c.req.queries(), isAdmin]);
       const answer = route.isShared
@@ -119,7 +127,7 @@ export class Api {
       ? await fetchStatus(this.#viewer, query)
       : await this.#wholeStatus();
     const status = await narrow(this.#viewer, all, query);
-    // One at a time: that of a large fleet takes megabytes.
+    // Encode one status at a time, because the status of a large fleet takes megabytes.
     const body = this.#encoding.then(() => statusBody(this.#viewer, status, query));
     this.#encoding = body.then(() => {}, () => {});
     return await body;
@@ -129,7 +137,10 @@ export class Api {
     return this.#fleet.get("", () => fetchStatus(this.#viewer, {}));
   }
 
-  /** After an event, no reader gets an answer from before the change. */
+  /**
+   * Watches for changes. It clears the caches, so that a client that reacts to an event never gets older
+   * data.
+   */
   #watch(): Pick<Changes, "poll" | "close"> {
     const changes = new Changes(this.#viewer, () => {
       this.#fleet.clear();

@@ -1,6 +1,6 @@
 /**
- * Finds out what has changed, once for all event streams. The status is polled, because other members
- * do not tell this node of their changes; so are the batches of other origins.
+ * Detects changes once for all event streams. The status and other origins' batches are polled, because other
+ * members do not push their changes to this node.
  * @module
  */
 import { fingerprintOf } from "../../status/fleet/fingerprint.ts";
@@ -12,11 +12,13 @@ import type { Topic } from "./types.ts";
 
 /** The least time between two polls. */
 const POLL_MS = 1_000;
-/** A poll visits every member, so a larger fleet than 2,000 is polled less often. */
+/** A poll visits every member, so a fleet of more than 2,000 members is polled less often. */
 const POLL_MS_PER_MEMBER = 0.5;
-/** How often changes of mere times count, and batches are polled if none is under way. */
+/** How often to announce changes that affect only timestamps, and to poll batches while none is running. */
 const SLOW_MS = 10_000;
-/** How often a running roll-out counts as changed: the list of batches lacks its phases. */
+/**
+ * How often a running roll-out is announced as changed. The list of batches does not show changes of phase.
+ */
 const PHASES_MS = 3_000;
 
 /** The result of a poll. */

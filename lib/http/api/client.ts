@@ -37,7 +37,7 @@ export class CallerClient extends ApiClient {
     return this.context.requests.denial(request, this.caller);
   }
 
-  /** Resolves after the daemon has had a turn, to divide a long computation. */
+  /** Yields to the event loop, so that a long computation does not block the daemon. */
   pause(): Promise<void> {
     return new Promise((resolve) => this.context.timers.after(0, resolve));
   }

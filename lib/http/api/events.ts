@@ -1,6 +1,6 @@
 /**
- * Server-sent events. A stream names what has changed, and its reader fetches that. An event is
- * encoded only when the reader can take it, so a reader that stalls holds a set of topics and no queue.
+ * Server-sent events. An event only names what has changed, and the client then fetches it. Events are
+ * encoded when the client is ready to read, so a stalled client costs a set of topics instead of a queue.
  * @module
  */
 import { errorText } from "../../base/errors.ts";
@@ -17,14 +17,13 @@ const HEARTBEAT_MS = 2_000;
 /** Tells a browser how soon to connect again. */
 const RETRY_LINE = "retry: 1000\n";
 
-/** Options of `EventStreams`. */
 export interface EventStreamsOptions {
   readonly context: Pick<HttpContext, "clock" | "timers" | "log">;
   /** Called when the first stream opens; its result is closed with the last one. */
   readonly watch: () => Pick<Changes, "poll" | "close">;
 }
 
-/** What one reader has not got yet. */
+/** The events that are pending for one client. */
 interface Reader {
   readonly visitor: Visitor;
   readonly topics: Set<Topic>;
@@ -34,7 +33,7 @@ interface Reader {
   wake: () => void;
 }
 
-/** The open event streams. Without one, it does no work. */
+/** The open event streams. Nothing is polled while there are none. */
 export class EventStreams {
   readonly #options: EventStreamsOptions;
   readonly #readers = new Set<Reader>();
@@ -56,7 +55,7 @@ export class EventStreams {
     let isNew = true;
     return new ReadableStream({
       pull: async (controller) => {
-        // Not before the first read: the answer to HEAD is neither read nor cancelled.
+        // Register only at the first read, because the response to HEAD is never read or cancelled.
         if (isNew) this.#add(reader);
         if (!reader.end && !reader.isHeartbeatDue && reader.topics.size === 0) {
           await new Promise<void>((resolve) => reader.wake = resolve);
@@ -111,7 +110,9 @@ export class EventStreams {
     reader.wake();
   }
 
-  /** Changes what each reader is to get, if its token is still valid. */
+  /**
+   * Applies a change to each reader's pending events, and ends the streams whose token is no longer valid.
+   */
   #tell(change: (reader: Reader) => void): void {
     for (const reader of this.#readers) {
       if (!reader.visitor.isValid()) this.#end(reader, "unauthorized");
@@ -128,7 +129,8 @@ export class EventStreams {
   }
 
   async #poll(changes: Pick<Changes, "poll">, timers: TimerSet): Promise<void> {
-    // After a failure each reader fetches all, and so learns that its data is not current.
+    // After a failure, announce all topics. Each client then fetches them, and finds out that its data is
+    // stale.
     const { topics, delayMs } = await changes.poll().catch((error) => {
       this.#options.context.log.write("error", "http_failed", errorText(error));
       return { topics: TOPICS, delayMs: HEARTBEAT_MS };

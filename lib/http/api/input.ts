@@ -107,14 +107,14 @@ export async function readRequestBody(
     throw new HttpError("too_large", `the body is too long; maximum ${BODY_MAX_BYTES} bytes`);
   }
   if (length === 0) return {};
-  // A form of another site cannot send this type.
+  // This prevents CSRF: a cross-site form cannot send this content type.
   if (!/^application\/json\s*(?:;|$)/i.test(request.headers.get("content-type") ?? "")) {
     throw new HttpError("not_json", 'the body needs the header "Content-Type: application/json"');
   }
   return parseObject(concat(chunks));
 }
 
-/** Parses a JSON object. The error does not quote it: it may hold a token. */
+/** Parses a JSON object. The error does not quote the input, which may contain a token. */
 export function parseObject(bytes: Uint8Array): Readonly<Record<string, unknown>> {
   let value: unknown;
   try {
@@ -153,7 +153,7 @@ const SILENCE: { readonly [K in keyof SilenceOrder]-?: (value: unknown) => Silen
   time_zone: (value) => textUpTo(value, NAME_MAX_BYTES),
 };
 
-/** Reads a `NewSilenceRecord`; with `known`, only those fields, of a silence of the kind `kind`. */
+/** Reads a `NewSilenceRecord`. `known` restricts the allowed fields, and `kind` is the default kind. */
 export function readSilence(
   body: Readonly<Record<string, unknown>>,
   { kind = "silence", known = Object.keys(SILENCE) }: { kind?: SilenceKind; known?: string[] } = {},

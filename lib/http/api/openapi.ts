@@ -18,31 +18,34 @@ const PARAMETERS: Readonly<Record<keyof Query, readonly [object, string]>> = {
   target: [TEXT, "Only members whose tags and facts meet these conditions, as in -target."],
   nodes: [TEXT, "Only members with these names or patterns, separated by commas, as in -nodes."],
   since: [TEXT, "An age such as 90m or 7d, or a time such as 2025-01-31T14:00Z."],
-  until: [TEXT, "Only events before this age or time, such as next_until of the page before."],
+  until: [
+    TEXT,
+    "Only events before this age or time, such as next_until from the previous response.",
+  ],
   limit: [
     { type: "integer", minimum: 1 },
-    "Only this many of the newest events, and others of the same millisecond.",
+    "Only this many of the newest events, plus any others from the same millisecond.",
   ],
   period: [
     { enum: ["hour", "day", "week", "month"] },
-    "30 times 2 minutes, 24 hours, 28 times 6 hours, or 30 days. Default day.",
+    "The period, in 30 steps of 2 minutes, 24 of an hour, 28 of 6 hours, or 30 of a day. Default day.",
   ],
   schedule: [TEXT, "Only this schedule."],
   check: [
     TEXT,
     "Only this check of the schedule; in the history, CHECK, SCHEDULE or SCHEDULE/CHECK.",
   ],
-  passing: [BOOLEAN, "With false, results leaves out the checks that simply pass. Default true."],
-  strict: [BOOLEAN, "With true, a repair counts as a failure, as with -strict."],
-  timeline: [BOOLEAN, "With true, also batches and changes of schedules and silences."],
-  fold: [BOOLEAN, "With true, the stages of a schedule's roll-out are one event of the timeline."],
+  passing: [BOOLEAN, "If false, the field results omits the checks that pass. Default true."],
+  strict: [BOOLEAN, "If true, a repair counts as a failure, as with -strict."],
+  timeline: [BOOLEAN, "If true, also lists batches and changes of schedules and silences."],
+  fold: [BOOLEAN, "If true, the stages of a schedule's roll-out are one event of the timeline."],
   comment: [TEXT, "Why the change is made, as in -comment."],
 };
 
 const EVENTS =
   `The event changed has the data {"topics": [...]}: the routes among ${
     TOPICS.join(", ")
-  } that answer differently now. The event heartbeat, every 2 seconds, has {"now": TIME}. The last ` +
+  } whose data has changed. The event heartbeat, every 2 seconds, has {"now": TIME}. The last ` +
   'event, end, has {"reason": "stopping"} or {"reason": "unauthorized"}.';
 
 /** The document. */
@@ -53,7 +56,7 @@ export function openApiDocument(): object {
   for (const route of ROUTES) add(route.method, route.path, operationOf(route));
   add("POST", "/session", {
     operationId: "logIn",
-    summary: "Begin a session with the code of a link or with a token, and get its cookie",
+    summary: "Log in with a token or the code of a login link, and get a session cookie",
     security: [],
     requestBody: { required: true, content: json(named("Credential")) },
     responses: responses(json(named("Session"))),
@@ -81,8 +84,9 @@ export function openApiDocument(): object {
     info: {
       title: "gossipcheck",
       version: VERSION,
-      description: "The documents are those of gcheck -output json. Later releases may add " +
-        "properties and values, and rename none.",
+      description:
+        "The responses are the documents that gcheck -output json prints. Later releases may add " +
+        "properties and values, but never rename them.",
     },
     servers: [{ url: "." }],
     security: [{ token: [] }],

@@ -1,5 +1,5 @@
 /**
- * The documents of the routes that read: the same that `gcheck -output json` prints.
+ * The responses of the read-only routes. They are the same documents that `gcheck -output json` prints.
  * @module
  */
 import { concat } from "@std/bytes";
@@ -54,7 +54,10 @@ export async function fetchStatus(client: CallerClient, query: Query): Promise<F
   return await client.status(targetOf(query));
 }
 
-/** The part of a status that `schedule` and `check` select. For a check, a few members are asked. */
+/**
+ * The part of a status that `schedule` and `check` select. With `check`, a few members are queried for
+ * details.
+ */
 export async function narrow(
   client: CallerClient,
   all: FleetStatus,
@@ -84,7 +87,10 @@ export function statusBody(
   return bodyWithNodes(client, statusHead(status), status.members, recordsOf);
 }
 
-/** A document with the list `nodes`, encoded in parts: that of a large fleet would stall the daemon. */
+/**
+ * Encodes a document whose `nodes` may be long. It works in chunks, so that a large fleet does not block the
+ * daemon.
+ */
 async function bodyWithNodes<T>(
   client: Pick<CallerClient, "pause">,
   head: object,
@@ -193,7 +199,7 @@ export async function batch(
   return await bodyWithNodes(client, head, report.nodes, recordsOf);
 }
 
-/** A whole batch id in either case, as the daemon knows it. */
+/** Validates a full batch id, and converts it to upper case. */
 export function parseBatchId(text: string): string {
   const id = text.replace(/[a-z]/g, (letter) => letter.toUpperCase());
   if (isBatchId(id)) return id;
@@ -209,7 +215,8 @@ export async function history(
   const query = { ...period, edits: timeline, timeline, nodes, check };
   const [events, batches] = await Promise.all([client.history(query), client.batchesSince(query)]);
   const found = timelineOf(events, batches, { ...period, limit });
-  // A member that is no longer known may have events. Edits are listed for any name.
+  // Reject unknown names only if nothing was found, because a forgotten member may still have events. Edits
+  // do not count, since they are listed for any name.
   if (nodes && found.events.every(({ type }) => type === "edited")) {
     mustKnowNames({ nodes }, await client.members());
   }

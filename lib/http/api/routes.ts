@@ -44,7 +44,7 @@ export interface ApiRoute {
   readonly path: string;
   readonly summary: string;
   readonly query?: readonly (keyof Query)[];
-  /** The titles of its records: `Status` for `StatusRecord`. */
+  /** The titles of the request's and the response's record, such as `Status` for `StatusRecord`. */
   readonly body?: string;
   readonly response: string;
   /** Default 200. */
@@ -71,13 +71,13 @@ const BATCH_STEPS = {
   cancel: "Cancel a batch on every member",
 } as const;
 
-/** All routes but those of the event stream, of logging in and out, and of the OpenAPI document. */
+/** All routes except the event stream, login, logout and the OpenAPI document. */
 export const ROUTES: readonly ApiRoute[] = [
   {
     name: "getStatus",
     method: "GET",
     path: "/status",
-    summary: "What the schedules have found on each member",
+    summary: "The results of the schedules on each member",
     query: ["target", "nodes", "schedule", "check", "passing"],
     response: "Status",
     isShared: true,
@@ -106,7 +106,7 @@ export const ROUTES: readonly ApiRoute[] = [
     name: "listHosts",
     method: "GET",
     path: "/hosts",
-    summary: "The members, which are asked for their uptime and their pending updates",
+    summary: "The members, with their uptime and pending updates",
     query: ["target", "nodes"],
     response: "Hosts",
     isShared: true,
@@ -124,7 +124,7 @@ export const ROUTES: readonly ApiRoute[] = [
     name: "getSchedule",
     method: "GET",
     path: "/schedules/{name}",
-    summary: "One schedule; with the fields of its checks if the role may read them",
+    summary: "One schedule; with the fields of its checks if the token may read them",
     response: "Schedule",
     answer: ({ client, key }) => reads.schedule(client, key),
   },
@@ -181,7 +181,7 @@ export const ROUTES: readonly ApiRoute[] = [
     name: "listReplacedFiles",
     method: "GET",
     path: "/history/files",
-    summary: "The files that members have replaced or removed, with their differences",
+    summary: "The files that members have replaced or removed, with their diffs",
     query: ["since", "until", "nodes", "check"],
     response: "ReplacedFiles",
     isForAdmin: true,
@@ -191,7 +191,7 @@ export const ROUTES: readonly ApiRoute[] = [
     name: "getAvailability",
     method: "GET",
     path: "/availability",
-    summary: "For how long each schedule was good, or each check of one",
+    summary: "The availability of each schedule, or of the checks of one schedule",
     query: ["period", "schedule", "check"],
     response: "Availability",
     isShared: true,
@@ -220,7 +220,7 @@ export const ROUTES: readonly ApiRoute[] = [
     name: "addSilence",
     method: "POST",
     path: "/silences",
-    summary: "Add a silence: also maintenance, an acknowledgement or an accepted finding",
+    summary: "Add a silence, start maintenance, or acknowledge or accept a failure",
     body: "NewSilence",
     response: "SilenceChange",
     status: 201,

@@ -1,12 +1,12 @@
 /**
- * Results that clients share: all who ask for the same within a second get one computation.
+ * A short-lived cache: all clients that make the same request within a second share one computation.
  * @module
  */
 import type { Timers } from "../../runtime/runtime.ts";
 
-/** How long a result is given out after it is complete. */
+/** How long a result is reused after it is complete. */
 export const SHARED_MS = 1_000;
-/** Results that are kept at once; further ones are computed for each client. */
+/** Maximum number of cached results. Any others are computed for each client. */
 const RESULTS_MAX = 64;
 
 /** Recent results by a key. */

@@ -1,5 +1,5 @@
 /**
- * The JSON types that only the HTTP API has. The others are those of `-output json`, in lib/status.
+ * The JSON types that only the HTTP API has. The types that it shares with `-output json` are in lib/status.
  * @module
  */
 import type { Role } from "../../access/caller.ts";
@@ -11,46 +11,55 @@ import type { Hold, SilenceKind, SilenceScope } from "../../status/silence_model
 /** What a caller may change. `pause` includes resuming a roll-out. */
 export type Ability = "silence" | "schedules" | "pause" | "cancel";
 
-/** The daemon, and what the caller may do with it. */
+/** Information about the daemon, and the permissions of the caller. */
 export interface SessionRecord {
   readonly node: string;
   /** The setting `cluster-name`, if it is set. */
   readonly cluster?: string;
   readonly version: string;
-  /** The name of the token; `owner` for the daemon's own. */
+  /** The name of the caller's token. The daemon's own token is named `owner`. */
   readonly name: string;
   readonly role: Role;
-  /** The end of the session; absent with a bearer token. */
+  /** When the session ends. Absent if the request used a bearer token. */
   readonly expires_at?: Time;
-  /** By the daemon's clock. */
+  /** The current time on the daemon's clock. */
   readonly now: Time;
-  /** A `check` token may pause and cancel only the batches that it has sent. */
+  /** What the caller may change. A `check` token may pause and cancel only the batches that it has sent. */
   readonly may: Readonly<Record<Ability, boolean>>;
   /** The reason for each field of `may` that is false. */
   readonly why_not: Readonly<Record<string, string>>;
 }
 
-/** The body of a login. It has `code` or `token`. */
+/** The body of a login request. It must have either `code` or `token`. */
 export interface CredentialRecord {
-  /** The code of a link of `gcheck ui`. */
+  /** The code from a login link that `gcheck ui` has printed. */
   readonly code?: string;
   readonly token?: string;
-  /** For a wall display: the session has `view` rights, and lasts 400 days. */
+  /** Set to true for a wall display. The session then has `view` permissions, and lasts 400 days. */
   readonly wall?: boolean;
 }
 
-/** One member; without `status` if it does not run gossipcheck. */
+/** One member with its results. `status` is absent if the member does not run gossipcheck. */
 export interface MemberDetailRecord {
   readonly member: MemberRecord;
   readonly status?: MemberStatusRecord;
 }
 
-/** A member with the figures of its host. It lacks them if it is down, or its release is too old. */
+/**
+ * A member with its uptime and pending updates. These values are absent if the member is down or runs an
+ * older release.
+ */
 export interface HostRecord extends MemberRecord {
   readonly uptime_s?: Integer;
-  /** As the last check of the type `updates` in a schedule has counted them with `pending`. */
+  /**
+   * The number of pending updates, as last counted by a scheduled `updates` check that has the field
+   * `pending`.
+   */
   readonly pending_updates?: Integer;
-  /** The same with `security`. */
+  /**
+   * The number of pending security updates, as last counted by a scheduled `updates` check that has the field
+   * `security`.
+   */
   readonly security_updates?: Integer;
   /** When the updates were counted. */
   readonly updates_at?: Time;
@@ -71,12 +80,15 @@ export interface ReplacedFileRecord {
   readonly at: Time;
   readonly node: string;
   readonly path: string;
-  /** Absent for a batch. */
+  /** Absent if a batch replaced the file. */
   readonly schedule?: string;
   readonly check: string;
-  /** `drift`: the check had passed with the same fields before, so something else changed the file. */
+  /**
+   * `drift` means that the check had passed before and has not changed since, so something else modified the
+   * file.
+   */
   readonly cause: "new_version" | "drift" | "batch";
-  /** Why the old or the new text was not kept. */
+  /** Why the old or the new content was not saved. */
   readonly withheld?: "secret" | "large" | "binary" | "unreadable";
   /** True if the change was rolled back. `difference` then shows what was tried. */
   readonly undone?: boolean;
@@ -86,21 +98,24 @@ export interface ReplacedFileRecord {
 
 /** The files that members have replaced, as `gcheck history -diff` shows them. */
 export interface ReplacedFilesRecord {
-  /** The oldest first. */
+  /** Sorted from oldest to newest. */
   readonly files: readonly ReplacedFileRecord[];
-  /** The selected members whose files are missing. */
+  /** The selected members that did not respond, so that their files are missing. */
   readonly unanswered: readonly string[];
-  /** The members whose release keeps no files. */
+  /** The members whose release does not save replaced files. */
   readonly too_old: readonly string[];
   /** Whether older files were left out. */
   readonly more: boolean;
 }
 
-/** A silence to add. Its fields are the flags of the command that `kind` names. */
+/**
+ * A silence to add. The fields correspond to the flags of `gcheck silence add`, `maintenance start`, `ack` or
+ * `accept`, depending on `kind`.
+ */
 export interface NewSilenceRecord extends SilenceScope {
   /** Default: `silence`. */
   readonly kind?: SilenceKind;
-  /** A duration such as `2h`. Only `maintenance` and `ack` have a default. */
+  /** A duration such as `2h`. It is optional if `kind` is `maintenance` or `ack`, and required otherwise. */
   readonly for?: string;
   /** A delay such as `2h`, or a time such as `22:00Z` or `2025-01-31T14:00Z`. */
   readonly from?: string;
@@ -115,7 +130,7 @@ export interface CommentRecord {
   readonly comment?: string;
 }
 
-/** The members whose maintenance ends. Default: the one that answers. */
+/** The members whose maintenance should end. By default, this is the member that receives the request. */
 export interface MaintenanceEndRecord {
   readonly nodes?: readonly string[];
   readonly target?: string;
@@ -130,7 +145,7 @@ export type Topic = typeof TOPICS[number];
 
 /** The data of each server-sent event, by its name. */
 export interface Events {
-  /** These routes answer differently than before; the first event of a stream names all. */
+  /** The data of these routes has changed. The first event of a stream lists all topics. */
   readonly changed: { readonly topics: readonly Topic[] };
   readonly heartbeat: { readonly now: string };
   /** The last event. */

@@ -15,11 +15,12 @@ export interface TargetGroup {
 }
 
 /**
- * The members that publish an HTTP address, by name. A failed one stays, so that `up` is 0 for it; one
- * that has left does not. A loopback address is listed only if it is of this machine and so is the
- * client. The client's address cannot show that, since a proxy on this machine has a local one too.
+ * The members that publish an HTTP address, sorted by name. A failed member stays in the list, so that `up`
+ * is 0 for it. A member that has left is removed.
  *
- * @param askedHost the host in the URL that the client has used, without brackets
+ * A loopback address is listed only if both that member and the client are on this machine. `askedHost` is
+ * the host in the client's URL, without brackets. It decides whether the client is local, because a remote
+ * client behind a local proxy also has a local address.
  */
 export function targetGroups(peers: PeerView, askedHost: string): TargetGroup[] {
   const isHere = (host: string) => isLoopback(host) || host === peers.self.address.host;
@@ -42,7 +43,7 @@ function labelsOf(
   return {
     node: name,
     ...tagLabels(tags),
-    // Another member may have the address of a failed one by now, and must not answer in its place.
+    // Another member may have taken over a failed member's address, and must not respond in its place.
     __param_node: name,
     __meta_gossipcheck_state: memberStateName(state),
     __meta_gossipcheck_version: version,

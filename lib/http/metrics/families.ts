@@ -1,6 +1,6 @@
 /**
- * The table of metrics: the name, type, labels and meaning of each family, from which the registry and
- * the manual are made. Names of checks are those of `-output prometheus`.
+ * The name, type, labels and meaning of each metric. The registry and the manual are generated from this
+ * table. The metrics about checks have the same names as in `-output prometheus`.
  * @module
  */
 
@@ -30,108 +30,155 @@ const histogram = (buckets: readonly number[], help: string) =>
 export const FAMILIES = {
   check_success: gauge(
     CHECK,
-    "1 if the check passed, was repaired, or was skipped as its file says; 0 if not, or if its " +
-      "schedule is overdue. Absent while the schedule is waiting or paused.",
+    "1 if the check passed, was repaired, or was skipped as its check file specifies. 0 if it " +
+      "did not, or if its schedule is overdue. Absent while the schedule is paused or waits for " +
+      "its first run.",
   ),
   check_outcome: gauge(
     [...CHECK, "outcome"],
-    "1 for the outcome of the check: pass, repaired, warning, fail, error, skipped, or unknown " +
-      "unless its schedule is current.",
+    "1 for the outcome of the check: pass, repaired, warning, fail, error or skipped. The " +
+      "outcome is unknown if the schedule is not current.",
   ),
   check_duration_seconds: gauge(CHECK, "How long the check took, without its action."),
   check_value: gauge(
     [...CHECK, "name", "unit"],
-    "A value that the check measured, in the base unit that the label unit names.",
+    "A value that the check measured, converted to the base unit in the unit label.",
   ),
   check_failing: gauge(
     [...CHECK, "severity"],
-    "1 for a check whose current outcome is no success. The severity is warning if the outcome or " +
-      "the check says so, else critical.",
+    "1 for a check that is failing or gives a warning. The severity is warning if the outcome " +
+      "is a warning or the check has that severity. Otherwise it is critical.",
   ),
   check_failing_since_timestamp_seconds: gauge(
     CHECK,
-    "Start of the first of the runs in a row in which the check has not succeeded.",
+    "When the current failure began: the start of the first run in which the check did not " +
+      "succeed.",
   ),
-  check_flapping: gauge(CHECK, "1 for a check that keeps changing between success and failure."),
-  check_silenced: gauge(CHECK, "1 for a check whose alerts a silence holds on this node."),
+  check_flapping: gauge(CHECK, "1 for a check that keeps alternating between success and failure."),
+  check_silenced: gauge(CHECK, "1 for a check whose alerts a silence suppresses on this member."),
   check_accepted: gauge(
     CHECK,
-    "1 for an accepted finding. It counts as skipped, and as a success.",
+    "1 for a check whose failure was accepted. The check counts as skipped, and as a success.",
   ),
-  check_repairing: gauge(CHECK, "1 for a check whose action runs."),
+  check_repairing: gauge(CHECK, "1 for a check whose repair is running."),
   check_repair_held: gauge(
     [...CHECK, "reason"],
-    "1 for a check that the last run did not repair: silence, no_lease, back_off, max_repairs, " +
-      "halted or not_synced.",
+    "1 for a check whose repair was blocked in the last run. The reason is silence, no_lease, " +
+      "back_off, max_repairs, halted or not_synced.",
   ),
   repairs_total: counter(
     [...CHECK, "outcome"],
-    "Repairs of a check with an action, by outcome: repaired or failed. Survives restarts.",
+    "Number of repairs of the check, by outcome: repaired or failed. This counter is not reset " +
+      "when the daemon restarts.",
   ),
   schedule_state: gauge(
     ["schedule", "state"],
-    "1 for the state of the schedule on this node, 0 for the others: current, waiting for its " +
-      "first run, overdue or paused.",
+    "1 if the schedule is in this state on this member, else 0. The states are current, waiting" +
+      " (for its first run), overdue and paused.",
   ),
-  schedule_healthy: gauge(["schedule"], "1 if /healthz/SCHEDULE answers 200, else 0."),
-  schedule_checks: gauge(["schedule", "outcome"], "Checks of the schedule by outcome."),
-  schedule_version: gauge(["schedule"], "The version of the schedule that this node holds."),
+  schedule_healthy: gauge(["schedule"], "1 if /healthz/SCHEDULE returns 200, else 0."),
+  schedule_checks: gauge(
+    ["schedule", "outcome"],
+    "Number of the schedule's checks with each outcome.",
+  ),
+  schedule_version: gauge(["schedule"], "The version of the schedule that this member has."),
   schedule_repairs_halted: gauge(
     ["schedule"],
-    "1 if -max-failures has halted its repairs, else 0.",
+    "1 if -max-failures has halted the schedule's repairs, else 0.",
   ),
   schedule_repairs_blocked: gauge(
     ["schedule"],
-    "1 if a majority of its arbiters is missing, else 0.",
+    "1 if repairs are blocked because the schedule's voters (-arbiters) have no quorum, else 0.",
   ),
   schedule_last_run_timestamp_seconds: gauge(["schedule"], "Start of the last run."),
-  schedule_last_run_duration_seconds: gauge(["schedule"], "How long it took, with its repairs."),
+  schedule_last_run_duration_seconds: gauge(
+    ["schedule"],
+    "How long the last run took, including its repairs.",
+  ),
   members: gauge(
     ["state"],
-    "Members that run gossipcheck as this node sees them, itself included: alive, suspect, " +
-      "failed or left.",
+    "Number of gossipcheck members in each state, as this member sees them and including " +
+      "itself. The states are alive, suspect, failed and left.",
   ),
-  batches_issued_total: counter([], "Batches of which this node is the origin."),
-  batches_accepted_total: counter([], "Batches that this node has accepted, targeted or not."),
-  batches_refused_total: counter([], "Copies of batches that this node has refused."),
+  batches_issued_total: counter([], "Number of batches that were sent through this member."),
+  batches_accepted_total: counter(
+    [],
+    "Number of batches that this member has accepted, including batches that do not target it.",
+  ),
+  batches_refused_total: counter(
+    [],
+    "Number of times that this member has refused a batch. A batch that arrives twice can count" +
+      " twice.",
+  ),
   batch_runs_total: counter(
     ["outcome"],
-    "Batches that have run on this node: pass if nothing was worse than a warning, else fail.",
+    "Number of batches that have run on this member. The outcome is pass if no check was worse " +
+      "than a warning, else fail.",
   ),
   batch_run_duration_seconds: histogram(
     [0.01, 0.05, 0.25, 1, 5, 30, 120, 600, 3_600],
-    "How long batches ran on this node.",
+    "How long batches ran on this member.",
   ),
-  rollouts_stopped_total: counter([], "Roll-outs of this origin that too many failures stopped."),
-  notifications_sent_total: counter(RECEIVER, "Notifications that the receiver has accepted."),
-  notifications_failed_total: counter(RECEIVER, "Attempts to notify the receiver that failed."),
-  notifications_queued: gauge(RECEIVER, "Notifications that wait for the receiver."),
-  receiver_failing: gauge(RECEIVER, "1 if the last attempt failed and a retry waits, else 0."),
-  silences: gauge([], "Silences in effect in the cluster."),
+  rollouts_stopped_total: counter(
+    [],
+    "Number of roll-outs that were sent through this member and stopped after too many " +
+      "failures.",
+  ),
+  notifications_sent_total: counter(
+    RECEIVER,
+    "Number of notifications that the receiver has accepted.",
+  ),
+  notifications_failed_total: counter(
+    RECEIVER,
+    "Number of failed attempts to notify the receiver.",
+  ),
+  notifications_queued: gauge(
+    RECEIVER,
+    "Number of notifications that are waiting to be sent to the receiver.",
+  ),
+  receiver_failing: gauge(
+    RECEIVER,
+    "1 if the last attempt to notify the receiver failed and will be retried, else 0.",
+  ),
+  silences: gauge([], "Number of active silences in the cluster."),
   node_silenced_until_timestamp_seconds: gauge(
     [],
-    "End of the last silence that holds all alerts of this node; 0 without one.",
+    "When the last silence that suppresses all alerts of this member ends. 0 if there is no " +
+      "such silence.",
   ),
-  node_drained: gauge([], "1 while this node is in maintenance, and its health routes answer 503."),
+  node_drained: gauge(
+    [],
+    "1 while this member is in maintenance or drained, so that its health endpoints return 503." +
+      " Else 0.",
+  ),
   member_silenced: gauge(
     ["member"],
-    "1 for a member, up or not, all of whose alerts a silence holds. Only three nodes export it, " +
-      "each also for itself with 0.",
+    "1 for a member whose alerts are all suppressed by a silence, even if that member is down. " +
+      "Only three members export this metric. Each of them also exports 0 for itself while it is " +
+      "not silenced.",
   ),
   inputs_dropped_total: counter(
     ["reason"],
-    "Packets, streams and requests that were dropped. The reasons unexpected and wrong_session " +
-      "are normal when members restart.",
+    "Number of packets, streams and requests that were dropped. The reasons unexpected and " +
+      "wrong_session are normal when members restart.",
   ),
   journal_commit_duration_seconds: histogram(
     [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10],
-    "Time until a commit of the journal was durable. Stays empty with -state-dir none.",
+    "How long it took to write a commit of the daemon's journal to disk. There are no " +
+      "observations with -state-dir none.",
   ),
-  journal_write_errors_total: counter([], "Writes to the journal that failed."),
-  ready: gauge([], "1 if the node is in its cluster and is not stopping, else 0."),
+  journal_write_errors_total: counter([], "Number of failed writes to the daemon's journal."),
+  ready: gauge([], "1 if the daemon has joined its cluster and is not shutting down, else 0."),
   start_time_seconds: gauge([], "When the daemon started, in Unix time."),
-  build_info: gauge(["version", "commit"], "1, with the release and the commit of the daemon."),
-  metrics_omitted: gauge(["kind"], "Checks and values that the bounds left out of this scrape."),
+  build_info: gauge(
+    ["version", "commit"],
+    "Always 1. The labels give the release and the commit of the daemon.",
+  ),
+  metrics_omitted: gauge(
+    ["kind"],
+    "Number of checks or measured values that were omitted from this scrape because of the " +
+      "limits on series.",
+  ),
 } satisfies Readonly<Record<string, Family>>;
 
 /** The name of a family, without `PREFIX`. */

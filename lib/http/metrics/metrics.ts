@@ -1,6 +1,12 @@
 /**
- * The metrics of one daemon in the text format of Prometheus. Counters of events rise as these happen.
- * All other series are made anew from the daemon's state at each scrape, so none outlives its subject.
+ * The metrics of one daemon, in the text format of Prometheus.
+ *
+ * Invariants:
+ * - A scrape reads only this daemon's memory. It never runs a check or queries another member.
+ * - Event counters increase as the events happen. All other series are rebuilt at each scrape, so a series
+ *   disappears together with its schedule or check.
+ * - A check has a result only while its schedule is `current`, so an old pass is never exported as a success.
+ * - The series of checks and values are limited. If checks must be omitted, failing checks are kept first.
  * @module
  */
 import { isLoopback } from "../../base/address.ts";
@@ -18,7 +24,7 @@ import { isReady, type MetricSource } from "./source.ts";
 
 /** The media type of `Metrics.text`. */
 export const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
-/** The nodes that export `member_silenced`: all would make N² series. */
+/** The number of nodes that export `member_silenced`. If all nodes did, there would be N² series. */
 const EXPORTERS = 3;
 
 /** The metrics of a daemon, since its construction. */
@@ -119,8 +125,8 @@ function metricOf(name: string, { type, labels, help, buckets = [] }: Family) {
 }
 
 /**
- * Adds the samples of `member_silenced`, if this node is one of its exporters. A member that is down
- * cannot export a silence that was added later.
+ * Adds the samples of `member_silenced`, if this node is one of its exporters. Other nodes must export it,
+ * because a member that is down cannot report its own silence.
  */
 function addSilencedMembers(
   add: AddSample,
@@ -142,7 +148,7 @@ function addSilencedMembers(
   }
 }
 
-/** Whether a member serves metrics to all who can reach it. */
+/** Whether a member is alive and serves metrics on an address that others can reach. */
 function isScraped({ state, http, address }: Peer): boolean {
   return state === "alive" && http !== undefined &&
     (!isLoopback(http.hostname || address.host) || isLoopback(address.host));

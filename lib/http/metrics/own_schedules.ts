@@ -1,5 +1,6 @@
 /**
- * What this node knows now of the schedules that target it: the one reading behind metrics and health.
+ * The current state of the schedules that target this node. Both the metrics and the health endpoints are
+ * derived from it.
  * @module
  */
 import type { CheckResult } from "../../model/check.ts";
@@ -20,7 +21,7 @@ export const SCHEDULE_STATES = ["current", "waiting", "overdue", "paused"] as co
 export interface OwnCheck extends ScheduledCheck {
   /** Its newest result; absent unless the schedule is `current`. */
   readonly result: CheckResult | undefined;
-  /** As the last run left it, however old that is. */
+  /** The state after the last run, however old that run is. */
   readonly last: CheckState | undefined;
   readonly isRepairing: boolean;
 }
@@ -79,11 +80,12 @@ export class OwnSchedules {
       last: states.get(check.name),
       isRepairing: repairing.some(({ result }) => result.check === check.name),
     }));
-    // A new version reaches all members at once. Until it has run, health follows a recent run of the
-    // one before, or a load balancer would lose its whole pool.
+    // A new version reaches all members at once. Until it has run, use a recent run of the previous version.
+    // Otherwise a load balancer would lose its whole pool.
     const isRecent = state === "current" || state === "waiting" && run !== undefined &&
         clock.wallMs() - run.atMs <= schedules.overdueAfterMs(info.name, run.durationMs);
-    // A rollback withdraws a run with failures, also one of a member that has undone the change and serves.
+    // A rollback discards a run that had failures, even if the member has already restored its files and is
+    // serving again.
     const isRolledBack = state === "waiting" && run === undefined && !!info.isRollback &&
       !info.awaitsRun && schedules.wasHealthy(info.name);
     const isHealthy = (isRecent || isRolledBack) && !isStopping() &&
@@ -103,7 +105,10 @@ function stateOf({ name, paused, job }: ScheduleInfo, own: OwnState): OwnSchedul
   return (hasRun || job) && !own.waiting.includes(name) ? "current" : "waiting";
 }
 
-/** The results of a run by check. A run under way shows only in its repairs, whose results are newer. */
+/**
+ * The newest result of each check. A run in progress is visible only through its repairs, whose results
+ * override the last run.
+ */
 function newestResults(run: RunState | undefined, own: OwnState): Map<string, CheckResult> {
   if (run === undefined) return new Map();
   const ended = own.repairs.filter(({ atMs }) => atMs > run.atMs + run.durationMs);

@@ -29,7 +29,8 @@ export function mountMetrics(app: App, source: MetricSource): void {
   });
 
   app.get("/sd", (c) => {
-    // After an error Prometheus keeps its targets; after a list of one it would drop all others.
+    // Return an error, so that Prometheus keeps its targets. A list with only this node would remove all
+    // others.
     if (!source.hasJoined()) {
       throw new HttpError("busy", "this node has not joined its cluster yet; ask another member");
     }
@@ -39,7 +40,7 @@ export function mountMetrics(app: App, source: MetricSource): void {
 
   app.on(HEALTH_METHODS, "/healthz", (c) => health(c, true));
   app.on(HEALTH_METHODS, "/readyz", (c) => health(c, isReady(source) && !source.isDrained()));
-  // An unknown name gets the same answer as a failing schedule: the route is open to everybody.
+  // This endpoint needs no token, so an unknown schedule gets the same response as a failing one.
   app.on(
     HEALTH_METHODS,
     "/healthz/:schedule",

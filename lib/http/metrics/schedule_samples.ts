@@ -11,8 +11,8 @@ import type { AddSample } from "./families.ts";
 import { type OwnCheck, type OwnSchedule, SCHEDULE_STATES } from "./own_schedules.ts";
 
 /**
- * Checks with series of their own; of more, those that have not succeeded come first. A scrape holds
- * the event loop, and with these bounds for far less than the timeout of a probe.
+ * Maximum number of checks that get their own series. Failing checks take priority. A scrape blocks the event
+ * loop, and these limits keep that far below the timeout of a gossip probe.
  */
 export const CHECKS_EXPORTED_MAX = 1_000;
 /** Measured values of one check. */
@@ -75,7 +75,7 @@ function addCheck(add: AddSample, listed: Listed, isSilenced: IsSilenced): void 
   add("check_outcome", { ...labels, outcome: outcomeOf(check) }, 1);
   if (isSilenced({ schedule: info.name, check: check.name })) add("check_silenced", labels, 1);
   if (check.isRepairing) add("check_repairing", labels, 1);
-  // From 0, so that `increase` sees the first repair.
+  // Export the counter from 0, so that `increase` sees the first repair.
   if (check.hasAction) {
     add("repairs_total", { ...labels, outcome: "repaired" }, last?.repairs ?? 0);
     add("repairs_total", { ...labels, outcome: "failed" }, last?.failedRepairs ?? 0);

@@ -40,7 +40,7 @@ export interface MetricSource {
   readonly watchCommits: (watcher: (commit: Commit) => void) => void;
   /** False while the node has peers to join and has never reached one. */
   readonly hasJoined: () => boolean;
-  /** True from the first step of the stop on. */
+  /** True as soon as the shutdown has begun. */
   readonly isStopping: () => boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The frame of the page: navigation, the state of the connection, dialogs, notices, and the view
- * that the URL names.
+ * The frame of the web UI: navigation, the connection state, dialogs, notices, and the view that the URL
+ * selects.
  * @module
  */
 import { Fragment, h, useEffect, useMemo, useRef, useState, type VNode } from "../../std/preact.ts";
@@ -43,7 +43,7 @@ const TABS = [
   { view: "history", label: "History", hasFilter: true },
 ];
 
-/** The page of a session. `onEnd` is called with the reason when the session has ended. */
+/** The web UI of a logged-in user. `onEnd` is called with the reason when the session ends. */
 export function App(
   { session, onEnd }: { session: SessionRecord; onEnd: (reason: string) => void },
 ): VNode {
@@ -57,7 +57,7 @@ export function App(
     notify: (text, kind) => setNotice({ text, kind }),
   }), [session]);
   const main = useRef<HTMLElement>(null);
-  const place = href({ ...route, query: {} });
+  const viewKey = href({ ...route, query: {} });
   useEffect(() => shell.connection.start(), [shell]);
   useEffect(() => {
     const follow = () => setRoute(parseRoute(location.hash));
@@ -68,7 +68,7 @@ export function App(
     showDialog(undefined);
     scrollTo(0, 0);
     main.current?.focus({ preventScroll: true });
-  }, [place]);
+  }, [viewKey]);
   useEffect(() => {
     if (notice?.kind !== "done") return undefined;
     const timer = setTimeout(() => setNotice(undefined), NOTICE_MS);
@@ -83,7 +83,7 @@ export function App(
     <SHELL.Provider value={shell}>
       <Header route={route} onLogOut={logOut} />
       <FleetStatus>
-        <main ref={main} tabIndex={-1} key={place}>{viewOf(route)}</main>
+        <main ref={main} tabIndex={-1} key={viewKey}>{viewOf(route)}</main>
       </FleetStatus>
       {dialog}
       <div class="notices" role="status">

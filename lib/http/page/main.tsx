@@ -1,5 +1,12 @@
 /**
- * The entry of the page's script, which runs in the browser: shows the login, or the fleet.
+ * The entry point of the web UI, which runs in the browser. It shows the login form or the fleet.
+ *
+ * Invariants:
+ * - All data comes from the public HTTP API, so the web UI shows nothing that the token cannot read.
+ * - Every text and tooltip is escaped in one place, the `options.vnode` hook below.
+ * - Data that may be out of date is marked as stale, and an old result is never shown as passing.
+ * - URLs are relative, so the web UI works under a reverse proxy's path prefix.
+ * - Relative times are computed from the daemon's clock, and not from the browser's.
  * @module
  */
 /// <reference lib="dom" />
@@ -13,7 +20,10 @@ import { Login } from "./views/login.tsx";
 
 /** The fragment of a link of `gcheck ui`, before its code. */
 const LOGIN_PREFIX = "#login=";
-/** The stored URL of the view that asked for a login. A link of `gcheck ui` leads there, in any tab. */
+/**
+ * The storage key for the URL of the view that required a login. A link from `gcheck ui` opens that view,
+ * even in another tab.
+ */
 const WANTED_KEY = "gossipcheck-wanted";
 /** The time until the next attempt to reach the daemon. */
 const RETRY_MS = 2_000;
@@ -63,13 +73,13 @@ function Root(): VNode | null {
   }, [access]);
   if (access === undefined) return null;
   if (access.type !== "in") return <Login reason={access.reason} onLogin={retry} />;
-  // Requests that were under way may end the same session again.
+  // Requests that were still in flight may report the end of the same session again.
   const end = (reason: string) =>
     setAccess((now) => now === access ? { type: "out", reason } : now);
   return <App session={access.session} onEnd={end} />;
 }
 
-// Each text and tooltip passes here, so that no view can forget to escape what users wrote.
+// Every text and tooltip passes through this hook, so that no view can forget to escape user input.
 options.vnode = (vnode) => {
   const node = vnode as { props: string | { title?: unknown } };
   if (typeof node.props === "string") node.props = shownText(node.props);

@@ -1,6 +1,6 @@
 /**
- * Sets the records of a notification log beside the status, and divides the members of each record by
- * what the status says of them. All later steps work on the result. A pure function.
+ * Compares the records of a notification log with the status, and groups the members of each record by their
+ * current state. All later steps work on the result. A pure function.
  * @module
  */
 import type { Severity } from "../../model/check.ts";
@@ -25,32 +25,35 @@ export interface VersionAges {
   ageMs(version: RecordVersion<unknown>): number;
   /** Whether this session has written it. */
   isOwn(version: RecordVersion<unknown>): boolean;
-  /** Whether this session found it when it began to send, so that it may be of any age. */
+  /** Whether the version already existed when this session became a sender, so that its age is unknown. */
   isInherited(version: RecordVersion<unknown>): boolean;
 }
 
 /** A record from another sender is settled after this time: replication has had two rounds. */
 const SETTLE_MS = 20_000;
 
-/** The incidents of one record of which the status says the same. */
+/** The incidents of one record that have the same state in the status. */
 export interface IncidentGroup {
   /** The record, with only these members. */
   readonly record: IncidentRecord;
   /**
-   * - `shown`: the status has them, and nothing holds them.
-   * - `held`: a hold covers them, they have not lasted, or they are events that are no longer selected.
-   * - `ending`: they are over, and their record is still open.
-   * - `unknown`: the status neither has them nor proves their end.
+   * - `shown`: the status has them, and they are not suppressed.
+   * - `held`: they are suppressed, have not lasted long enough, or are events that are no longer selected.
+   * - `ending`: they have ended, but their record is still open.
+   * - `unknown`: the status neither has them nor proves that they have ended.
    * - `closed`: their record is closed.
    */
   readonly state: "shown" | "held" | "ending" | "unknown" | "closed";
-  /** The incidents in the status, if they are `shown`, or `closed` and back. Under a hold, those with `isSilenced`. */
+  /**
+   * The incidents from the status, if they are `shown`, or are `closed` and have returned. If they are
+   * `held`, only the incidents with `isSilenced`.
+   */
   readonly incidents: readonly Incident[];
-  /** That in the status if they are `shown`, and else that of the record. */
+  /** The severity from the status if they are `shown`, and otherwise from the record. */
   readonly severity: Severity;
   /** Why they are `ending`. */
   readonly resolution?: Resolution | undefined;
-  /** Set if they are `ending` under a hold. */
+  /** Set if they are `ending` while suppressed. */
   readonly isHeld?: boolean;
   /** For how long this session has had the record. */
   readonly ageMs: number;
@@ -67,11 +70,11 @@ export interface ComparedAlert {
   readonly messageVersions: LoggedAlert["messageVersions"];
   /** Each incident that has a record is in one of these. */
   readonly groups: readonly IncidentGroup[];
-  /** The incidents that a receiver should know of, now or after their hold, and that have no record. */
+  /** The incidents that have no record yet, but must be sent now or when their suppression ends. */
   readonly unrecorded: readonly Incident[];
 }
 
-/** The members of one record, by where the status has them. */
+/** The members of one record, split by whether the status shows them. */
 interface Division {
   readonly present: readonly Pick<IncidentGroup, "record" | "state" | "incidents" | "severity">[];
   readonly absent: readonly number[];
@@ -84,7 +87,7 @@ interface Divided {
   readonly unrecorded: readonly Incident[];
 }
 
-/** An alert and its records stay the same objects while nothing changes. */
+/** A cache by object identity. An alert and its records remain the same objects until they change. */
 const DIVIDED = new WeakMap<Alert, Divided>();
 
 /** Compares each alert, in the order of the keys. */
@@ -157,7 +160,7 @@ function divide(alert: Alert | undefined, logged: LoggedAlert | undefined): Divi
   return divided;
 }
 
-/** Divides the members of a record that the status does not show. */
+/** Groups the members of a record that the status no longer shows, by whether their end is proven. */
 function judgeAbsent(
   { subject, record, isSettled, ageMs }: {
     subject: AlertSubject;
@@ -175,7 +178,8 @@ function judgeAbsent(
     if (id === COUNTED) return "";
     const node = record.node || proofs.findName(id);
     const found = proofs.resolve(subject, { node, stamp, isSettled });
-    // Its member still lists an event, which would be news again if its check came back.
+    // The member still lists the event. If the record were closed and the check came back, it would be sent
+    // again.
     const mayReturn = found && isEvent(subject) && isFinal(found) && found !== "forgotten" &&
       ageMs < REPAIR_NEWS_MS;
     const resolution = mayReturn ? "" : found ?? "";

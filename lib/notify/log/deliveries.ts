@@ -1,20 +1,20 @@
 /**
- * How far an incident has got on its way to a receiver, and what moves it on.
+ * The delivery state of an incident, and its transitions.
  * @module
  */
 
 /**
- * - `waiting`: no message has had it.
- * - `attempted`: a message with it may have arrived, or the receiver knows less than it should.
- * - `accepted`: the receiver has accepted a message with it.
- * - `joined`: it has joined an alert that the receiver knows, and needs no message.
- * - `withdrawn`: it is not sent any more, but may have arrived and so needs its end.
+ * - `waiting`: no message has included the incident.
+ * - `attempted`: a message with the incident may have arrived, or the receiver needs an update.
+ * - `accepted`: the receiver has accepted a message with the incident.
+ * - `joined`: the incident has joined an alert that the receiver already knows, and needs no message.
+ * - `withdrawn`: the incident is no longer sent. It may have arrived, so its end must be sent.
  *
- * Nothing more is owed for the last three, and a stored log does not tell them apart.
+ * The last three states need no further message, and a stored log does not distinguish them.
  */
 export type DeliveryState = "waiting" | "attempted" | "accepted" | "joined" | "withdrawn";
 
-/** By each event: the states that it changes. */
+/** For each event: the new state for each state that it changes. */
 const TRANSITIONS = {
   /** A message with it is about to be sent. */
   attempt: { waiting: "attempted" },
@@ -22,9 +22,12 @@ const TRANSITIONS = {
   accept: { attempted: "accepted" },
   /** Its first message has certainly not arrived. */
   fail: { attempted: "waiting" },
-  /** It has become critical, or has another reason that is news. */
+  /** The incident has become critical, or has a new reason that must be sent. */
   grow: { accepted: "attempted", joined: "attempted", withdrawn: "attempted" },
-  /** It is over, and was held or is in doubt. If it is `waiting`, its record is deleted. */
+  /**
+   * The incident has ended, and was suppressed or uncertain. If it is `waiting`, its record is deleted
+   * instead.
+   */
   withdraw: { attempted: "withdrawn" },
 } as const satisfies Record<string, Changes>;
 
@@ -35,12 +38,12 @@ export function advance(delivery: DeliveryState, event: keyof typeof TRANSITIONS
   return (TRANSITIONS[event] as Changes)[delivery] ?? delivery;
 }
 
-/** Whether the receiver is still owed a message with the incident. */
+/** Whether the incident still has to be sent to the receiver. */
 export function isOwed(delivery: DeliveryState): delivery is "waiting" | "attempted" {
   return delivery === "waiting" || delivery === "attempted";
 }
 
-/** Higher for an incident that has got further; below 10. */
+/** Ranks delivery states by progress. The result is below 10. */
 export function rankDelivery(delivery: DeliveryState): number {
   return isOwed(delivery) ? Number(delivery === "attempted") : 2;
 }

@@ -1,6 +1,7 @@
 /**
- * The edits of a notification log that a message makes: one before it is sent, and one when the receiver
- * has accepted or refused it. If the sender dies between them, any other one sends the message again.
+ * The edits that sending a message makes in a notification log: one before sending, and one after the
+ * receiver has accepted or refused it. If the sender dies between them, another sender sends the message
+ * again.
  * @module
  */
 import type { IncidentGroup } from "./comparison.ts";
@@ -25,15 +26,18 @@ export function recordAttempt({ compared, state, record, reported }: DueMessage)
 
 /** The records of the alert of a message, before and after its transmission. */
 export interface AlertVersions {
-  /** The records of its alert when it was sent. A message that another sender has recorded since stays. */
+  /**
+   * The alert's records when the message was sent. A message that another sender has recorded since then is
+   * kept.
+   */
   readonly before: LoggedAlert | undefined;
   /** The records of its alert now. */
   readonly now: LoggedAlert | undefined;
 }
 
 /**
- * Takes back the attempt of a message that has certainly not arrived. An incident that was never sent
- * must not delay the end of its alert, if a hold covers it later.
+ * Reverts the recorded attempt of a message that has certainly not arrived. Otherwise an incident that was
+ * never sent would delay the end of its alert if it is suppressed later.
  */
 export function recordUnsent(due: DueMessage, { before, now }: AlertVersions): LogEdit[] {
   const { compared: { subject, message }, state, record: { starts }, reported } = due;
@@ -41,7 +45,8 @@ export function recordUnsent(due: DueMessage, { before, now }: AlertVersions): L
     .filter(({ delivery }) => isOwed(delivery))
     .map((record) => ({ ...record, delivery: advance(record.delivery, "fail") }));
   if (!isQuiet(message) || state === "update") return put.length > 0 ? [{ subject, put }] : [];
-  // The new version of the last end looks recent, so the next attempt counts one start more.
+  // Rewriting the last end makes it look recent, so the next attempt counts an extra start. Compensate for
+  // that.
   const value = message && { ...message, starts: starts - 1 };
   return [{ subject, put, message: { value, replaces: before?.messageVersions ?? [] } }];
 }
@@ -57,7 +62,7 @@ export interface Acceptance extends AlertVersions {
 export function recordAcceptance(due: DueMessage, acceptance: Acceptance): LogEdit {
   const { compared: { subject }, record, reported, lowered, ended } = due;
   const { serial, count, before, now } = acceptance;
-  // The log has what was told, so what has become worse meanwhile is news again.
+  // Record what was sent, so that anything that has become worse in the meantime is sent again.
   const put = [...new Set([...reported, ...lowered])].flatMap((told) =>
     findPresent(told, now).map((present) => ({
       ...present,

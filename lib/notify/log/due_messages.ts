@@ -24,9 +24,9 @@ import { isOwed } from "./deliveries.ts";
 import { isFiring, isQuiet } from "./logged_alerts.ts";
 import type { MessageRecord } from "./notification_log.ts";
 
-/** An alert that begins for this time, each within `FLAP_WINDOW_MS` of its end, is flapping. */
+/** An alert is flapping when it starts this many times, each within `FLAP_WINDOW_MS` of its previous end. */
 const FLAP_STARTS = 3;
-/** The least time between notifications about one alert, as a multiple of the wait. */
+/** Minimum time between notifications about one alert, as a multiple of `notify-wait`. */
 const UPDATE_WAITS = 6;
 /** How long an incident that was sent late stays open: twice the default of Alertmanager's `group_wait`. */
 const LATE_INCIDENT_MS = 60_000;
@@ -37,7 +37,7 @@ export interface DueMessage {
   readonly state: AlertNews["state"];
   /** How long it must have been due before it is sent. */
   readonly delayMs: number;
-  /** The record of the message, but for its serial and whether it was accepted. */
+  /** The record of the message, without the fields that are known only after sending. */
   readonly record: Omit<MessageRecord, "serial" | "isAccepted" | "count">;
   /** The incidents that it reports for the first time, or again. */
   readonly reported: readonly IncidentGroup[];
@@ -52,12 +52,15 @@ export interface MessageContext {
   readonly observation: Observation;
   readonly ages: VersionAges;
   /**
-   * Whether this node has caught up with the others since its start. If not, it sends only what fails
-   * now: the others may have sent and ended the rest, and it could not end that again.
+   * Whether this node has caught up with the others since its start. Until then, it sends only current
+   * failures. Other senders may already have sent and resolved the older incidents.
    */
   readonly isCurrent: boolean;
-  /** Whether the receiver gets the beginning and the end of each incident, and groups them itself. */
-  readonly tellsEach: boolean;
+  /**
+   * Whether the receiver gets the start and end of each incident and groups them itself, as Alertmanager
+   * does.
+   */
+  readonly sendsEachIncident: boolean;
   /** Between reminders; 0 if there are none. */
   readonly repeatMs: number;
   /** The setting `notify-wait`. */
@@ -76,7 +79,7 @@ export function findDueMessages(
     const unsent = each.groups.filter(isUnsent);
     const due = findMessage(each, unsent, context);
     if (due === undefined) return [];
-    // These were recorded at once, and have not waited yet.
+    // Log lines are recorded immediately, so their message has to wait instead.
     const hasNewLines = isAboutLines(each.subject, context.observation) && unsent.length > 0 &&
       unsent.every(({ state, record }) => state === "shown" && record.delivery === "waiting");
     return hasNewLines ? { ...due, delayMs: context.waitMs } : due;
@@ -88,7 +91,7 @@ function findMessage(
   unsent: readonly IncidentGroup[],
   context: MessageContext,
 ): DueMessage | undefined {
-  if (context.tellsEach) return findChanges(compared, unsent, context);
+  if (context.sendsEachIncident) return findChanges(compared, unsent, context);
   const due = isFiring(compared.message)
     ? findUpdate(compared, unsent, context)
     : findBeginning(compared, unsent, context);
@@ -114,15 +117,19 @@ function isPresent({ state, incidents }: IncidentGroup): boolean {
   return state === "shown" && incidents.some(({ isStale }) => !isStale);
 }
 
-/** An incident that is over is still sent, so that no pause and no outage of the receiver loses it. */
+/**
+ * Whether a group still has to be sent. An incident that has ended is sent too, so that a pause or an outage
+ * of the receiver loses nothing.
+ */
 function isUnsent({ record, state, isSettled }: IncidentGroup): boolean {
   if (!isOwed(record.delivery)) return false;
-  // What has just come from another sender may be over, and is then told in the past tense.
+  // A record that has just arrived from another sender may already be over. Wait, so that it can be sent in
+  // the past tense.
   if (state === "unknown") return isSettled && record.isTentative === undefined;
   return state === "shown" || state === "closed" && !record.isTentative;
 }
 
-/** Whether a problem has come to stay, which is news in an alert that flaps. */
+/** Whether a problem has become constant. In a flapping alert, that causes an update. */
 function isSteady({ state, incidents, ageMs }: IncidentGroup): boolean {
   return state === "shown" && ageMs >= FLAP_WINDOW_MS &&
     incidents.some(({ isFlapping, isStale, isAcknowledged }) =>
@@ -134,7 +141,10 @@ function isLowered({ state, severity, record }: IncidentGroup): boolean {
   return state === "shown" && severity === "warning" && record.severity === "critical";
 }
 
-/** A message has the worst severity of its open incidents; if all are over, of those. */
+/**
+ * Builds a message. Its severity is the worst of its open incidents, or of the reported incidents if none is
+ * open.
+ */
 function makeMessage(
   compared: ComparedAlert,
   state: AlertNews["state"],
@@ -155,14 +165,14 @@ function makeMessage(
   };
 }
 
-/** For an alert that the receiver may not know as firing. */
+/** The message for an alert that the receiver may not know to be firing. */
 function findBeginning(
   compared: ComparedAlert,
   unsent: readonly IncidentGroup[],
   { ages, observation }: MessageContext,
 ): DueMessage | undefined {
   const { subject, message, messageVersions, groups } = compared;
-  // The other side of a partition may have sent an end although these lasted.
+  // The other side of a partition may have sent a resolution although these incidents were still open.
   const lasting = groups.filter(({ record, state, isSettled }) =>
     !isOwed(record.delivery) && (state === "shown" || state === "unknown" && isSettled)
   );
@@ -183,12 +193,12 @@ function findBeginning(
   return makeMessage(compared, state, reported, { state, starts, startedAtMs, lastEnd });
 }
 
-/** Whether an operator has ended an alert. If it begins again then, its check does not flap. */
+/** Whether an operator ended the alert. If the alert then starts again, that does not count as flapping. */
 function isDeliberate(resolution: Resolution | undefined): boolean {
   return resolution !== undefined && (isFinal(resolution) || resolution === "accepted");
 }
 
-/** For an alert that the receiver knows as firing. */
+/** The update or reminder for an alert that the receiver knows to be firing. */
 function findUpdate(
   compared: ComparedAlert,
   unsent: readonly IncidentGroup[],
@@ -207,7 +217,7 @@ function findUpdate(
     const spreadMs = alert?.held.some(({ rising }) => rising) && alert.spreadMs || 0;
     if (holdsUpEnd || ageMs >= Math.max(UPDATE_WAITS * waitMs, spreadMs)) return update;
   }
-  // These wait like a new alert: after a pause or a hold, the next run may end the problem.
+  // These wait like a new alert, because the first run after a pause or a silence may end the problem.
   if (hasSettled && ageMs >= UPDATE_WAITS * waitMs) return { ...update, delayMs: waitMs };
   const isReminded = !isEvent(subject) && repeatMs > 0 && ageMs >= repeatMs - waitMs &&
     groups.some(({ state, incidents }) =>
@@ -221,13 +231,13 @@ function findEnd(compared: ComparedAlert, context: MessageContext): DueMessage |
   const [{ subject, message, groups }, { endId, observation }] = [compared, context];
   if (isEvent(subject) || isQuiet(message) || groups.some(needsEnd)) return undefined;
   const flaps = message!.state === "flapping";
-  // While an alert waits out its flapping, its check or its members may go.
+  // While a flapping alert waits for its resolution, its check or its members may be removed.
   const resolutions = groups.flatMap((group) =>
     flaps && findFinal(subject, group, observation) || group.record.resolution || []
   );
   const mayReturn = flaps && (resolutions.length < groups.length || !resolutions.every(isFinal));
   const lastEnd = message!.state === "resolved" ? message!.lastEnd : endId;
-  // That a member still fails matters more than why the others are over.
+  // If any member still fails, report that instead of the reasons why the other incidents ended.
   const resolution = resolutions.length === 0
     ? message!.resolution
     : resolutions.find((each) => each === "below_threshold") ??
@@ -261,7 +271,7 @@ function needsEnd({ record, state }: IncidentGroup): boolean {
   return state !== "closed" && record.delivery !== "waiting";
 }
 
-/** For a receiver that gets each incident: all that begin, change their severity, or end. */
+/** The message for a receiver that gets each incident: all incidents that start, change severity, or end. */
 function findChanges(
   compared: ComparedAlert,
   reported: readonly IncidentGroup[],

@@ -12,7 +12,7 @@ import { findIncidentChanges } from "./incident_changes.ts";
 import { decodeLog, NOTIFICATION_LOG } from "./log_codec.ts";
 import { lastSerial, readLog } from "./logged_alerts.ts";
 import { editLog, EMPTY_LOG, mergeLogs } from "./notification_log.ts";
-import { placeAlerts } from "./places.ts";
+import { assignSlots } from "./alert_slots.ts";
 
 const AGES = { ageMs: () => 3_600_000, isOwn: () => true, isInherited: () => true };
 
@@ -53,7 +53,7 @@ function sender(writer = 1, perMember = 0) {
       this.log = decodeLog(encodeMessage(NOTIFICATION_LOG, this.log));
       const compare = () => {
         const logged = readLog(this.log);
-        const alerts = placeAlerts(observation.alerts, logged, { perMember });
+        const alerts = assignSlots(observation.alerts, logged, { perMember });
         return compareAlerts(alerts, logged, observation, AGES);
       };
       const context = {
@@ -252,7 +252,7 @@ Deno.test("an isolated sender does not report members that are back by its next 
     held: [],
   }];
   const observation = { ...isolated, alerts, isIsolated: true };
-  const compared = compareAlerts(placeAlerts(alerts, new Map()), new Map(), observation, AGES);
+  const compared = compareAlerts(assignSlots(alerts, new Map()), new Map(), observation, AGES);
   const changes = findIncidentChanges(compared, {
     observation,
     ages: AGES,

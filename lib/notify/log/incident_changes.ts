@@ -1,9 +1,9 @@
 /**
  * Decides which incidents a notification log must open, close or delete. A pure function.
  *
- * An incident is opened whenever the status shows it and the log has no open record of it, and closed
- * only on proof. So any other sender computes the same. Of earlier rounds, a sender remembers only the
- * incidents that wait to be opened.
+ * An incident is opened whenever the status shows it and the log has no open record of it. It is closed only
+ * when its end is proven. Every sender therefore computes the same changes. The only state that a sender
+ * keeps between rounds is the list of incidents that wait to be opened.
  * @module
  */
 import { truncateUtf8 } from "../../base/utf8.ts";
@@ -27,13 +27,22 @@ import { type IncidentRecord, listIds, type LogEdit, narrowRecord } from "./noti
 import { Shares } from "./shares.ts";
 import { hasLines } from "../../model/reason_patterns.ts";
 
-/** The records of single incidents that the alerts share, beside `GUARANTEED_RECORDS` for each. */
+/**
+ * The number of single-incident records that all alerts share, in addition to `GUARANTEED_RECORDS` for each
+ * alert.
+ */
 const SHARED_RECORDS_MAX = 1_250;
 const GUARANTEED_RECORDS = 2;
-/** The alerts whose end a log remembers, for a copy that was cut off and still has them as firing. */
+/**
+ * Maximum number of ended alerts that a log remembers. They correct a copy that was partitioned off and still
+ * has them as firing.
+ */
 export const ENDED_ALERTS_MAX = 500;
 
-/** A change of a log. A sender makes one that `opens` or `closes` only when it has lasted for a while. */
+/**
+ * A change of a log. A sender applies the types `opens` and `closes` only after they have persisted for
+ * `notify-wait`.
+ */
 export interface IncidentChange extends LogEdit {
   readonly key: string;
   readonly type: "opens" | "closes" | "immediate";
@@ -46,8 +55,8 @@ export interface ChangeContext {
   /** Whether this node has caught up with the others since its start. If not, it closes nothing. */
   readonly isCurrent: boolean;
   /** Whether the receiver gets the beginning and the end of each incident. */
-  readonly tellsEach: boolean;
-  /** Whether the receiver gets warnings, such as the lines of a log from under a hold. */
+  readonly sendsEachIncident: boolean;
+  /** Whether the receiver gets warnings, such as the log lines that were found during a silence. */
   readonly getsWarnings: boolean;
   /** The changes of the last round that would open incidents, and still wait. */
   readonly opening: readonly IncidentChange[];
@@ -74,12 +83,13 @@ export function findIncidentChanges(
     const named = change("immediate", nameCounted(each, context));
     if (named.length > 0) return named;
     const isJoining = joinsQuietly(each, context);
-    // If two change one incident, the later one holds.
+    // If two changes affect the same incident, the later one wins.
     return [
       ...change("immediate", tidyIncidents(each, context)),
       ...change("closes", context.isCurrent ? closeIncidents(each, context) : {}),
       ...change(
-        // A line has been written however soon it expires, so its message waits in place of its record.
+        // A log line must be reported even if it expires soon, so record it at once and delay its message
+        // instead.
         isJoining || isAboutLines(subject, context.observation) ? "immediate" : "opens",
         openIncidents(each, { shares, isJoining }, context),
       ),
@@ -89,8 +99,8 @@ export function findIncidentChanges(
 }
 
 /**
- * The incidents that go on waiting although the status can no longer open them. A repair has happened
- * even if its check is then removed, and a failure is not over because its member has crashed.
+ * Keeps incidents waiting to be opened although the status no longer shows them as current. A repair has
+ * happened even if its check is removed afterwards, and a failure does not end because its member crashes.
  */
 function keepOpening(
   compared: readonly ComparedAlert[],
@@ -117,12 +127,16 @@ function keepOpening(
   });
 }
 
-/** Whether further members that fail now are the same failure, which each finds in its next run. */
+/**
+ * Whether members that start to fail now belong to the failure that was already sent. Each member detects a
+ * shared failure only in its next run.
+ */
 function joinsQuietly(
   { alert, message, messageVersions }: ComparedAlert,
-  { ages, tellsEach }: ChangeContext,
+  { ages, sendsEachIncident }: ChangeContext,
 ): boolean {
-  return !tellsEach && alert?.isInstant === true && alert.node === undefined && isFiring(message) &&
+  return !sendsEachIncident && alert?.isInstant === true && alert.node === undefined &&
+    isFiring(message) &&
     messageVersions.every((each) => ages.isOwn(each) && ages.ageMs(each) < alert.spreadMs!);
 }
 
@@ -133,15 +147,15 @@ function countSingles(groups: readonly IncidentGroup[]): number {
 function openIncidents(
   { subject, alert, message, groups, unrecorded }: ComparedAlert,
   { shares, isJoining }: { readonly shares: Shares; readonly isJoining: boolean },
-  { observation, tellsEach }: ChangeContext,
+  { observation, sendsEachIncident }: ChangeContext,
 ): RecordEdits {
   if (alert === undefined) return {};
   const isFresh = ({ isStale }: Incident) => !isStale;
-  // The network may be back before the next round could mark them.
+  // Mark them now, because the network may be back before the next round.
   const isTentative = observation.isIsolated && findRules(subject).isAbsence || undefined;
   const open = (incidents: readonly Incident[], isSet: boolean, before?: IncidentRecord) =>
     makeRecords(alert, incidents, isSet, observation).map(([record, incident]) => {
-      // A receiver that has not been sent the end of an incident need not learn that it is back.
+      // If the receiver was never told that the incident ended, it need not be told that it is back.
       const isKnown = before !== undefined && (isOwed(before.delivery) ||
         isFiring(message) && (!before.isLate || message.state === "flapping"));
       const joins = isJoining && !before?.isLate && record.news === undefined &&
@@ -152,7 +166,7 @@ function openIncidents(
       }
       const { severity, news } = isKnown ? before : { ...record, severity: message!.severity };
       const told = { ...record, delivery, severity: findLeast(severity, record.severity), news };
-      return findNews(told, incident, tellsEach) ?? told;
+      return findNews(told, incident, sendsEachIncident) ?? told;
     });
   const again = groups.filter(({ state }) => state === "closed")
     .flatMap(({ record, incidents }) => open(incidents.filter(isFresh), !record.node, record));
@@ -177,18 +191,19 @@ function findLeast(one: Incident["severity"], other: Incident["severity"]): Inci
   return one === "warning" ? one : other;
 }
 
-/** The next record, if an incident is worse than its record says, or has other words. */
+/** The updated record, if the incident is more severe than its record says or has a new wording. */
 function findNews(
   record: IncidentRecord,
   incident: Incident,
-  tellsEach: boolean,
+  sendsEachIncident: boolean,
 ): IncidentRecord | undefined {
-  // A member is news when its warning becomes critical, also in an alert that is critical already.
+  // A member's warning that becomes critical is sent, even if the alert is already critical.
   const hasRisen = incident.severity === "critical" && record.severity === "warning";
   const news = record.node === "" ? undefined : incident.news ?? record.news;
   if (!hasRisen && news === record.news) return undefined;
-  // The words are not in the reason of a check that flaps, and are no label in Alertmanager.
-  const isTold = hasRisen || !incident.isFlapping && !tellsEach;
+  // Do not send a new wording if it would be invisible: a flapping check's reason omits it, and it is not a
+  // label in Alertmanager.
+  const isTold = hasRisen || !incident.isFlapping && !sendsEachIncident;
   return {
     ...record,
     severity: findWorst([record, incident]),
@@ -198,14 +213,19 @@ function findNews(
   };
 }
 
-/** The reason for a record. It keeps the lines of a log that the record before it still owes. */
+/**
+ * The reason for a record. It includes any log lines from the previous record that have not been sent yet.
+ */
 function cutReason({ reason, news }: Incident, before?: IncidentRecord): string {
   if (news === undefined) return truncateUtf8(reason, RECORD_REASON_BYTES).text;
   const untold = before?.news !== undefined && isOwed(before.delivery) ? before.reason : "";
   return truncateUtf8(withUntoldLines(reason, untold), RECORD_LINES_BYTES).text;
 }
 
-/** A record for each incident, or else a set for each severity; each with one of its incidents. */
+/**
+ * Makes a record for each incident, or with `isSet` one record for each severity. Each record is paired with
+ * one of its incidents.
+ */
 function makeRecords(
   alert: Alert,
   incidents: readonly Incident[],
@@ -231,8 +251,8 @@ function makeRecords(
 }
 
 /**
- * Gives its members to a record in which an older sender has only counted them: all that have no other
- * record, and have the incident or may have it.
+ * Fills in the members of a record that an older sender stored only as a count. These are all members that
+ * have or may have the incident, and that have no other record.
  */
 function nameCounted(
   { subject, alert, groups, unrecorded }: ComparedAlert,
@@ -270,7 +290,8 @@ function closeIncidents(
   { key, subject, groups }: ComparedAlert,
   context: ChangeContext,
 ): RecordEdits {
-  // A sender that reaches the receiver may still be cut off from the members, and those do not restart.
+  // A sender that reaches the receiver may still be partitioned from the members. Only a restart proves that
+  // a member was really down.
   const isInDoubt = ({ isTentative, node, stamp }: IncidentRecord) => {
     // In a cluster of two, no other member can have seen what happened.
     if (isTentative === undefined || isTentative && context.observation.status.members.length > 2) {
@@ -279,13 +300,14 @@ function closeIncidents(
     const session = context.observation.proofs.stamp(subject, node)?.session;
     return session === undefined || session === stamp?.session;
   };
-  // A member whose state is not known keeps a shared alert open, and may bring it up to its threshold.
-  const hasUnknown = !context.tellsEach && groups.some(({ state }) => state === "unknown");
+  // A member in an unknown state keeps a shared alert open, because it may bring the alert up to its
+  // threshold.
+  const hasUnknown = !context.sendsEachIncident && groups.some(({ state }) => state === "unknown");
   const [put, drop] = [[] as IncidentRecord[], [] as IncidentRecord[]];
   for (const group of groups) {
     const { record, resolution, isHeld } = group;
     if (resolution === undefined || resolution === "below_threshold" && hasUnknown) continue;
-    // The lines of a log are told when their hold ends.
+    // Log lines are sent when their suppression ends.
     const owesLines = context.getsWarnings && isOwed(record.delivery) && hasLines(record.reason);
     if (isHeld && owesLines && resolution === "passed") continue;
     const isWithdrawn = isInDoubt(record) || isHeld;
@@ -305,18 +327,18 @@ function closeIncidents(
 /** Deletes the closed incidents that no message needs, and updates the open ones. */
 function tidyIncidents(
   { subject, message, groups }: ComparedAlert,
-  { observation: { isIsolated }, tellsEach }: ChangeContext,
+  { observation: { isIsolated }, sendsEachIncident }: ChangeContext,
 ): RecordEdits {
   const isKnownOpen = ({ state, record }: IncidentGroup) =>
     state !== "closed" && state !== "ending" && !isOwed(record.delivery);
-  const needsNoEnd = !tellsEach && (isEvent(subject) || isQuiet(message) ||
+  const needsNoEnd = !sendsEachIncident && (isEvent(subject) || isQuiet(message) ||
     message!.state === "firing" && groups.some(isKnownOpen));
   const isDoubtful = isIsolated && findRules(subject).isAbsence;
   const [put, drop] = [[] as IncidentRecord[], [] as IncidentRecord[]];
   for (const { record, state, incidents: [first] } of groups) {
     if (state === "closed" && !isOwed(record.delivery) && needsNoEnd) drop.push(record);
     if (state === "closed" || first === undefined) continue;
-    const next = findNews(record, first, tellsEach);
+    const next = findNews(record, first, sendsEachIncident);
     if (next !== undefined) put.push(next);
     else if (isDoubtful && isOwed(record.delivery) && record.isTentative === undefined) {
       put.push({ ...record, isTentative: true });
@@ -325,7 +347,7 @@ function tidyIncidents(
   return { put, drop };
 }
 
-/** Ends the alerts of events, which get no message for that, and evicts the oldest ended alerts. */
+/** Ends the alerts about events, which need no resolution message, and evicts the oldest ended alerts. */
 function tidyMessages(compared: readonly ComparedAlert[]): IncidentChange[] {
   const { ended = [], open = [] } = Object.groupBy(
     compared.filter(({ message, groups }) => message && groups.length === 0),

@@ -32,7 +32,7 @@ import { type IncidentStamp, RESOLUTIONS } from "../observe/proofs.ts";
 
 /** Maximum length of the reason in an incident's record. */
 export const RECORD_REASON_BYTES = 120;
-/** The same for a reason that quotes a line of a log, until the receiver has got it. */
+/** Maximum length of a reason that quotes log lines, until the receiver has accepted it. */
 export const RECORD_LINES_BYTES = 480;
 /** Maximum hashes in the record of an `overflow` alert: each check has up to three alerts. */
 export const PARTS_MAX: number = 3 * CHECKS_MAX;
@@ -44,7 +44,7 @@ const SEVERITY = oneOf(["warning", "critical"]);
 /** An incident's record, with the index of its members among the sets of the log. */
 type PackedRecord = Omit<IncidentRecord, "members"> & {
   readonly set?: number | undefined;
-  /** What its reason has beyond `RECORD_REASON_BYTES`, which is all that earlier releases read. */
+  /** The part of the reason after `RECORD_REASON_BYTES`. Earlier releases ignore it. */
   readonly more?: string | undefined;
 };
 

@@ -1,6 +1,7 @@
 /**
- * Reads a notification log: one meaning for each record, also if it has concurrent versions. In doubt an
- * incident is open and a message has not arrived, so that a conflict costs a duplicate and never a loss.
+ * Reads a notification log, and resolves concurrent versions of a record. When in doubt, an incident counts
+ * as open and a message as undelivered. A conflict can therefore cause a duplicate, but never a lost
+ * notification.
  * @module
  */
 import type { AlertSubject } from "../alert.ts";
@@ -42,7 +43,7 @@ export function lastSerial({ alerts }: NotificationLog): number {
     .reduce((most, { value }) => Math.max(most, value.serial), 0);
 }
 
-/** Whether the receiver has certainly got an alert, and not its end. */
+/** Whether the receiver has certainly received the alert, and has not been sent its resolution. */
 export function isFiring(message: MessageRecord | undefined): message is MessageRecord {
   return message !== undefined && message.isAccepted && message.state !== "resolved";
 }
@@ -75,7 +76,10 @@ function readAlert(records: AlertRecords): LoggedAlert {
   return read;
 }
 
-/** The first one wins: an open incident can be closed again by its proof, but a closed one is forgotten. */
+/**
+ * Sorts concurrent versions so that the winner is first. An open version wins, because it can be closed
+ * again, while a closed one would be forgotten.
+ */
 function byPrecedence(a: RecordVersion<IncidentRecord>, b: RecordVersion<IncidentRecord>): number {
   const rank = ({ resolution, delivery }: IncidentRecord) =>
     (resolution === undefined ? 10 : 0) + rankDelivery(delivery);
@@ -83,8 +87,9 @@ function byPrecedence(a: RecordVersion<IncidentRecord>, b: RecordVersion<Inciden
 }
 
 /**
- * Nobody knows in which order concurrent messages have arrived. That does not matter if all are ends,
- * or if all say that the alert fires and no side has sent an end that the others have not.
+ * Combines concurrent message records, whose order of arrival is unknown. The order does not matter if all
+ * are resolutions, or if all are firing and have the same last resolution. Otherwise the result is marked as
+ * not accepted.
  */
 function combine(versions: AlertRecords["messages"]): MessageRecord | undefined {
   const values = versions.toSorted((a, b) => b.value.serial - a.value.serial || a.writer - b.writer)

@@ -1,6 +1,6 @@
 /**
- * The encoding of the sets of members in a log. Each id stands once, in a sorted table. Each distinct
- * set stands once, as a bit for each id of the table, or as a list of positions if that is shorter.
+ * The encoding of the sets of members in a log. Each id is stored once, in a sorted table. Each distinct set
+ * is stored once, as a bitmap over that table, or as a list of positions if that is shorter.
  * @module
  */
 import { WireError } from "../../base/errors.ts";
@@ -28,7 +28,7 @@ export const MEMBER_SETS: Codec<PackedSets> = row<PackedSets>({
   ),
 });
 
-/** Packs some sets. `indexes` has the place of each in the result. */
+/** Packs some sets. `indexes` gives the index of each set in the result. */
 export function packSets(
   all: readonly (readonly number[])[],
 ): { packed: PackedSets; indexes: Map<readonly number[], number> } {

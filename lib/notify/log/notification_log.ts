@@ -1,15 +1,16 @@
 /**
- * The notification log of a receiver: the incidents that it should know of, and how far each has got.
- * Any sender may edit its copy, and copies merge by record, so no side of a conflict is lost.
+ * The notification log of a receiver: the incidents that the receiver should know about, and their delivery
+ * states. Any sender may edit its own copy, and copies are merged record by record. This is the dot store of
+ * Almeida, Shoker and Baquero, "Delta state replicated data types", 2018.
  *
- * Each version of a record is named by its writer and that writer's counter, and a log knows the
- * highest counter of each writer. A version that one copy has and the other lacks is therefore either
- * new or deleted, and no tombstone is needed. Concurrent versions stay side by side until an edit
- * replaces them. This is the dot store of Almeida, Shoker and Baquero, "Delta state replicated data
- * types", 2018. No clock takes part in that.
- *
- * A sender that was cut off may have its own version of an incident that the others have told and
- * deleted meanwhile. So a log also remembers the last ends, and a merge drops such a version.
+ * Invariants:
+ * - Each version of a record is identified by its writer and that writer's counter, and a log knows each
+ *   writer's highest counter. So a version that only one copy has is either new or deleted, without
+ *   tombstones.
+ * - Concurrent versions are all kept until an edit replaces them. Clocks play no part in ordering versions.
+ * - A log is immutable, and merging is commutative and idempotent.
+ * - A partitioned sender may have its own version of an incident that the others have already sent and
+ *   deleted. The log remembers recent ends, and a merge drops such a version.
  * @module
  */
 import type { Severity } from "../../model/check.ts";
@@ -17,14 +18,17 @@ import { alertKey, type AlertSubject, findStartMs, hashIncident, pickSubject } f
 import type { IncidentStamp, Resolution } from "../observe/proofs.ts";
 import { type DeliveryState, isOwed } from "./deliveries.ts";
 
-/** The writers without a record that a log remembers. An older copy can bring back what they deleted. */
+/**
+ * Maximum number of writers without records that a log remembers. Beyond that, an old copy can bring back
+ * records that they deleted.
+ */
 const FORMER_WRITERS_MAX = 200;
 /** The ended incidents that a log remembers. */
 export const ENDS_MAX = 500;
 /** A writer's id is a generation, which orders the writers, and this many random values. */
 const WRITER_RANDOM = 2 ** 24;
 
-/** The id under which a log has the members that an older sender has only counted. */
+/** The id that represents the members that an older sender has only counted. */
 export const COUNTED = 0;
 
 /** One incident, or several that are in the same state. */
@@ -38,7 +42,7 @@ export interface IncidentRecord {
   readonly delivery: DeliveryState;
   /** Absent while the incident is open. */
   readonly resolution?: Resolution | undefined;
-  /** What the receiver was told last, or is owed. */
+  /** The severity that was last sent to the receiver, or that is waiting to be sent. */
   readonly severity: Severity;
   /** For a message that is sent when the status no longer shows the incident. */
   readonly reason: string;
@@ -47,9 +51,10 @@ export interface IncidentRecord {
   readonly untilMs?: number | undefined;
   readonly stamp?: IncidentStamp | undefined;
   /**
-   * True if an isolated sender has found it, so that it is not sent once it is over. False once that
-   * sender has reached the receiver, and still none of the members: it is then sent if its member
-   * has restarted.
+   * True if an isolated sender found the incident. It is then not sent if it ends first.
+   *
+   * False once that sender has reached the receiver but still no member. The incident is then sent even after
+   * its end, provided that its member has restarted.
    */
   readonly isTentative?: boolean | undefined;
   /** Set if it was over when the receiver got it. */
@@ -69,7 +74,7 @@ export interface MessageRecord {
   readonly severity: Severity;
   /** The number of notifications that the receiver had accepted, with the last one about this alert. */
   readonly serial: number;
-  /** How often the alert has begun, each time soon after its last end. */
+  /** How many times in a row the alert has started soon after its previous end. */
   readonly starts: number;
   /** Identifies the last end of the alert that was attempted; 0 if there was none. */
   readonly lastEnd: number;
@@ -77,7 +82,10 @@ export interface MessageRecord {
   readonly count: number;
   /** When the alert began, in Unix milliseconds, for people. */
   readonly startedAtMs?: number | undefined;
-  /** Why its last end was no recovery. That end may be sent again when its incidents are deleted. */
+  /**
+   * Why the last end was not a recovery. It is stored here because that end may be sent again after its
+   * incidents are deleted.
+   */
   readonly resolution?: Resolution | undefined;
 }
 
@@ -113,7 +121,7 @@ export interface LogEdit {
     readonly value: MessageRecord | undefined;
     readonly replaces: AlertRecords["messages"];
   };
-  /** The next records of some incidents. These leave the records that they were in. */
+  /** The new records of some incidents. Those incidents are removed from their previous records. */
   readonly put?: readonly IncidentRecord[];
   /** The incidents of these records are deleted. */
   readonly drop?: readonly IncidentRecord[];
@@ -165,7 +173,7 @@ function hashEnd(subject: AlertSubject, { node, atMs, severity, news }: Incident
   return hashIncident([alertKey(subject), node, severity, news].join("\0"), atMs);
 }
 
-/** The latest of the ends of a log and of some further ones. */
+/** Merges further ends into a log's ends, and keeps the most recent `ENDS_MAX`. */
 function addEnds(
   { ends }: NotificationLog,
   further: readonly (readonly [number, number])[],
@@ -176,8 +184,8 @@ function addEnds(
   return { ends: new Map(latest.slice(0, ENDS_MAX)) };
 }
 
-/** Whether `other` has told an incident to its end, which `own` still owes and does not know of that. */
-function isToldBy(
+/** Whether `other` has already sent an incident and seen it end, while `own` still has it as unsent. */
+function wasSentBy(
   other: NotificationLog,
   own: NotificationLog,
   subject: AlertSubject,
@@ -218,7 +226,7 @@ function replaceIncidents(
     if (rest.length > 0 && rest.length < ids.length) changed.push(narrowRecord(value, rest));
     return rest.length === ids.length;
   });
-  // Sets in one state become one, so their number stays small.
+  // Merge the sets that have the same state, so that their number stays small.
   const stateOf = (
     { members, delivery, resolution, severity, isTentative, isLate }: IncidentRecord,
   ) => members && [isOwed(delivery) && delivery, resolution, severity, isTentative, isLate].join();
@@ -244,7 +252,7 @@ function uniteRecords(records: readonly IncidentRecord[]): IncidentRecord {
   };
 }
 
-/** Merges two copies. The merge is commutative and idempotent, and copies that have met agree. */
+/** Merges two copies. The merge is commutative and idempotent. */
 export function mergeLogs(one: NotificationLog, other: NotificationLog): NotificationLog {
   const alerts = new Map<string, AlertRecords>();
   const merge = <Version extends RecordVersion<unknown>>(
@@ -272,7 +280,7 @@ export function mergeLogs(one: NotificationLog, other: NotificationLog): Notific
       incidents: merge(
         ones?.incidents,
         others?.incidents,
-        (by, own, { value }) => isToldBy(by, own, subject, value),
+        (by, own, { value }) => wasSentBy(by, own, subject, value),
       ),
     });
   }

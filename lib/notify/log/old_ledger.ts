@@ -1,8 +1,9 @@
 /**
- * The ledger, in which senders without `notify_log` record what a receiver was sent. A newer sender
- * copies what they have sent into its notification log, and derives a ledger from its log. So senders of
- * both kinds can share a receiver, and an upgrade loses no open alert. No other file knows this format.
- * Release 0.7.0 drops this file, and the ledger in `turns.ts`.
+ * The ledger: the older format in which senders without `notify_log` record what they have sent.
+ *
+ * A newer sender imports the ledger into its notification log, and derives a ledger from that log. Old and
+ * new senders can therefore share a receiver, and an upgrade loses no open alert. No other file knows this
+ * format. When support for those senders ends, remove this file and the ledger in `turns.ts`.
  * @module
  */
 import { supports } from "../../base/features.ts";
@@ -142,14 +143,13 @@ export class LedgerBridge {
   }
 
   /**
-   * Derives the ledger from a log, while an older member may need it, and unless that has written one
-   * that `read` has not seen.
-   * Rejects with `StoreError` and `UsageError`.
+   * Writes a ledger derived from the log, if an older member may need it. It does not overwrite a ledger that
+   * `read` has not seen yet. Rejects with `StoreError` and `UsageError`.
    */
   async write(log: NotificationLog): Promise<void> {
     const entry = this.#ledgers.get(this.#receiver);
     const isUnread = entry?.value !== undefined && entry.hash !== this.#readHash;
-    // A ledger that nobody needs is still brought up to date, so that it holds nothing outdated.
+    // An existing ledger is updated even if no member needs it, so that it never contains outdated alerts.
     if (isUnread || !this.#hasOlderMember && entry?.value === undefined) return;
     const listed = new Set(this.#ledger.told.map(alertKey));
     const told = [...readLog(log)]

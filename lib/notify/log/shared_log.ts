@@ -1,8 +1,9 @@
 /**
- * One node's copy of each notification log, and the three ways by which a copy outlives the node's
- * process. The node stores it on its own disk. It exchanges it with the other senders after each
- * edit, which needs no disk. And it publishes it in a replicated map, for nodes that become senders
- * later. The map keeps only the last writer's copy, so a node whose records it lacks publishes again.
+ * One node's copy of a notification log. The copy survives the node's process in three ways:
+ * - The node stores it on its own disk.
+ * - The node exchanges it with the other senders after each edit, which works without a disk.
+ * - The node publishes it in a replicated map, for nodes that become senders later. The map keeps only the
+ *   last writer's copy, so a node publishes again if its records are missing there.
  * @module
  */
 import { encodeMessage, row, tryDecode } from "../../base/msgpack_codec.ts";

@@ -1,11 +1,11 @@
 /**
- * Shares a limited room of a notification log, so that a schedule which fails everywhere leaves some
- * of it to the others, and its warnings some to its critical alerts.
+ * Divides the limited capacity of a notification log. A schedule that fails everywhere must leave room for
+ * other schedules, and its warnings must leave room for its critical alerts.
  * @module
  */
 import type { Severity } from "../../model/check.ts";
 
-/** One schedule and severity takes at most this many times the room that stays free. */
+/** One schedule and severity may use at most this many times the capacity that remains free. */
 const SHARE = 4;
 
 /** The alerts that have one share. */
@@ -14,7 +14,7 @@ export interface ShareHolder {
   readonly severity: Severity;
 }
 
-/** How much of a room each schedule and severity has taken. */
+/** How much of the capacity each schedule and severity uses. */
 export class Shares {
   readonly #taken = new Map<string, number>();
   #free: number;
@@ -28,7 +28,7 @@ export class Shares {
     return Math.max(0, Math.ceil((SHARE * this.#free - this.#takenBy(holder)) / (SHARE + 1)));
   }
 
-  /** Counts what a holder has, also if that is more than it may take now. */
+  /** Records usage, even if it exceeds what the holder may take now. */
   take(holder: ShareHolder, amount: number): void {
     this.#taken.set(keyOf(holder), this.#takenBy(holder) + amount);
     this.#free -= amount;

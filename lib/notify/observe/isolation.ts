@@ -1,7 +1,7 @@
 /**
- * A node that no member answers cannot know who has failed: they, or its own network. It reports them
- * only if it reaches the receiver and still none of them. When it returns, it waits for the membership
- * to heal before it says who is absent.
+ * Handles a sender that cannot reach any member. Such a node cannot tell whether the members have failed or
+ * its own network has. It reports them as down only if it can reach the receiver and still cannot reach them.
+ * After reconnecting, it waits for the membership to recover before it reports anyone as absent.
  * @module
  */
 import { CURRENCY } from "../../cluster/replication/methods.ts";
@@ -12,17 +12,20 @@ import type { Receiver } from "../receiver_settings.ts";
 import type { DeliveryFailure } from "../receivers/attempt.ts";
 import type { ReceiverClient } from "../receivers/deliver.ts";
 
-/** The time that the membership gets to heal: after a member has answered, and after the first is back. */
+/**
+ * How long to wait for the membership to recover: after a lost member has answered a probe, and after the
+ * first member is alive again.
+ */
 const HEALING_MS = { answered: 60_000, back: 15_000 };
 /**
- * A node declares the others failed one by one, which takes minutes in a large cluster. Its health score
- * shows sooner that it is cut off: from this score on, and for this time afterwards.
+ * A node marks the others as failed one by one, which takes minutes in a large cluster. Its local health
+ * score shows a partition sooner. The node counts as cut off from this score on, and for this time
+ * afterwards.
  */
 const CUT_OFF = { score: 5, ms: 60_000 };
 /** How many of the lost members are asked, and how long they have to answer. */
 const PROBES = { count: 5, timeoutMs: 2_000 };
 
-/** Options of `Isolation`. */
 export interface IsolationOptions {
   readonly self: string;
   /** The local health score of the membership. */
@@ -32,12 +35,12 @@ export interface IsolationOptions {
   readonly clock: Clock;
 }
 
-/** Whether one node is isolated, or returns from that. */
+/** Tracks whether this node is isolated, or is recovering from isolation. */
 export class Isolation {
   readonly #options: IsolationOptions;
   /** The members that this node has lost last; empty unless it is isolated. */
   #lost: readonly string[] = [];
-  /** Whether a lost member has answered in this isolation. That delays the alert only once. */
+  /** Whether a lost member has answered during this isolation. An answer delays the alert only once. */
   #hasAnswer = false;
   #hasLostAll = false;
   #cutOffUntilMs = -Infinity;
@@ -73,9 +76,9 @@ export class Isolation {
   }
 
   /**
-   * To be called before an isolated node believes that members are absent. Resolves with `isolated` if it
-   * may do so, and with the failure if the receiver cannot be reached. The receiver comes first: if it
-   * is reached because the network is back, the members answer too.
+   * Call this before an isolated node reports members as absent. Resolves with `isolated` if it may report
+   * them, or with the failure if the receiver is unreachable. The receiver is probed first: if it is
+   * reachable because the network is back, the members will answer too.
    */
   async confirm(receiver: Receiver): Promise<"isolated" | "returning" | DeliveryFailure> {
     const { client, calls, clock } = this.#options;

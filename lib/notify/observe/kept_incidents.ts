@@ -1,6 +1,6 @@
 /**
- * Keeps incidents from one observation to the next. In a failure of a large fleet, a change of one
- * member must not make the incidents of all others anew.
+ * Caches incidents between observations. During a failure of a large fleet, a change on one member must not
+ * rebuild the incidents of all others.
  * @module
  */
 import type { MemberFinding } from "../../status/fleet/fleet_verdict.ts";

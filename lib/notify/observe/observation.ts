@@ -46,7 +46,7 @@ const CRON_SPREAD_MS = 30_000;
 /** Longest time in which further members count as having the same failure. */
 const SPREAD_MAX_MS = 5 * 60_000;
 
-/** The holds that alert, with their reasons for a schedule. */
+/** The reasons for a blocked repair that raise an alert, with the alert's text for a schedule. */
 const BRAKES: Readonly<Partial<Record<HoldReason, (schedule: ScheduleInfo) => string>>> = {
   max_repairs: ({ name }) =>
     "it was already repaired as often as -max-repairs allows; " +
@@ -62,7 +62,7 @@ export interface Observation {
   readonly proofs: Proofs;
   /** The status that it was made of. */
   readonly status: FleetStatus;
-  /** Whether a hold covers an incident, also one that the status no longer shows. */
+  /** Whether a silence or drain suppresses an incident, even one that the status no longer shows. */
   readonly isHeld: (subject: AlertSubject, node: string) => boolean;
   /** As in `Isolation`. */
   readonly isIsolated: boolean;
@@ -73,9 +73,9 @@ export interface Observation {
 /** What a sender knows beside the status. All of it is JSON, so that a change is easy to find. */
 export interface AlertContext {
   readonly silences: readonly SilenceInfo[];
-  /** The members that were shut down long enough ago to alert; absent if none ever does. */
+  /** The members that have been shut down long enough to alert. Absent if such members never alert. */
   readonly notBack: readonly string[] | undefined;
-  /** The schedules whose members take turns to repair, so that waiting for a lease is no problem. */
+  /** The schedules whose repairs are making progress, so that waiting for a lease is normal. */
   readonly repairing: readonly string[];
   /** By schedule: the members that are up, and have been without a run for too long. */
   readonly late: Readonly<Record<string, readonly string[]>>;
@@ -83,7 +83,7 @@ export interface AlertContext {
   readonly isReturning: boolean;
 }
 
-/** The alerts of a status, each with its held incidents apart. */
+/** The alerts of a status. Each alert lists its suppressed incidents separately. */
 export function findAlerts(
   verdict: FleetVerdict,
   context: AlertContext,
@@ -167,7 +167,7 @@ class AlertFinder {
     ];
     const repairs = info.job ? [] : members.flatMap((member) => listRepairs(schedule, member));
     return [
-      ...paused ? alerts.map(holdAll) : alerts,
+      ...paused ? alerts.map(suppressAll) : alerts,
       ...Array.from(
         Map.groupBy(repairs, ({ check }) => check),
         ([check, incidents]) => this.#group({ kind: "repair", schedule, check }, incidents),
@@ -176,9 +176,10 @@ class AlertFinder {
   }
 
   /**
-   * The alerts of a check and of its brake, which is a property of the same incidents. They begin when
-   * enough members that are not held have failed for long enough. A check that was skipped for its
-   * dependency neither alerts nor has recovered. Warnings do not count for the beginning of a critical one.
+   * The alerts for a failing check and for its blocked repair, which are based on the same incidents. They
+   * start when enough unsuppressed members have failed for long enough. Warnings do not count toward a
+   * critical alert. A check that was skipped because of its dependency neither alerts nor counts as
+   * recovered.
    */
   #findOfCheck(info: ScheduleInfo, check: ScheduledCheck, judged: CheckVerdict): Alert[] {
     const { name: schedule, timing, alertAfter } = info;
@@ -215,12 +216,15 @@ class AlertFinder {
       isInstant: alertAfter === 1,
     };
     const alerts = [this.#group({ kind: "brake", ...subject }, braked, queued), failure];
-    if (!judged.warning.mayBegin(failure.incidents.length)) return alerts.map(holdAll);
+    if (!judged.warning.mayBegin(failure.incidents.length)) return alerts.map(suppressAll);
     const critical = failure.incidents.filter(({ severity }) => severity === "critical");
-    return judged.critical.mayBegin(critical.length) ? alerts : alerts.map(holdCritical);
+    return judged.critical.mayBegin(critical.length) ? alerts : alerts.map(suppressCritical);
   }
 
-  /** The alert waits while the arbiters that are expected back would restore the majority. */
+  /**
+   * The alert for a lost quorum. It is suppressed while the voters that are expected back soon would restore
+   * the quorum.
+   */
   #findOfArbiters(info: ScheduleInfo): Alert {
     const { name: schedule, missingArbiters = [] } = info;
     const { notBack } = this.#context;
@@ -229,22 +233,22 @@ class AlertFinder {
     );
     const incidents = missingArbiters.map((node) => this.#critical(node, blockedText(info)));
     const alert = this.#group({ kind: "no_majority", schedule }, incidents);
-    return lacksMajority({ ...info, missingArbiters: lost }) ? alert : holdAll(alert);
+    return lacksMajority({ ...info, missingArbiters: lost }) ? alert : suppressAll(alert);
   }
 
-  /** The alert of some incidents. Those that a hold covers join `held`. */
+  /** Builds the alert for some incidents. Suppressed incidents are moved to `held`. */
   #group(subject: AlertSubject, found: readonly Incident[], held: Incident[] = []): Alert {
     const { kind, schedule, check } = subject;
     const { isReturning, silences } = this.#context;
     const isDoubtful = isReturning && findRules(subject).isAbsence;
-    // No change explains that a member is up and stays unheard, so its drain does not hold that.
+    // A change cannot explain why a live member sends no results, so a drain does not suppress this alert.
     const late = new Set(kind === "member_overdue" ? this.#listLate(schedule!) : []);
     const mayHold = silences.length > 0 || this.#hasDrain;
     if (!mayHold && !isDoubtful) return { ...subject, incidents: found, held };
     const about = { schedule, check, isEvent: isEvent(subject) };
     const { alertWhen, failWhen } =
       this.#verdict.status.schedules.find(({ name }) => name === schedule) ?? {};
-    // A member under a hold does not count towards these.
+    // A suppressed member does not count toward these thresholds.
     const keepsLines = isAboutLines(subject, this.#verdict) && !alertWhen && !failWhen;
     const incidents: Incident[] = [];
     for (const incident of found) {
@@ -275,16 +279,16 @@ class AlertFinder {
   }
 }
 
-function holdAll(alert: Alert): Alert {
+function suppressAll(alert: Alert): Alert {
   return { ...alert, incidents: [], held: [...alert.held, ...alert.incidents] };
 }
 
-function holdCritical(alert: Alert): Alert {
+function suppressCritical(alert: Alert): Alert {
   const { warning = [], critical = [] } = Object.groupBy(alert.incidents, (each) => each.severity);
   return { ...alert, incidents: warning, held: [...alert.held, ...critical] };
 }
 
-/** An incident has the worst severity that has lasted on its own member. */
+/** Builds an incident. Its severity is the worst one that has lasted long enough on this member. */
 function makeIncident(
   { id, redact }: { readonly id: number; readonly redact: (reason: string) => string },
   info: ScheduleInfo,
@@ -314,7 +318,8 @@ function makeIncident(
     node,
     reason,
     severity,
-    // An old difference begins to fail when other members change, and a check that flaps may have passed.
+    // The start is unknown for these: a `same` check may fail because other members changed, and a flapping
+    // check may have passed.
     sinceMs: check.same || isFlapping ? undefined : state?.sinceMs,
     rising: isRising ? last : undefined,
     isFlapping: isFlapping || undefined,
@@ -325,8 +330,8 @@ function makeIncident(
 }
 
 /**
- * The reason of a check, with the error of its last repair if that has failed. A job has no alert about
- * its repairs, and a pager does not get that one.
+ * The reason of a check, with the error of its last repair if that failed. The error is included because a
+ * job has no repair alerts, and a receiver for critical alerts does not get them.
  */
 function describeCause(
   info: ScheduleInfo,
@@ -335,7 +340,7 @@ function describeCause(
 ): string {
   const reason = outcome.reason ?? outcome.status;
   if (state === undefined) return reason;
-  // The runs after a repair are held by its back-off, and have no action that ran.
+  // Look up the last repair, because the runs after it are blocked by the back-off and have no action output.
   const repair = repairs.findLast(({ schedule, atMs, result }) =>
     schedule === info.name && result.check === check.name && atMs >= state.sinceMs
   );
@@ -345,7 +350,7 @@ function describeCause(
   const error = repair && !isSuccess(outcome) && describeActionError(repair.result);
   if (!error) return reason;
   const failure = `its repair failed (${error})`;
-  // The lines of a log stay first, where senders look for new words.
+  // Keep the log lines first, because senders look there for a new wording.
   return countsLines(check) ? `${reason}; ${failure}` : `${failure}; ${reason}`;
 }
 

@@ -1,5 +1,11 @@
 /**
- * Reads the status for the senders of a node, and finds the alerts in it only if it has changed.
+ * Reads the status for this node's senders, and recomputes the alerts only if the status has changed.
+ *
+ * Invariants:
+ * - `observe` returns the same object while nothing relevant changes. Later steps cache by object identity.
+ * - If no collector responds, there is no observation, so no incident is opened or closed.
+ * - A suppressed incident stays in its alert's `held` list, so suppression never looks like a recovery.
+ * - An incident ends only through `Proofs`. A missing result or member proves nothing.
  * @module
  */
 import { BoundedMap } from "../../base/bounded_map.ts";
@@ -19,11 +25,14 @@ import { type AlertContext, findAlerts, type Observation } from "./observation.t
 import { Proofs } from "./proofs.ts";
 import { RunDeadlines } from "./run_deadlines.ts";
 
-/** An observation is made anew after this, for the age of repairs and the reasons of reminders. */
+/**
+ * An unchanged observation is rebuilt after this time, to update the age of repairs and the reasons in
+ * reminders.
+ */
 const KEPT_MS = 5 * 60_000;
 /** Replaces `KEPT_MS` while a summary lacks outcomes, since its member does not report their changes. */
 const KEPT_WITH_GAPS_MS = 30_000;
-/** How long after a repair the next member of the queue may not have asked for its lease yet. */
+/** How long after one member's repair the next queued member may take to request its lease. */
 const HANDOVER_MS = 60_000;
 /** Maximum names of present and former members that are remembered. */
 const LISTED_MAX = 20_000;
@@ -38,7 +47,6 @@ export interface ObservedFleet extends Pick<FleetView, "status" | "detailed"> {
   overdueAfterMs(schedule: string): number;
 }
 
-/** Options of `Observer`. */
 export interface ObserverOptions {
   readonly fleet: ObservedFleet;
   /** The silences that have not ended. */
@@ -54,7 +62,7 @@ export interface ObserverOptions {
 export interface ObserverSettings {
   /** The time after which a member that was shut down alerts; 0 if it never does. */
   readonly alertLeftAfterMs: number;
-  /** The address of the page, for links. */
+  /** The URL of the web UI, for links. */
   readonly httpUrl?: string;
 }
 
@@ -97,7 +105,7 @@ export class Observer {
     if (collectors.length === 0) return undefined;
     const context = this.#readContext(brief, settings);
     const { isIsolated } = this.#isolation;
-    // The version of a schedule stands for its checks.
+    // The version identifies the checks, so they need not be compared.
     const timeless = schedules.map((info) => ({ ...info, checks: [], nextRunAtMs: 0 }));
     const inputs = JSON.stringify([timeless, context, unjoinedPeers, settings.httpUrl]);
     const last = this.#last;
@@ -176,7 +184,7 @@ export class Observer {
     }));
   }
 
-  /** The schedules of which a member repairs or is drained, or was within `HANDOVER_MS`. */
+  /** The schedules for which a member is repairing or drained, now or within the last `HANDOVER_MS`. */
   #repairing({ members, schedules }: FleetStatus): string[] {
     const nowMs = this.#options.clock.nowMs();
     const sums = new Map<string, number>();
@@ -198,7 +206,10 @@ export class Observer {
       .map(([schedule]) => schedule);
   }
 
-  /** A new node may not learn of a member that was shut down, so to lack one proves nothing. */
+  /**
+   * Whether a missing member is known to be forgotten. A new node may never learn of a member that was shut
+   * down, so absence alone proves nothing.
+   */
   #isForgotten(node: string | undefined): boolean {
     const { clock, forgotten, forgetAfterMs } = this.#options;
     return clock.nowMs() - this.#startMs > forgetAfterMs ||

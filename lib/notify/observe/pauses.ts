@@ -1,12 +1,13 @@
 /**
- * A process that was stopped, or whose machine was suspended, wakes with an old status and an old log.
- * Its own runs are overdue, and other senders have told what it was about to tell. So it rests first.
+ * Detects that the process was stopped or the machine was suspended. The sender then has an old status and an
+ * old log: its own runs look overdue, and other senders may have sent its pending messages. So it skips
+ * rounds for a while.
  * @module
  */
 import type { Clock, Timers } from "../../runtime/runtime.ts";
 import { SuspendClock } from "../../runtime/suspend_clock.ts";
 
-/** A process was paused if it has not run for this time. It then rests for as long. */
+/** The process counts as paused if it has not run for this long. It then skips rounds for the same time. */
 const PAUSE_MS = 10_000;
 const TICK_MS = 2_000;
 
@@ -23,7 +24,7 @@ export class Pauses {
     this.#timers = timers;
   }
 
-  /** Waits for some work, which is no pause however long it takes. */
+  /** Waits for some work. The wait does not count as a pause, however long it takes. */
   async watch<Result>(work: Promise<Result>): Promise<Result> {
     const tick = () => {
       this.#noteAwake();
@@ -38,14 +39,14 @@ export class Pauses {
     }
   }
 
-  /** Whether a round must be left out. Further pauses do not prolong a rest, so that it ends. */
+  /** Whether to skip this round. Further pauses do not extend the skipping, so that it always ends. */
   mustRest(): boolean {
     this.#noteAwake();
     if (this.#awakeMs! >= (this.#restUntilMs ?? 0)) this.#restUntilMs = undefined;
     return this.#restUntilMs !== undefined;
   }
 
-  /** To be called when there are no rounds, which is no pause either. */
+  /** Call this when rounds stop, so that the idle time does not count as a pause. */
   reset(): void {
     this.#awakeMs = this.#restUntilMs = undefined;
   }

@@ -1,6 +1,7 @@
 /**
- * Decides whether an incident that the status no longer shows is over. Absence proves nothing: the
- * member may be cut off, held, restarted or restored. The proof is a later run on that member.
+ * Decides whether an incident that the status no longer shows has ended. Its absence proves nothing, because
+ * the member may be partitioned, silenced, restarted or restored from a backup. The proof is a later run on
+ * that member.
  * @module
  */
 import { weightOf } from "../../base/rendezvous.ts";
@@ -50,16 +51,15 @@ export interface OpenIncident {
   /** Absent if the incident was taken over from a source that has no stamps. */
   readonly stamp?: IncidentStamp | undefined;
   /**
-   * False while this node has only just learnt of the incident from another one. That node may know of
-   * a schedule, a failure or a session that has not arrived here yet.
+   * False while this node has only just learned of the incident from another node. That node may know of a
+   * schedule, a failure or a session that has not been replicated here yet.
    */
   readonly isSettled: boolean;
 }
 
-/** Whether a receiver gets a problem, on one member or else on any. */
+/** Whether a receiver gets a problem on the given member, or on any member if none is given. */
 export type AlertSelector = (subject: AlertSubject, member?: MemberStatus) => boolean;
 
-/** Options of `Proofs`. */
 export interface ProofsOptions {
   /** Whether a member that was shut down alerts after some time. */
   readonly alertsOfLeft: boolean;
@@ -83,7 +83,7 @@ export class Proofs {
   readonly #status: FleetStatus;
   readonly #options: ProofsOptions;
   readonly #schedules: ReadonlyMap<string, ScheduleInfo>;
-  /** The schedules that a member is up to run, and has not run yet. */
+  /** The schedules that some live member has not run yet. */
   #awaited: ReadonlySet<string> | undefined;
   #indexes: ReadonlyMap<string, number> | undefined;
   #names: ReadonlyMap<number, string> | undefined;
@@ -154,7 +154,8 @@ export class Proofs {
       return undefined;
     }
     const resolution = this.#resolveRun(subject, member, incident);
-    // The other members or the receiver may have changed, so that this one sends no new summary.
+    // These resolutions are caused by other members or by the receiver, so this member may send no new
+    // summary.
     const isOfOthers = resolution !== "passed" ||
       checkOf(this.#status.schedules, subject.schedule, subject.check)?.same !== undefined;
     const maySame = incident.isSettled && isOfOthers;
@@ -166,7 +167,7 @@ export class Proofs {
     return this.#indexes.get(node) ?? -1;
   }
 
-  /** What ends an alert on all members. */
+  /** A resolution that applies to all members of an alert. */
   #resolveSubject(subject: AlertSubject): Resolution | undefined {
     const { schedule, check } = subject;
     if (schedule !== undefined && !this.#schedules.has(schedule)) return "schedule_removed";
@@ -177,7 +178,7 @@ export class Proofs {
     return findRules(subject).affectsAll && "passed";
   }
 
-  /** What ends an incident without a run. */
+  /** A resolution that needs no new run. */
   #resolveMember(
     subject: AlertSubject,
     { node }: OpenIncident,
@@ -186,7 +187,7 @@ export class Proofs {
     const { selects, isForgotten, alertsOfLeft } = this.#options;
     const { kind, schedule, check } = subject;
     const { endedBy, listsNews } = findRules(subject);
-    // The id of a repair or of an unlisted alert is that of no member.
+    // The id of a repair or an unlisted alert is not the id of a member.
     if (node === undefined && listsNews) return "passed";
     if (member === undefined) {
       return this.#status.unjoinedPeers === undefined && isForgotten(node)
@@ -211,8 +212,8 @@ export class Proofs {
   }
 
   /**
-   * Whether the member's summary was made after the one that showed the incident. The last summary of a
-   * member that has gone silent may be of any age, so only its stamp can say that.
+   * Whether the member's summary is newer than the summary that showed the incident. If a member has stopped
+   * reporting, its last summary may be of any age, so only the stamp can decide.
    */
   #isLater(
     subject: AlertSubject,
@@ -252,7 +253,7 @@ export class Proofs {
     const finding = findings.get(check);
     const outcome = finding?.outcome;
     if (outcome?.status === "skipped") {
-      // The next turn of a job may have come before a sender saw the check pass.
+      // The job's next run may have started before any sender saw the check pass.
       if (outcome.due && stamp && wasRepaired(member, subject, stamp.runAtMs)) return "passed";
       return outcome.accepted ? "accepted" : outcome.planned ? "skipped" : undefined;
     }
@@ -308,7 +309,10 @@ function wasRepaired({ repairs }: MemberStatus, subject: AlertSubject, sinceMs: 
   );
 }
 
-/** Whether the repair of a check that still fails has run. A hold on repairs only hides their brakes. */
+/**
+ * Whether a check that still fails has had its repair. A silence on repairs does not count, because it only
+ * hides the repair limit.
+ */
 function hasHadRepair({ held, state }: Finding): boolean {
   const action = state?.result.action;
   return held === "back_off" || action !== undefined && action.end.type !== "refused";

@@ -1,6 +1,7 @@
 /**
- * The deadline that a sender sets for a member's first run. A member gives itself that time anew at
- * each start, so it cannot be the only judge: it may restart all the time, and have no disk to count on.
+ * The deadline that a sender sets for a member's first run. A member's own deadline is not enough, because it
+ * restarts with the daemon. A member in a crash loop without a working disk would never report itself
+ * overdue.
  * @module
  */
 import type { FleetStatus, MemberStatus } from "../../status/fleet_model.ts";

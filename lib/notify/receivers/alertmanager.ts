@@ -1,6 +1,6 @@
 /**
- * Alerts as the API v2 of Alertmanager has them. It tells alerts apart, routes and silences them by
- * their labels alone, so each member has its own.
+ * Converts alerts to the format of Alertmanager's API v2. Alertmanager identifies, routes and silences alerts
+ * only by their labels, so each member gets its own alert.
  * @module
  */
 import { CHECK_NAME_MAX_BYTES } from "../../base/limits.ts";
@@ -50,8 +50,8 @@ export function readSubject({ alertname, schedule, check }: Labels): AlertSubjec
 }
 
 /**
- * The alert of one member, whose tags are given as labels. Each repair is one of its own. Most alerts
- * are only compared, so their annotations are made when they are read.
+ * The alert of one member, with the member's tags as labels. Each repair is a separate alert. The annotations
+ * are built lazily, because most alerts are only compared.
  */
 export function memberAlert(
   alert: About,
@@ -146,7 +146,10 @@ function makeLabels(
   return { alertname: PREFIX + kind, severity, schedule, check, cluster: name, cluster_id: id };
 }
 
-/** Alertmanager passes them on to chat services as they are. */
+/**
+ * The annotations of an alert. Mentions are neutralized, because Alertmanager forwards annotations to chat
+ * services unchanged.
+ */
 function makeAnnotations(news: AlertNews, node?: string): Labels {
   return {
     summary: withoutMentions(summarizeAlert({ ...news, node })),

@@ -21,8 +21,8 @@ export interface Attempt extends ServiceCall, TlsTrust {}
 export interface DeliveryFailure {
   /**
    * - `outage`: the receiver accepts nothing now.
-   * - `refusal`: it does not accept this message.
-   * - `forbidden`: either of these; a shorter message shows which.
+   * - `refusal`: the receiver does not accept this message.
+   * - `forbidden`: either an outage or a refusal. Trying a shorter message shows which.
    * - `partial`: a mail has reached only some of its recipients.
    */
   readonly type: "outage" | "refusal" | "forbidden" | "partial";
@@ -30,7 +30,7 @@ export interface DeliveryFailure {
   readonly reason: string;
   /** Whether it is certain that an `outage` has kept the message from the receiver. */
   readonly isUnsent?: boolean;
-  /** How long the receiver asks to be left alone. */
+  /** The delay that the receiver requests in `Retry-After`. */
   readonly retryAfterMs?: number;
   /** For `partial`: the recipients that may accept the mail later. */
   readonly deferred?: readonly string[];

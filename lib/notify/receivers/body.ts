@@ -13,7 +13,10 @@ import type { Receiver, Webhook } from "../receiver_settings.ts";
 /** A value for each optional field, so that the type checker finds one that is left out. */
 type Defaults<T> = { readonly [K in keyof T as undefined extends T[K] ? K : never]-?: unknown };
 
-/** A missing field is an error in a template, so those that a notification may lack are empty. */
+/**
+ * Empty defaults for the optional fields of a notification, because a missing field is an error in a
+ * template.
+ */
 export const OPTIONAL_FIELDS: {
   readonly notification: Defaults<Notification>;
   readonly alert: Defaults<AlertNews>;
@@ -38,8 +41,8 @@ export const OPTIONAL_FIELDS: {
 };
 
 /**
- * A text as a block of code, in which no service reads markup. The links to the page follow the block,
- * where they can be clicked. It is at most 8 characters longer than the text.
+ * Formats text as a Markdown code block, so that no chat service interprets it as markup. Links to the web UI
+ * follow the block, where they are clickable. The result is at most 8 characters longer than the input.
  */
 function toMarkdown(text: string, { alerts }: Notification): string {
   const urls = new Set(alerts.map(({ url }) => url));
@@ -51,7 +54,7 @@ function toMarkdown(text: string, { alerts }: Notification): string {
   return ["```", code, "```", ...links.map((link) => link.trim())].join("\n");
 }
 
-/** Renders the body. Raises `UsageError`, which quotes none of it: it may hold a key. */
+/** Renders the body. Raises `UsageError`, which does not quote the body, because it may contain a key. */
 export function renderBody({ body = "", headers }: Webhook, notification: Notification): string {
   const alerts = notification.alerts.map((alert) => ({ ...OPTIONAL_FIELDS.alert, ...alert }));
   const text = withoutMentions(notification.text);

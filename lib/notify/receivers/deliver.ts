@@ -1,5 +1,12 @@
 /**
  * Delivers a notification to a receiver of any kind.
+ *
+ * Invariants:
+ * - Each call makes one attempt and never rejects. Retries are the caller's job.
+ * - Every attempt has a deadline, and ends when the node stops.
+ * - An HTTP error names the server, but not the path, token or header values, which may be secrets. Redirects
+ *   are not followed.
+ * - `isUnsent` is set only if the message has certainly not arrived.
  * @module
  */
 import { endText } from "../../model/check.ts";
@@ -21,17 +28,17 @@ import {
 } from "./attempt.ts";
 import { type HttpDelivery, postWebhook, request, type Response } from "./http.ts";
 
-/** `EX_DATAERR` of sysexits.h: the exit status by which a command refuses a notification. */
+/** `EX_DATAERR` of sysexits.h: the exit code by which a command refuses a notification. */
 const REFUSED_STATUS = 65;
 const CONNECT_TIMEOUT_MS = 10_000;
 
 /**
- * Is asked when the server of a receiver has accepted a connection, and before a command runs. If it
- * resolves with false, the attempt fails and has sent nothing.
+ * Called after the receiver's server has accepted the connection, or before a command runs. If it resolves
+ * with false, the attempt fails without sending anything.
  */
 export type IsStillDue = () => Promise<boolean>;
 
-/** The way out of a node. Each method makes one attempt, and never rejects. */
+/** The client for all kinds of receivers. Each method makes one attempt, and never rejects. */
 export interface ReceiverClient {
   /** Sends a notification; Alertmanager gets only tests this way. Undefined if it was accepted. */
   deliver(

@@ -1,6 +1,6 @@
 /**
- * The receiver `email`. TLS is required and verified for `smtps://`, a password or a CA file. Otherwise
- * plain text would do, so TLS is used if it works, with any certificate (RFC 7435).
+ * The receiver `email`. With `smtps://`, a password or a CA file, TLS is required and verified. Otherwise TLS
+ * is opportunistic: it is used if it works, with any certificate (RFC 7435).
  * @module
  */
 import { unescape } from "node:querystring";
@@ -20,7 +20,10 @@ import { isRefusal, replyText, SmtpDialogue, type SmtpReply } from "./smtp.ts";
 
 /** Servers delay their greeting and their replies to slow down spam. */
 const DIALOGUE_TIMEOUT_MS = 60_000;
-/** A client that gives up on the reply to the text sends a second copy (RFC 5321, 4.5.3.2.6). */
+/**
+ * The timeout for the reply to the message body. It is long, because giving up would send a duplicate (RFC
+ * 5321, 4.5.3.2.6).
+ */
 const ACCEPT_TIMEOUT_MS = 10 * 60_000;
 const QUIT_TIMEOUT_MS = 1_000;
 
@@ -49,7 +52,7 @@ export async function sendMail(
     headers: { "Auto-Submitted": "auto-generated" },
     text: `${text}\n\nSent by gossipcheck on ${sender}.\n`,
   }) as unknown as Mail;
-  // The person who runs a test waits for it.
+  // Use a short timeout for a test, because a user is waiting for it.
   const dialogueMs = notification.test ? attempt.timeoutMs : DIALOGUE_TIMEOUT_MS;
   using session = new Session(mailbox, sender, attempt);
   const smtp = await session.within(dialogueMs, () => session.open());
@@ -65,7 +68,10 @@ export async function sendMail(
   throw new DeliveryError(refusalText(session.subject, refused), { type: "partial", deferred });
 }
 
-/** Sends all up to the text. Returns the replies to the recipients that were refused, if not all. */
+/**
+ * Sends the commands that precede the message body. Returns the replies for refused recipients, and throws if
+ * all were refused.
+ */
 async function sendEnvelope(
   smtp: SmtpDialogue,
   { envelope: { from, to } }: Mail,
@@ -140,7 +146,7 @@ class Session implements Disposable {
         `${this.subject}: it offers no STARTTLS, which a password or ca_file needs`,
       );
     };
-    // As for HTTPS, a handshake of its own decides whether the host trusts the server.
+    // As for HTTPS, a separate handshake checks whether this host trusts the server.
     const server = { subject: this.subject, serverName, connect: () => this.#connect({ prepare }) };
     const path = await verifyPeer(server, await inspectTls(server), this.#attempt);
     const tls = { serverName, verify: true, trusted: encodePem([path.at(-1)!]) };

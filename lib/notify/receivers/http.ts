@@ -12,11 +12,14 @@ import { escapeForChat } from "../text/notification.ts";
 import type { Endpoint, Webhook } from "../receiver_settings.ts";
 import { type Attempt, DeliveryError, type DeliveryFailure } from "./attempt.ts";
 
-/** The statuses of 4xx that concern the address, the login or the moment, and so every message. */
+/**
+ * The 4xx statuses that are caused by the URL, the credentials or the timing, and so would affect every
+ * message.
+ */
 const OUTAGES = new Set([401, 404, 405, 407, 408, 410, 421, 423, 425, 429]);
-/** A wrong token gets it, and so does a text that a web application firewall dislikes. */
+/** Ambiguous: it can mean a wrong token, or that a web application firewall has rejected this text. */
 const FORBIDDEN = 403;
-/** The statuses with which a server or its proxy may answer although the message was taken. */
+/** The statuses that a server or its proxy may return even though the message was delivered. */
 const MAY_HAVE_ARRIVED = new Set([500, 502, 504]);
 const RETRY_AFTER_MAX_MS = 3_600_000;
 /** A word of a header or a template that may be a key. */
@@ -59,7 +62,9 @@ export async function postWebhook(
   return await request(webhook, { body, headers, secrets }, attempt);
 }
 
-/** A template that fails for one notification must not hold up the next. */
+/**
+ * The request body. A template error counts as a refusal, so that it does not block the next notification.
+ */
 async function makeBody(webhook: Webhook, notification: Notification): Promise<string> {
   if (webhook.body === undefined) {
     return JSON.stringify({ ...notification, text: escapeForChat(notification.text) });
@@ -147,7 +152,10 @@ function retryAfterMs({ headers }: HttpHead, nowMs: number): number {
   return delayMs > 0 ? Math.min(delayMs, RETRY_AFTER_MAX_MS) : 0;
 }
 
-/** The start of a body in one line. Error pages repeat the request, and the status is no secret. */
+/**
+ * The start of a response body, on one line and with secrets removed. Error pages often echo the request, and
+ * every token can read this text in the status.
+ */
 function quoteBody(body: string, url: URL, secrets: readonly (string | undefined)[]): string {
   const paths = [url.pathname, url.search].flatMap((part) => [part, encodeURIComponent(part)]);
   const parts = [...url.pathname.split("/"), ...url.searchParams.values()];

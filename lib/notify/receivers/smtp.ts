@@ -22,7 +22,10 @@ export interface SmtpReply {
   readonly lines: readonly string[];
 }
 
-/** Whether a reply refuses a mail for good. Without a login, the server would refuse any. */
+/**
+ * Whether a reply rejects this mail permanently. "Authentication required" does not count, because it applies
+ * to every mail.
+ */
 export function isRefusal({ code }: SmtpReply): boolean {
   return code >= 500 && code !== AUTHENTICATION_REQUIRED;
 }

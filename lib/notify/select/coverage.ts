@@ -10,7 +10,7 @@ import { type Match, matchesSchedule } from "./match.ts";
 /** Returns the members that run a schedule, in any state. */
 export type MemberLister = (schedule: string) => readonly TargetedMember[];
 
-/** What none of the matches selects of a schedule. A cluster without receivers lacks nothing. */
+/** The parts of a schedule that no match selects. The result is empty if the cluster has no receivers. */
 export function findUnmatched(
   info: ScheduleInfo,
   matches: readonly Match[],

@@ -17,7 +17,7 @@ import type { Observation } from "../observe/observation.ts";
 /** Maximum patterns of one key. */
 export const PATTERNS_MAX = 100;
 
-/** All that it has must match; of a list, one pattern. */
+/** All fields that are present must match. Within a list, one pattern is enough. */
 export interface Match {
   readonly schedule?: readonly string[];
   readonly check?: readonly string[];
@@ -33,7 +33,10 @@ export const MATCH_FIELDS: Fields<Match> = {
   target: optional(TARGET),
 };
 
-/** Warnings about the conditions of a receiver's match that take a wildcard for a character. */
+/**
+ * Warns about `*` or `?` in a condition of a receiver's match, where they are literal characters and not
+ * wildcards.
+ */
 export function describeDoubtfulMatch(receiver: string, match: Match | undefined): string[] {
   const describe = (part: TargetExpression): string[] => {
     if (part.type !== "condition") return [part.of].flat().flatMap(describe);
@@ -55,7 +58,7 @@ export function matchesSchedule(match: Match, info: ScheduleInfo, check?: string
     : matchesCheck(match, info.name, check);
 }
 
-/** Goes by the names alone, so that it also holds for a check that was removed. */
+/** Matches by name only, so that it also works for a check that was removed. */
 function matchesCheck(match: Match, schedule: string, check: string): boolean {
   // The name of a check may have a slash too, so a pattern with one is tried in both ways.
   const hasCheck = match.check?.some((pattern) =>
@@ -66,8 +69,8 @@ function matchesCheck(match: Match, schedule: string, check: string): boolean {
 }
 
 /**
- * What a receiver gets of an observation. An alert about a member itself, such as its failure, is
- * selected if one of the member's schedules is: its checks no longer run.
+ * The part of an observation that a receiver gets. An alert about a member itself, such as its failure, is
+ * selected if one of the member's schedules is selected, because those checks no longer run.
  */
 export function selectIncidents(
   observed: Observation,
@@ -115,7 +118,10 @@ export function selectIncidents(
   };
 }
 
-/** A warning whose last run has failed is left out too: `Proofs` does not end its incident. */
+/**
+ * Keeps only the critical incidents. A warning whose last run has failed is dropped too, but `Proofs` does
+ * not end its incident.
+ */
 function withoutWarnings(alert: Alert): Alert[] {
   const incidents = alert.incidents.filter(({ severity }) => severity === "critical");
   const held = alert.held.filter(({ severity }) => severity === "critical");

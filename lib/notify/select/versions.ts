@@ -1,7 +1,7 @@
 /**
- * The version of a receiver that all its senders use. A new configuration reaches them one by one, and
- * senders that selected differently would end and begin an alert in turns. So a sender whose settings
- * change publishes them, and the others follow.
+ * Makes all senders of a receiver use the same settings. A new configuration reaches the senders one by one,
+ * and senders with different matches would alternately resolve and reopen an alert. So a sender whose
+ * settings change publishes them, and the other senders adopt them.
  * @module
  */
 import { NAME_MAX_BYTES } from "../../base/limits.ts";
@@ -19,7 +19,7 @@ import { readRecord, type Records } from "../../runtime/records.ts";
 import type { Receiver } from "../receiver_settings.ts";
 import { type Match, MATCH_FIELDS } from "./match.ts";
 
-/** The settings that decide what a receiver is told. An older sender publishes only the match. */
+/** The settings that decide which notifications a receiver gets. An older sender publishes only the match. */
 export interface ReceiverVersion
   extends Match, Partial<Pick<Receiver, "severity" | "perMember" | "repeatMs">> {
   /** The node that has published it. */
@@ -39,7 +39,6 @@ export function decodeVersion(value: Uint8Array): ReceiverVersion {
   return decodeMessage(value, { codec: VERSION, what: "the version of a receiver" });
 }
 
-/** Options of `ReceiverVersions`. */
 export interface VersionsOptions {
   readonly self: string;
   readonly published: Pick<ReplicatedMap, "get" | "write">;
@@ -48,10 +47,13 @@ export interface VersionsOptions {
   readonly isMember: (name: string) => boolean;
 }
 
-/** What a node is to a receiver. */
+/** This node's role for a receiver. */
 export interface SenderRole {
   readonly rank: number | undefined;
-  /** Whether the first sender publishes its match whatever the others do, as an older one does. */
+  /**
+   * Whether the first sender runs an older release, which publishes its match regardless of the other
+   * senders.
+   */
   readonly followsOlder: boolean;
 }
 
@@ -82,7 +84,7 @@ export class ReceiverVersions {
     return value && decodeVersion(value);
   }
 
-  /** Publishes this node's settings if they are to hold. To be called in each round. */
+  /** Publishes this node's settings if the other senders should adopt them. Call it in each round. */
   offer(own: Receiver, { rank, followsOlder }: SenderRole): void {
     const { self, published, isMember } = this.#options;
     const { name, match, severity, perMember, repeatMs } = own;
@@ -106,13 +108,13 @@ export class ReceiverVersions {
     } else if (last === undefined) remember();
   }
 
-  /** Leaves the choice to the other senders of a receiver that this node no longer has. */
+  /** Removes this node's published settings for a receiver that it no longer has. */
   withdraw(name: string): void {
     const { self, published } = this.#options;
     if (this.read(name)?.node === self) published.write(name, undefined).catch(() => {});
   }
 
-  /** The same object while nothing changes. */
+  /** The receiver with the agreed settings. The result is cached until they change. */
   agree(own: Receiver, { followsOlder }: SenderRole): AgreedReceiver {
     if (this.#writing.has(own.name)) return { receiver: own };
     const entry = this.#options.published.get(own.name);

@@ -1,7 +1,7 @@
 /**
- * Words a notification log as the alerts of Alertmanager. The log decides what begins and ends, and who
- * sends that. Alertmanager forgets what it is not told again, so each sender also repeats what its log
- * has as open.
+ * Posts the alerts of a notification log to Alertmanager. The log decides what starts and ends, and which
+ * sender posts it. Alertmanager expires alerts that are not posted again, so each sender also reposts all
+ * open alerts.
  * @module
  */
 import { readRecord } from "../../runtime/records.ts";
@@ -73,11 +73,13 @@ export class AlertPoster {
   /** By id: when a set has left the log. A sender that does not know that may post it again. */
   readonly #dropped = new Map<string, number>();
   #repostAtMs = 0;
-  /** When to ask what fires. */
+  /** When to next query Alertmanager for its firing alerts. */
   #askAtMs = 0;
   #hasTakenOver = false;
   #hasFailed = false;
-  /** Alertmanager's clock less this node's monotonic one: an end must not lie in its future. */
+  /**
+   * Alertmanager's clock minus this node's monotonic clock. An end time must not be in Alertmanager's future.
+   */
   #offsetMs: number | undefined;
 
   constructor(host: ChannelHost, health: ReceiverHealth) {
@@ -101,7 +103,7 @@ export class AlertPoster {
       if (old === undefined || old === set || labelKey(old) === labelKey(set)) continue;
       this.#ended.set(labelKey(old), this.#end(withEnd(old, undefined)));
       this.#relabelled.add(id);
-      // Another severity is a message, which its sender has posted.
+      // A change of severity is a message, so its sender has already posted it.
       if (old.labels.severity === set.labels.severity) this.#repostAtMs = 0;
     }
   }
@@ -142,7 +144,8 @@ export class AlertPoster {
     }
     if (this.#firing.size + this.#ended.size === 0) this.#repostAtMs = clock.nowMs() + REPOST_MS;
     if (clock.nowMs() < this.#repostAtMs || !this.#health.isDue) return;
-    // Another sender may know better, as on the other side of a partition. What it has posted stays.
+    // Another sender may have newer data, for example across a partition. Do not overwrite what it has
+    // posted.
     const isNew = clock.nowMs() - this.#startMs < REPOST_MS;
     const isInDoubt = isNew || this.#ended.size > 0 ||
       this.#firing.values().some((it) => it.isInDoubt);
@@ -151,7 +154,7 @@ export class AlertPoster {
     const present = view();
     if (present) this.track(present);
     const isMissing = ({ set }: FiringSet) => fires?.has(labelKey(set)) === false;
-    // The stored log of a sender that has just started may have what the others have ended.
+    // Right after a start, the stored log may contain alerts that other senders have since ended.
     const hasForgotten = !isNew && (this.#hasFailed ||
       this.#firing.values().some((each) => !each.isInDoubt && isMissing(each)));
     const before = this.#waning;
@@ -162,8 +165,8 @@ export class AlertPoster {
       if (isWaning) return before.has(id) && !isMissing(each);
       return hasForgotten || !isMissing(each) || this.#relabelled.has(id);
     }).map(([, { set }]) => set);
-    // An end holds against a late repetition, but not against a problem that has begun anew.
-    // Nor is it repeated while its incident is about to get that severity again.
+    // Repost an end to override a late repost of the alert. Do not repost it if the problem has started
+    // again, or if its incident is about to return to that severity.
     const ends = [...this.#ended].filter(([key, { set, wallMs }]) =>
       !(Date.parse(fires?.get(key)?.annotations.started_at ?? "") > wallMs) &&
       !this.#waning.has(findSetId(alertKey(readSubject(set.labels)!), set))
@@ -176,9 +179,12 @@ export class AlertPoster {
   }
 
   /**
-   * Asks what fires, and returns a function that adds it to a log, which then ends it by the usual proof.
-   * At first that is all: older senders have no log for Alertmanager. The oldest name no cluster in their
-   * alerts, but have them in a ledger. Later it is only what has lately left the log.
+   * Queries Alertmanager for its firing alerts, and returns a function that adds them to a log. The log then
+   * ends them by the usual proof.
+   *
+   * The first call adopts all alerts, because older senders kept no log for Alertmanager. The oldest senders
+   * set no cluster label, so their alerts are recognized by the ledger. Later calls adopt only alerts that
+   * recently left the log.
    */
   async adopt(
     receiver: AlertmanagerReceiver,
@@ -187,7 +193,7 @@ export class AlertPoster {
     const { clock, cluster, stored } = this.#host;
     const isShared = this.#host.sharesServer(receiver);
     for (const [id, atMs] of this.#dropped) {
-      // What has ended here may go on as an alert of another receiver.
+      // An alert that has ended for this receiver may continue for another receiver with the same URL.
       if (clock.nowMs() - atMs > ENDED_MS || isShared) this.#dropped.delete(id);
     }
     const dropped = this.#hasTakenOver ? new Set(this.#dropped.keys()) : undefined;
@@ -231,7 +237,9 @@ export class AlertPoster {
     this.#firing = firing;
   }
 
-  /** The header has whole seconds, so the offset is never too large. */
+  /**
+   * Updates the clock offset. The Date header is rounded down to seconds, so the offset is never too large.
+   */
   #readClock({ dateMs }: { readonly dateMs?: number | undefined }): void {
     this.#offsetMs = dateMs && dateMs - this.#host.clock.nowMs();
   }
@@ -247,7 +255,7 @@ export class AlertPoster {
     return { set, atMs: clock.nowMs(), wallMs: clock.wallMs() };
   }
 
-  /** The alerts of a cluster that fire; undefined if Alertmanager does not say. */
+  /** The firing alerts of a cluster; undefined if the query fails. */
   async #ask(receiver: AlertmanagerReceiver, clusterId: string): Promise<LabelSet[] | undefined> {
     const options = { responseMaxBytes: FIRING_MAX_BYTES };
     const result = await this.#host.client.request(firingEndpoint(receiver, clusterId), options);
@@ -258,7 +266,7 @@ export class AlertPoster {
     );
   }
 
-  /** A request that is refused is divided, and its other parts are still posted. */
+  /** Posts alerts in batches. A refused batch is split, so that its valid alerts are still posted. */
   async #post(
     receiver: AlertmanagerReceiver,
     sets: readonly LabelSet[],
@@ -296,7 +304,7 @@ export class AlertPoster {
   }
 }
 
-/** Whether a message may be about to end a set, so that a repetition could overtake it. */
+/** Whether a message may be about to end an alert. A repost could then arrive after the end and reopen it. */
 function isChanging({ group }: FiringSet): boolean {
   if (group === undefined) return false;
   const { state, severity, record } = group;

@@ -1,5 +1,5 @@
 /**
- * What the notifier gives the part that serves one receiver, its channel.
+ * The interface between the notifier and a channel, which serves one receiver.
  * @module
  */
 import type { ReplicatedMap } from "../../cluster/replication/replicated_map.ts";

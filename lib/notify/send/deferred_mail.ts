@@ -1,7 +1,7 @@
 /**
- * Mail that a server has accepted for some recipients and deferred for others, as greylisting or a
- * full mailbox does. It is sent again to those alone, and holds up no later notification. It is
- * stored, and gets its full time again after a restart.
+ * Retries mail that a server accepted for some recipients and deferred for others, as with greylisting or a
+ * full mailbox. The mail is resent only to the deferred recipients, and does not delay later notifications.
+ * It is stored on disk, and its retry period starts again after a restart.
  * @module
  */
 import { readRecord } from "../../runtime/records.ts";
@@ -50,7 +50,10 @@ export class DeferredMail {
     return this.#mails.size;
   }
 
-  /** Keeps a mail for an hour. The caller has reported the refusal, so one too many is dropped. */
+  /**
+   * Keeps a mail for an hour. If the queue is full, the mail is dropped, since the caller has already
+   * reported the refusal.
+   */
   add(notification: Notification, to: readonly string[]): void {
     if (to.length === 0 || this.size >= MAILS_MAX) return;
     const nowMs = this.#host.clock.nowMs();

@@ -1,7 +1,14 @@
 /**
- * The notifications of one node to one receiver. In each round, every sender records the incidents in
- * its log. What the log then says is due, the first sender sends; the others wait, and find it done.
- * Ranks and turns only make duplicates rare: no message depends on which sender survives.
+ * Sends the notifications of one node to one receiver. In each round, every sender records the incidents in
+ * its log. The first sender sends what is due. The other senders wait longer, and normally find that it was
+ * sent.
+ *
+ * Invariants:
+ * - Ranks and turns only make duplicates rare. No message depends on which sender survives.
+ * - An attempt is recorded in the log before the message is sent, and its acceptance afterwards.
+ * - A message that the receiver refuses stays due, but does not block other messages.
+ * - An isolated sender reports members as absent only after it has reached the receiver and probed those
+ *   members again.
  * @module
  */
 import { weightOf } from "../../base/rendezvous.ts";
@@ -22,7 +29,7 @@ import { findIncidentChanges, type IncidentChange } from "../log/incident_change
 import { lastSerial, type LoggedAlert, readLog } from "../log/logged_alerts.ts";
 import type { LogEdit, NotificationLog } from "../log/notification_log.ts";
 import { LedgerBridge } from "../log/old_ledger.ts";
-import { placeAlerts } from "../log/places.ts";
+import { assignSlots } from "../log/alert_slots.ts";
 import type { Isolation } from "../observe/isolation.ts";
 import type { Observation } from "../observe/observation.ts";
 import type { Receiver } from "../receiver_settings.ts";
@@ -39,20 +46,25 @@ import { Stopwatches } from "./stopwatches.ts";
 import { type FailedTransmission, Transmitter } from "./transmitter.ts";
 import { RENEW_MS } from "./turns.ts";
 
-/** How much longer each rank waits than the one before. A slower attempt keeps its turn. */
+/**
+ * How much longer each rank waits than the previous rank. A sender whose attempt takes longer keeps its turn.
+ */
 const TAKEOVER_MS = 20_000;
 
 /** If the connection to a receiver has taken this long, the network may have been down meanwhile. */
 const SLOW_CONNECT_MS = 1_000;
 
-/** Each retry edits the log, so during an outage it goes to all nodes only this often. */
+/**
+ * During an outage of the receiver, each retry edits the log, so the log is published to all nodes only this
+ * often.
+ */
 const OUTAGE_PUBLISH_MS = 5 * 60_000;
 
 /** A round of a sender that has the status. */
 type SenderRound = ChannelRound & { readonly observation: Observation; readonly rank: number };
 
-/** The alerts and the log as they were last read, and what that was made of. */
-interface Placed {
+/** The cached alerts and log, and the inputs that they were computed from. */
+interface Assigned {
   readonly inputs: readonly unknown[];
   readonly alerts: ReadonlyMap<string, Alert>;
   readonly logged: ReadonlyMap<string, LoggedAlert>;
@@ -65,15 +77,15 @@ export class Dispatcher {
   readonly #ledger: LedgerBridge;
   readonly #transmitter: Transmitter;
   readonly #poster: AlertPoster;
-  /** For how long each change of an alert and each message has been due, and each incident over. */
+  /** How long each change and each message has been due, and how long ago each incident ended. */
   readonly #waits: Record<"changes" | "messages" | "ends", Stopwatches>;
   #receiver: Receiver;
   #refusals: Refusals;
   #round: SenderRound | undefined;
   #rank: number | undefined;
-  #placed: Placed | undefined;
+  #assigned: Assigned | undefined;
   /** What the poster has last followed. */
-  #tracked: Placed | undefined;
+  #tracked: Assigned | undefined;
   #compared: { round: SenderRound; log: NotificationLog; alerts: ComparedAlert[] } | undefined;
   /** The changes that would open incidents, and have not waited for long enough. */
   #opening: readonly IncidentChange[] = [];
@@ -144,7 +156,7 @@ export class Dispatcher {
   round(input: ChannelRound): void {
     const { observation, rank } = input;
     this.#rank = rank;
-    // A former sender may hold what the other side of a partition lacks.
+    // A former sender may have records that the other side of a partition lacks.
     if (rank !== undefined || this.#log.log.seen.size > 0) this.#log.readPublished();
     this.#round = observation && rank !== undefined ? { ...input, observation, rank } : undefined;
     if (this.#round) this.#recordIncidents(this.#round);
@@ -158,7 +170,10 @@ export class Dispatcher {
     void this.#transmitter.deferred.flush(this.#receiver);
   }
 
-  /** Makes the changes that have lasted for `waitMs`. If a message is due then, all others go with it. */
+  /**
+   * Applies the changes that have persisted for `waitMs`. If that makes a message due, all other pending
+   * changes are applied too.
+   */
   #recordIncidents(round: SenderRound): void {
     const { observation, isCurrent, waitMs } = round;
     this.#log.edit(this.#ledger.read(this.#log.log, observation));
@@ -173,7 +188,7 @@ export class Dispatcher {
         observation,
         isCurrent,
         ages: this.#log,
-        tellsEach: this.#tellsEach,
+        sendsEachIncident: this.#sendsEachIncident,
         getsWarnings: this.#receiver.severity === "warning",
         opening: this.#opening,
         endingSinceMs: (key, group) =>
@@ -190,7 +205,7 @@ export class Dispatcher {
     const hadDue = this.#due.some(({ compared }) => !this.#refusals.has(compared.key));
     if (ripe.length === changes.length || hadDue) return;
     this.#findDue();
-    // The end of an event tells nothing, so no change goes early with it.
+    // The end of an event sends nothing, so it does not trigger the other changes.
     const tells = ({ compared, reported }: DueMessage) =>
       reported.length > 0 || !isEvent(compared.subject);
     if (!this.#nextNotification().some(tells)) return;
@@ -199,7 +214,7 @@ export class Dispatcher {
   }
 
   /** Alertmanager groups incidents itself. */
-  get #tellsEach(): boolean {
+  get #sendsEachIncident(): boolean {
     return this.#receiver.kind === "alertmanager";
   }
 
@@ -213,13 +228,13 @@ export class Dispatcher {
     const [{ observation }, { log }] = [round, this.#log];
     if (this.#compared?.round === round && this.#compared.log === log) return this.#compared.alerts;
     const inputs = [observation, log, this.#receiver];
-    if (this.#placed?.inputs.every((each, index) => each === inputs[index]) !== true) {
+    if (this.#assigned?.inputs.every((each, index) => each === inputs[index]) !== true) {
       const logged = readLog(log);
-      const [{ perMember }, listsAll] = [this.#receiver, this.#tellsEach];
-      const alerts = placeAlerts(observation.alerts, logged, { perMember, listsAll });
-      this.#placed = { inputs, alerts, logged };
+      const [{ perMember }, listsAll] = [this.#receiver, this.#sendsEachIncident];
+      const alerts = assignSlots(observation.alerts, logged, { perMember, listsAll });
+      this.#assigned = { inputs, alerts, logged };
     }
-    const { alerts, logged } = this.#placed!;
+    const { alerts, logged } = this.#assigned!;
     this.#compared = { round, log, alerts: compareAlerts(alerts, logged, observation, this.#log) };
     return this.#compared.alerts;
   }
@@ -240,7 +255,7 @@ export class Dispatcher {
       ages: this.#log,
       isCurrent: round.isCurrent,
       repeatMs: this.#receiver.repeatMs,
-      tellsEach: this.#tellsEach,
+      sendsEachIncident: this.#sendsEachIncident,
       waitMs: round.waitMs,
       endId: weightOf(String(serial), this.#host.self) * 2 ** 32,
     });
@@ -248,7 +263,7 @@ export class Dispatcher {
       `${state === "resolved"} ${state === "reminder"} ${message?.serial ?? 0} ${key}`;
     this.#waits.messages.keep(all.map(name));
     const lateMs = (due: DueMessage) => this.#waits.messages.read(name(due)) - due.delayMs;
-    // If one message is this node's to send, the others go with it.
+    // If this node should send one message, it sends the other ready messages with it.
     const isOwn = all.some((due) => lateMs(due) >= round.rank * TAKEOVER_MS);
     const ready = all.filter((due) => lateMs(due) >= 0);
     this.#due = isOwn ? ready : [];
@@ -260,7 +275,10 @@ export class Dispatcher {
     if (!this.#poster.isRetrying) this.health.reset();
   }
 
-  /** The alerts of the next notification: new ones before refused ones, with `split` the most urgent. */
+  /**
+   * The alerts for the next notification. New alerts come before refused ones. With `split`, only the most
+   * urgent alert is returned.
+   */
   #nextNotification(): readonly DueMessage[] {
     const fresh = this.#due.filter(({ compared }) => !this.#refusals.has(compared.key));
     const byKey = new Map(this.#due.map((due) => [due.compared.key, due]));
@@ -288,7 +306,8 @@ export class Dispatcher {
       }
     } else await this.#confirmTentative();
     await this.#keepPosted();
-    // A record that only this node had would be sent a second time if the node died and came back.
+    // Share the log now. If only this node had a record and then crashed, the notification would be sent
+    // twice.
     if (!this.#log.isExchanged) await this.#log.exchange();
     await this.#publish(health.isRetrying ? OUTAGE_PUBLISH_MS : rank * TAKEOVER_MS);
     this.#isSending = false;
@@ -334,7 +353,9 @@ export class Dispatcher {
     return true;
   }
 
-  /** Words some messages and sends them. It renews the turn meanwhile: a receiver may take minutes. */
+  /**
+   * Renders and sends some messages. It renews the turn in the meantime, because a receiver may take minutes.
+   */
   async #transmit(
     messages: readonly DueMessage[],
     view: LogView,
@@ -366,9 +387,9 @@ export class Dispatcher {
   }
 
   /**
-   * A node that has just reached its receiver after a retry or a slow connection may have been cut off,
-   * while the other senders have told the same messages and their ends. Its network works now, so it asks
-   * them before it writes, also those that it lists as failed.
+   * Returns the check that runs after connecting to the receiver. After a retry or a slow connection, this
+   * node may have been partitioned while the other senders sent these messages and their resolutions. The
+   * network works now, so it first asks those senders, including any that it considers failed.
    */
   #watchDue(messages: readonly DueMessage[]): IsStillDue {
     const { clock } = this.#host;
@@ -383,7 +404,10 @@ export class Dispatcher {
     };
   }
 
-  /** Takes over what fires in an Alertmanager. A message needs that to end the alerts that it replaces. */
+  /**
+   * Adopts the alerts that are firing in Alertmanager, so that a later message can end the alerts that it
+   * replaces.
+   */
   async #takeOver(): Promise<void> {
     const receiver = this.#receiver;
     if (receiver.kind !== "alertmanager" || this.#rank === undefined || !this.#round) return;
@@ -398,14 +422,15 @@ export class Dispatcher {
     const receiver = this.#receiver;
     if (receiver.kind !== "alertmanager" || this.#rank === undefined) return;
     const view = this.#view();
-    if (view && this.#placed !== this.#tracked) this.#poster.track(view);
-    this.#tracked = this.#placed;
+    if (view && this.#assigned !== this.#tracked) this.#poster.track(view);
+    this.#tracked = this.#assigned;
     await this.#poster.repeat(receiver, () => this.#view());
   }
 
   /**
-   * Finds out whether an isolated node is cut off or the last one that is up, while a message about absent
-   * members is not due yet. In the second case, those that have restarted by then are still reported.
+   * Checks whether an isolated node is partitioned or is the last one running, before a message about absent
+   * members is due. If it is the last one, members that restart before the message is sent are still
+   * reported.
    */
   async #confirmTentative(): Promise<void> {
     if (this.#findTentative().length > 0) await this.#confirmIsolation();
@@ -426,7 +451,10 @@ export class Dispatcher {
     return result;
   }
 
-  /** Whether the next notification may go, if this node is isolated and reports absent members in it. */
+  /**
+   * Whether the next notification may be sent. If it reports absent members and this node is isolated, the
+   * isolation is confirmed first.
+   */
   async #confirmAbsence(): Promise<boolean> {
     const reportsAbsence = this.#nextNotification()
       .some(({ compared, reported, ended }) =>
@@ -446,7 +474,7 @@ export class Dispatcher {
     if (clock.nowMs() < Math.max(this.#publishAtMs, this.#publishRetryAtMs)) return;
     try {
       await this.#log.publish();
-      if (!this.#tellsEach) await this.#ledger.write(this.#log.log);
+      if (!this.#sendsEachIncident) await this.#ledger.write(this.#log.log);
       this.#publishAtMs = undefined;
     } catch (error) {
       log.write("error", "store_failed", (error as Error).message, {
@@ -457,7 +485,10 @@ export class Dispatcher {
   }
 }
 
-/** A set gets another name when a further member joins it, so its time is that of the last one. */
+/**
+ * The stopwatch name of a group. It changes when another member joins a set, so the stopwatch measures from
+ * the last member.
+ */
 function nameGroup(key: string, { record }: IncidentGroup): string {
   return `${key} ${record.node} ${countMembers(record)}`;
 }

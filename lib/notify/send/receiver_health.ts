@@ -46,7 +46,7 @@ export class ReceiverHealth {
     return this.#host.clock.nowMs() >= this.#retry.atMs && !this.isAskedToWait;
   }
 
-  /** Whether the time of a `Retry-After` lasts. */
+  /** Whether a `Retry-After` delay is still running. */
   get isAskedToWait(): boolean {
     return this.#host.clock.nowMs() < this.#retryAfterAtMs;
   }
@@ -83,8 +83,8 @@ export class ReceiverHealth {
   }
 
   /**
-   * The receiver has refused a message in all its forms. It counts as down until it accepts one; not
-   * again for a retry of that message, since it may well accept all others.
+   * The receiver has refused all forms of a message. It counts as down until it accepts a message. A refused
+   * retry does not mark it as down again, because it may accept all other messages.
    */
   rejected({ reason }: DeliveryFailure, fields: LogFields, { isRetry = false } = {}): void {
     this.#counts.failed++;

@@ -1,6 +1,6 @@
 /**
- * The alerts that a receiver has refused. They have not been sent, so they stay due; but they are tried
- * apart from the others, so that one which the receiver will never accept holds up nothing.
+ * The alerts that a receiver has refused. They remain due, but are retried separately from other alerts. An
+ * alert that the receiver will never accept therefore blocks nothing.
  * @module
  */
 import type { Clock } from "../../runtime/runtime.ts";
@@ -10,14 +10,14 @@ const RETRY_MS = { first: 60_000, max: 15 * 60_000 };
 /** The most retries that may be refused between two pauses. */
 const RETRIES_MAX = 4;
 
-/** When one sender tries which refused alerts again. */
+/** Decides when one sender retries which refused alerts. */
 export class Refusals {
   readonly #clock: Clock;
   /** The keys of the alerts, the next to try first. */
   #keys = new Set<string>();
   /**
-   * How many share a notification. A refusal halves it, which isolates the cause, and it doubles when
-   * some have got through.
+   * How many refused alerts are retried in one notification. A refusal halves the number, to isolate the
+   * cause. It doubles when some are accepted.
    */
   #batchSize = Infinity;
   #pauseMs = 0;
@@ -50,7 +50,7 @@ export class Refusals {
     const isRetry = this.hasAll(keys);
     for (const key of keys) this.#keys.delete(key);
     for (const key of keys) this.#keys.add(key);
-    // Further alerts join the queue, and do not put off those before them.
+    // New alerts join the queue without delaying the alerts before them.
     if (!isFirst && !isRetry) return;
     this.#batchSize = Math.ceil(keys.length / 2);
     if (isRetry && ++this.#retries < Math.min(RETRIES_MAX, this.#keys.size)) return;

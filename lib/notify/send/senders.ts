@@ -1,6 +1,7 @@
 /**
- * Which nodes send to a receiver. Any number of nodes may have it; up to three of them enter their names
- * in a replicated list, and only these read the status. They are ranked by rendezvous hashing.
+ * Selects the nodes that send to a receiver. Any number of nodes may have the receiver configured. Up to
+ * three of them add their names to a replicated list, and only those nodes read the status. They are ranked
+ * by rendezvous hashing.
  * @module
  */
 import { openMap } from "../../cluster/replication/open_map.ts";
@@ -14,7 +15,7 @@ import type { Clock } from "../../runtime/runtime.ts";
 
 /** Maximum senders of one receiver. */
 export const SENDERS_MAX = 3;
-/** A node takes a free place after this time for each doubling of its rank among all members. */
+/** A node waits this long for each doubling of its rank among all members before it claims a free slot. */
 const CLAIM_STEP_MS = 1_000;
 const NAMES = list(text({ min: 1, max: NAME_MAX_BYTES }), SENDERS_MAX);
 
@@ -39,7 +40,7 @@ export class Senders {
   readonly #map: ReplicatedMap;
   readonly #members: UpMembers;
   readonly #clock: Clock;
-  /** By receiver with a free place: when this node takes it. */
+  /** For each receiver with a free slot: when this node will claim it. */
   readonly #claimAtMs = new Map<string, number>();
 
   /** Opens the map. Raises `StoreError` and `WireError`. */
@@ -67,8 +68,8 @@ export class Senders {
   }
 
   /**
-   * The rank of this node for a receiver that it has, from 0; undefined if it is no sender. It takes a
-   * free place in time, and counts as a sender from then on even if its disk refuses the entry.
+   * This node's rank for one of its receivers, from 0; undefined if it is not a sender. The node claims a
+   * free slot after a delay. From then on it acts as a sender, even if the entry cannot be written to disk.
    */
   claim(key: string): number | undefined {
     const { self } = this.#members;
@@ -108,7 +109,7 @@ export class Senders {
     this.#write(key, this.others(key));
   }
 
-  /** Keeps 10,000 nodes with one configuration from writing at once. */
+  /** Staggers the claims, so that 10,000 nodes with the same configuration do not write at once. */
   #claimDelayMs(key: string): number {
     const own = weightOf(key, this.#members.self);
     const rank = this.#members.up().filter((name) => weightOf(key, name) > own).length;

@@ -1,5 +1,5 @@
 /**
- * Measures for how long each of some conditions has held without a break.
+ * Measures how long each of several conditions has been true without interruption.
  * @module
  */
 import type { Clock } from "../../runtime/runtime.ts";
@@ -13,7 +13,7 @@ export class Stopwatches {
     this.#clock = clock;
   }
 
-  /** Starts those of `names` that do not run, and stops all others. */
+  /** Starts the stopwatches in `names` that are not running, and stops all others. */
   keep(names: readonly string[]): void {
     const nowMs = this.#clock.nowMs();
     this.#startsMs = new Map(names.map((name) => [name, this.#startsMs.get(name) ?? nowMs]));

@@ -15,7 +15,7 @@ import type { IsStillDue } from "../receivers/deliver.ts";
 export interface FailedTransmission {
   readonly failure: DeliveryFailure;
   readonly isRefused: boolean;
-  /** Set if it has accepted a part of what it has refused. */
+  /** Set if the receiver accepted a part of the message. */
   readonly isPartial?: boolean;
 }
 
@@ -23,7 +23,7 @@ export interface FailedTransmission {
 export class Transmitter {
   readonly #host: ChannelHost;
   readonly #health: ReceiverHealth;
-  /** The last notification of which a form was refused, and the first form that was not. */
+  /** The last notification that had to be shortened, and the index of its first form that was not refused. */
   #shortened = { id: "", form: 0 };
 
   /** The mail that only some recipients have got. */

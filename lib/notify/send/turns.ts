@@ -1,7 +1,8 @@
 /**
- * Keeps the senders of a receiver from sending at the same moment, as their retries could when it
- * comes back. The first sender gives out turns and passes on the newest ledger of older senders with each. A node that
- * gets no answer sends all the same: a duplicate is better than no notification.
+ * A lock that keeps the senders of a receiver from sending at the same time, for example when their retries
+ * coincide after an outage. The first sender grants the lock, which is called a turn. Each message also
+ * carries the newest ledger, for older senders. A node that gets no response sends anyway, because a
+ * duplicate is better than a lost notification.
  * @module
  */
 import { ENTRY, type Entry, ENTRY_NAME } from "../../cluster/replication/entry.ts";
@@ -15,7 +16,7 @@ const TURN_MS = 15_000;
 /** Time between two renewals of a turn. */
 export const RENEW_MS: number = TURN_MS / 3;
 
-/** A request for a turn, its return, or the answer, with the newest ledger of who sends it. */
+/** A request for a turn, its release, or the response. It includes the newest ledger that its sender has. */
 export interface TurnMessage {
   readonly receiver: string;
   /** In a request, whether the caller wants the turn; in the answer, whether it has it. */

@@ -21,7 +21,7 @@ import { END_TEXTS } from "./wording.ts";
 /** Maximum alerts of single members for one schedule and severity. Further members share an alert. */
 export const MEMBER_ALERTS_MAX = 5_000;
 
-/** A member that is up has dropped a repair by this time. */
+/** By this time, a live member has removed a repair from its summary. */
 const EVENT_MAX_MS = REPAIR_NEWS_MS + 10 * 60_000;
 
 /** One alert that fires in Alertmanager. */
@@ -76,7 +76,7 @@ export function listFiringSets(
     if (labels.node) take(labels.schedule, labels.severity);
   }
   const sizeOf = ({ alert }: ComparedAlert) => alert?.incidents.length ?? 0;
-  // A failure of few members gets its places before one of many.
+  // Alerts with few members get their slots first.
   for (const { key, subject, alert, groups } of open.sort((a, b) => sizeOf(a) - sizeOf(b))) {
     const [message, about] = [due?.get(key), { ...alert, ...subject }];
     const lasting = groups.filter((group) => !message?.ended.includes(group));
@@ -92,7 +92,8 @@ export function listFiringSets(
         const id = `${key} ${incident.id}`;
         const known = before.get(id)?.set;
         if (known === undefined && (isPending || node === "")) continue;
-        // The log keeps an event until its member has dropped it, which one that is down does not.
+        // The log keeps an event until its member drops it. A member that is down never does, so stop posting
+        // it.
         if (isEvent(subject) && !isNews && !isWaning && group.ageMs > EVENT_MAX_MS) continue;
         if (known === undefined && !take(subject.schedule, severity)) {
           rest.push({ ...incident, severity });

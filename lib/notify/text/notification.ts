@@ -19,7 +19,10 @@ import {
 } from "./wording.ts";
 
 const LINES_MAX = 30;
-/** More warnings of one schedule are an audit, as on the page. Critical alerts are listed if they can be. */
+/**
+ * If a schedule has more warnings than this, they are collapsed, as in the web UI. Critical alerts are listed
+ * as long as they fit.
+ */
 const UNFOLDED_MAX = { warning: 8, critical: LINES_MAX };
 /** Slack recommends 4,000 characters at most, and Telegram refuses more than 4,096. */
 const CHAT_TEXT_BYTES = 4_000;
@@ -49,7 +52,7 @@ export function composeNotification(
   serial: number,
   { cluster, receiver, sender, wallMs }: NotificationHeader,
 ): Notification {
-  // Another sender may know another start, and have another page.
+  // Exclude these fields from the id, because another sender may have a different start time or web UI URL.
   const shared = alerts.map((
     { started_at: _at, ended_at: _end, url: _url, description: _text, ...news },
   ) => news);
@@ -92,8 +95,8 @@ export function composeTest(envelope: NotificationHeader, url?: string): Notific
 }
 
 /**
- * A notification and its shorter forms, the longest first. The last one has no reasons, titles and
- * descriptions, in case it is their words that the receiver refuses.
+ * A notification and its shorter forms, longest first. The last form has no reasons, titles or descriptions,
+ * in case the receiver rejects their content.
  */
 export function listForms(full: Notification, textBytes = Infinity): Notification[] {
   const brief = full.alerts.map((news) => ({ ...news, reasons: news.reasons.slice(0, 1) }));
@@ -135,14 +138,14 @@ export function makeSubjectLine(
 }
 
 /**
- * Keeps a chat service from notifying those whom a text seems to mention: `<!channel>` in Slack, and
- * `@channel`, `@everyone` or `@name` in Mattermost and Discord. It inserts a space of zero width.
+ * Prevents a chat service from treating text as a mention, by inserting a zero-width space. This covers
+ * `<!channel>` in Slack, and `@channel`, `@everyone` and `@name` in Mattermost and Discord.
  */
 export function withoutMentions(text: string): string {
   return text.replaceAll(/(?<![\p{L}\p{N}])@|@(?=all|channel|everyone|here)|<(?=!)/giu, "$&\u200b");
 }
 
-/** A text as the webhooks of chat services take it. */
+/** A string as the webhooks of chat services take it. */
 export function escapeForChat(text: string): string {
   return withoutMentions(
     text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;"),
@@ -150,8 +153,8 @@ export function escapeForChat(text: string): string {
 }
 
 /**
- * One line for each alert, within `maxBytes` also if it is escaped. Indented lines under it have its
- * advice; if they do not fit, only the most urgent alert keeps them.
+ * Renders one line for each alert, with its advice indented below. The result fits in `maxBytes` even after
+ * escaping. If the advice does not fit, only the most urgent alert keeps it.
  */
 function renderText(
   alerts: readonly AlertNews[],
@@ -189,7 +192,7 @@ function renderText(
   return text;
 }
 
-/** The alerts that get a line, each with the further ones of its audit that are only counted. */
+/** The alerts that get their own line. Each is mapped to the similar alerts that are collapsed into it. */
 function foldAudits(alerts: readonly AlertNews[]): Map<AlertNews, readonly AlertNews[]> {
   const keyOf = ({ kind, schedule, state, severity, ended, node, over }: AlertNews) =>
     JSON.stringify([kind, schedule, state, severity, ended, node, over]);
@@ -201,7 +204,7 @@ function foldAudits(alerts: readonly AlertNews[]): Map<AlertNews, readonly Alert
   }));
 }
 
-/** The indented line for the further alerts of an audit; none without such alerts. */
+/** The indented line that counts the collapsed alerts; none if there are no such alerts. */
 function describeFolded(alerts: readonly AlertNews[]): string[] {
   if (alerts[0] === undefined) return [];
   const { schedule, state } = alerts[0];
@@ -213,7 +216,9 @@ function describeFolded(alerts: readonly AlertNews[]): string[] {
   ];
 }
 
-/** The most urgent alerts first. Schedules take turns, so that none crowds out another. */
+/**
+ * Sorts the most urgent alerts first. Schedules alternate, so that one schedule cannot crowd out the others.
+ */
 function byUrgency(alerts: readonly AlertNews[]): AlertNews[] {
   const groups = Map.groupBy(alerts, (news) => `${rankUrgency(news)} ${news.schedule}`);
   return [...groups.values()].flatMap((group) => group.map((news, turn) => ({ news, turn })))

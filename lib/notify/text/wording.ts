@@ -60,7 +60,8 @@ export function groupReasons(incidents: readonly Named[]): ReasonGroup[] {
     .slice(0, REASONS_MAX).map(({ reason, group }) => {
       const names = new Set(group.map(({ node }) => node));
       return {
-        // What is new must be told, such as each line of a log with new words. Its member has bounded that.
+        // Do not truncate new content, such as log lines with a new wording. The member has already limited
+        // its size.
         reason: group[0]!.news !== undefined || findNews({ reason })
           ? reason
           : truncateUtf8(reason, REASON_BYTES).text,
@@ -91,7 +92,10 @@ function describeEvent(news: AlertNews): string {
   return describeAlerts([{ ...news, severity: "critical" }]);
 }
 
-/** An end without a recovery. It names its members, or it would read as if alerts were switched off. */
+/**
+ * Describes an end that is not a recovery. It names the members, so that it does not read as if alerting were
+ * switched off.
+ */
 function describeEnd(news: AlertNews): string {
   const [{ ended, node, nodes = [], count }, { topic, returns, affectsAll }] = [
     news,
@@ -123,7 +127,7 @@ function isFlapping(news: AlertNews): boolean {
   return findRules(news).checkFlaps === true && news.state === "flapping" && !news.recurring;
 }
 
-/** Whether `describeAlerts` can say an alert. */
+/** Whether `describeAlerts` can describe this alert. */
 export function isInHeadline(news: AlertNews): boolean {
   return news.state !== "resolved" && !news.over && !findRules(news).problem && !isFlapping(news);
 }
@@ -187,7 +191,10 @@ export function describeMembers(news: AlertNews, { afterHeadline = false } = {})
   return printable(parts.filter(Boolean).join("; "));
 }
 
-/** The command that ends a drain. It names a single member, if a shell takes the name as it is. */
+/**
+ * The command that ends a drain. It includes the name of a single member, if that name needs no shell
+ * quoting.
+ */
 function describeDrainEnd(news: AlertNews): string {
   const { text, count } = nameMembers([news]);
   const name = count === 1 && /^[\w.-]+$/.test(text) ? text : "NAME";
@@ -240,8 +247,8 @@ export function makeHeadline(news: AlertNews): string {
 }
 
 /**
- * The indented lines under an alert that lasts: since when, what to do, and its link. An alert
- * without description and link has none.
+ * The indented lines under an open alert: its start, the check's description, and its link. There are none if
+ * the alert has neither a description nor a link.
  */
 export function listAdvice(news: AlertNews, cut: (description: string) => string): string[] {
   const { state, description, url, started_at: at } = news;

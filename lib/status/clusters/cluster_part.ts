@@ -1,5 +1,5 @@
 /**
- * The part of one cluster in a result on several.
+ * One cluster's part of the result of a command that ran on several clusters.
  * @module
  */
 import { printable } from "../../base/printable.ts";
@@ -10,9 +10,11 @@ import type { Verdict } from "../verdict.ts";
 /** Why a cluster has no result, or only a part of it. */
 export interface ClusterGap {
   /**
-   * `unreached`: its daemon gave no answer, or not all of it. `refused`: the command does not apply to
-   * it. `not_started`: an earlier cluster has failed. `not_selected`: the target selects none of its
-   * members, which is no problem while it selects some elsewhere.
+   * - `unreached`: its daemon did not respond, or the response was incomplete.
+   * - `refused`: the command does not apply to this cluster.
+   * - `not_started`: the command has failed on an earlier cluster.
+   * - `not_selected`: the target selects none of its members. That is an error only if the same is true of
+   *   all clusters.
    */
   readonly state: "unreached" | "refused" | "not_started" | "not_selected";
   readonly reason?: string | undefined;
@@ -25,15 +27,15 @@ export interface ClusterPart<Report> {
   readonly gap?: ClusterGap | undefined;
 }
 
-/** The name of a member or a batch among several clusters. No cluster has a slash in its name. */
+/** Prefixes the name of a member or batch with its cluster. A cluster name cannot contain a slash. */
 export function qualifyName(cluster: string, name: string): string {
   return `${cluster}/${name}`;
 }
 
-/** The order in which verdicts win. */
+/** The verdicts, from worst to best. */
 export const VERDICTS_WORST_FIRST: readonly Verdict[] = ["incomplete", "fail", "warning", "pass"];
 
-/** The heading over the clusters with a gap, and the verdict that it gives. */
+/** For each kind of gap: its heading, and the verdict that it causes. */
 const GAPS: Readonly<Record<ClusterGap["state"], readonly [head: string, Verdict | undefined]>> = {
   unreached: ["not reached", "incomplete"],
   refused: ["refused", "incomplete"],
@@ -49,7 +51,7 @@ export function clusterVerdict(
   return gap === undefined ? own : GAPS[gap.state][1];
 }
 
-/** The worst of some verdicts. If none counts, nothing has passed, and that is incomplete. */
+/** The worst of some verdicts. If all are undefined, nothing has passed, so the result is `incomplete`. */
 export function worstVerdict(verdicts: readonly (Verdict | undefined)[]): Verdict {
   return VERDICTS_WORST_FIRST.find((verdict) => verdicts.includes(verdict)) ?? "incomplete";
 }

@@ -6,27 +6,30 @@ import type { Integer } from "../records/json_types.ts";
 import { EXIT_STATUS_OF, type Verdict } from "../verdict.ts";
 import { type ClusterPart, clusterVerdict, worstVerdict } from "./cluster_part.ts";
 
-/** One of several clusters. Beside these fields it has those of the command's document on one cluster. */
+/**
+ * The result on one of several clusters. It also has all the fields that the command prints for a single
+ * cluster.
+ */
 export interface ClusterRecord {
-  /** Its name in `-cluster`. */
+  /** The name of the cluster, as given in `-cluster`. */
   readonly cluster: string;
   /** `answered`, `unreached`, `refused`, `not_started` or `not_selected`. */
   readonly state: string;
-  /** Why it has not answered. */
+  /** Why the cluster has no result. */
   readonly reason?: string;
-  /** Absent if the target selects none of its members. */
+  /** Absent if the target selects no member of this cluster. */
   readonly verdict?: Verdict;
-  /** The exit status of that verdict. */
+  /** The exit code that corresponds to `verdict`. */
   readonly exit_status?: Integer;
 }
 
-/** The document of a command on several clusters. */
+/** The output of a command that ran on several clusters. */
 export interface ClustersRecord {
-  /** The worst verdict of a cluster. */
+  /** The worst of the clusters' verdicts. */
   readonly verdict: Verdict;
-  /** The exit status of `gcheck`. */
+  /** The exit code of `gcheck`. */
   readonly exit_status: Integer;
-  /** For batches and the status: the sums of the clusters' summaries. */
+  /** For batches and `gcheck status`: the sum of the `summary` fields of all clusters. */
   readonly summary?: Readonly<Record<string, Integer>>;
   /** In the order of `-cluster`. */
   readonly clusters: readonly ClusterRecord[];
@@ -56,7 +59,7 @@ export function clustersRecord(parts: readonly ClusterPart<ClusterJson>[]): Clus
       verdict,
       exit_status: verdict && EXIT_STATUS_OF[verdict],
     };
-    // The head comes first, and wins.
+    // The fields of `head` come first in the output, and override fields with the same names.
     return Object.assign({ ...head }, own, head);
   });
   const verdict = worstVerdict(clusters.map(({ verdict }) => verdict));
@@ -68,7 +71,7 @@ export function clustersRecord(parts: readonly ClusterPart<ClusterJson>[]): Clus
   };
 }
 
-/** The lines of `-output jsonl`: those of each cluster with its name, and one for each gap. */
+/** The lines of `-output jsonl`: each cluster's lines with its name added, and one line for each gap. */
 export function clustersLines(parts: readonly ClusterPart<ClusterJson>[]): object[] {
   return parts.flatMap(({ cluster, report, gap }) => [
     ...(report === undefined || gap?.state === "not_selected"

@@ -9,10 +9,10 @@ import { screenContent, screenText, type StatusScreenOptions } from "../text/sta
 import { type ClusterPart, qualifyName } from "./cluster_part.ts";
 import { joinReports } from "./joined_report.ts";
 
-/** More clusters are only counted in the headline. */
+/** The headline names at most this many clusters, and otherwise counts them. */
 const NAMED_MAX = 3;
 
-/** The text and the exit status. The headline starts with the clusters that give no status. */
+/** The text and the exit code. The headline starts with the clusters that returned no status. */
 export function clustersOnScreen(
   parts: readonly ClusterPart<FleetStatus>[],
   options: StatusScreenOptions,
@@ -29,7 +29,7 @@ export function clustersOnScreen(
   const down = contents.flatMap(({ cluster, content }) =>
     content?.down.map((each) => ({ ...each, node: qualifyName(cluster, each.node) })) ?? []
   );
-  // Of the schedules with one name, a paused one wins: the notes say where it is.
+  // If a schedule with this name is paused in any cluster, show it as paused. The notes say where.
   const all = contents.flatMap(({ content }) => content?.schedules ?? [])
     .sort((a, b) => Number(a.state === "paused") - Number(b.state === "paused"));
   const schedules = [...new Map(all.map((each) => [each.name, each])).values()];

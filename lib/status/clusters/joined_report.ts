@@ -1,6 +1,6 @@
 /**
- * One report on several clusters. It names each member `CLUSTER/NAME`, so that the formats of one
- * cluster show equal results once. Its counts are the sums, and its verdict is the worst one.
+ * Merges the reports of several clusters into one. Each member is named `CLUSTER/NAME`, so that the formats
+ * for a single cluster can group equal results. The counts are summed, and the worst verdict wins.
  * @module
  */
 import type { CheckResult } from "../../model/check.ts";
@@ -18,10 +18,9 @@ import {
   worstVerdict,
 } from "./cluster_part.ts";
 
-/** Up to this many clusters have a line each for their counts, without `-v`. */
+/** Without `-v`, each cluster gets its own line of counts only if there are at most this many clusters. */
 const LISTED_MAX = 10;
 
-/** Options of `joinReports`. */
 export interface JoinOptions extends NoteOptions {
   /** Whether the reports are of `gcheck status`, and not of batches. */
   readonly isStatus?: boolean;
@@ -86,7 +85,7 @@ export function countLine(cluster: string, report: BatchReport, noun?: string): 
   return `${cluster}: ${label}  ${summaryText(report, noun)}`;
 }
 
-/** A line for each cluster that has answered; for each verdict if they are many. */
+/** A line for each cluster that has responded. If there are many clusters, a line for each verdict. */
 function countLines(
   parts: readonly ClusterPart<BatchReport>[],
   { verbose, noun }: JoinOptions,

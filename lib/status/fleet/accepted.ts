@@ -1,6 +1,7 @@
 /**
- * Accepted findings. A member shows them as planned skips, so that every reader of its state counts
- * them as successes, also one without `silence_kinds`. What it stores stays as it was found.
+ * Applies `gcheck accept` to a member's results. The member reports an accepted failure as a planned skip, so
+ * that every reader counts it as a success, even a release without `silence_kinds`. The stored results keep
+ * the original failure.
  * @module
  */
 import { printable } from "../../base/printable.ts";
@@ -9,7 +10,7 @@ import { excuseFailures } from "../outcomes.ts";
 import { covers, type SilenceInfo } from "../silence_model.ts";
 import { isoTime } from "../text/times.ts";
 
-/** The runs of a member, with the failures that some silences cover as accepted. */
+/** Returns a member's runs with the failures that the silences cover marked as accepted. */
 export function withAccepted(
   runs: readonly RunState[],
   node: string,

@@ -5,7 +5,10 @@
 import type { OwnState } from "../fleet_model.ts";
 import type { ScheduleInfo } from "../schedule_model.ts";
 
-/** The names of those of `schedules` that are neither paused nor jobs, and lack a recent run of their version. */
+/**
+ * The names of the schedules that have no recent run of their current version. Paused schedules and jobs are
+ * excluded.
+ */
 export function listAwaited(
   { runs, waiting }: OwnState,
   schedules: readonly ScheduleInfo[],

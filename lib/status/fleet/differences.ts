@@ -1,10 +1,9 @@
 /**
- * The rule of `same`: a check fails on the members whose value differs from that of the majority.
+ * Implements `same`: a check fails on the members whose value differs from the majority's value.
  *
- * Only the verdict has such a failure. The member itself has passed, so it starts no repair and stays
- * healthy. A difference is lasting, so that it alerts, only while the members are not being changed.
- *
- * A member that is down or in maintenance keeps its last vote, so that its absence changes no verdict.
+ * The failure exists only in the fleet's verdict. On the member itself the check has passed, so the member
+ * starts no repair and stays healthy. A difference alerts only while no change is being rolled out. A member
+ * that is down or in maintenance keeps its last vote, so that its absence does not change the verdict.
  * @module
  */
 import { REASON_MAX_BYTES } from "../../base/limits.ts";
@@ -24,16 +23,16 @@ import { allChecks, type ScheduledCheck, type ScheduleInfo } from "../schedule_m
 import { type SilenceInfo, withEffect } from "../silence_model.ts";
 import type { Coded } from "../../model/outcome_code.ts";
 
-/** What the check types compare. */
+/** For each check type: the noun for the value that it compares. */
 const NOUNS: Readonly<Record<string, string>> = {
   file_exists: "content",
   package: "version",
   command: "output",
 };
-/** The groups that a reason names, and the names or ranges of names of each. */
+/** Maximum number of groups that a reason lists, and of names or name ranges in each group. */
 const GROUPS_MAX = 4;
 const NAMES_MAX = 3;
-/** How much later than the first member another one may begin a run of a job, by its own clock. */
+/** Maximum time between the first and the last member's start of the same job run, each by its own clock. */
 const JOB_SPREAD_S = 60;
 
 /** The value of one check on one member. */
@@ -49,12 +48,12 @@ interface Ballot {
 /** The failures that the comparison adds, by member and then by schedule. */
 export type Differences = ReadonlyMap<string, ReadonlyMap<string, readonly CheckState[]>>;
 
-/** Stands for the name of a check in a summary. It is part of the protocol between nodes. */
+/** The hash that replaces a check's name in a summary. It is part of the protocol between nodes. */
 export function comparedKey(check: string): number {
   return weightOf("same", check) * 2 ** 32;
 }
 
-/** Stands for an earlier value of a member. It is part of the protocol between nodes. */
+/** The hash that replaces a member's earlier value. It is part of the protocol between nodes. */
 export function hashValue(value: string): number {
   return weightOf("value", value) * 2 ** 32;
 }
@@ -72,7 +71,7 @@ export function findDifferences(
     let jobSinceS = Infinity;
     for (const member of members) {
       if (!member.schedules.includes(info.name)) continue;
-      // A suspicion is often refuted.
+      // A suspect member still counts, because most suspicions are refuted.
       const isCurrent = (!member.stale || member.state === "suspect") &&
         !member.overdue.includes(info.name);
       const [run, isAvailable] = [runOf(member, info), isCurrent && !isInMaintenance(member)];
@@ -107,7 +106,9 @@ export function findDifferences(
   return found;
 }
 
-/** A run of a member, in which the checks that differ fail, unless that is accepted. */
+/**
+ * Returns a member's run with the checks that differ marked as failed, or as accepted if a silence says so.
+ */
 export function withDifferences(
   run: RunState,
   node: string,
@@ -121,7 +122,7 @@ export function withDifferences(
   for (const state of found) {
     const index = checks.findIndex(({ result }) => result.check === state.result.check);
     const own = checks[index];
-    // A run that is newer than the compared one may have a failure of its own.
+    // This run may be newer than the compared run, and the check may have failed by itself since then.
     if (counts.pass === 0 || own !== undefined && own.result.outcome.status !== "pass") continue;
     counts.pass--;
     counts[state.result.outcome.status]++;
@@ -150,9 +151,9 @@ function isBeingChanged(info: ScheduleInfo, members: readonly MemberStatus[]): b
 interface Comparison {
   readonly info: ScheduleInfo;
   readonly check: ScheduledCheck;
-  /** Those members, in words that follow "members". */
+  /** Describes the members that are compared, such as ` with role=web`. It follows the word "members". */
   readonly scope: string;
-  /** A difference that began at this Unix time or later may be the work of a roll-out or a job. */
+  /** A difference that began at or after this Unix time may have been caused by a roll-out or a job. */
   readonly plannedFromS: number;
 }
 
@@ -164,12 +165,13 @@ function compare(ballots: readonly Ballot[], comparison: Comparison): [string, C
   const groups = [...Map.groupBy(ballots, ({ vote }) => vote).values()]
     .sort((a, b) => b.length - a.length);
   const majority = findMajority(groups);
-  // A value that spreads may become the majority. One that a single member has delays only its alert.
+  // A new value that is spreading may still become the majority, so it delays all alerts. A new value on a
+  // single member delays only that member's alert.
   const isSpreading = groups.some((group) =>
     (majority === undefined || group.length > 1) &&
     group.some(({ compared, isPresent }) => isPresent && compared.settling > 0)
   );
-  // The absent members may only have missed a change, so their votes alone begin no alert.
+  // Absent members may simply have missed a change, so their votes alone do not start an alert.
   const isDisputed = groups.filter((group) => group.some(({ isPresent }) => isPresent)).length > 1;
   const othersSinceS = findStartS(ballots, majority);
   const usual = majority && hashValue(majority[0]!.vote);
@@ -177,7 +179,8 @@ function compare(ballots: readonly Ballot[], comparison: Comparison): [string, C
   return ballots.filter(({ compared }) => compared.value !== majority?.[0]?.vote)
     .map(({ member, compared, isPresent }) => {
       const { former, firstS = compared.sinceS } = compared;
-      // A member that goes from one wrong value to another has differed since it left the usual one.
+      // If a member changes from one wrong value to another, it has differed since it last had the majority's
+      // value.
       const leftS = former?.find(({ hash }) => hash === usual)?.untilS ?? firstS;
       const isLasting = isPresent && isDisputed && !isSpreading && compared.settling === 0 &&
         Math.max(compared.sinceS, othersSinceS) < plannedFromS;
@@ -197,8 +200,8 @@ function compare(ballots: readonly Ballot[], comparison: Comparison): [string, C
 }
 
 /**
- * Since when a value has had the majority of the members that had a value at that time, or since when none
- * has: that began with the last change. In Unix seconds.
+ * The Unix time, in seconds, since which the majority's value has had the majority. Only members that had a
+ * value at that time count. If there is no majority, returns the time of the last change.
  */
 function findStartS(ballots: readonly Ballot[], majority: readonly Ballot[] | undefined): number {
   const listStarts = (some: readonly Ballot[]) => some.map(({ compared }) => compared.sinceS);
@@ -213,7 +216,10 @@ function findStartS(ballots: readonly Ballot[], majority: readonly Ballot[] | un
   })!;
 }
 
-/** Gives the reason for a value. No reason has a digest, against which a file could be guessed. */
+/**
+ * Returns a function that builds the reason for a value. Reasons omit digests, which would let a reader guess
+ * a file's content.
+ */
 function explainer(
   groups: readonly (readonly Ballot[])[],
   majority: readonly Ballot[] | undefined,

@@ -1,5 +1,5 @@
 /**
- * The checks of jobs that are due, and the members that stay drained, for the status and for alerts.
+ * Describes jobs with pending work and members that stay drained, for the status and for alerts.
  * @module
  */
 import { type CheckResult, isDue } from "../../model/check.ts";
@@ -7,10 +7,13 @@ import type { FleetStatus, MemberStatus } from "../fleet_model.ts";
 import { describeNames } from "../name_list.ts";
 import { timeText } from "../text/times.ts";
 
-/** A failure as planned work: a planned skip, which readers of all releases count as a success. */
+/**
+ * Marks a failure as work that a job will do. It becomes a planned skip, which all releases count as a
+ * success.
+ */
 export function dueResult(result: CheckResult): CheckResult {
   const { status, reason: found = "" } = result.outcome;
-  // Only a check that depends on a due one is skipped, and that one has not failed.
+  // A skipped check has not failed itself: it only depends on a check that is due.
   const reason = status === "skipped" ? "it waits for a check that is due" : found;
   return { ...result, outcome: { status: "skipped", reason, planned: true, due: true } };
 }
@@ -22,7 +25,7 @@ export function dueCount({ members }: FleetStatus): { due?: number } {
   return length === 0 ? {} : { due: length };
 }
 
-/** A line for each job, with its last and its next run. `future` formats the time of that one. */
+/** A line for each job, with its last and next run. `future` formats the time of the next run. */
 export function describeJobs(
   { members, schedules }: FleetStatus,
   future: (timeMs: number) => string,
@@ -40,14 +43,16 @@ export function describeJobs(
   });
 }
 
-/** What follows the failure of a member that stays drained: who waits behind it, and how to retry. */
+/**
+ * The advice after the failure of a member that stays drained: which members wait for it, and how to retry.
+ */
 export function describeRetry(
   member: MemberStatus,
   status: Pick<FleetStatus, "members" | "schedules">,
 ): string {
   const retry = describeNextTry(member, status);
   if (member.state !== "failed" && member.state !== "left") return retry;
-  // HAProxy keeps the last answer of an agent that is down.
+  // While an agent is down, HAProxy keeps using its last reply.
   return `${retry}; its daemon is down, so an agent-check stays at drain: start the daemon, or ` +
     `send HAProxy "set server BACKEND/${member.name} state ready"`;
 }

@@ -1,13 +1,13 @@
 /**
- * Distinguishes a change of a member's state from a repetition of it.
+ * Detects whether a member's state has really changed, or was only reported again.
  * @module
  */
 import type { MemberStatus, OwnState } from "../fleet_model.ts";
 import { criticalSeries } from "../outcomes.ts";
 
 /**
- * A text that differs if two summaries differ in more than times and durations. Runs in a row count up
- * to the number that a schedule alerts after.
+ * A string that changes when a summary changes, ignoring times and durations. Consecutive runs are counted
+ * only up to the schedule's `-alert-after`.
  */
 export function fingerprintOf(
   state: OwnState | MemberStatus,

@@ -1,5 +1,5 @@
 /**
- * The status of the fleet as a report, so that it has the formats and exit statuses of a batch.
+ * Converts the status of the fleet to a report, so that it has the same formats and exit codes as a batch.
  * @module
  */
 import {
@@ -34,7 +34,7 @@ import { silenceText } from "../text/silences.ts";
 import { timeText } from "../text/times.ts";
 import { type BatchCounts, EXIT_STATUS_OF } from "../verdict.ts";
 
-/** Shown in place of a check's name for the checks that a summary had no room for. */
+/** Shown in place of a check's name for the checks that did not fit into a member's summary. */
 const MORE_LABEL = "(more)";
 const PASS = { status: "pass" } as const;
 
@@ -62,7 +62,7 @@ export interface StatusResult {
   readonly result: CheckResult;
   /** Absent if the summary has no details of the check. */
   readonly state?: CheckState;
-  /** What the summary has in place of `state`, unless the check passes. */
+  /** The short form that the summary has if it lacks `state`. Absent if the check passes. */
   readonly finding?: Finding;
 }
 
@@ -115,8 +115,9 @@ export function fleetReport(status: FleetStatus, time: NoteTimes = DATES): Batch
 }
 
 /**
- * A member whose runs show each check that is being repaired as the present run has found it. A check
- * that was failing before keeps its state, which says since when, but is no longer held.
+ * Returns the member with each check that is being repaired shown as the current run found it. A check that
+ * was already failing keeps its state, which has the start of the failure, but is no longer marked as
+ * blocked.
  */
 export function withRepairs(member: MemberStatus): MemberStatus {
   const runs = member.runs.map((run) => {
@@ -139,7 +140,7 @@ export function withRepairs(member: MemberStatus): MemberStatus {
   return { ...member, runs };
 }
 
-/** A run in which the results of later repairs of its schedule replace those of their checks. */
+/** Returns the run with the results of its checks replaced by the results of later repairs. */
 export function withResultsOf(repairs: readonly Repair[], run: RunState): RunState {
   return repairs.filter(({ schedule }) => schedule === run.schedule).reduce(withResult, run);
 }
@@ -156,8 +157,8 @@ function withResult(run: RunState, { result, atMs }: Repair): RunState {
 }
 
 /**
- * The checks of a member. Those that its summary does not name have passed. Those that do not succeed
- * have their descriptions, except in the short form of `passing: false`.
+ * The checks of a member. A check that the summary does not list has passed. Failing checks include their
+ * descriptions. With `passing: false`, passing checks and descriptions are omitted.
  */
 export function resultsOf(
   member: MemberStatus,
@@ -202,7 +203,7 @@ function plainResults(
   });
 }
 
-/** Stands for the omitted checks of a run whose outcomes are not known, with the worst of them. */
+/** One result that represents the omitted checks of a run, with the worst of their outcomes. */
 function omittedResult({ counts, checks, omitted }: RunState): CheckResult {
   const status =
     (["fail", "error", "warning"] as const).find((status) =>
@@ -232,7 +233,7 @@ function shownResult(
   };
 }
 
-/** The counts with the members that a brief status has left out. */
+/** Adds the passing members that a brief status has omitted to the counts. */
 function withPassing(counts: BatchCounts, passing: PassingMembers | undefined): BatchCounts {
   if (passing === undefined) return counts;
   return {
@@ -257,7 +258,10 @@ function outcomeCounts(members: readonly MemberStatus[]): Partial<BatchReport["c
   };
 }
 
-/** The numbers of accepted findings in the current runs and of the tolerated ones among them, if any. */
+/**
+ * The number of accepted failures in the current runs, and how many of them are tolerated. Zero counts are
+ * omitted.
+ */
 export function acceptedCount(
   { members, schedules }: FleetStatus,
 ): Pick<BatchCounts, "accepted" | "tolerated"> {
@@ -335,7 +339,7 @@ function notesOf({ members, schedules, silences = [] }: FleetStatus, time: NoteT
         : [member.standing === "ok" ? "no schedule" : `no schedule, ${standingText(member)}`]
     ),
   ].flat().map(({ line }) => line);
-  // Accepted findings have their rows.
+  // Accepted failures are already shown in the table.
   const held = silences.filter(({ kind }) => kind !== "accept").map(time.silence);
   return [
     ...gaps,

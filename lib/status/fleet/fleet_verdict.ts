@@ -1,6 +1,15 @@
 /**
- * The verdict across members: which failures count. The status, the page, `ack`, the stages of a
- * schedule and the alerts all ask `judgeFleet`. Health routes and `-healthy` do not: they are local.
+ * Decides which failures count, across all members. The status, the web UI, `ack`, staged roll-outs of
+ * schedules and alerts all call `judgeFleet`. The health endpoints and `-healthy` do not, because they judge
+ * one member locally.
+ *
+ * Invariants:
+ * - `judgeFleet` is a pure function of the status and the silences, so all its callers agree.
+ * - Differences from `same` and tolerance from `-fail-when` exist only in the verdict. They never change a
+ *   member's own results, so they start no repair.
+ * - A member that is down counts toward `-fail-when` only for the checks that failed on it. In maintenance,
+ *   it counts with its last results.
+ * - Shutting down one failing member does not end the incident of another member.
  * @module
  */
 import { supports } from "../../base/features.ts";
@@ -24,31 +33,37 @@ export interface MemberFinding {
 
 /** One check across the members of its schedule. */
 export interface CheckVerdict {
-  /** Without the members that have left. */
+  /** The members on which the check flaps or does not succeed, except members that have left. */
   readonly found: readonly MemberFinding[];
-  /** Present if its failures stay below `-fail-when`: the reason that the status gives. */
+  /** Present if the failures stay below `-fail-when`. It is the reason that the status shows. */
   readonly tolerated?: string;
-  /** Present if it reaches `-fail-when` only with its warnings: why its failures are warnings too. */
+  /**
+   * Present if the check reaches `-fail-when` only when warnings are counted. Its failures are then shown as
+   * warnings, with this reason.
+   */
   readonly lowered?: string;
-  /** With all findings. Below that, the check has no incident. */
+  /** The threshold when warnings and failures both count. Below it, the check has no incident. */
   readonly warning: Threshold;
-  /** Without the warnings. Below that, its incidents are only warnings. */
+  /** The threshold when only failures count. Below it, the check's incidents are warnings. */
   readonly critical: Threshold;
 }
 
-/** How some findings of a check stand to `-fail-when` and `-alert-when`. */
+/** How the number of affected members compares with `-fail-when` and `-alert-when`. */
 export interface Threshold {
   /**
-   * Whether enough members have them. A member that waits for its first run is left out, so it ends no
-   * alert. Nor does one that has joined or booted during a pause, and so has no results.
+   * Whether enough members are affected to keep an alert open. A member without results must not end an
+   * alert. This applies to a member that waits for its first run, or that joined or booted while the schedule
+   * was paused.
    */
   readonly staysOpen: boolean;
   /**
-   * Whether too few have them even with the last results of the members that were shut down. So the
-   * shutdown of one failing member does not end the incident of another.
+   * Whether too few members are affected, even counting the last results of members that were shut down. This
+   * ensures that shutting down one failing member does not end the incident of another.
    */
   readonly isBelow: boolean;
-  /** Whether an alert may begin, if `due` of them are lasting and not held. */
+  /**
+   * Whether an alert may start, given the number of members whose failure has lasted and is not suppressed.
+   */
   mayBegin(due: number): boolean;
 }
 
@@ -56,13 +71,13 @@ export interface Threshold {
 export interface FleetVerdict {
   /** The status in which the checks that differ from the majority fail. A tolerated failure keeps its outcome. */
   readonly status: FleetStatus;
-  /** Any run of a member, with the failures of the checks that differ. */
+  /** Applies the failures of `same` to any run of a member. */
   withDifferences(node: string, run: RunState): RunState;
   /** The checks of a schedule that flap or do not succeed on some member, by their names. */
   checks(schedule: string): ReadonlyMap<string, CheckVerdict>;
 }
 
-/** One check in numbers of members, for `-fail-when`. */
+/** The member counts of one check, for `-fail-when`. */
 interface Tally {
   /** The number of members that count for the check. */
   total: number;
@@ -113,7 +128,7 @@ export function judgeFleet(
   };
 }
 
-/** Whether the status of one member depends on the others for a schedule. */
+/** Whether a member's status for this schedule depends on the results of other members. */
 export function isJudgedAcross(info: ScheduleInfo): boolean {
   return info.failWhen !== undefined || allChecks(info).some(({ same }) => same);
 }
@@ -146,7 +161,7 @@ function judgeSchedule(
       tally === undefined || reaches(count, failWhen, tally.total + further);
     const judge = (severity: Severity): Threshold => {
       const counts = ({ finding }: MemberFinding) => severity === "warning" || isGrave(finding);
-      // Without `-alert-when`, one finding is as good as all.
+      // Without `-alert-when`, one affected member is enough, so there is no need to count.
       const count = alertWhen ? ofCheck.filter(counts).length : Number(ofCheck.some(counts));
       const holdsWith = (gone: readonly MemberFinding[]) => {
         const untallied = gone.filter(({ member }) => !isInMaintenance(member)).length;
@@ -180,7 +195,10 @@ function judgeSchedule(
   return verdicts;
 }
 
-/** Whether some of `total` members are an amount, by default one. All of them always are. */
+/**
+ * Whether `count` out of `total` members reaches `amount`, which is 1 by default. All members always reach
+ * it.
+ */
 function reaches(count: number, amount: Amount | undefined, total: number): boolean {
   return count >= (amount === undefined ? 1 : Math.max(1, resolveAmount(amount, total)));
 }
@@ -198,7 +216,10 @@ function findFailures(
   return found;
 }
 
-/** A member keeps its object while its summary is the same. By it, and then by the version of a schedule. */
+/**
+ * Caches failures by member, and then by schedule version. A member's object stays the same until its summary
+ * changes.
+ */
 const FAILURES = new WeakMap<MemberStatus, Map<string, readonly MemberFinding[]>>();
 
 function listFailures(
@@ -222,9 +243,10 @@ function findingsOn({ runs }: MemberStatus, info: ScheduleInfo): readonly Findin
 }
 
 /**
- * The tallies of the checks of a schedule, by their names. Only a member that may pass a check speaks
- * for it: one that skips it, has left or cannot run the schedule does not count, and one that is down
- * counts only where it failed. In maintenance it counts with its last result, up or not.
+ * The tallies of a schedule's checks, by check name. Only members that could pass a check count:
+ * - A member that skips the check, has left, or cannot run the schedule does not count.
+ * - A member that is down counts only for the checks that failed on it.
+ * - A member in maintenance counts with its last result, whether or not it is up.
  */
 function tallyFailures(
   info: ScheduleInfo,

@@ -1,6 +1,6 @@
 /**
- * The headline of the fleet, which the page and the terminal show. Notifications take the headline of
- * their alerts from the same function.
+ * The one-line summary of the fleet that the web UI and the terminal show. Notifications use the same
+ * function for the headline of their alerts.
  * @module
  */
 import { isWatched } from "../fleet_model.ts";
@@ -13,7 +13,7 @@ const FIRST_RUN: Predicate = ["waits for its first run", "wait for their first r
 
 /** The answer to "is anything wrong?". */
 export interface Headline {
-  /** The worst state that the text names. It is `pass` only if `gcheck status` exits with 0. */
+  /** The worst state that the text mentions. It is `pass` only if `gcheck status` exits with 0. */
   readonly tone: "fail" | "error" | "down" | "warning" | "unknown" | "paused" | "pass";
   readonly text: string;
 }
@@ -44,15 +44,15 @@ export function nameOrCount(names: readonly string[], count = names.length): str
   return isNamed && text.length <= NAMED_MAX_LENGTH ? text : counted(count, "member");
 }
 
-/** Whether a member lacks nothing but runs that are not due yet. */
+/** Whether a member's only missing results belong to runs that are not due yet. */
 export function onlyWaits({ stale, overdue, waiting }: MemberStatusRecord): boolean {
   return !stale && overdue === undefined && waiting !== undefined;
 }
 
 /**
- * The headline of a status, the worst first: `1 check fails on web-2; 300 warnings; shop is paused`.
- * `passing` is the number of members that a brief status leaves out. Members that are down precede the
- * checks, whose cause they may be.
+ * The headline of a status, worst problems first: `1 check fails on web-2; 300 warnings; shop is
+ * paused`. `passing` is the number of members that a brief status omits. Members that are down come before
+ * failing checks, because they may be the cause.
  */
 export function statusHeadline(
   status: Pick<StatusRecord, "nodes" | "schedules" | "exit_status">,
@@ -69,7 +69,7 @@ export function statusHeadline(
     .map(({ text }) => text);
   const watched = counted(nodes.filter(isWatched).length + passing, "member");
   const hasResults = nodes.some(({ runs }) => runs.length > 0);
-  // A job before its first run leaves the status complete, but its checks have not passed.
+  // A job that has never run does not make the status incomplete, but its checks have not passed either.
   const jobs = exit_status === 0 ? describeNewJobs(status) : [];
   if (parts.length + jobs.length > 0) {
     const rest = exit_status === 0 && hasResults ? [`all other checks pass on ${watched}`] : [];
@@ -83,8 +83,8 @@ export function statusHeadline(
 }
 
 /**
- * The headline of some problems in its parts, the worst first. Beside worse problems, warnings are
- * only counted.
+ * The parts of the headline for some problems, worst first. If there are worse problems, warnings are counted
+ * without naming their members.
  */
 export function describeProblems({ failures, warnings, ...down }: Problems): Headline[] {
   const worse = [
@@ -102,7 +102,7 @@ function failOn({ text }: HeadlineSubject): Predicate {
   return [`fails on ${text}`, `fail on ${text}`];
 }
 
-/** A check that is skipped for its dependency does not count: its cause is another failure. */
+/** A check that was skipped because its dependency failed is not counted, since that failure already is. */
 function findProblems(members: readonly MemberStatusRecord[]): Problems {
   const found = members.flatMap(({ node, stale, results }) =>
     stale ? [] : results.filter(({ status }) => status === "fail" || status === "error")
@@ -157,7 +157,7 @@ function describeNewJobs(
   return sayOfSchedules("unknown", names, FIRST_RUN).map(({ text }) => text);
 }
 
-/** What is said of one subject, and of several. */
+/** The singular and plural form of a verb phrase. */
 type Predicate = readonly [one: string, many: string];
 
 function nameMembers(members: readonly { readonly node: string }[]): HeadlineSubject {

@@ -1,5 +1,5 @@
 /**
- * `-output nagios`: the output and exit status of a plugin, as in the Monitoring Plugins Development
+ * `-output nagios`: the output and exit code of a plugin, as in the Monitoring Plugins Development
  * Guidelines.
  * @module
  */
@@ -11,7 +11,7 @@ import { describeNames } from "../name_list.ts";
 import type { ReportFormat } from "../report_format.ts";
 import { summaryText } from "../text/summary.ts";
 
-/** The states of a plugin, by exit status. */
+/** The states of a plugin, by exit code. */
 const STATES = ["OK", "WARNING", "CRITICAL", "UNKNOWN"] as const;
 /** The grades that decide the state, the worst first, in the order of Icinga's severities. */
 const PRECEDENCE = [["failed", 2], ["unknown", 3], ["warning", 1]] as const;
@@ -23,7 +23,7 @@ const NAMES_MAX_COLUMNS = 100;
 /** The format `nagios`: a status line with performance data, and a line for each problem. */
 export const NAGIOS_FORMAT: ReportFormat = {
   name: "nagios",
-  summary: "a plugin's output and exit status",
+  summary: "a plugin's output and exit code",
   write(report, { verbose = false }) {
     const findings = listReportCases(report);
     const details = detailLines(findings, verbose);
@@ -46,7 +46,10 @@ function exitStatusOf(findings: readonly ReportCase[]): 0 | 1 | 2 | 3 {
   return PRECEDENCE.find(([grade]) => grades.has(grade))?.[1] ?? 0;
 }
 
-/** A line for all nodes with the same problem, repair or accepted finding, or that left; the worst first. */
+/**
+ * One line for each distinct problem, repair, accepted failure or departure, with its nodes. The worst comes
+ * first.
+ */
 function detailLines(findings: readonly ReportCase[], verbose: boolean): string[] {
   const notable = [
     ...PRECEDENCE.flatMap(([grade]) => findings.filter((each) => each.grade === grade)),

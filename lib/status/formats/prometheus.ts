@@ -85,7 +85,7 @@ export const PROMETHEUS_FORMAT: ReportFormat = {
       gauge(
         "check_duration_seconds",
         "How long a check took, without its action.",
-        // The summary of a member only counts the checks that pass.
+        // A member's summary only counts its passing checks, so their durations are unknown.
         results.filter(({ result }) => report.fleet?.since.has(result) ?? true)
           .map(({ labels, durationMs }) => [labels, durationMs / 1_000]),
       ),

@@ -34,7 +34,7 @@ function escape(description: string): string {
   return printable(description).replace(/[\\#]/g, "\\$&");
 }
 
-/** A quoted text on one line, with only the escapes that Perl's reader of TAP knows too. */
+/** A quoted YAML string on one line. It uses only escapes that Perl's TAP parser understands. */
 function yamlText(text: string): string {
   return JSON.stringify(text.replace(/[^\t\n\r]+/g, printable));
 }

@@ -71,7 +71,9 @@ function reportOnScreen(report: BatchReport, options: ReportOptions & ScreenOpti
   const { showPassing = false, seeLater = results } = options;
   const isLocal = batchId === undefined;
   const checks = groupOutcomes(nodes, { showPassing, describe: describeRow })
-    .map((groups) => groups.filter(({ result }) => report.isCompared || !isToldByOutput(result)))
+    .map((groups) =>
+      groups.filter(({ result }) => report.isCompared || !isExplainedByOutput(result))
+    )
     .filter((groups) => groups.length > 0);
   const folded = new Set(showPassing ? [] : findFoldedWarnings(checks));
   const audit = `${countFindings([...folded])}; "${seeLater} -v" lists them`;
@@ -99,8 +101,10 @@ function reportOnScreen(report: BatchReport, options: ReportOptions & ScreenOpti
   ].join("");
 }
 
-/** Whether the output of a failed `run` shows its exit status and its error, so that it needs no row. */
-function isToldByOutput({ check, outcome, output, action }: CheckResult): boolean {
+/**
+ * Whether a failed `run` needs no table row, because its output already shows the exit code and the error.
+ */
+function isExplainedByOutput({ check, outcome, output, action }: CheckResult): boolean {
   return check === "command" && outcome.status === "fail" && Boolean(output?.status) && !action;
 }
 

@@ -15,35 +15,44 @@ import { verdictCell } from "../text/summary.ts";
 import { paint, table, type TextOptions } from "../text/table.ts";
 import { EXIT_STATUS_OF, lacksNodes, type Verdict } from "../verdict.ts";
 
-/** What `fetch` has brought from one member. */
+/** The result of `gcheck fetch` on one member. */
 export interface FetchedFileRecord {
   /** The member. */
   readonly node: string;
-  /** Only with `fetched` were all files written. `left_out` is for `-alive-only`. */
+  /**
+   * Only `fetched` means that all files were written. `left_out` means that `-alive-only` has excluded the
+   * member.
+   */
   readonly status: FetchStatus;
-  /** Why no file was written; with `fetched`, that the file grew or was replaced meanwhile. */
+  /**
+   * Why no file was written. If `status` is `fetched`, it warns that the file grew or was replaced during the
+   * transfer.
+   */
   readonly reason?: string;
-  /** The path of the copy, or of the folder with the copies. */
+  /** The local path of the downloaded file, or of the folder that contains the downloaded files. */
   readonly file?: string;
-  /** Its size. */
+  /** The downloaded size. */
   readonly bytes?: Integer;
   /** For a folder or a pattern: how many files were written. */
   readonly files?: Integer;
-  /** Its SHA-256, which the member and `gcheck` have both computed. */
+  /** The SHA-256 of the download, computed by both the member and `gcheck`. */
   readonly sha256?: string;
-  /** The path of a copy from an earlier fetch, which stays since no new one came. */
+  /**
+   * Present if this fetch wrote no file, but a file from an earlier fetch still exists. The path of that
+   * file.
+   */
   readonly stale_file?: string;
 }
 
 /** The result of `fetch`. */
 export interface FetchRecord {
-  /** The id of the fetch, which the audit logs have as `batch`. */
+  /** The id of the fetch. It appears as `batch` in the audit logs. */
   readonly id: string;
   /** The path on the members. */
   readonly path: string;
-  /** `incomplete` if a member was not reached, `fail` if another one has given no file. */
+  /** `incomplete` if any member was unreachable. Otherwise `fail` if any member returned no file. */
   readonly verdict: Verdict;
-  /** The exit status of `gcheck`. */
+  /** The exit code of `gcheck`. */
   readonly exit_status: Integer;
   /** The time that the fetch took. */
   readonly elapsed_ms: Integer;
@@ -51,9 +60,9 @@ export interface FetchRecord {
   readonly nodes: readonly FetchedFileRecord[];
   /** Members that the target selects, and that have left the cluster. */
   readonly left?: readonly string[];
-  /** Names that two live members have; only one of them was asked. */
+  /** Names that two live members share. Only one member with each name was asked. */
   readonly name_conflicts?: readonly string[];
-  /** The peers that the daemon has not reached, if it is not in its cluster. */
+  /** Present if the daemon has not joined its cluster: the peers that it could not reach. */
   readonly unjoined_peers?: readonly string[];
 }
 
@@ -87,7 +96,7 @@ export function fetchRecord(fetch: {
   };
 }
 
-/** The files, a line for each reason why members have given none, and a summary. */
+/** The text output: the files, one line for each reason why members returned no file, and a summary. */
 export function fetchText(fetch: FetchRecord, state: BatchState, options: TextOptions): string {
   const { nodes } = fetch;
   const { text: verdict, style } = verdictCell(fetch);

@@ -32,16 +32,21 @@ import { batchSubject, describeReach, editText, findInterruption } from "../time
 import { listedVerdict } from "../verdict.ts";
 import { isoTime } from "../text/times.ts";
 
-/** One check on one member. A check that passes has the further fields only if the member was asked. */
+/**
+ * The state of one check on one member. For a passing check, the details are present only if the member was
+ * queried directly, for example with `-nodes`.
+ */
 export interface CheckStateRecord extends OutcomeRecord {
   readonly schedule: string;
-  /** Since when it has succeeded in every run, or in none. */
+  /** Since when the check has been succeeding, or has been failing, without interruption. */
   readonly since?: Time;
-  /** At least this many runs in a row. */
+  /** The number of consecutive runs since then. The real number may be higher. */
   readonly runs?: Integer;
-  /** True if it changes between success and failure again and again. */
+  /** True if the check keeps alternating between success and failure. */
   readonly flapping?: true;
-  /** Why it was not repaired. */
+  /**
+   * Why the repair is blocked: `silence`, `no_lease`, `back_off`, `max_repairs`, `halted` or `not_synced`.
+   */
   readonly held?: string;
   readonly last_repair_at?: Time;
 }
@@ -52,129 +57,148 @@ export interface RunRecord {
   readonly version: Integer;
   readonly ran_at: Time;
   readonly duration_ms: number;
-  /** Its checks by outcome. */
+  /** The number of checks with each outcome. */
   readonly counts: Readonly<Record<string, Integer>>;
 }
 
-/** A repair that runs or has ended. */
+/** A repair that is running or has ended. */
 export interface RepairRecord extends OutcomeRecord {
   readonly schedule: string;
   readonly at: Time;
 }
 
-/** What the schedules have found on one member. */
+/** The results of all schedules on one member. */
 export interface MemberStatusRecord {
   readonly node: string;
-  /** Only `ok` is good. */
+  /** The overall status of the member. Every value except `ok` is a problem. */
   readonly standing: Standing;
-  /** Why its results are missing or old. */
+  /** Why the member's results are missing or old. */
   readonly reason?: string;
-  /** Present if a roll-out has drained it: `changing` until it has passed, `failed` if it has not. */
+  /**
+   * Present if a roll-out has drained the member. It is `changing` during the change, and `failed` if the
+   * member stays drained after a failure.
+   */
   readonly drain?: "changing" | "failed";
-  /** Why it stays drained, with the id of the roll-out. */
+  /** Why the member stays drained, including the id of the roll-out. */
   readonly drain_reason?: string;
-  /** True if its results are only its last known state. */
+  /** True if the results are not current, but only the last known state. */
   readonly stale?: true;
   readonly member_state: string;
   readonly tags: Readonly<Record<string, string>>;
   readonly version?: string;
-  /** When its summary arrived at a collector. */
+  /**
+   * When the member's latest results arrived at a collector, which is a member that gathers the results of
+   * the others.
+   */
   readonly heard_at?: Time;
-  /** The schedules that apply to it. */
+  /** The schedules that target the member. */
   readonly schedules: readonly string[];
-  /** Those that it has not run in time; absent if there is none, or if it is `stale`. */
+  /** The schedules that the member has not run on time. Absent if there are none, or if `stale` is true. */
   readonly overdue?: readonly string[];
-  /** Those without a current run that are not overdue; absent in the same way. */
+  /**
+   * The schedules that have no current run on the member, but are not overdue yet. Absent if there are none,
+   * or if `stale` is true.
+   */
   readonly waiting?: readonly string[];
   readonly runs: readonly RunRecord[];
   readonly results: readonly CheckStateRecord[];
-  /** The repairs that run now. */
+  /** The repairs that are running now. */
   readonly repairing: readonly RepairRecord[];
-  /** Its latest repairs. */
+  /** The member's most recent repairs. */
   readonly repairs: readonly RepairRecord[];
   readonly receivers: readonly ReceiverState[];
 }
 
-/** The document of `gcheck status`. */
+/** The output of `gcheck status`. */
 export interface StatusRecord {
   readonly exit_status: Integer;
-  /** Numbers of members by state, and of current outcomes, as for a batch; `accepted`, and `tolerated` among them, if there are any. */
+  /**
+   * The number of members in each state and of checks with each outcome, as in `ReportRecord`. It also has
+   * `accepted` and `tolerated` if they are not 0. Tolerated failures are included in `accepted`.
+   */
   readonly summary: Readonly<Record<string, Integer>>;
   /** Why the status as a whole is incomplete. */
   readonly problems: readonly string[];
-  /** The collectors that answered. */
+  /** The collectors that responded. A collector is a member that gathers the results of the others. */
   readonly collectors: readonly string[];
   readonly schedules: readonly ScheduleRecord[];
-  /** Those that have not ended; absent if there is none. */
+  /** The silences that have not ended. Absent if there are none. */
   readonly silences?: readonly SilenceRecord[];
   readonly nodes: readonly MemberStatusRecord[];
 }
 
-/** One event of the history. That of a check has its outcome. */
+/** One event in the history. The fields of the outcome are present only in events about a check. */
 export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly at: Time;
   readonly node: string;
   /**
-   * `change`, `flapping`, `held` or `repair` of a check, or `member`. Only with `-timeline`:
-   * `edit_lost` of a schedule; `edit` of a schedule or a silence; or `batch`, which has its
-   * verdict as `status` and its command as `reason`.
+   * The kind of event. An event about a check is `change`, `flapping`, `held` (its repair is blocked) or
+   * `repair`. An event about a member is `member`. With `-timeline` there are three more: `edit` is a change
+   * of a schedule or silence, and `edit_lost` is a change of a schedule that a concurrent change has
+   * overridden. `batch` has the verdict of a batch in `status`, and its command in `reason`.
    */
   readonly event: string;
   readonly schedule?: string;
   /**
-   * What happened to a `member`: `started`, `stopped`, `failed`, `left` or `returned`. For an `edit`,
-   * such as `added` or `removed`. For a `batch`, `roll-out`, `run` or `tags`.
+   * For a `member` event: `started`, `stopped`, `failed`, `left` or `returned`. For an `edit`: the kind of
+   * change, such as `added` or `removed`. For a `batch`: `roll-out`, `run` or `tags`.
    */
   readonly change?: string;
-  /** The members that recorded that change. */
+  /** For a `member` event: the members that recorded it. */
   readonly seen_by?: readonly string[];
-  /** What an `edit` has changed. */
+  /** For an `edit`: the kind of object that has changed. */
   readonly subject?: "schedule" | "silence";
-  /** The name of that schedule, or the id of that silence. */
+  /** For an `edit`: the name of the schedule, or the id of the silence. */
   readonly name?: string;
   readonly version?: Integer;
-  /** The silence that an `edit` has added or removed. */
+  /** For an `edit` of a silence: the silence that was added or removed. */
   readonly silence?: SilenceEditRecord;
-  /** The id of a `batch`. */
+  /** For a `batch`: its id. */
   readonly batch?: string;
-  /** In words: the selected members that have run a `batch` if they are few, and its target. */
+  /**
+   * For a `batch`: a description of its target. If only a few of the selected members ran the batch, their
+   * names are included.
+   */
   readonly ran_on?: string;
-  /** The names of the check files of a `batch`. */
+  /** For a `batch`: the names of its check files. */
   readonly file?: string;
-  /** The outcomes `repaired` of a `batch`; absent if there is none. */
+  /** For a `batch`: the number of successful repairs. Absent if there were none. */
   readonly repaired?: Integer;
-  /** If a `batch` has acted: the first checks that do not pass on one member, or else the first repaired ones. */
+  /**
+   * For a `batch` that has run an action: the first failing checks of one member. If no check fails, the
+   * first repaired checks.
+   */
   readonly causes?: readonly OutcomeRecord[];
-  /** `paused` or `cancelled`, if an operator has stopped a `batch` that has failed nowhere. */
+  /** For a `batch` that an operator stopped before it failed on any member: `paused` or `cancelled`. */
   readonly interruption?: string;
-  /** Who made an `edit` or sent a `batch`, through `node`. */
+  /** Who made the `edit` or sent the `batch`. `node` is the member through which they did so. */
   readonly author?: AuthorRecord;
   readonly signer?: string;
 }
 
-/** A silence at the time of its edit. */
+/** A silence as it was when it was added or removed. */
 export interface SilenceEditRecord {
-  /** `drain_end` is the silence with which `gcheck maintenance` ends a drain. */
+  /** `drain_end` is the temporary silence that `gcheck maintenance end` uses to end a drain. */
   readonly kind: "silence" | "maintenance" | "ack" | "accept" | "drain_end";
-  /** What it covers, in words. */
+  /** A description of what the silence covers. */
   readonly subject: string;
-  /** Its windows, in words. */
+  /** For a recurring silence: a description of its windows. */
   readonly recurrence?: string;
-  /** When it takes effect, if that was later. */
+  /** When the silence starts. Absent if it started immediately. */
   readonly starts_at?: Time;
-  /** Its end, or that of its present or next window. */
+  /** When the silence ends. For a recurring silence, the end of the current or next window. */
   readonly ends_at?: Time;
 }
 
-/** The document of `gcheck history`. */
+/** The output of `gcheck history`. */
 export interface HistoryRecord {
-  /** The oldest first. */
+  /** Sorted from oldest to newest. */
   readonly events: readonly HistoryEventRecord[];
-  /** The selected members whose events are missing. */
+  /** The selected members that did not respond, so that their events are missing. */
   readonly unanswered: readonly string[];
   /** Whether older events were left out. */
   readonly more: boolean;
-  /** With `more`: the `until` that gives the events before these. */
+  /** Present if `more` is true. Pass it as `until` to get the next page of older events. */
   readonly next_until?: Time;
 }
 
@@ -216,7 +240,9 @@ export function historyRecord({ events, unanswered, more }: History<TimelineEven
   return { events: events.map(eventRecord), unanswered, more, ...next };
 }
 
-/** The record of a member. With `passing: false` it lacks the checks that its summary only counts. */
+/**
+ * The record of a member. With `passing: false`, it omits the passing checks, which the summary only counts.
+ */
 export function memberStatusRecord(
   status: MemberStatus,
   schedules: readonly ScheduleInfo[],

@@ -73,8 +73,8 @@ export function resultRecord(
 export type BatchMembers = Pick<BatchReport, "batchId" | "state" | "nodes" | "owed">;
 
 /**
- * A record for each member without a report, and then one if the daemon has only a part of the
- * results or has not joined its cluster, or members have left.
+ * A record for each member without a report. One more record follows if the results are partial, the daemon
+ * has not joined its cluster, or targeted members have left.
  */
 export function missingRecords(batch: BatchMembers): (ResultRecord | PartialRecord)[] {
   const missing = batch.nodes.filter(({ state }) => state !== "done").map((progress) => {

@@ -1,6 +1,6 @@
 /**
- * The names in `camelCase` that release 0.2.0 printed in JSON. Each is printed beside its name in
- * `snake_case`. They are not in the types of the records, so no code can read them.
+ * The `camelCase` field names that release 0.2.0 printed in JSON. Each is still printed next to its
+ * `snake_case` name. The record types omit them, so that no code can depend on them.
  * @module
  */
 

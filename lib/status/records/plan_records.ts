@@ -8,48 +8,57 @@ import type { SecretChangeRecord } from "./secret_records.ts";
 
 /** What `gcheck deploy` would do. */
 export interface PlanRecord {
-  /** In the order in which they would be deployed. */
+  /** The schedules, in the order in which they would be deployed. */
   readonly schedules: readonly PlannedScheduleRecord[];
   /** Present if the file has the key `secrets`. */
   readonly secrets?: readonly SecretChangeRecord[];
-  /** The schedules that a fleet file lacks, and that stay without `-prune`. */
+  /** The existing schedules that the fleet file does not list. They are removed only with `-prune`. */
   readonly unlisted: readonly string[];
-  /** False if the token may only compare the definitions. */
+  /**
+   * False if the members were not asked, because the token may only compare the definitions of the schedules.
+   */
   readonly members_asked: boolean;
-  /** True if no schedule, secret or member would change, and no step is impossible. */
+  /**
+   * True if there is nothing to do: no schedule, secret or member would change, and no step has the kind
+   * `impossible`.
+   */
   readonly empty: boolean;
 }
 
 /** What would happen to one schedule and its members. */
 export interface PlannedScheduleRecord {
   readonly schedule: string;
-  /** Of its definition. `rolled_back`: an interrupted roll-out would end. */
+  /**
+   * How the definition of the schedule would change. `rolled_back` means that an interrupted roll-out would
+   * be rolled back.
+   */
   readonly change: "added" | "replaced" | "unchanged" | "removed" | "rolled_back";
   readonly differences: readonly DifferenceRecord[];
-  /** The members in its target. */
+  /** The members that the schedule targets. */
   readonly targeted: readonly string[];
-  /** Empty for a job and a cron schedule. */
+  /** Empty for jobs and cron schedules. */
   readonly steps: readonly PlanStepRecord[];
   readonly left_behind: readonly LeftBehindRecord[];
   /** The targeted members that are down, or have not answered. */
   readonly unreached: readonly string[];
   /** The targeted members whose repairs a silence blocks. */
   readonly silenced: readonly string[];
-  /** Present if no member can repair for it. */
+  /** Present if the schedule cannot repair on any member, because it is in this state. */
   readonly state?: "paused" | "halted" | "blocked";
 }
 
-/** What one check would do, on the members on which that is the same. */
+/** What one check would do. Members on which it would do the same share one step. */
 export interface PlanStepRecord {
   readonly check: string;
   /**
-   * `change`: a repair for the new version. `drift`: a repair of an unchanged check. `impossible`: the
-   * repair cannot work. `silenced`: a silence blocks it. `failing`: a check without a repair fails now.
-   * `unknown`: it cannot be planned yet, or not with this token.
+   * `change`: a repair that the new version requires. `drift`: a repair of a check that has not changed.
+   * `impossible`: the repair cannot succeed. `silenced`: a silence blocks the repair. `failing`: a check that
+   * has no repair is failing. `unknown`: the step cannot be planned yet, or the token lacks the permissions
+   * to plan it.
    */
   readonly kind: "change" | "drift" | "impossible" | "silenced" | "failing" | "unknown";
   readonly nodes: readonly string[];
-  /** The steps of the repair, or the reason. */
+  /** What the repair would do, or why the check fails or cannot be planned. */
   readonly description: string;
   /** The changed lines of files, the paths of a folder, or the packages. */
   readonly details?: string;
@@ -59,18 +68,21 @@ export interface PlanStepRecord {
   readonly introduced: boolean;
 }
 
-/** Something that a repair has made, and that no check would manage any more. */
+/** Something that a repair has created, and that no check would manage after the change. */
 export interface LeftBehindRecord {
   readonly check: string;
-  /** A path, or such as `user "bob"`. */
+  /** A path, or a description such as `user "bob"`. */
   readonly subject: string;
-  /** Present if it is left only on these members, which leave the target. */
+  /** Present if the item is left behind only on the members that leave the target. Lists those members. */
   readonly nodes?: readonly string[];
 }
 
 /** What `gcheck deploy` has done. */
 export interface DeployRecord {
-  /** `refused`: the plan has stopped it. `incomplete`: a member or a schedule had to be left out. */
+  /**
+   * `refused`: nothing was deployed, because of a problem that the plan found. `incomplete`: a member or a
+   * schedule had to be left out.
+   */
   readonly result: "deployed" | "refused" | "failed" | "incomplete";
   readonly plan: PlanRecord;
   readonly schedules: readonly DeployedScheduleRecord[];
@@ -81,19 +93,19 @@ export interface DeployRecord {
 /** What `gcheck deploy` has done to one schedule. */
 export interface DeployedScheduleRecord {
   readonly schedule: string;
-  /** `failed`: it has failed, and was not rolled back. `skipped`: it was not sent. */
+  /** `failed`: the deploy has failed, and was not rolled back. `skipped`: the schedule was not sent. */
   readonly result: "deployed" | "unchanged" | "removed" | "rolled_back" | "failed" | "skipped";
-  /** The version afterwards; absent if it was not written. */
+  /** The version of the schedule after the deploy. Absent if no version was written. */
   readonly version?: Integer;
-  /** The members in the order in which they got it; the first is the canary. */
+  /** The members that received the new version, in that order. The first is the canary. */
   readonly reached: readonly string[];
-  /** The members that were down or silenced. */
+  /** The members that were left out because they were down or silenced. */
   readonly left_out: readonly string[];
-  /** Present if no member can repair for it. */
+  /** Present if the schedule cannot repair on any member, because it is in this state. */
   readonly state?: "paused" | "halted" | "blocked";
   readonly failures: readonly StageFailureRecord[];
   /** After a rollback: the members that are not back in the old state. */
   readonly rollback_failures?: readonly StageFailureRecord[];
-  /** After a rollback: the changes that it could not revert. */
+  /** After a rollback: the changes that could not be reverted. */
   readonly not_rolled_back?: readonly StageFailureRecord[];
 }

@@ -12,70 +12,83 @@ import { describeSettings } from "../../model/schedule_settings.ts";
 import { isoTime } from "../text/times.ts";
 import type { SecretChangeRecord } from "./secret_records.ts";
 
-/** One schedule. It has `every_ms`, or `cron` and `time_zone`. */
+/** One schedule. It has either `every_ms`, or both `cron` and `time_zone`. */
 export interface ScheduleRecord {
   readonly name: string;
-  /** Rises with each change of its definition, and with each stage of a roll-out. */
+  /** Increases with each change of the definition, and with each stage of a roll-out. */
   readonly version: Integer;
-  /** `halted` by failed repairs, or `blocked` for lack of arbiters: only its checks run. */
+  /**
+   * `halted`: too many repairs have failed. `blocked`: the voters have no quorum. In both states the checks
+   * still run, but nothing is repaired.
+   */
   readonly state: "active" | "paused" | "halted" | "blocked";
   readonly every_ms?: Integer;
   readonly cron?: string;
   readonly time_zone?: string;
-  /** True if its repairs are planned work. */
+  /** True if the schedule is a job (`-job`), whose repairs are planned work and not drift. */
   readonly job?: true;
   readonly target: ScheduleTargetRecord;
   readonly checks: readonly ScheduledCheckRecord[];
-  /** The members that may repair at once: `2` or `10%`. */
+  /** How many members may repair at the same time, such as `2` or `10%`. */
   readonly max_repairing?: string;
-  /** The repairs of one check on one member within `repair_window_ms`. */
+  /** How often one check may be repaired on one member within `repair_window_ms`. */
   readonly max_repairs: Integer;
   readonly repair_window_ms: Integer;
-  /** All repairs halt when repairs have failed on this many members. */
+  /** All repairs of the schedule halt when repairs have failed on this many members. */
   readonly max_failures?: Integer;
-  /** The members that enforce `max_repairing` and `max_failures`. */
+  /** The voters: the members that enforce `max_repairing` and `max_failures`. */
   readonly arbiters: readonly string[];
-  /** True if an operator has named the arbiters, so that they are not replaced. */
+  /** True if an operator chose the voters with `-arbiters`. They are then not replaced automatically. */
   readonly arbiters_named?: true;
-  /** The arbiters that are down or have lost their state. */
+  /** The voters that are down or have lost their state. */
   readonly missing_arbiters?: readonly string[];
-  /** The members whose failed repairs have halted all repairs. */
+  /** The members whose failed repairs have halted the schedule. */
   readonly halted_by?: readonly string[];
-  /** How long a member is drained before its repairs; absent if it is not drained. */
+  /** How long a member is drained before its repairs start. Absent if the schedule does not drain members. */
   readonly drain_ms?: Integer;
-  /** With `drain_ms`: the schedule that a member must pass before its drain ends; several have commas between them. */
+  /** With `drain_ms`: the schedules that must pass on a member before its drain ends, separated by commas. */
   readonly healthy?: string;
-  /** The time that it has for that. */
+  /** How long to wait for the schedules in `healthy` to pass. */
   readonly healthy_timeout_ms?: Integer;
-  /** The failing runs in a row before a check alerts. */
+  /** The number of consecutive failing runs after which a check alerts. */
   readonly alert_after: Integer;
-  /** The members on which a check must fail before it alerts: `2` or `10%`. */
+  /** On how many members a check must fail before it alerts, such as `2` or `10%`. */
   readonly alert_when?: string;
-  /** The members on which a check must fail before it fails in the status: `2` or `100%`. */
+  /**
+   * On how many members a check must fail before `gcheck status` counts it as failing, such as `2` or `100%`.
+   */
   readonly fail_when?: string;
-  /** True if the cluster has receivers, and the `match` of none selects this schedule. */
+  /** True if the cluster has receivers, but no receiver's `match` selects this schedule. */
   readonly unmatched?: true;
-  /** The checks whose alerts no receiver gets, if it gets those of others. */
+  /**
+   * The checks that no receiver's `match` selects. Present only if other checks of the schedule are selected.
+   */
   readonly unmatched_checks?: readonly string[];
-  /** The members of which no receiver gets the alerts of some further check. */
+  /**
+   * The members for which no receiver's `match` selects some check, although that check is selected on other
+   * members.
+   */
   readonly unmatched_nodes?: readonly string[];
   /** The member through which this version was added. */
   readonly origin: string;
-  /** The name of the trusted key that signed it. */
+  /** The name of the trusted key that signed this version. */
   readonly signer?: string;
   /** Who wrote this version. */
   readonly author?: AuthorRecord;
-  /** Who last paused, resumed or ran it. */
+  /** Who last paused, resumed or ran the schedule. */
   readonly control_author?: AuthorRecord;
-  /** During a roll-out: the members that run the new version. The other fields are of the old one. */
+  /**
+   * During a roll-out: the members that already run the new version. Except for `staged_checks`, the other
+   * fields describe the old version.
+   */
   readonly staged_nodes?: readonly string[];
-  /** The checks that those members run. */
+  /** During a roll-out: the checks of the new version. */
   readonly staged_checks?: readonly ScheduledCheckRecord[];
-  /** The next run on the member that answers. */
+  /** The time of the next run on the responding member. */
   readonly next_run_at?: Time;
 }
 
-/** The members that a schedule is for; it has no field for all members. */
+/** The members that a schedule targets. If it targets all members, the object is empty. */
 export interface ScheduleTargetRecord {
   /** The conditions, as in `-target`. */
   readonly where?: string;
@@ -91,11 +104,11 @@ export interface ScheduledCheckRecord {
   readonly description?: string;
   readonly severity: Severity;
   readonly has_action: boolean;
-  /** True if it is compared across members. */
+  /** True if the check's value is compared across members. */
   readonly same?: boolean;
-  /** The tag within whose values it is compared. */
+  /** Present if members are compared only with members that have the same value of this tag. */
   readonly same_tag?: string;
-  /** Its fields, as `gcheck schedule show` prints them; absent in lists. */
+  /** The fields of the check, as `gcheck schedule show` prints them. Absent in lists of schedules. */
   readonly values?: Readonly<Record<string, string>>;
 }
 
@@ -106,7 +119,7 @@ export interface SchedulesRecord {
 
 /** What a command has done to a schedule. */
 export interface ScheduleChangeRecord {
-  /** In the API, after a pause: what that does to load balancers. */
+  /** Only in the HTTP API, after a pause: a warning about the effect on load balancers. */
   readonly warnings?: readonly string[];
   readonly schedule: string;
   readonly version: Integer;
@@ -119,31 +132,34 @@ export interface ScheduleChangeRecord {
     | "started"
     | "removed"
     | "rolled_back";
-  /** What `add` changes. */
+  /** For `schedule add`: the differences from the previous version. */
   readonly differences?: readonly DifferenceRecord[];
-  /** Why a roll-out was taken back. */
+  /** The failures that caused a roll-out to be rolled back. */
   readonly failures?: readonly StageFailureRecord[];
   /** True after a dry run, which changes nothing. */
   readonly dry_run?: true;
-  /** Absent only after a dry run. */
+  /** Whether each member has received the change. Absent after a dry run. */
   readonly members?: readonly ReceiptRecord[];
-  /** With `-wait`. */
+  /** Present with `-wait`. */
   readonly results?: FirstResultsRecord;
 }
 
-/** The results of the members after their first run of a version, with its repairs. */
+/** The results of the first run of a new version on each member, after its repairs. */
 export interface FirstResultsRecord {
   /** The members on which no check fails. */
   readonly passed: readonly string[];
-  /** Without those that `-fail-when` tolerates. */
+  /** The failures, except failures that `-fail-when` tolerates. */
   readonly failures: readonly StageFailureRecord[];
-  /** The targeted members that have no result, without those in `waiting`. */
+  /** The targeted members that reported no result, except the members in `waiting`. */
   readonly unanswered: readonly string[];
-  /** The members that run a cron schedule only after `-timeout`, and so were not awaited. */
+  /**
+   * For a cron schedule: the members whose first run is later than `-timeout`. `gcheck` did not wait for
+   * them.
+   */
   readonly waiting?: readonly string[];
 }
 
-/** What has failed on a member of a stage, or with `-wait`. */
+/** One failure on one member, found during a stage of a roll-out or with `-wait`. */
 export interface StageFailureRecord {
   readonly node: string;
   /** Absent if the member has no results. */
@@ -153,11 +169,11 @@ export interface StageFailureRecord {
 
 /** What `gcheck apply` has done. */
 export interface ApplyRecord {
-  /** Up to the first roll-out that has failed. */
+  /** The schedules that were processed. The list ends at the first roll-out that failed. */
   readonly schedules: readonly ScheduleChangeRecord[];
-  /** The schedules that were not changed because of that failure. */
+  /** The schedules that were not changed because an earlier roll-out failed. */
   readonly skipped: readonly string[];
-  /** The schedules that the file lacks, and that stay for lack of `-prune`. */
+  /** The existing schedules that the fleet file does not list. They are removed only with `-prune`. */
   readonly unlisted: readonly string[];
   /** Present if the file has the key `secrets`. */
   readonly secrets?: readonly SecretChangeRecord[];
@@ -168,15 +184,18 @@ export interface ExportRecord {
   /** The path of `fleet.yaml`. */
   readonly file: string;
   readonly schedules: readonly string[];
-  /** The schedules that `apply` would change, and those that it would refuse and `file` lacks. */
+  /**
+   * The schedules that could not be exported exactly. Either `apply` would change them, or `apply` would
+   * refuse them and they were left out of `file`.
+   */
   readonly inexact: readonly string[];
 }
 
 /** A value that differs between two versions of a schedule. */
 export interface DifferenceRecord {
-  /** The check that it belongs to; absent for a setting of the schedule. */
+  /** The check that the value belongs to. Absent for a setting of the schedule. */
   readonly check?: string;
-  /** The flag, or the field of the check file. */
+  /** The name of the flag, or of the field in the check file. */
   readonly name: string;
   readonly before?: string;
   readonly after?: string;
@@ -230,9 +249,9 @@ function stateOf(schedule: ScheduleInfo): ScheduleRecord["state"] {
 }
 
 /**
- * Says that a schedule lacks a majority of its arbiters, and what to do. The condition comes before the
- * command, so that no shortened text has the command alone: new arbiters on one side of a partition
- * would grant leases beside the old ones.
+ * Says that a schedule's voters have no quorum, and what to do. The warning comes before the command, so that
+ * a truncated message never shows the command alone. During a partition, new voters on one side would grant
+ * leases in addition to the old voters.
  */
 export function blockedText({ name, brakes, missingArbiters = [] }: ScheduleInfo): string {
   return `repairs of ${name} are blocked: no quorum, because ` +
@@ -263,7 +282,7 @@ export function scheduleDetailRecord(
   return { ...record, checks };
 }
 
-/** The warning of a pause. */
+/** The warning that follows `gcheck schedule pause`. */
 export function pauseWarning(schedule: string): string {
   return `until it is resumed, /healthz/${schedule} answers with 503 on every member, which empties ` +
     "a load balancer that asks it; to stop only repairs, resume it and use " +

@@ -10,27 +10,30 @@ import type { Integer, Time } from "./json_types.ts";
 /** One secret of `gcheck secret list`. */
 export interface SecretRecord {
   readonly name: string;
-  /** Rises each time that it is sent or removed. */
+  /** Increases each time that the secret is sent or removed. */
   readonly version: Integer;
-  /** The version of a value that `gcheck deploy` has staged. */
+  /** The version of a new value that `gcheck deploy` is rolling out. */
   readonly staged_version?: Integer;
-  /** The member through which another value was set during a partition. That value is lost. */
+  /**
+   * Present if two values were set on different sides of a network partition: the member through which the
+   * losing value was set.
+   */
   readonly lost_origin?: string;
   readonly target: SecretTargetRecord;
-  /** True if it is removed, and a member still has its value. */
+  /** True if the secret was removed, but some member still has its value. */
   readonly removed?: true;
-  /** The fleet file that has set it, as `gcheck apply` named it. */
+  /** The fleet file that set the secret, with the path that was given to `gcheck apply`. */
   readonly fleet_file?: string;
   /** The member through which this version was set. */
   readonly origin: string;
-  /** The name of the trusted key that signed it. */
+  /** The name of the trusted key that signed this version. */
   readonly signer?: string;
   readonly author?: AuthorRecord;
-  /** The members of its target, and others that still have a value. */
+  /** The targeted members, and any other members that still have a value. */
   readonly members: readonly SecretMemberRecord[];
 }
 
-/** The members that a secret is for. It has at least one field, unless the secret is removed. */
+/** The members that receive a secret. The object is empty only if the secret was removed. */
 export interface SecretTargetRecord {
   /** The conditions, as in `-target`. */
   readonly where?: string;
@@ -38,12 +41,12 @@ export interface SecretTargetRecord {
   readonly nodes?: readonly string[];
 }
 
-/** What one member has of a secret. */
+/** The state of a secret on one member. */
 export interface SecretMemberRecord {
   readonly node: string;
   /**
-   * `held`: it has the newest version. `own_file`: a file of its `secrets-dir` counts instead.
-   * `outside`: it is no longer in the target. `removed`: it has no value of a removed secret.
+   * `held`: the member has the newest version. `own_file`: it uses a file from its `secrets-dir` instead.
+   * `outside`: it is no longer in the target. `removed`: the secret was removed, and the member has no value.
    * `replaced`: it knows of a newer change. `left`: its daemon was stopped.
    */
   readonly state:
@@ -57,11 +60,11 @@ export interface SecretMemberRecord {
     | "unreached"
     | "left"
     | "too_old";
-  /** The version of the value that it has. */
+  /** The version of the value that the member has. */
   readonly version?: Integer;
-  /** Why it refuses the change, or cannot store the value. */
+  /** Why the member refused the change, or could not store the value. */
   readonly reason?: string;
-  /** For `outside`: when it will delete the value. */
+  /** If `state` is `outside`: when the member will delete the value. */
   readonly until?: Time;
 }
 
@@ -71,8 +74,9 @@ export interface SecretChangeRecord {
   /** The version after the change; 0 if there is none. */
   readonly version: Integer;
   /**
-   * `resent`: only for members that lacked it. `skipped`: no member of the target could take it.
-   * `staged` and `dropped`: by `deploy`. `restored`: by `secret rollback`.
+   * `resent`: the unchanged value was sent to the members that lacked it. `skipped`: no targeted member could
+   * receive it. `staged`: `deploy` is rolling out the new value. `dropped`: `deploy` has discarded the new
+   * value. `restored`: `secret rollback` has restored the previous value.
    */
   readonly change:
     | "added"
@@ -85,13 +89,16 @@ export interface SecretChangeRecord {
     | "dropped"
     | "restored";
   readonly dry_run?: true;
-  /** True if a dry run could not compare the value. */
+  /** True if a dry run could not compare the new value with the current value. */
   readonly uncompared?: true;
   /** The members that the new target selects. */
   readonly targeted?: readonly string[];
-  /** The members that only the former target selects. They delete the value after a day. */
+  /**
+   * The members that the previous target selected, but the new target does not. They delete the value after a
+   * day.
+   */
   readonly losing?: readonly string[];
-  /** Absent in a dry run. */
+  /** The state of the secret on each member. Absent in a dry run. */
   readonly members?: readonly SecretMemberRecord[];
 }
 

@@ -11,10 +11,10 @@ import { wholeOutput } from "../../model/excerpts.ts";
 import { type ProseOptions, proseText, wrapLines } from "./wrap.ts";
 import { displayWidth } from "./display_width.ts";
 
-/** Put before each line of an output, so that no output can pass for a line of `gcheck`. */
+/** The prefix of each line of output, so that output cannot be mistaken for a line from `gcheck`. */
 const INDENT = "  | ";
 
-/** What the copy that `validate` gets has before the name of its destination. */
+/** The prefix in the name of the temporary file that `validate` checks. */
 const TRIAL = /\.gcheck-copy\.\w{6}-/g;
 
 /** Nodes with the same end and output of the action of one check. */
@@ -54,7 +54,7 @@ export function actionOutputs(
 export function validateOutputs(nodes: readonly NodeResults[], terminal = false): string {
   const refusals = nodes.flatMap((progress) =>
     progress.state !== "done" ? [] : progress.results.flatMap(({ check, validateOutput }) =>
-      // The name of the file that it has tested is random.
+      // Remove the random part of the file name, so that equal messages are grouped.
       validateOutput ? { check, node: progress.node, text: validateOutput.replace(TRIAL, "") } : []
     )
   );

@@ -1,5 +1,5 @@
 /**
- * Folds the many findings of an audit into one line, for a terminal.
+ * Collapses a long list of findings, such as the results of an audit, into one line for a terminal.
  * @module
  */
 import { isAccepted, isTolerated } from "../../model/check.ts";
@@ -7,13 +7,13 @@ import { nameOrCount } from "../fleet/headline.ts";
 import { countIfAny } from "./counts.ts";
 import type { OutcomeGroup } from "./outcome_rows.ts";
 
-/** More checks to show are an audit, as on the page. */
+/** If there are more checks to show, they are collapsed. The web UI uses the same limit. */
 export const LISTED_MAX = 8;
 
 /** The groups of one check. */
 export type CheckGroups = readonly OutcomeGroup[];
 
-/** The checks of a batch that are only counted: those with nothing but warnings, if they are many. */
+/** The checks of a batch to collapse: the checks that have only warnings, if there are many of them. */
 export function findFoldedWarnings(checks: readonly CheckGroups[]): CheckGroups[] {
   const minor = checks.filter((groups) =>
     groups.every(({ result: { outcome, action } }) =>

@@ -34,8 +34,8 @@ const SKIPPED: Readonly<Record<SkipReason, string>> = {
 };
 
 /**
- * The heading over the members without a report in this state; undefined for one with a report, and
- * for one that refuses the batch, which is shown with its reason.
+ * The heading for the members in this state that have no report. Undefined if the member has reported, or has
+ * refused the batch. Refusals are listed separately with their reasons.
  */
 export function missingHead(progress: NodeResults, noun = "node"): string | undefined {
   switch (progress.state) {
@@ -179,9 +179,11 @@ export function partialLines(
 }
 
 /**
- * The state column of the batch list, such as `stage 1/4`, `2 still to run it, expires in
- * 14m` or `finished`. A roll-out or a sample is over when all reachable members have ended: it does not
- * start a member that returns later, so a terminal calls it `incomplete`. With `isShort` it is a stage or one word.
+ * The state column of the batch list, such as `stage 1/4`, `2 still to run it, expires in 14m` or `finished`.
+ * With `isShort`, it is a stage or a single word.
+ *
+ * A roll-out or a sample ends when all reachable members have finished. A member that returns later does not
+ * run it, so a terminal calls it `incomplete`.
  */
 export function stateText(
   batch: BatchInfo,
@@ -223,7 +225,7 @@ export function isOpen({ counts }: BatchInfo): boolean {
 }
 
 /** The lines under a batch's table, without newlines: that it was cancelled, or its stage. */
-export function standingLines(
+export function batchStateLines(
   { cancelled, rollout, conflicts = [], unjoinedPeers }: BatchState,
   hasUnanswered: boolean,
   noun = "node",
@@ -248,7 +250,7 @@ export function standingLines(
   return hasUnanswered ? [...lines, `roll-out at ${stageText(rollout, noun)}`] : lines;
 }
 
-/** Formats an age in the largest unit of which it has at least one: `3d`, `50m`, `4s`. */
+/** Formats an age in its largest whole unit: `3d`, `50m`, `4s`. */
 export function shortAgeText(ageMs: number): string {
   return /^\d+[a-z]/.exec(ageText(ageMs))![0];
 }

@@ -2,10 +2,10 @@ import { assertEquals } from "@std/assert";
 import type { RolloutStanding } from "../../model/progress.ts";
 import { type BatchInfo, memberStateName } from "../read_model.ts";
 import {
+  batchStateLines,
   missingLines,
   refusalLines,
   shortAgeText,
-  standingLines,
   stateText,
   targetText,
 } from "./batch_status.ts";
@@ -91,8 +91,8 @@ Deno.test("the state of a batch is its cancellation, or its stage, or its end, o
 });
 
 Deno.test("under the table stands that a batch was cancelled, or the stage of an open roll-out", () => {
-  const lines = (state: Partial<Parameters<typeof standingLines>[0]>, isOpen = true) =>
-    standingLines({ target: {}, cancelled: false, ...state }, isOpen);
+  const lines = (state: Partial<Parameters<typeof batchStateLines>[0]>, isOpen = true) =>
+    batchStateLines({ target: {}, cancelled: false, ...state }, isOpen);
   assertEquals(lines({}), []);
   assertEquals(lines({ cancelled: true, rollout: ROLLOUT }), [
     "cancelled: nothing more was started",

@@ -29,7 +29,7 @@ const COLUMNS: readonly Column[] = [
   { head: "COMMAND OR CHECKS", weight: 2 },
 ];
 
-/** In their place on a narrow terminal. */
+/** The columns that replace some of `COLUMNS` on a narrow terminal. */
 const NARROW_COLUMNS: Readonly<Record<string, Column>> = {
   "STATE": { head: "STATE", fixed: true },
   "SENDER": { head: "SENDER", weight: 2 },
@@ -77,7 +77,7 @@ export function batchesText(
   return table(heads, { ...options, rows });
 }
 
-/** The length at which the starts of all ids differ. */
+/** The shortest prefix length at which all ids differ. */
 function distinctLength(ids: readonly string[]): number {
   let length = ID_START_LENGTH;
   while (new Set(ids.map((id) => id.slice(0, length))).size < new Set(ids).size) length++;
@@ -91,7 +91,7 @@ function isDryRun({ summary }: BatchInfo): boolean {
 /** In place of the state `finished`: how many members a dry run would change, or a `copy` has changed. */
 function describeEffect(batch: BatchInfo, isNarrow: boolean): Cell | undefined {
   const { planned = 0, changes = 0 } = batch.counts ?? {};
-  // A copy has one result for each member, and that of a file passes in a dry run too.
+  // A copy has one result for each member. The copy of a single file passes even in a dry run.
   const members = isCopy(batch.command) ? changes : planned;
   if (!isDryRun(batch) && isCopy(batch.command)) {
     return members > 0 ? { text: `${members} changed` } : undefined;
@@ -103,7 +103,10 @@ function describeEffect(batch: BatchInfo, isNarrow: boolean): Cell | undefined {
 /** The flags at the start of the command of `gcheck copy`, each a word of the shell. */
 const COPY_FLAGS = /^copy (?:(?='?-[a-z])(?:'[^']*'|\\.|[^ '\\])+ )*/;
 
-/** A narrow row leaves out the flags of a `copy`, and `dry run` if its state says that. */
+/**
+ * The command or the checks of a batch. A narrow row omits the flags of a `copy`, and omits `dry run` if the
+ * state column says so.
+ */
 function contentText(
   batch: BatchInfo,
   { verbose, isNarrow, hasEffect }: Record<"verbose" | "isNarrow" | "hasEffect", boolean>,

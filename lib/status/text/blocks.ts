@@ -1,6 +1,6 @@
 /**
- * The layout for a terminal that cuts nothing: a table if that fits, or else a block of wrapped lines
- * for each row.
+ * A terminal layout that truncates nothing: a table if it fits, and otherwise a block of wrapped lines for
+ * each row.
  * @module
  */
 import { COLUMN_GAP } from "./columns.ts";
@@ -24,7 +24,7 @@ export interface BlockRow {
   readonly subject: string;
   /** The further lines; empty ones are left out. */
   readonly details: readonly Cell[];
-  /** Whether the details stand in the first line if they fit there. */
+  /** Whether to put the details on the first line if they fit. */
   readonly isCompact?: boolean;
 }
 
@@ -77,7 +77,7 @@ export function labelledText(label: Cell, text: string, options: ScreenOptions):
   );
 }
 
-/** A text in lines that fit the terminal; those after the first are indented. */
+/** A string in lines that fit the terminal; those after the first are indented. */
 export function wrappedText(text: string, { columns }: ScreenOptions): string {
   if (displayWidth(text) <= columns) return `${text}\n`;
   return `${wrapLines(text, columns - CONTINUED.length).join(`\n${CONTINUED}`)}\n`;

@@ -7,7 +7,7 @@ import { printable } from "../../base/printable.ts";
 /** In code points. JSON output is not shortened. */
 const CELL_MAX_CHARACTERS = 200;
 
-/** Escapes a text with `printable` and cuts it to 200 characters, unless it is `whole`. */
+/** Escapes a string with `printable` and cuts it to 200 characters, unless it is `whole`. */
 export function printableCell(text: string, options: { readonly whole?: boolean } = {}): string {
   const characters = [...printable(text)];
   if (options.whole === true || characters.length <= CELL_MAX_CHARACTERS) {

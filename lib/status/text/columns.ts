@@ -3,12 +3,12 @@
  * @module
  */
 
-/** A column of a table, and how it gives way on a narrow terminal. */
+/** A column of a table, and how it shrinks on a narrow terminal. */
 export interface Column {
   readonly head: string;
   /** Its share of the width, relative to other columns that are cut. Default 1. */
   readonly weight?: number;
-  /** Whether it is cut only if nothing else helps, as an id or a state. */
+  /** Whether the column is truncated only as a last resort, like an id or a state. */
   readonly fixed?: boolean;
   /** Whether its cells are names, which are cut so that they still differ. */
   readonly names?: boolean;

@@ -59,7 +59,7 @@ export function keptText({ text, droppedBytes, end }: CommandOutput): string {
   return end === undefined ? text + gap : `${text}${gap}\n${end}`;
 }
 
-/** The nodes with equal outputs and exit statuses, by their printable names. */
+/** The nodes with equal outputs and exit codes, by their printable names. */
 export function groupOutputs(nodes: readonly NodeResults[]): Iterable<OutputGroup> {
   const outputs = nodes.flatMap((progress) =>
     progress.state !== "done"
@@ -68,7 +68,8 @@ export function groupOutputs(nodes: readonly NodeResults[]): Iterable<OutputGrou
         output === undefined ? [] : [{ check, output, node: printable(progress.node) }]
       )
   );
-  // Without `output_digests`, a whole text joins the equal one of a command that succeeded.
+  // Members without `output_digests` send no digest. Group their complete output with an equal output of a
+  // successful command.
   const digests = new Map<string, string | undefined>();
   for (const { output: { text, droppedBytes, digest, status, binary } } of outputs) {
     if (droppedBytes === 0 && status === 0 && !binary) digests.set(text, digest);
@@ -84,7 +85,7 @@ export function groupOutputs(nodes: readonly NodeResults[]): Iterable<OutputGrou
   return groups.values();
 }
 
-/** The nodes, and the exit status unless it is 0. */
+/** The nodes, and the exit code unless it is 0. */
 function headOf({ output: { status = 0 }, nodes }: OutputGroup): string {
   return `${foldNames(nodes).join(", ")}${status === 0 ? "" : ` (exit ${status})`}:`;
 }
@@ -96,7 +97,10 @@ function wholeText(group: OutputGroup, terminal: boolean): string {
   return blockOf(headOf(group), [...lines, ...note]);
 }
 
-/** The output by its differences; `undefined` if that would hide some, or is not much shorter than an output beside the whole usual one. */
+/**
+ * Shows an output as its differences from the most common output. Returns `undefined` if that would hide some
+ * differences, or would not be much shorter than the full output.
+ */
 function differences(
   group: OutputGroup,
   most: OutputGroup,

@@ -1,5 +1,5 @@
 /**
- * The changed lines of files: those of a dry run, and those that members have replaced.
+ * Formats file diffs: the planned changes of a dry run, and the files that members have replaced.
  * @module
  */
 import { printable } from "../../base/printable.ts";
@@ -14,7 +14,7 @@ const SIGN_STYLES: Readonly<Record<string, Style>> = { "+": "green", "-": "red" 
 /** Equal replacements on several members within this time of the first are shown once. */
 const TOGETHER_MS = 3_600_000;
 
-/** A heading, and under it the lines of a difference in the colors of their signs. */
+/** A heading, followed by the lines of a diff with added and removed lines in color. */
 export function differenceBlock(
   head: string,
   lines: readonly string[],

@@ -1,10 +1,10 @@
 /**
- * The width of a text on a terminal, and cutting a text to a width.
+ * The width of a string on a terminal, and cutting a string to a width.
  * @module
  */
 import { stringWidth } from "../../std/string_width.ts";
 
-/** Fewer columns have no room for a start, an ellipsis and a difference. */
+/** Minimum width for a prefix, an ellipsis and the part in which names differ. */
 const DISTINCT_MIN_COLUMNS = 4;
 
 /** The number of columns that a text takes. Plain ASCII needs no library, whose load takes milliseconds. */
@@ -26,7 +26,7 @@ export function cutText(text: string, maxColumns: number): string {
 }
 
 /**
- * Cuts names as `cutText` does. Names that would then be equal lose the middle of their common start
+ * Truncates names as `cutText` does. If two names would become equal, their common prefix is shortened
  * instead: `base/file /etc/nginx/a.conf` becomes `base/fil…a.conf`. Returns each name's short form.
  */
 export function cutNames(names: Iterable<string>, maxColumns: number): Map<string, string> {
@@ -46,7 +46,10 @@ export function cutNames(names: Iterable<string>, maxColumns: number): Map<strin
   return short;
 }
 
-/** The common start of names, without the part of a word at its end if that has up to `kept` letters. */
+/**
+ * The common prefix of some names. If it ends in a partial word of up to `kept` letters, that part is
+ * excluded.
+ */
 function skippedStart(names: readonly string[], kept: number): string {
   let common = "";
   for (const character of charactersOf(names[0]!)) {
@@ -56,7 +59,7 @@ function skippedStart(names: readonly string[], kept: number): string {
   return common.replace(new RegExp(`(?<=[^a-z\\d])[a-z\\d]{1,${kept}}$`, "i"), "");
 }
 
-/** The characters as users see them; some consist of several code points, but none of ASCII. */
+/** Splits a string into graphemes, which may consist of several code points. */
 function charactersOf(text: string): Iterable<string> {
   // A segmenter is slow to create.
   if (/^[ -~\u2026]*$/.test(text)) return text;

@@ -8,7 +8,6 @@ import { displayWidth } from "./display_width.ts";
 // deno-lint-ignore no-control-regex -- a colour begins with an escape
 const COLORS = /\x1b\[[\d;]*m/g;
 
-/** Options of `fitHeight`. */
 export interface FitHeightOptions {
   /** The size of the terminal, as far as it is known. */
   readonly rows: number | undefined;
@@ -17,7 +16,7 @@ export interface FitHeightOptions {
   readonly keepsLast: boolean;
 }
 
-/** The first lines of a text that fit above the row of the cursor, and a line that counts the rest. */
+/** The first lines of a string that fit above the row of the cursor, and a line that counts the rest. */
 export function fitHeight(
   text: string,
   { rows = Infinity, columns = Infinity, keepsLast }: FitHeightOptions,

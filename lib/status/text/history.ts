@@ -35,16 +35,20 @@ const COLUMNS: readonly Column[] = [
 ];
 
 const SCREEN_HEADS = ["AGE", "MEMBER", "CHECK", "EVENT", "REASON", "ACTION"];
-/** More changes of a schedule in one run are one row on a terminal, as on the page. */
+/**
+ * If more checks of a schedule change in one run, a terminal shows them as one row. The web UI does the same.
+ */
 const UNFOLDED_MAX = 8;
 
-/** Options of `historyText`. */
 export interface HistoryTextOptions extends TextOptions {
   /** The present Unix time. */
   readonly nowMs: number;
   /** Whether the user has named a schedule or a check, so that all its events are listed. */
   readonly isNamed?: boolean;
-  /** Whether the user has selected members. As with `isNamed`, a batch then names only some of its own. */
+  /**
+   * Whether the user has selected members. A batch's row then lists only the selected members, as with
+   * `isNamed`.
+   */
   readonly hasNodes?: boolean;
 }
 
@@ -94,7 +98,7 @@ function historyOnScreen(
   return tableOrBlocks(SCREEN_HEADS, blocks, options);
 }
 
-/** A row on a terminal. It may stand for the same event of a `count` of checks. */
+/** A row on a terminal. If `count` is above 1, the row represents the same event for that many checks. */
 function blockRow({ first, nodes, cells }: Row, options: HistoryTextOptions, count = 1): BlockRow {
   const { nowMs, isNamed, hasNodes } = options;
   const age = ageText(nowMs - first.atMs);
@@ -105,11 +109,11 @@ function blockRow({ first, nodes, cells }: Row, options: HistoryTextOptions, cou
     const hint = `"gcheck history ${first.schedule}" lists them`;
     [cause, action] = [options.completeHints?.(hint) ?? hint, ""];
   } else if ("result" in first) {
-    // "gcheck status" and -v show where the cause comes from.
+    // Omit the source of the cause; "gcheck status" and -v show it.
     [cause] = explainResult(first.result);
     action = explainAction(first.result);
   }
-  // An edit concerns the members that its text names, not the one that has accepted it.
+  // An edit affects the members named in its text, and not the member through which it was made.
   if (first.type === "edited" || first.type === "edit_lost") {
     [action, members] = [describeAuthor(first.type === "edited" ? first : {}, members), ""];
   }
@@ -139,12 +143,12 @@ function blockRow({ first, nodes, cells }: Row, options: HistoryTextOptions, cou
   if (isBare) {
     [name, cause] = [`${name}, ${cause}`, ""];
   }
-  const place = first.type === "member" ? members : members && `on ${members}`;
+  const where = first.type === "member" ? members : members && `on ${members}`;
   return {
     cells: [age, members, name, event, cause, action]
       .map((cell) => typeof cell === "string" ? { text: cell } : cell),
     label: { ...event, text: `${age} ago  ${event.text}` },
-    subject: `${name} ${place}`.trim(),
+    subject: `${name} ${where}`.trim(),
     details: [{
       text: [cause, action && "result" in first ? `action: ${action}` : action].filter(Boolean)
         .join("; "),
@@ -154,8 +158,8 @@ function blockRow({ first, nodes, cells }: Row, options: HistoryTextOptions, cou
 }
 
 /**
- * An event joins an earlier row only if that shows its time or is of the same roll-out, and keeps the events
- * of its member in order.
+ * Groups events into rows. An event joins an earlier row only if it has the same time or belongs to the same
+ * roll-out, and if its member's events stay in order.
  */
 function rowsOf(
   events: readonly TimelineEvent[],
@@ -244,7 +248,7 @@ function describeCauses(batch: BatchInfo, explain: (result: CheckResult) => stri
   const { causes = [], command, counts } = batch;
   if (command !== undefined || causes.length === 0) return "";
   const areRepairs = causes[0]!.outcome.status === "repaired";
-  // If a member has refused the batch or is missing, the repairs must not read as the reason.
+  // If the batch failed because a member refused it or is missing, the repairs must not look like the cause.
   const label = areRepairs && listedVerdict(batch) !== "pass" ? "repaired " : "";
   const repaired = counts?.repaired ?? 0;
   const rest = repaired <= (areRepairs ? causes.length : 0)
@@ -253,7 +257,10 @@ function describeCauses(batch: BatchInfo, explain: (result: CheckResult) => stri
   return [...causes.map((each) => `${label}${each.check}: ${explain(each)}`), ...rest].join("; ");
 }
 
-/** A token or a key says who it was. The name of a local user needs its member. */
+/**
+ * Describes who made a change. A token or key identifies the author, but a local user name needs the member's
+ * name too.
+ */
 function describeAuthor(who: Parameters<typeof authorText>[0], node: string): string {
   const through = who.author?.token || who.signer ? "" : ` through ${node}`;
   return printable(byText(who) + through).trim();

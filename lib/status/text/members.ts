@@ -63,16 +63,16 @@ export function membersText(members: readonly MemberInfo[], options: TextOptions
 
 /** Says what to do about the members that are unreachable, or reached only through others. */
 function reachNotes(members: readonly MemberInfo[]): string[] {
-  const namesOf = (some: readonly MemberInfo[]) =>
+  const listNames = (some: readonly MemberInfo[]) =>
     describeNames(some.map(({ name }) => name), { maxColumns: 60 });
   const unreachable = members.filter(({ unreachable }) => unreachable);
   const indirect = members.filter(({ indirect }) => indirect);
   const [first, second] = unreachable;
   const notes = first === undefined
     ? []
-    : [unreachableText(namesOf(unreachable), second ? undefined : first.address)];
+    : [unreachableText(listNames(unreachable), second ? undefined : first.address)];
   if (indirect.length === 0) return notes;
-  const through = `this daemon reaches ${namesOf(indirect)} only through other members: ` +
+  const through = `this daemon reaches ${listNames(indirect)} only through other members: ` +
     "open the port between these hosts, for TCP and UDP in both directions";
   return [...notes, through];
 }

@@ -96,7 +96,7 @@ export function outcomeRows(
 export function groupOutcomes(
   nodes: readonly NodeResults[],
   options: Pick<OutcomeRowsOptions, "showPassing" | "since"> & {
-    /** The words that a row has for a result. Default: its exact reason. */
+    /** Returns the key by which results share a row. Default: the exact reason. */
     readonly describe?: (result: CheckResult) => unknown;
   },
 ): OutcomeGroup[][] {
@@ -147,7 +147,10 @@ export function outcomeCell({ outcome, action }: CheckResult, terminal = true): 
   return { text, style: STYLES[outcome.status] };
 }
 
-/** The results of a node for a terminal, where a dependency that is shown as `plan` has not failed. */
+/**
+ * Rewords a node's results for a terminal, so that a dependency that is shown as `plan` is not described as
+ * failed.
+ */
 export function withPlannedDependencies(node: NodeResults): NodeResults {
   if (node.state !== "done") return node;
   const starts = node.results.filter(({ action }) => action?.end.type === "would_run")
@@ -172,8 +175,8 @@ export function describeAction(
 }
 
 /**
- * Whether a result needs no attention: it passed, or was skipped because the check file says so, and
- * a dry run found nothing that would refuse its action.
+ * Whether a result needs no attention: the check passed or was skipped as its file specifies, and it has no
+ * action to show.
  */
 function isAsPlanned({ outcome, action }: CheckResult): boolean {
   return action === undefined && isSuccess(outcome) && !isAccepted(outcome) && !isDue(outcome);
@@ -222,7 +225,7 @@ function rowOf(
         terminal,
         ...terminal && !verbose && { maxColumns: NAMES_MAX_COLUMNS },
       }),
-      // A cut list must not look like one node.
+      // A truncated list must not look like a single node.
       ...(names.length > 1 && { ifCut: `${names.length} members: ${foldNames(names).join(", ")}` }),
     },
     { text: printableCell(result.check, whole) },

@@ -25,7 +25,10 @@ export interface MemberPhase {
   readonly ageMs: number;
 }
 
-/** The phase of a running member in words; undefined if it has told none. A later release may have others. */
+/**
+ * The phase of a running member in words; undefined if it has not reported one. Unknown phases from later
+ * releases are returned unchanged.
+ */
 export function describePhase(
   { phase }: { readonly phase?: string | undefined },
 ): string | undefined {
@@ -44,7 +47,7 @@ export function phaseLines(members: readonly MemberPhase[], columns = Infinity):
   });
 }
 
-/** An age that keeps its seconds for an hour, so that a line which is redrawn shows that it lives. */
+/** An age that includes seconds during the first hour, so that a redrawn line visibly advances. */
 function countedAge(ageMs: number): string {
   const hasSeconds = ageMs >= 60_000 && ageMs < 3_600_000;
   return ageText(ageMs) + (hasSeconds ? ageText(ageMs % 60_000) : "");

@@ -27,7 +27,6 @@ import { ageText } from "./times.ts";
 
 const HEADS = ["MEMBER", "CHECK", "OUTCOME", "REASON", "ACTION", "FOR"];
 
-/** Options of `outcomesOnScreen`. */
 export interface OutcomesOptions extends ScreenOptions {
   /** Whether the results are of this host alone, so that no member is named. */
   readonly isLocal?: boolean;
@@ -60,7 +59,7 @@ export function downLine(members: string, options: ScreenOptions): string {
 /** The cause of a result, and where it comes from. Both are printable, and may be empty. */
 export function explainResult(result: CheckResult): [cause: string, source: string] {
   const { outcome, comparedPath: path } = result;
-  // That a new folder did not exist says no more than its copy does.
+  // If the folder is new, "does not exist" adds nothing to the description of the copy.
   if (findCode(outcome, "folder")?.missing && explainCopy(result)) return ["", ""];
   const { cause: words, source = "" } = shortReason(outcome);
   // A cause with a source is a line of a command's output.
@@ -69,7 +68,7 @@ export function explainResult(result: CheckResult): [cause: string, source: stri
   return [printable(isNamed ? cause : `${path}: ${cause}`), printable(source)];
 }
 
-/** The words of a result's row, by which members share one. */
+/** The key by which members share a row. It ignores measured numbers, which the row shows as a range. */
 export function describeRow(result: CheckResult): unknown {
   return [explainResult(result).map(withoutMeasurements), explainCopy(result)];
 }
@@ -105,7 +104,7 @@ function rowOf(group: OutcomeGroup, { isLocal, nowMs }: OutcomesOptions): BlockR
   const reason = mergeMeasurements([...group.reasons]);
   const result = { ...group.result, outcome: { ...group.result.outcome, reason } } as CheckResult;
   const members = isLocal ? "" : membersOnScreen(nodes);
-  // A title such as "The shop answers" would read as an all-clear in a line of its own.
+  // On a line of its own, a title such as "The shop answers" would look like a success.
   const check = printable(result.check + (result.title ? ` "${result.title}"` : ""));
   const [label, explanation] = [outcomeCell(result), explainResult(result)];
   const copy = explainCopy(result);
@@ -114,7 +113,7 @@ function rowOf(group: OutcomeGroup, { isLocal, nowMs }: OutcomesOptions): BlockR
     ? printable(describeAction(group, true))
     : explainAction(result);
   const age = nowMs === undefined || sinceMs === Infinity ? "" : ageText(nowMs - sinceMs);
-  // A status is about the present, and most reasons are in the present tense.
+  // The reason describes the state before the repair, but is usually in the present tense.
   if (age && result.outcome.status === "repaired") explanation[0] &&= `before: ${explanation[0]}`;
   return {
     cells: [members, check, label, joinExplanation(explanation), action, age]

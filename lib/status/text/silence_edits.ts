@@ -5,15 +5,15 @@
 import type { SilenceEdit } from "../../model/silence_edit.ts";
 import { ageText, clockText } from "./times.ts";
 
-/** Words the time in which a silence is in effect; it has no `fromMs` if it has begun. */
+/** Formats the period in which a silence is active. `fromMs` is absent if the silence has started. */
 export type SpanFormat = (span: { readonly fromMs?: number; readonly untilMs: number }) => string;
 
 /**
- * A span as lengths from a Unix time: `for 1h`, or `in 5d (TIME), for 2h`. `suffix` follows one that has begun.
- * If that time `isPast`, as in the history, the start has no clock time.
+ * Formats a period relative to a Unix time: `for 1h`, or `in 5d (TIME), for 2h`. `suffix` is appended if the
+ * period has started. With `isPast`, as in the history, the clock time of the start is omitted.
  */
 export function spanFrom(nowMs: number, suffix = "", { isPast = false } = {}): SpanFormat {
-  // An event is recorded a moment after its silence.
+  // Round to minutes, because the event is recorded a moment after the silence is created.
   const length = (ms: number) => ageText(ms < 60_000 ? ms : Math.round(ms / 60_000) * 60_000);
   return ({ fromMs, untilMs }) =>
     fromMs === undefined || fromMs <= nowMs

@@ -12,7 +12,7 @@ import { effectsOf, type SilenceInfo, type SilenceScope } from "../silence_model
 import { describePeriod, type SpanFormat, spanFrom } from "./silence_edits.ts";
 import { timeText } from "./times.ts";
 
-/** The silences that a batch names at most, and the problems that an acknowledgement does. */
+/** Maximum number of silences that a batch's notes list, and of problems that an acknowledgement lists. */
 const NOTES_MAX = 5;
 
 /** The members of a scope: `web-[1-3]`, `role=db` or `all members`. */
@@ -93,8 +93,9 @@ function problemsText(silence: SilenceInfo): string {
 }
 
 /**
- * A line for each of the first silences that concern the actions of some checks of a batch. An accepted
- * finding concerns only a check of its name: it may last a year, and says nothing of the host.
+ * A note for each of the first few silences that affect the actions of a batch's checks. An accepted failure
+ * is noted only for a check with the same name, because it may last a year and does not concern the whole
+ * host.
  */
 export function silenceNotes(
   silences: readonly SilenceInfo[],

@@ -27,23 +27,22 @@ import { screenVerdict, summaryText, verdictCell } from "./summary.ts";
 import { ageText, plannedText } from "./times.ts";
 import { describeMissingReceiver } from "../receiver_model.ts";
 
-/** Of an audit with more than `LISTED_MAX` failures, the newest ones that are shown. */
+/** If a schedule has more than `LISTED_MAX` failures, only this many of the newest are shown. */
 const NEWEST_MAX = 2;
-/** More drained members are not named in the command that ends their drain. */
+/** Maximum number of drained members that are named in the suggested command. */
 const DRAINED_MAX = 5;
-/** Members that went down at more different times share one line. */
+/** If members went down at more different times than this, they share one line. */
 const DOWN_LINES_MAX = 5;
-/** The label of a complete status without any result, as of a job before its first run. */
+/** The label of a status that is complete but has no results, such as a job before its first run. */
 const WAITING = { text: "WAITING", style: "cyan" } as const;
 const WORST_FIRST = ["fail", "error", "warning", "skipped"];
 
-/** Options of `statusOnScreen`. */
 export interface StatusScreenOptions extends ScreenOptions {
   /** The present Unix time. */
   readonly nowMs: number;
   /** Whether the user has named the schedule, so that all its findings are listed. */
   readonly isNamed?: boolean;
-  /** The height of the terminal. A text that scrolls the headline out of it repeats that at its end. */
+  /** The height of the terminal. If the headline would scroll out of view, it is repeated at the end. */
   readonly rows?: number | undefined;
 }
 
@@ -52,7 +51,7 @@ export interface ScreenContent {
   readonly report: BatchReport;
   readonly nodes: readonly MemberStatusRecord[];
   readonly schedules: readonly ScheduleRecord[];
-  /** The watched members that have failed, and since when if the daemon says that. */
+  /** The failed members that have a schedule, with the time of the failure if the daemon reports it. */
   readonly down: readonly { readonly node: string; readonly sinceMs: number | undefined }[];
 }
 
@@ -70,7 +69,7 @@ export function statusOnScreen(status: FleetStatus, options: StatusScreenOptions
 /** The content of a status at a Unix time. */
 export function screenContent(status: FleetStatus, nowMs: number): ScreenContent {
   const plain = fleetReport({ ...status, members: status.members.map(withFailedRepairs) }, {
-    // A member sends no summary while its results stay the same, so this is not the age of its failure.
+    // A member sends no summary while its results are unchanged, so this age is not the time since it failed.
     lastKnown: (counts, timeMs) => `last known: ${counts} (summary ${ageText(nowMs - timeMs)} old)`,
     future: (timeMs) => plannedText(timeMs, nowMs),
     silence: (silence) => silenceNoteOnScreen(silence, nowMs),
@@ -137,7 +136,7 @@ function downText(down: ScreenContent["down"], options: StatusScreenOptions): st
   ).join("");
 }
 
-/** A member whose held repairs also say how the last one ended, if that has failed. */
+/** Adds the error of the last failed repair to each of a member's blocked repairs. */
 function withFailedRepairs(member: MemberStatus): MemberStatus {
   if (member.repairs.length === 0) return member;
   const runs = member.runs.map((run) => {
@@ -190,7 +189,10 @@ interface Audit {
   readonly isPartial: boolean;
 }
 
-/** `checks` are in the order of urgency. A few failures among many warnings are not folded. */
+/**
+ * Finds the schedules whose findings are collapsed. `checks` must be sorted by urgency. A few failures among
+ * many warnings stay visible.
+ */
 function findAudits(checks: readonly CheckGroups[]): Audit[] {
   const bySchedule = Map.groupBy(checks, ([first]) => first!.result.check.split("/", 1)[0]!);
   return [...bySchedule].filter(([, all]) => all.length > LISTED_MAX).map(([schedule, all]) => {

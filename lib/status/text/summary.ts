@@ -9,6 +9,7 @@ import { foldNames } from "../name_list.ts";
 import type { NodeResults } from "../node_results.ts";
 import { type BatchCounts, skippedCount, type Verdict } from "../verdict.ts";
 import {
+  batchStateLines,
   leftLines,
   missingLines,
   orderLines,
@@ -16,7 +17,6 @@ import {
   partialLines,
   provisionalLines,
   refusalLines,
-  standingLines,
 } from "./batch_status.ts";
 import { countIfAny, memberNoun, plural, unreachedWord } from "./counts.ts";
 import { describePhase, phaseLines } from "./phases.ts";
@@ -46,8 +46,8 @@ export function verdictCell(
 }
 
 /**
- * The verdict as a terminal shows it. A failure stays `fail` if results are missing too, and a
- * member that has failed is a failure: a worse outage must not look calmer.
+ * The verdict as a terminal shows it. An incomplete report is shown as `fail` if a check or a member has
+ * failed, so that a larger outage never looks less severe.
  */
 export function screenVerdict({ verdict, counts, nodes, fleet, clusters }: BatchReport): Verdict {
   if (verdict !== "incomplete") return verdict;
@@ -71,7 +71,10 @@ export function screenLabel(report: BatchReport): ReturnType<typeof verdictCell>
     : PLAN;
 }
 
-/** Whether it is the dry run of a command, which each member skips if it would run it. */
+/**
+ * Whether the report is the dry run of a command. Each member that would run the command reports it as
+ * skipped.
+ */
 function plansCommand({ dryRun, state, verdict, counts }: BatchReport): boolean {
   return !!dryRun && verdict === "pass" && !!state?.command && counts.skipped === counts.nodes;
 }
@@ -96,7 +99,7 @@ function findChanges({ nodes, state, fleet, clusters }: BatchReport): ChangeCoun
   return countChanges(members, command);
 }
 
-/** The counts of the results that are no change. */
+/** The counts without the results that are changes. */
 function withoutChanges(counts: BatchCounts, { results }: ChangeCounts): BatchCounts {
   const { pass = 0, repaired = 0, warning = 0, fail = 0 } = results;
   return {
@@ -130,7 +133,6 @@ export function senderLine({ state, elapsedMs }: BatchReport): string[] {
   return [printable(`sent by ${who}${through}${command}`)];
 }
 
-/** Options of `noteLines`. */
 export interface NoteOptions extends Omit<TextOptions, "color"> {
   /** Set if the caller shows the members that are down, so that they need no note. */
   readonly omitsDown?: boolean;
@@ -163,11 +165,11 @@ export function noteLines(
     ...provisionalLines(nodes, noun),
     ...orderLines(nodes),
     ...refusalLines(nodes, options),
-    // A dry run that a member makes up for changes nothing.
+    // It does not matter if a member runs a dry run later, because that changes nothing.
     ...report.dryRun && options.terminal
       ? []
       : owedLines(report.owed, state, options.terminal ? options.nowMs : undefined),
-    ...(state === undefined ? [] : standingLines(state, counts.unanswered > 0, noun)),
+    ...(state === undefined ? [] : batchStateLines(state, counts.unanswered > 0, noun)),
     ...(state === undefined ? [] : partialLines(state, batchId, noun)),
     ...(report.dryRun ? [dryRunLine(report)] : []),
     ...(options.isUnvalidated ? ["validate has not run: it may still refuse the change"] : []),
@@ -182,9 +184,11 @@ function dryRunLine({ nodes }: BatchReport): string {
 }
 
 /**
- * The counts of a report, such as `3 nodes answered: 5 passed, 1 failed in 0.04s`. With the noun of a
- * terminal, it says when it counts results: `3 members answered; 6 results: 5 passed, 1 failed`. It
- * then begins with the changes: `2 of 3 members would change; 6 results: 4 passed, 2 planned`.
+ * The counts of a report, such as `3 nodes answered: 5 passed, 1 failed in 0.04s`.
+ *
+ * On a terminal (`noun` is `member`), the line makes clear that it counts results:
+ * `3 members answered; 6 results: 5 passed, 1 failed`. If there are changes, they come first: `2 of 3 members
+ * would change; 6 results: 4 passed, 2 planned`.
  */
 export function summaryText(
   report: BatchReport,
@@ -204,7 +208,7 @@ export function summaryText(
     ...clusters ? [countClusters(clusters.parts)] : [],
     answered,
     ...changes && counts.answered < counts.nodes ? [describeChanges(changes)] : [],
-    // The notes of a status say of each such member whether it has failed, has left or is overdue.
+    // The notes of a status already say whether each such member has failed, has left or is overdue.
     ...fleet && noun === "member" ? [] : countIfAny(counts.unreached, unreachedWord(noun)),
     ...countIfAny(counts.refused, "refused"),
     ...countIfAny(counts.unanswered, "not answered"),
@@ -231,7 +235,7 @@ export function summaryText(
   if ((batchId ?? fleet) === undefined) return outcomes + time;
   const unchanged = isForPeople && !changes && !clusters && describeUnchanged(report);
   if (unchanged) return unchanged + time;
-  // One change on each member needs no second count.
+  // With exactly one change on each member, the result count would repeat the member count.
   if (isForPeople && results === (changes?.members ?? 0)) return nodes + time;
   const unit = isForPeople && results !== counts.answered ? `; ${plural(results, "result")}` : "";
   return `${nodes}${unit}: ${outcomes}${time}`;

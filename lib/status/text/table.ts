@@ -28,7 +28,10 @@ export type Style = "plain" | "red" | "green" | "yellow" | "cyan" | "dim" | "bol
 export interface Cell {
   /** One line without control characters (see `printable`). */
   readonly text: string;
-  /** What is cut in place of `text` if that does not fit, such as a text that starts with a count. */
+  /**
+   * The text to truncate instead of `text` if `text` does not fit, for example a version that starts with a
+   * count.
+   */
   readonly ifCut?: string;
   /** Default "plain". */
   readonly style?: Style;
@@ -45,7 +48,7 @@ const SGR: Readonly<Record<Style, string>> = {
   bold: "1",
 };
 
-/** Without a terminal's width, a wider cell does not widen its column; it shifts the rest of its own row. */
+/** Maximum column width if the terminal's width is unknown. A wider cell shifts the rest of its own row. */
 const COLUMN_MAX_WIDTH = 60;
 
 /** Wraps `text` in the escape sequences of a style; returns it unchanged without `color`. */
@@ -55,9 +58,11 @@ export function paint(text: string, options: { style: Style; color: boolean }): 
 }
 
 /**
- * Renders rows under their heads, one line each, and leaves out columns that are empty in every row.
- * With `columns`, no line is wider than that. A last line says if something was cut or left out; with
- * `verbose`, the widest cells stand below their rows instead. On a terminal, the head `NODE` is `MEMBER`.
+ * Renders a table with one line for each row. Columns that are empty in every row are omitted. On a terminal,
+ * the heading `NODE` becomes `MEMBER`.
+ *
+ * With `columns`, no line is wider than that, and a last line says if anything was truncated or omitted. With
+ * `verbose`, the widest cells are printed below their rows instead.
  */
 export function table(
   heads: readonly (string | Column)[],

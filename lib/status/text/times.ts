@@ -14,7 +14,9 @@ export function timeText(timeMs: number): string {
 
 const AGE_UNITS = [["d", 86_400], ["h", 3_600], ["m", 60], ["s", 1]] as const;
 
-/** A length of time in its largest unit, and in the next one from an hour on: `40s`, `12m`, `2h5m`. */
+/**
+ * Formats a duration in its largest unit, and from one hour on also in the next unit: `40s`, `12m`, `2h5m`.
+ */
 export function ageText(durationMs: number): string {
   const seconds = Math.max(0, Math.floor(durationMs / 1_000));
   const index = AGE_UNITS.findIndex(([, length]) => seconds >= length);

@@ -6,15 +6,19 @@ import { cutText, displayWidth } from "./display_width.ts";
 
 /** The indent of a line that continues a sentence. */
 export const CONTINUED = "    ";
-/** After its blanks, what stays on one line: a quoted command, a time, an exit status, a count with its noun, or a word. */
+/**
+ * Matches leading spaces and one unit that is never split: a quoted command, a time, an exit code, a count
+ * with its noun, or a word.
+ */
 const UNBROKEN =
   /( *)("gcheck [^"]{1,300}"\S*|\([\d-]{10} \d\d:\d\d UTC\S*|exit \d+\S*|\d(?:[\d,]*\d)? [a-z]{1,12}[,;:]?(?![^ ])|[^ ]+)/g;
 
-/** Options of `proseText`. */
 export interface ProseOptions {
   /** The width of the terminal; absent for a pipe. */
   readonly columns?: number | undefined;
-  /** Adds the flags that reach the daemon to the commands that a text suggests. Only for a terminal. */
+  /**
+   * Adds the connection flags, such as `-server`, to the commands that a text suggests. Only for a terminal.
+   */
   readonly completeHints?: ((text: string) => string) | undefined;
 }
 

@@ -1,32 +1,34 @@
 /**
- * The page's connection to its daemon: the stream of events, the daemon's clock, and whether what
- * the page has read is still current.
+ * The web UI's connection to its daemon: the stream of events, the daemon's clock, and whether what the web
+ * UI has read is still current.
  * @module
  */
 import type { Topic } from "../../api/types.ts";
 import { ApiError, apiUrl, request, type Write } from "./request.ts";
 
-/** The daemon sends a heartbeat every 2 s. After this time without an event it counts as lost. */
+/**
+ * The daemon sends a heartbeat every 2 s. After this long without an event, the connection counts as lost.
+ */
 const SILENCE_MS = 5_000;
 /** The time until the next attempt to connect. */
 const RETRY_MS = 1_000;
 
-/** `waiting`: the page is hidden, or its stream is not open yet. */
+/** `waiting`: the tab is hidden, or its event stream is not open yet. */
 export type ConnectionState = "waiting" | "live" | "lost";
 
-/** Called with the topics that have changed; with none if only the state has. */
+/** Called with the topics that have changed. The list is empty if only the connection state has changed. */
 export type Listener = (topics: readonly Topic[]) => void;
 
-/** Follows the daemon's events while the page is visible, and connects again after a loss. */
+/** Receives the daemon's events while the tab is visible, and reconnects if the connection is lost. */
 export class Connection {
   readonly #listeners = new Set<Listener>();
   readonly #onUnauthorized: () => void;
   #source: EventSource | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #clockOffsetMs: number;
-  /** Whether the daemon is heard. */
+  /** Whether events are arriving. */
   state: ConnectionState = "waiting";
-  /** Counts the closed streams. What was read before the last one closed may be out of date. */
+  /** The number of streams that have closed. Data from an earlier epoch may be out of date. */
   epoch = 0;
   /** When the last event arrived, by the daemon's clock. */
   heardAtMs: number;
@@ -45,7 +47,7 @@ export class Connection {
 
   /** Connects; returns the function that disconnects. */
   start(): () => void {
-    // A browser has six connections to a host for all its tabs, so hidden ones must not keep one.
+    // A browser allows six connections to a host across all tabs, so hidden tabs close theirs.
     const follow = () => document.hidden ? this.#close("waiting") : this.#open();
     document.addEventListener("visibilitychange", follow);
     follow();

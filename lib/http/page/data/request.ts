@@ -1,5 +1,5 @@
 /**
- * Requests to the daemon's JSON API. URLs are relative, so the page works under a proxy's prefix.
+ * Requests to the daemon's JSON API. URLs are relative, so the web UI works under a proxy's prefix.
  * @module
  */
 

@@ -14,7 +14,7 @@ const RETRY_MS = 2_000;
 export interface ApiResource<T> {
   readonly data?: T | undefined;
   readonly error?: ApiError | undefined;
-  /** Whether `data` may be out of date, because the daemon was not heard since it was read. */
+  /** Whether `data` may be out of date, because the connection was interrupted after it was read. */
   readonly stale: boolean;
 }
 
@@ -25,9 +25,10 @@ interface Read<T> extends Omit<ApiResource<T>, "stale"> {
 }
 
 /**
- * Reads a path, and again when one of the topics changes. One request runs at a time, and a pause as
- * long as the request follows it, or of `pauseMs`, so that a large fleet does not keep the daemon busy.
- * An empty path is not read.
+ * Reads a path, and reads it again whenever one of the topics changes. An empty path is not read.
+ *
+ * Only one request runs at a time. It is followed by a pause as long as the request took, and at least
+ * `pauseMs`, so that a large fleet does not keep the daemon busy.
  */
 export function useResource<T>(
   path: string,
@@ -48,7 +49,7 @@ export function useResource<T>(
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         if (!isActive) return;
-        // If the daemon does not answer, the last data stay, and are shown as old.
+        // If the daemon does not respond, keep the last data and show it as stale.
         setRead((last) =>
           error.status === 0 && last?.path === path && last.data !== undefined
             ? { path, data: last.data }

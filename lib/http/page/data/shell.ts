@@ -1,5 +1,5 @@
 /**
- * What every part of the page may use of the frame around it.
+ * The services that the frame of the web UI provides to all components.
  * @module
  */
 import { createContext, useContext, useEffect, useState, type VNode } from "../../../std/preact.ts";

@@ -21,7 +21,7 @@ import { showState } from "./tab.ts";
 
 /** The interval at which a hidden tab, which has no stream of events, reads the status. */
 const HIDDEN_POLL_MS = 20_000;
-/** Each member is asked for the figures of its host, so they are read at most this often. */
+/** Querying the hosts contacts every member, so it is done at most this often. */
 const HOSTS_PAUSE_MS = 30_000;
 const PATH = "status?passing=false";
 const TOPICS = ["status", "members", "schedules", "silences"] as const;
@@ -63,7 +63,7 @@ export function useCheckStatus(schedule: string, check: string): ApiResource<Sta
   return useResource(withQuery("status", { schedule, check }), TOPICS);
 }
 
-/** The members that `target` and `nodes` of a query select, with the figures of their hosts. */
+/** The members that `target` and `nodes` of a query select, with their uptime and pending updates. */
 export function useHosts({ target, nodes }: PageQuery): ApiResource<HostsRecord> {
   return useResource(withQuery("hosts", { target, nodes }), ["status", "members"], HOSTS_PAUSE_MS);
 }

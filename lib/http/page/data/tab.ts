@@ -13,7 +13,7 @@ const ICONS = {
   unknown: ["#6b7484", "M11 12a5 5 0 1 1 7 4.5l-2 1.5m0 7v.1"],
 } as const;
 
-/** What the tab shows; a page has only one. */
+/** What the browser's tab shows. There is only one, so this is global state. */
 const TAB: { view: string; cluster?: string | undefined; state?: Headline } = { view: "" };
 
 /** Sets the name of the view in the title. */
@@ -24,7 +24,7 @@ export function useTitle(title: string): void {
   }, [title]);
 }
 
-/** Sets the name of the cluster. It begins the title, of which a tab shows only the start. */
+/** Sets the name of the cluster. It comes first in the title, because a tab shows only the start. */
 export function useClusterTitle(cluster: string | undefined): void {
   useEffect(() => {
     TAB.cluster = cluster;

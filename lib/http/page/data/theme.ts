@@ -1,5 +1,5 @@
 /**
- * The choice between the light and the dark theme. Without one, the page follows the system.
+ * The choice between the light and the dark theme. By default, the web UI follows the system.
  * @module
  */
 
@@ -10,7 +10,7 @@ export function applyStoredTheme(): void {
   document.documentElement.style.colorScheme = localStorage.getItem(KEY) ?? "";
 }
 
-/** Changes to the other theme. If that is the system's, the page follows the system again. */
+/** Changes to the other theme. If that is the system's, the web UI follows the system again. */
 export function toggleTheme(): void {
   if (localStorage.getItem(KEY) !== null) localStorage.removeItem(KEY);
   else {

@@ -1,10 +1,10 @@
 /**
- * The steps of a bar of availability, drawn to the scale of its whole period.
+ * The steps of an availability bar.
  * @module
  */
 import type { AvailabilityRecord, Bar } from "../../../status/availability.ts";
 
-/** The tones of the numbers of a step. */
+/** The tone of each of the four numbers in a step. */
 export const STEP_TONES = ["pass", "warning", "fail", "unknown"] as const;
 
 /** A bar keeps this many steps, even if they are empty. */
@@ -21,7 +21,7 @@ export function countRecordedSteps({ schedules }: AvailabilityRecord): number {
   );
 }
 
-/** An availability without the steps before its first data, so that a new cluster has no empty bars. */
+/** Removes the steps before the first data, so that a new cluster shows no empty steps. */
 export function trimSteps(record: AvailabilityRecord): AvailabilityRecord {
   const length = record.schedules[0]?.bar.length ?? 0;
   const dropped = Math.max(0, length - Math.max(STEPS_MIN, countRecordedSteps(record)));
@@ -41,13 +41,13 @@ export interface BarStep {
   readonly fromMs: number;
   /** The share of the step that has passed; below 1 only for the last step. */
   readonly length: number;
-  /** The share of that length, at its end, in which the schedule existed. */
+  /** The fraction of `length` in which the schedule existed. It is drawn at the end of the step. */
   readonly filled: number;
   /** The shares of the recorded time. */
   readonly parts: readonly { readonly tone: typeof STEP_TONES[number]; readonly share: number }[];
 }
 
-/** All steps of a period. The number of `members` tells how much time the first step with data covers. */
+/** All steps of a period. `members` is needed to compute how much time the first step with data covers. */
 export function listSteps(
   { from, step_ms }: Pick<AvailabilityRecord, "from" | "step_ms">,
   bar: Bar,

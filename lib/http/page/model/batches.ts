@@ -56,7 +56,10 @@ export function batchState(
   return { ...labelVerdict(batch), isOpen: isOpen && owed > 0 };
 }
 
-/** A batch that has changed something says so, and a dry run that only finds work has not failed. */
+/**
+ * The label of a finished batch. A batch that changed something shows its changes. A dry run that only found
+ * changes to make has not failed.
+ */
 function labelVerdict(
   { verdict, counts = {}, dry_run }: Pick<BatchRecord, "verdict" | "counts" | "dry_run">,
 ): Labelled {
@@ -86,8 +89,8 @@ export function titleBatch(
 }
 
 /**
- * The roll-outs that are running, or that are stopped and wait for a decision. A stopped one no longer does
- * when a later batch with the same file or command has passed on the same target.
+ * The roll-outs that are running, or that are stopped and need a decision. A stopped roll-out is omitted once
+ * a later batch with the same file or command has passed on the same target.
  */
 export function listOpenRollouts(batches: readonly BatchRecord[]): BatchRecord[] {
   const keyOf = (batch: BatchRecord) => JSON.stringify([titleBatch(batch), batch.target]);
@@ -119,14 +122,14 @@ export function reportState(report: ReportRecord): BatchPhase {
       results.every((each) => hasEffect(each) || !["fail", "error"].includes(each.status))
     ).length,
   };
-  // Only the client that has sent a batch knows that it is a dry run.
+  // A report does not say that it is a dry run, so infer that from the results.
   const isPlan = all.flat().some((result) => findEffect(result, report.command) === "planned");
   return batchState({ ...report, counts, ...isPlan && { dry_run: true } });
 }
 
 /**
- * The time of the checks and actions on the member that took longest; undefined before the first result.
- * A report has no time of its end, so the waits between stages are not included.
+ * The time that the slowest member spent on checks and actions; undefined before the first result. A report
+ * does not record when it ended, so the waits between stages are not included.
  */
 export function describeDuration(nodes: readonly NodeRecord[]): string | undefined {
   const timed = nodes.filter(({ results }) => results?.length).map(({ node, results }) => ({
@@ -200,8 +203,8 @@ export function resultGroups(nodes: readonly NodeRecord[]): Map<string, ResultGr
 }
 
 /**
- * The lines in which a text differs from the usual one, with their context, each behind `+`, `-` or a
- * space; `…` stands between two places. Undefined if the texts are equal or have no line in common.
+ * A diff between the most common output and another output, with context lines. Each line starts with `+`,
+ * `-` or a space, and `…` separates hunks. Undefined if the outputs are equal or have no line in common.
  */
 export function differences(usual: string, text: string): string[] | undefined {
   const ended = (lines: string) => lines.endsWith("\n") ? lines : `${lines}\n`;

@@ -26,7 +26,7 @@ export interface GridCell {
   readonly result?: CheckStateRecord;
 }
 
-/** The checks of a schedule, and the further ones of a version that is being rolled out. */
+/** The checks of a schedule, plus the new checks of a version that is being rolled out. */
 export function checksOf(
   { checks, staged_checks }: ScheduleRecord,
 ): readonly ScheduledCheckRecord[] {
@@ -47,7 +47,7 @@ export function cellOf(member: MemberStatusRecord, column: GridColumn): GridCell
   const { name, version, state, checks, staged_nodes, staged_checks } = column.schedule;
   const run = member.runs.find(({ schedule }) => schedule === name);
   if (run?.version !== version && isWaitingJob(member, column.schedule)) {
-    // The findings of the version before stay until the job runs.
+    // The failures of the previous version remain visible until the job runs.
     const hasResult = member.results.some((each) =>
       each.schedule === name && each.check === column.check && !succeeded(each)
     );
@@ -64,7 +64,7 @@ export function cellOf(member: MemberStatusRecord, column: GridColumn): GridCell
       const own = staged_nodes.includes(member.node) ? staged_checks : checks;
       if (!own?.some(({ name }) => name === column.check)) return undefined;
     }
-    // A summary that is too long ends with one result that stands for the rest.
+    // A truncated summary ends with one result that represents the remaining checks.
     if (listed.some(({ check, status }) => check === "(more)" && status !== "pass")) {
       return { tone: "unknown", label: "not in the member's summary" };
     }
@@ -80,7 +80,9 @@ export function cellOf(member: MemberStatusRecord, column: GridColumn): GridCell
   return { tone, label: TONES[tone], ...known };
 }
 
-/** Whether a schedule is a job of a member that reports, and that has missed no run of it. */
+/**
+ * Whether the schedule is a job that targets this member, and the member is reporting and has missed no run.
+ */
 function isWaitingJob(member: MemberStatusRecord, { name, job }: ScheduleRecord): boolean {
   return !!job && !member.stale && member.schedules.includes(name) && !lacksRun(member, name);
 }
@@ -107,7 +109,7 @@ export function scheduleTone(
   const problems = member.results.filter((each) =>
     each.schedule === schedule.name && !succeeded(each)
   );
-  // No check has the empty name, so its cell is that of a check that passes.
+  // No check has an empty name, so this gives the cell of a passing check.
   const rest = cellOf(member, { schedule, check: "" })?.tone;
   if (rest === undefined || member.stale) return rest;
   const tones = problems.map((result): Tone =>

@@ -19,9 +19,12 @@ const TOGETHER_MS = 3_600_000;
 /** The edits of a schedule that leave its checks as they are. */
 const CONTROLS = ["paused", "resumed", "run"];
 
-/** The same change on some members. A file without an event, as of a batch, is a row of its own. */
+/**
+ * The same change on one or more members. A replaced file without a repair event, as from a batch, gets its
+ * own row.
+ */
 export interface ChangeRow {
-  /** On the first member. */
+  /** The time of the change on the first member. */
   readonly at: string;
   readonly nodes: string[];
   readonly event?: HistoryEventRecord;
@@ -34,7 +37,7 @@ function changesMembers({ event, subject, change = "" }: HistoryEventRecord): bo
     (subject === "schedule" && !CONTROLS.includes(change));
 }
 
-/** Whether an event is a command such as `uptime`, of which nobody knows whether it has changed anything. */
+/** Whether an event is a plain command such as `uptime`, which may or may not have changed anything. */
 export function isPlainCommand(
   { event, change, repaired, causes, reason }: HistoryEventRecord,
 ): boolean {
@@ -50,7 +53,7 @@ export type LatestChange =
     | { readonly repair: RepairRecord; readonly text: string; readonly nodes: readonly string[] }
   );
 
-/** The repairs under way, and then the repairs and batches that have changed something, the newest first. */
+/** The running repairs, followed by the repairs and batches that have changed something, newest first. */
 export function listLatestChanges(
   members: readonly MemberStatusRecord[],
   batches: readonly BatchRecord[],
@@ -81,19 +84,19 @@ export function listLatestChanges(
   );
 }
 
-/** The changes among some events and files, both the oldest first, as rows with the newest first. */
+/** Builds the rows of changes, newest first. `events` and `files` must be sorted oldest first. */
 export function listChanges(
   events: readonly HistoryEventRecord[],
   files: readonly ReplacedFileRecord[] = [],
 ): ChangeRow[] {
   const single = events.filter(changesMembers)
     .map((event): ChangeRow => ({ at: event.at, nodes: [event.node], event, files: [] }));
-  const placeOf = ({ node, schedule, check }: HistoryEventRecord | ReplacedFileRecord) =>
+  const keyOf = ({ node, schedule, check }: HistoryEventRecord | ReplacedFileRecord) =>
     JSON.stringify([node, schedule, check]);
-  const byPlace = Map.groupBy(single, ({ event }) => placeOf(event!));
+  const byCheck = Map.groupBy(single, ({ event }) => keyOf(event!));
   for (const file of files) {
     // A file is recorded before its repair starts, and the event when that has ended.
-    const repair = byPlace.get(placeOf(file))?.find(({ at }) =>
+    const repair = byCheck.get(keyOf(file))?.find(({ at }) =>
       at >= file.at && Date.parse(at) - Date.parse(file.at) < TOGETHER_MS
     );
     if (repair) repair.files.push(file);
@@ -118,7 +121,7 @@ function joinEqual(single: readonly ChangeRow[]): ChangeRow[] {
   });
 }
 
-/** A text that is equal for the same change on two members. */
+/** A key that is equal for the same change on different members. */
 function describeChange({ event, files }: ChangeRow): string {
   const { schedule, check, batch, version, reason, action } = event ?? {};
   return JSON.stringify([

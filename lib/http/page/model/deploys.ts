@@ -18,8 +18,9 @@ export interface DeployedMember extends Labelled {
 }
 
 /**
- * The members of a schedule: those with the new version in the order of their stages, and then the others.
- * `targeted` names those of its target, since a new schedule applies to a member only from its stage on.
+ * The members of a schedule. Members with the new version come first, in the order of their stages.
+ * `targeted` lists the members of the target, because a new schedule does not apply to a member until its
+ * stage starts.
  */
 export function listDeployed(
   schedule: ScheduleRecord,
@@ -40,7 +41,7 @@ export function listDeployed(
     .sort((a, b) => rank(a.name) - rank(b.name) || compareNaturally(a.name, b.name));
 }
 
-/** Results of an earlier version say nothing about the new one. */
+/** A member's progress with the new version. Results of earlier versions are ignored. */
 function judgeMember(member: MemberStatusRecord, schedule: ScheduleRecord): Labelled {
   const { name, version } = schedule;
   if (member.stale) return { tone: "down", label: "unreachable" };

@@ -11,7 +11,7 @@ import type { SilenceEdit } from "../../../model/silence_edit.ts";
 import { outcomeTone, succeeded, type Tone, TONES } from "./tones.ts";
 import { counted } from "./words.ts";
 
-/** More changes of a schedule in one second are folded. */
+/** If more checks of a schedule change within one second, they are collapsed into one row. */
 const UNFOLDED_MAX = 8;
 
 /** Whether an operator caused an event: a change of a schedule or a silence, or a batch. */
@@ -115,7 +115,10 @@ export interface ProblemSpan {
   toMs: number;
 }
 
-/** The periods of events, the oldest first, and those of `members` that began before the events. */
+/**
+ * The periods with problems, derived from events that are sorted oldest first. `members` adds current
+ * problems that began before the first event.
+ */
 export function periodsOf(
   events: readonly HistoryEventRecord[],
   members: readonly Pick<MemberStatusRecord, "node" | "results" | "stale">[],
@@ -144,7 +147,8 @@ export function periodsOf(
       ? eventLabel(event).tone
       : outcomeTone(event);
     const isGood = isMember ? tone === "pass" : event.event !== "flapping" && succeeded(event);
-    // A first success is not recorded, so this one ends a problem that is older than the events.
+    // The first success of a check is never recorded, so this event must end a problem that began before the
+    // events.
     if (
       isGood && isNew(node, subject) && (event.event === "change" || event.change === "returned")
     ) {

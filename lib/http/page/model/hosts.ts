@@ -8,7 +8,7 @@ import type { HostRecord } from "../../api/types.ts";
 import { memberLabel, memberTone, TONES } from "./tones.ts";
 import { compareNaturally, numberText, spanText } from "./words.ts";
 
-/** One member. `host` is absent until the members have been asked. */
+/** One member. `host` is absent until the members have been queried. */
 export interface HostRow {
   readonly status: MemberStatusRecord;
   readonly host: HostRecord | undefined;

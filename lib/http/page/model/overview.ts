@@ -13,9 +13,9 @@ import { finds } from "./search.ts";
 import { compareTones, type Tone } from "./tones.ts";
 import { compareNaturally, counted, groupsOf } from "./words.ts";
 
-/** A schedule with more failing checks is an audit: only its counts are shown. */
+/** If a schedule has more failing checks, they are collapsed into counts. */
 const LISTED_MAX = 8;
-/** For this time, a check of an audit is shown if it began to fail apart from the others. */
+/** For this long, a new failure stays visible even if its schedule's failures are collapsed. */
 const NEW_MS = 24 * 3_600_000;
 /** Schedules with these tones come last. */
 const IDLE: readonly Tone[] = ["skipped", "due"];
@@ -25,7 +25,7 @@ export interface Section {
   readonly schedule: ScheduleRecord;
   /** The worst of `tones` and `failing`. */
   readonly tone: Tone;
-  /** Of each member to which it applies. */
+  /** The tone of each member that the schedule targets. */
   readonly tones: readonly Tone[];
   /** The most urgent first. */
   readonly failing: readonly FailingCheck[];
@@ -35,13 +35,13 @@ export interface Section {
   readonly accepted: number;
   /** The number of checks whose failures stay below `-fail-when`. */
   readonly tolerated: number;
-  /** The number of members whose next run is not due yet, and that have no current one. */
+  /** The number of members that have no current run, but are not overdue yet. */
   readonly waiting: number;
   /** The checks that are not in `failing`. */
   readonly others: readonly ScheduledCheckRecord[];
 }
 
-/** The sections of a status. With `text`, they have only the checks that it finds. */
+/** The sections of a status. With `text`, only the checks that match that filter are included. */
 export function sectionsOf(status: StatusRecord, nowMs: number, text?: string): Section[] {
   const all = failingChecks(status.nodes, status.silences).filter(({ failures }) =>
     failures.some(({ node, result }) => finds(text, { node, ...result }))
@@ -90,7 +90,7 @@ export function flappingTexts(results: readonly CheckStateRecord[]): string[] {
     );
 }
 
-/** The checks that began to fail lately on a member, in a later run than most of its findings. */
+/** The checks that recently started to fail on a member, in a later run than most of its other failures. */
 function newOnes(checks: readonly FailingCheck[], nowMs: number): FailingCheck[] {
   const failures = checks.flatMap(({ failures }) => failures);
   const isNew = new Set(

@@ -30,7 +30,7 @@ export interface MemberFailure {
   readonly isRepairing: boolean;
   /** The action of its last repair, if that has failed during this failure. */
   readonly failedAction: ActionRecord | undefined;
-  /** Present if someone knows of it. */
+  /** The silence or acknowledgement that covers the failure, if any. */
   readonly silence: SilenceRecord | undefined;
 }
 
@@ -39,11 +39,11 @@ export interface FailingCheck {
   readonly schedule: string;
   readonly check: string;
   readonly tone: Tone;
-  /** The earliest of their times. */
+  /** When the earliest of the failures began. */
   readonly since: string | undefined;
-  /** The latest of the times of those without a silence; empty if none is known. */
+  /** When the latest failure without a silence began; empty if unknown. */
   readonly newest: string;
-  /** Whether none of the failures is open. */
+  /** Whether none of the failures needs attention. */
   readonly isKnown: boolean;
   readonly failures: readonly MemberFailure[];
   /** The failures by reason, the most common first. */
@@ -105,7 +105,7 @@ export function describeMember(member: MemberStatusRecord): string {
   }`;
 }
 
-/** Whether a failure waits for someone. A skipped check does not: its cause is another failure. */
+/** Whether a failure needs attention. A skipped check does not, because its cause is another failure. */
 export function needsAttention({ silence, result }: MemberFailure): boolean {
   return silence === undefined && result.status !== "skipped";
 }
@@ -120,14 +120,14 @@ export function openAbsences(
     .map(({ node }) => node);
 }
 
-/** For sorting: without a silence before with one, critical before warnings, then the newest first. */
+/** Sorts by urgency: unsilenced before silenced, then critical before warning, then newest first. */
 export function compareUrgency(a: FailingCheck, b: FailingCheck): number {
   const grade = ({ tone }: FailingCheck) => tone === "error" ? "fail" : tone;
   return Number(a.isKnown) - Number(b.isKnown) || compareTones(grade(a), grade(b)) ||
     Number(a.newest < b.newest) - Number(a.newest > b.newest);
 }
 
-/** The members whose results are missing or old, or that have failed, by standing and reason. */
+/** The members that have failed, or whose results are missing or old, grouped by status and reason. */
 export function absences(
   members: readonly MemberStatusRecord[],
 ): [MemberStatusRecord, ...MemberStatusRecord[]][] {

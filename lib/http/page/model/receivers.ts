@@ -19,7 +19,7 @@ export interface ReceiverRow extends Labelled {
   readonly detail: string;
 }
 
-/** The receivers, the worst first. The status of `members` has the problems of older senders too. */
+/** The receivers, worst first. `members` adds the problems of senders that run an older release. */
 export function listReceivers(
   receivers: readonly ReceiverSendersRecord[],
   members: readonly MemberStatusRecord[],
@@ -39,7 +39,7 @@ export function listReceivers(
   }).sort((a, b) => compareTones(a.tone, b.tone) || compareNaturally(a.name, b.name));
 }
 
-/** Only a notification shows that a receiver works. */
+/** The state of a receiver. It counts as working only after it has accepted a notification. */
 function judge(states: readonly ReceiverState[]): Labelled {
   if (states.length === 0) return { tone: "unknown", label: "unknown" };
   if (states.some(({ error }) => error !== undefined)) return { tone: "fail", label: "down" };

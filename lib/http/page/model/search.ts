@@ -1,12 +1,15 @@
 /**
- * The filter: what a typed text means, and what a plain text finds.
+ * The filter box: how its input is interpreted, and what a plain search matches.
  * @module
  */
 import { isPattern, matchesPattern, parseNodePatterns } from "../../../model/node_patterns.ts";
 import type { MemberStatusRecord } from "../../../status/records/fleet_records.ts";
 import type { PageQuery } from "../data/route.ts";
 
-/** The parameters for a filter: conditions as in `-target`, names of `members` as in `-nodes`, or a text. */
+/**
+ * Converts the filter's input to parameters: conditions as in `-target`, member names as in `-nodes`, or a
+ * search string.
+ */
 export function filterQuery(
   text: string,
   members: readonly { readonly node: string }[],
@@ -37,8 +40,8 @@ interface Findable {
 }
 
 /**
- * Whether a text, which may have `*` and `?`, is in a name, the title or the reason, in either case. No
- * text finds everything.
+ * Whether a search string occurs in an item's names, title or reason. The search ignores case, and supports
+ * `*` and `?`. An empty string matches everything.
  */
 export function finds(text: string | undefined, item: Findable): boolean {
   if (!text) return true;
@@ -51,7 +54,7 @@ export function finds(text: string | undefined, item: Findable): boolean {
   );
 }
 
-/** The members that a text finds by their names, or by one of their problems. */
+/** The members whose name, or one of whose problems, matches a search string. */
 export function foundMembers(
   text: string | undefined,
   members: readonly MemberStatusRecord[],

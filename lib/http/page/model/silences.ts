@@ -22,7 +22,10 @@ export const KINDS = {
   accept: { state: "accepted", end: "Withdraw" },
 } as const;
 
-/** The button that removes a silence, its question and its answer. One that has not begun is cancelled. */
+/**
+ * The label, confirmation question and success message of the button that removes a silence. A silence that
+ * has not started is "cancelled".
+ */
 export function describeRemoval(
   silence: SilenceRecord,
 ): {
@@ -47,7 +50,10 @@ export function describeRemoval(
     };
 }
 
-/** The silence that shows that someone knows of a problem. One that holds only repairs does not. */
+/**
+ * The silence that shows that somebody knows about a problem. A silence that only blocks repairs does not
+ * count.
+ */
 export function silenceOf(
   silences: readonly SilenceRecord[],
   problem: Silenced,

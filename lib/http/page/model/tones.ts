@@ -1,5 +1,5 @@
 /**
- * Tones: the states that the page shows, each with a colour and a shape of its own.
+ * Tones: the states that the web UI shows, each with a colour and a shape of its own.
  * @module
  */
 import { isWatched } from "../../../status/fleet_model.ts";
@@ -61,7 +61,7 @@ export function succeeded({ status, planned, accepted }: ToneInput): boolean {
     (status === "skipped" && !!(planned || accepted));
 }
 
-/** The tone of a member. It is `pass` only if its standing is `ok` and a schedule applies to it. */
+/** The tone of a member. It is `pass` only if the member's status is `ok` and a schedule targets it. */
 export function memberTone(member: MemberStatusRecord): Tone {
   const { standing, results, repairing } = member;
   if (standing === "failed" || standing === "left") return "down";
@@ -72,7 +72,7 @@ export function memberTone(member: MemberStatusRecord): Tone {
   return tones.sort(compareTones)[0] ?? (repairing.length > 0 ? "busy" : "fail");
 }
 
-/** The label of a member's tone; for a member without current results, its standing. */
+/** The label of a member's tone. For a member without current results, its status. */
 export function memberLabel(member: MemberStatusRecord): string {
   const tone = memberTone(member);
   if (tone === "skipped") return "no schedule";

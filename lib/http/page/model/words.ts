@@ -28,12 +28,15 @@ const UNITS = [["d", 86_400], ["h", 3_600], ["min", 60], ["s", 1]] as const;
 const RIGHT_TO_LEFT =
   /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
 
-/** Escapes control and format characters, but for line ends, tabs, and the joiners within words. */
+/** Escapes control and format characters, except newlines, tabs and zero-width joiners. */
 export function escaped(text: string): string {
   return text.replace(/[^ -~\n\t\u200c\u200d]+/g, printable);
 }
 
-/** An escaped text. A line from right to left is isolated, so that it cannot reorder its neighbours. */
+/**
+ * Escapes a string for display. Right-to-left lines are isolated, so that they cannot reorder the text around
+ * them.
+ */
 export function shownText(text: string): string {
   if (!RIGHT_TO_LEFT.test(text)) return escaped(text);
   return escaped(text).replace(/.+/g, "\u2068$&\u2069");
@@ -67,7 +70,9 @@ export function percentText(share: number): string {
 
 export { counted } from "../../../status/fleet/headline.ts";
 
-/** A length of time in its largest unit, and in the next one from an hour on: `40 s`, `2 h 5 min`. */
+/**
+ * Formats a duration in its largest unit, and from one hour on also in the next unit: `40 s`, `2 h 5 min`.
+ */
 export function spanText(durationMs: number): string {
   const seconds = Math.max(0, Math.round(durationMs / 1_000));
   const index = UNITS.findIndex(([, length]) => seconds >= length);
@@ -165,14 +170,14 @@ function describeDone(outcome: Worded, output: string): string {
 }
 
 /**
- * A repair in one line: what it has done, such as `created /etc/motd (mode 0644)`. If it is under way or has
- * failed, or its record lacks the action, that is its reason.
+ * Describes a repair in one line, such as `created /etc/motd (mode 0644)`. Returns the reason instead if the
+ * repair is running, has failed, or has no recorded action.
  */
 export function describeRepair(repair: Partial<OutcomeRecord>): string {
   const { status, action, reason } = repair;
   if (status !== "repaired" || action?.code !== 0) return shortReasonText(repair);
   const done = describeDone(repair, action.output);
-  // An action without output says nothing about what it was for.
+  // If the action printed nothing, add the problem that it fixed.
   return lastLine(action.output) || !reason ? done : `${done} to fix: ${shortReasonText(repair)}`;
 }
 

@@ -16,13 +16,16 @@ import { type Shell, useConnectionState, useShell } from "../data/shell.ts";
 import { groupsOf, listText } from "../model/words.ts";
 import { Caution } from "./layout.tsx";
 
-/** The answer to a change: for one that all members hold, what each did with it. */
+/** The response to a change. For a replicated change, `members` says whether each member has received it. */
 interface Changed {
   readonly members?: readonly { node: string; state: string; reason?: string }[];
   readonly warnings?: readonly string[];
 }
 
-/** Sends a change, and shows `done` with the members that lack it. Rejects with `ApiError`. */
+/**
+ * Sends a change. Shows the message `done`, and lists any members that did not receive the change. Rejects
+ * with `ApiError`.
+ */
 export async function send(
   shell: Shell,
   path: string,
@@ -43,7 +46,10 @@ export async function send(
   shell.notify([write.done, ...notes].join(" "), notes.length === 0 ? "done" : "problem");
 }
 
-/** A button that needs a right and the daemon. Without them, a click says why it does nothing. */
+/**
+ * A button that needs a permission and a live connection. If either is missing, a click explains why nothing
+ * happens.
+ */
 export function Guarded(
   { right, label, onClick }: { right: Ability; label: string; onClick: () => void },
 ): VNode {

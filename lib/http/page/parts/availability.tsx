@@ -1,5 +1,5 @@
 /**
- * The past of a schedule or a check as a bar, with its availability.
+ * The availability of a schedule or a check, as a bar and a percentage.
  * @module
  */
 import { type AvailabilityRecord, PERIODS } from "../../../status/availability.ts";
@@ -13,12 +13,13 @@ import { TONES } from "../model/tones.ts";
 import { clockText, listText, percentText, stepText } from "../model/words.ts";
 import { rangeOf } from "./history.tsx";
 
-/** The availability asks each member, so it is read at most this often. */
+/** Reading the availability queries every member, so it is done at most this often. */
 const PAUSE_MS = 60_000;
 
 /**
- * The availability in the range of a route, from its first data on. Unless a range is chosen, a cluster that
- * is newer than an hour gets the finer steps of the hour. `query` may have `schedule` and `check`.
+ * The availability in the route's time range, starting at the first data. If no range is selected and the
+ * cluster is less than an hour old, the finer steps of the hour are used. `query` may have `schedule` and
+ * `check`.
  */
 export function useAvailability(
   route: Route,
@@ -39,7 +40,7 @@ export function useAvailability(
   return { ...shown, data: shown.data && trimSteps(shown.data) };
 }
 
-/** The bar of a schedule, or of one of its checks. It keeps its place while it is not known. */
+/** The bar of a schedule, or of one of its checks. An empty placeholder is shown while the data loads. */
 export function Bar(
   { of: { data }, schedule, check, members }: {
     of: ApiResource<AvailabilityRecord>;

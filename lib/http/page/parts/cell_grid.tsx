@@ -177,7 +177,7 @@ function stepOf(key: string, pageRows: number): readonly number[] | undefined {
   }[key];
 }
 
-/** The size of a row's first cell, whose margin stands for the columns that are not rendered. */
+/** The size of a row's first cell. Its margin takes the place of the columns that are not rendered. */
 function nameStyle({ nameWidth, columnWidth, firstColumn }: Layout): Record<string, string> {
   return { width: `${nameWidth}px`, marginRight: `${firstColumn * columnWidth}px` };
 }
@@ -186,7 +186,7 @@ function startsSchedule({ schedule, check }: GridColumn): boolean {
   return schedule.checks[0]?.name === check;
 }
 
-/** The name of a schedule stands over the first of its checks that is in view. */
+/** The header row. A schedule's name is shown above its first visible check. */
 function Head({ layout, firstInView }: { layout: Layout; firstInView: number }): VNode {
   const { columns, columnWidth, firstColumn } = layout;
   return (

@@ -24,7 +24,10 @@ import { Badge, Mark } from "./marks.tsx";
 import { Causes, Difference } from "./results.tsx";
 import { Clock, Elapsed } from "./time.tsx";
 
-/** The files are asked of each selected member, and are large, so they are read at most this often. */
+/**
+ * Reading the files queries every selected member and returns a lot of data, so it is done at most this
+ * often.
+ */
 const FILES_PAUSE_MS = 10_000;
 /** Repairs that ended longer ago are not among the latest changes. */
 const RECENT_MS = 24 * 3_600_000;
@@ -38,9 +41,10 @@ const CAUSES = {
 } as const;
 
 /**
- * The changes in the range of a route. `query` may have `nodes`, `check` and a `text` to find. With
- * `only`, repairs and files are of these members. `ofOne`: `nodes` is one member, which is not named. Plain
- * commands are listed only if the route has `show=commands`.
+ * The changes in the route's time range. Plain commands are listed only if the route has `show=commands`.
+ * - `query` may have `nodes`, `check` and a search `text`.
+ * - `only` restricts repairs and files to these members.
+ * - `ofOne` omits the member's name, for a view of a single member.
  */
 export function Changes(
   { route, query: { text, ...query }, only, first, ofOne }: {
@@ -164,7 +168,9 @@ function File(
   );
 }
 
-/** The latest repairs of some members, and the `batches` that have changed something. It asks no member. */
+/**
+ * The latest repairs of some members, and the `batches` that have changed something. It sends no requests.
+ */
 export function LatestChanges(
   { members, batches = [], query }: {
     members: readonly MemberStatusRecord[];

@@ -14,10 +14,13 @@ import { Card } from "./layout.tsx";
 import { Badge, Shares } from "./marks.tsx";
 import { Tiles } from "./tiles.tsx";
 
-/** A history asks each member, so it is read at most this often. */
+/** Reading the history queries every member, so it is done at most this often. */
 const PAUSE_MS = 30_000;
 
-/** A card for each schedule that is being rolled out. It stays with the result until the view is left. */
+/**
+ * A card for each schedule that is being rolled out. The card then shows the result until the user leaves the
+ * view.
+ */
 export function Deploys({ schedules }: { schedules: readonly ScheduleRecord[] }): VNode {
   const seen = useRef(new Set<string>()).current;
   const running = new Map(

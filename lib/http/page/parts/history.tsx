@@ -48,9 +48,9 @@ const RANGES = [
   { since: "7d", label: "7 days", durationMs: 7 * 24 * HOUR_MS, period: "week" },
   { since: "30d", label: "30 days", durationMs: 30 * 24 * HOUR_MS, period: "month" },
 ] as const;
-/** A history asks each selected member, so it is read at most this often. */
+/** Reading the history queries every selected member, so it is done at most this often. */
 const HISTORY_PAUSE_MS = 5_000;
-/** The link to what happened before a failure includes this time after its start. */
+/** The link "What changed before?" also includes events up to this long after the failure began. */
 const AFTER_MS = 60_000;
 /** The shortest time that a timeline shows. */
 const AXIS_MIN_MS = 60_000;
@@ -109,7 +109,10 @@ export function Range({ route }: { route: Route }): VNode {
   );
 }
 
-/** What a history lacks; with `only`, of these members. `query` selects its older events in `view`. */
+/**
+ * Warnings about missing events. `only` restricts them to these members. `query` and `view` are for the link
+ * to older events.
+ */
 export function Gaps(
   { history, query, only, view = "history" }: {
     history: HistoryRecord;
@@ -136,7 +139,7 @@ export function Gaps(
   );
 }
 
-/** Events, the newest first. `ofOne`: they are of one member, which is not named. */
+/** Events, newest first. `ofOne` omits the member's name, for a view of a single member. */
 export function Events(
   { events, first, ofOne }: {
     events: readonly HistoryEventRecord[];
@@ -282,7 +285,8 @@ export function CheckHistory(
   return (
     <Loaded resource={useHistory(route, query)}>
       {(history) => {
-        // The parameter also selects the checks of this name in other schedules, and most silences.
+        // The parameter also matches checks with this name in other schedules, and most silences, so filter
+        // again.
         const events = history.events.filter((each) => each.schedule === schedule);
         const periods = periodsOf(events, members)
           .filter(({ subject }) => subject.startsWith(`${schedule}/`));
@@ -318,8 +322,8 @@ export interface Lane {
 }
 
 /**
- * Lanes over a time axis, which starts shortly before the first period. The time between periods has
- * no colour: the history records problems, and not that a check ran.
+ * Draws lanes on a time axis that starts shortly before the first period. The time between periods has no
+ * colour, because the history records only problems and does not prove that a check ran.
  */
 export function Timeline({ route, lanes }: { route: Route; lanes: readonly Lane[] }): VNode | null {
   const nowMs = useShell().connection.now();

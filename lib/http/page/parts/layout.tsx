@@ -73,7 +73,7 @@ export function Caution({ children }: Parent): VNode {
   );
 }
 
-/** Shows a document once it is read, or why it is not. Old data are shown without colours. */
+/** Shows a document once it has loaded, or the error. Stale data is shown without colours. */
 export function Loaded<T>(
   { resource: { data, error, stale }, children }: {
     resource: ApiResource<T>;
@@ -141,7 +141,7 @@ export function CheckName(
   );
 }
 
-/** A link to a check. `(more)` stands for the checks that a summary omits, and has no view. */
+/** A link to a check. `(more)` represents the checks that a summary omits, and links to the schedule. */
 export function CheckLink(
   { schedule, check }: { schedule: string | undefined; check: string | undefined },
 ): VNode {
@@ -172,7 +172,10 @@ export function Fields({ of }: { of: Readonly<Record<string, ComponentChildren>>
   );
 }
 
-/** The output of a command, without its color codes unless it `isExact`, as a command itself is. */
+/**
+ * The output of a command, without color codes. Set `isExact` to keep them, for example to show the command
+ * itself.
+ */
 export function Output({ text, isExact }: { text: string; isExact?: boolean }): VNode {
   const shown = isExact ? text : withoutColors(text);
   return <pre tabIndex={0}>{shown.replaceAll("\r\n", "\n").replace(/\n$/, "")}</pre>;

@@ -116,7 +116,9 @@ export function Remedies({ failures }: { failures: readonly MemberFailure[] }): 
   );
 }
 
-/** What was done about a failure. The error of a repair stays while the next one is held. */
+/**
+ * What was done about a failure. The error of the last repair stays visible while the next repair is blocked.
+ */
 function listRemedies(
   { isRepairing, failedAction, result: { action, held, undone } }: MemberFailure,
 ): string[] {

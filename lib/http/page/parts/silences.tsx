@@ -14,7 +14,7 @@ import { Card, Some } from "./layout.tsx";
 import { Badge } from "./marks.tsx";
 import { Remaining } from "./time.tsx";
 
-/** A request names up to this many members; for more it is for all. */
+/** A request lists at most this many members. With more, it applies to all members. */
 export const NAMED_MAX = 20;
 
 /** The form of each kind but `ack`. */

@@ -57,7 +57,7 @@ export function BatchView({ id }: { id: string }): VNode {
   const resource = useResource<ReportRecord>(`batches/${encodeURIComponent(id)}`, ["batches"]);
   const report = resource.data;
   const state = report && reportState(report);
-  // A report names a check only with its first result.
+  // A report has no check names until the first result arrives, so take them from the list.
   const listed = useResource<BatchesRecord>("batches", []).data?.batches
     .find(({ batch }) => batch === id);
   const subject = shorten(report?.command ?? "") || titleBatch({ ...listed, ...report });
@@ -302,7 +302,7 @@ function Results(
   );
 }
 
-/** An output by its differences from the most common one, or whole. */
+/** Shows an output as a diff against the most common output, or in full. */
 function Compared({ group, usual }: { group: ResultGroup; usual: ResultGroup }): VNode {
   const [isWhole, setWhole] = useState(false);
   const [text, usualText] = [outputOf(group), outputOf(usual)];

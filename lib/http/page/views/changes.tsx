@@ -25,7 +25,8 @@ export function ChangesView({ route }: { route: Route }): VNode {
       <Loaded resource={useStatus({ target })}>
         {(status) => {
           const names = new Set(status.nodes.map(({ node }) => node));
-          // Only the daemon knows the members that have run a batch.
+          // Pass a member name to the daemon as `nodes`, because only the daemon knows which members ran a
+          // batch.
           const query = names.has(text ?? "") ? { nodes: text, check } : { nodes, check, text };
           return (
             <div class="card">

@@ -22,7 +22,7 @@ import { Badge, Counts, Mark } from "../parts/marks.tsx";
 import { Reason, Remedies, Values } from "../parts/results.tsx";
 import { Acknowledge, NAMED_MAX, Silence, SilenceBadges, Silences } from "../parts/silences.tsx";
 import { Since } from "../parts/time.tsx";
-import { Brake, RunNow } from "./schedules.tsx";
+import { RunNow, ScheduleNotice } from "./schedules.tsx";
 
 /** A longer value of a field gets lines of its own. */
 const INLINE_MAX = 24;
@@ -30,7 +30,7 @@ const INLINE_MAX = 24;
 const LEFT_OUT = ["type", "title", "description", "severity", "templates"];
 
 /** The check on one member. */
-interface Place extends GridCell {
+interface MemberCell extends GridCell {
   readonly member: MemberStatusRecord;
 }
 
@@ -44,7 +44,7 @@ export function CheckView(
   const schedule = schedules.find((each) => each.name === name);
   const { title, description } =
     (schedule && checksOf(schedule).find((each) => each.name === check)) ?? {};
-  const places = nodes.flatMap((member): Place[] => {
+  const cells = nodes.flatMap((member): MemberCell[] => {
     const cell = schedule && cellOf(member, { schedule, check });
     return cell ? [{ ...cell, member }] : [];
   }).sort((a, b) => compareTones(a.tone, b.tone));
@@ -59,9 +59,9 @@ export function CheckView(
       {title}
     </>
   );
-  const badge = !resource.stale && places[0] && (
+  const badge = !resource.stale && cells[0] && (
     <>
-      <Badge tone={places[0].tone} />
+      <Badge tone={cells[0].tone} />
       <SilenceBadges failures={failures} />
     </>
   );
@@ -73,7 +73,7 @@ export function CheckView(
             <Acknowledge failures={failures} />
             <Silence scope={scope} />
             {failures.length > 0 && <Silence kind="accept" scope={scope} />}
-            <RunNow name={name} members={places.length} />
+            <RunNow name={name} members={cells.length} />
           </>
         )}
       </Heading>
@@ -83,8 +83,8 @@ export function CheckView(
             <div class="columns">
               <div class="stack">
                 {description && <Description text={description} />}
-                <Places places={places} failures={failures} />
-                <Brake schedule={schedule} />
+                <MemberGroups cells={cells} failures={failures} />
+                <ScheduleNotice schedule={schedule} />
                 <Card title="History" aside={<Range route={route} />}>
                   <div class="lines padded large">
                     {schedule.job ? <JobRuns job={schedule} members={nodes} /> : (
@@ -123,48 +123,48 @@ function Description({ text }: { text: string }): VNode {
 }
 
 /** The members by state and reason, the worst first. */
-function Places(
-  { places, failures }: { places: readonly Place[]; failures: readonly MemberFailure[] },
+function MemberGroups(
+  { cells, failures }: { cells: readonly MemberCell[]; failures: readonly MemberFailure[] },
 ): VNode {
-  const groups = groupsOf(places, (place) => [place.label, reasonOf(place)])
+  const groups = groupsOf(cells, (cell) => [cell.label, reasonOf(cell)])
     .sort(([a], [b]) => compareTones(a.tone, b.tone));
-  const all = counted(places.length, "member");
+  const all = counted(cells.length, "member");
   const title = failures.length > 0 ? `Fails on ${failures.length} of ${all}` : `On ${all}`;
   return (
-    <Card title={title} aside={<Counts tones={places.map(({ tone }): Tone => tone)} />}>
-      {places.length === 0 && <Empty>Its schedule applies to no member.</Empty>}
+    <Card title={title} aside={<Counts tones={cells.map(({ tone }): Tone => tone)} />}>
+      {cells.length === 0 && <Empty>Its schedule applies to no member.</Empty>}
       <div class="rows">
         <Some of={groups} first={6}>
-          {(same) => <Group key={same[0].member.node} places={same} failures={failures} />}
+          {(same) => <Group key={same[0].member.node} cells={same} failures={failures} />}
         </Some>
       </div>
     </Card>
   );
 }
 
-function reasonOf({ tone, member, result }: Place): string | undefined {
+function reasonOf({ tone, member, result }: MemberCell): string | undefined {
   return tone === "unknown" ? member.reason : result?.reason;
 }
 
 function Group(
-  { places, failures }: {
-    places: readonly [Place, ...Place[]];
+  { cells, failures }: {
+    cells: readonly [MemberCell, ...MemberCell[]];
     failures: readonly MemberFailure[];
   },
 ): VNode {
-  const [{ tone, label }] = places;
-  const names = new Set(places.map(({ member }) => member.node));
+  const [{ tone, label }] = cells;
+  const names = new Set(cells.map(({ member }) => member.node));
   const own = failures.filter(({ node }) => names.has(node));
   const since = own.flatMap(({ result }) => result.since ?? []).sort()[0];
-  const reason = reasonOf(places[0]);
-  const detailed = places.filter(({ result }) => result?.output || result?.action?.output);
-  const measured = places.filter(({ result }) => result?.performance?.length);
+  const reason = reasonOf(cells[0]);
+  const detailed = cells.filter(({ result }) => result?.output || result?.action?.output);
+  const measured = cells.filter(({ result }) => result?.performance?.length);
   return (
     <div class="item">
       <Mark tone={tone} />
       <div class="lines">
         <div class={own.length > 0 ? "reason" : undefined}>
-          <Reason of={tone === "unknown" ? { reason } : places[0].result ?? {}} />
+          <Reason of={tone === "unknown" ? { reason } : cells[0].result ?? {}} />
         </div>
         <div class="inline">
           <Members names={[...names]} />
@@ -177,7 +177,7 @@ function Group(
         <Some of={measured} first={10}>
           {({ member: { node }, result }) => (
             <div class="inline" key={node}>
-              {places.length > 1 && <span>{node}</span>}
+              {cells.length > 1 && <span>{node}</span>}
               <Values values={result!.performance} />
             </div>
           )}

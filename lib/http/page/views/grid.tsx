@@ -54,11 +54,12 @@ function Grid(
       status.nodes.flatMap(({ results }) => results.filter((each) => !succeeded(each)))
         .map((each) => each.schedule),
     );
-    // Of those with problems the small ones come first, so that an audit hides no other.
+    // Schedules with problems come first, smallest first, so that a large audit does not hide the others.
     const rank = ({ name, checks }: ScheduleRecord) =>
       troubled.has(name) ? checks.length : Number.MAX_SAFE_INTEGER;
     const all = columnsOf(byName ? shown : shown.sort((a, b) => rank(a) - rank(b)));
-    // A text selects checks if it finds one and names no member, and otherwise members.
+    // The search filters the checks if it matches a check and no member's name. Otherwise it filters the
+    // members.
     const found = all.filter(({ schedule, check }) =>
       finds(text, { schedule: schedule.name, check })
     );

@@ -30,7 +30,7 @@ export function HistoryView({ route }: { route: Route }): VNode {
   );
 }
 
-/** A history selects members only by their names, so the status finds those of the target. */
+/** The history cannot be filtered by target, so this gets the target's members from the status. */
 function OfTarget({ route }: { route: Route }): VNode {
   return (
     <Loaded resource={useStatus(route.query)}>
@@ -42,7 +42,7 @@ function OfTarget({ route }: { route: Route }): VNode {
 function List({ route, only }: { route: Route; only?: ReadonlySet<string> }): VNode {
   const { check, show } = route.query;
   const members = useStatus({}).data?.nodes ?? [];
-  // The event of a command has the name of its origin; only the daemon knows all who ran it.
+  // A batch's event names only its origin, so let the daemon filter by member.
   const isName = members.some(({ node }) => node === route.query.text);
   const { nodes, text } = isName ? { nodes: route.query.text, text: undefined } : route.query;
   const isShown = (event: HistoryEventRecord) =>

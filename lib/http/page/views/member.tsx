@@ -51,7 +51,7 @@ import { Reason, Remedies, Values } from "../parts/results.tsx";
 import { AcknowledgeAbsence, Silence, Silences } from "../parts/silences.tsx";
 import { Elapsed } from "../parts/time.tsx";
 
-/** A run with more checks shows only its first ones, so that it hides no other. */
+/** A run with more checks shows only the first few, so that it does not push the other runs out of view. */
 const LISTED_MAX = 30;
 
 /** The view `#/members/NAME`. */
@@ -142,7 +142,9 @@ function Drain({ member: { drain_reason: reason } }: { member: MemberStatusRecor
   );
 }
 
-/** Ends the drain that a failure has left. The same request ends the member's maintenance. */
+/**
+ * The button that ends a drain left by a failed change. The same request also ends the member's maintenance.
+ */
 function EndDrain({ name, endsMore }: { name: string; endsMore: boolean }): VNode {
   return (
     <Action
@@ -284,7 +286,7 @@ function Facts({ member }: { member: MemberRecord }): VNode {
   );
 }
 
-/** A text in the quotes of a target. */
+/** Quotes a string for use in a target expression. */
 function quoted(text: string): string {
   return text.includes('"') ? `'${text}'` : `"${text}"`;
 }

@@ -49,7 +49,7 @@ import {
 import { memberTile, type Tile, Tiles } from "../parts/tiles.tsx";
 import { Clock, Since } from "../parts/time.tsx";
 import { Rollouts } from "./batches.tsx";
-import { Brake, FirstSchedule, RunNow } from "./schedules.tsx";
+import { FirstSchedule, RunNow, ScheduleNotice } from "./schedules.tsx";
 
 type Past = ApiResource<AvailabilityRecord>;
 
@@ -121,7 +121,10 @@ function Headline({ status, stale }: { status: StatusRecord; stale: boolean }): 
   );
 }
 
-/** The absences and schedules that nobody has seen, the other problems of members, and the other schedules. */
+/**
+ * The main column. Unacknowledged absences and failures come first, then other problems of members, then the
+ * remaining schedules.
+ */
 function Sections(
   { status, text, past }: { status: StatusRecord; text: string | undefined; past: Past },
 ): VNode {
@@ -204,7 +207,7 @@ function Schedule(
           ? <JobRuns job={schedule} members={members} />
           : <Bar of={past} members={members} schedule={name} />}
       </div>
-      <Brake schedule={schedule} />
+      <ScheduleNotice schedule={schedule} />
       {waiting > 0 && (
         <div class="item brake">
           <Mark tone="unknown" />

@@ -22,11 +22,11 @@ import { Card, CheckLink, Empty, Fields, Heading, Loaded, Some } from "../parts/
 import { Counts } from "../parts/marks.tsx";
 import { Silence, Silences } from "../parts/silences.tsx";
 import { Remaining } from "../parts/time.tsx";
-import { Brake, RunNow, ScheduleState } from "./schedules.tsx";
+import { RunNow, ScheduleNotice, ScheduleState } from "./schedules.tsx";
 
 interface Props {
   readonly schedule: ScheduleRecord;
-  /** Those to which it applies. */
+  /** The members that the schedule targets. */
   readonly members: readonly MemberStatusRecord[];
   readonly route: Route;
 }
@@ -64,7 +64,7 @@ export function ScheduleView({ name, route }: { name: string; route: Route }): V
           schedule === undefined ? <Empty>No schedule has this name.</Empty> : (
             <>
               <Deploys schedules={[schedule]} />
-              <Brake schedule={schedule} />
+              <ScheduleNotice schedule={schedule} />
               <div class="columns">
                 <div class="stack">
                   <Checks schedule={schedule} members={members} route={route} />
@@ -139,7 +139,7 @@ function Settings({ schedule, members }: Omit<Props, "route">): VNode {
   const { drain_ms, healthy, fail_when } = schedule;
   const { node } = useShell().session;
   const window = formatDuration(schedule.repair_window_ms);
-  // Each member has its own times, and the daemon knows only those of its member.
+  // Each member runs at its own times, and the daemon knows only its own.
   const next = schedule.state === "paused"
     ? "none, it is paused"
     : next_run_at && members.some((member) => member.node === node) && (

@@ -87,7 +87,7 @@ export function ScheduleState(
 }
 
 /** Says why a schedule does not run, repair or alert; otherwise nothing. */
-export function Brake({ schedule }: { schedule: ScheduleRecord }): VNode | null {
+export function ScheduleNotice({ schedule }: { schedule: ScheduleRecord }): VNode | null {
   const { name, state, missing_arbiters = [], halted_by = [], unmatched } = schedule;
   const brake = {
     active: "",

@@ -1,6 +1,6 @@
 /**
- * Shares the places of a notification log among the alerts. What gets no place of its own is sent
- * together with others, so that no limit hides a failure.
+ * Assigns the limited slots of a notification log to alerts. Alerts that get no slot are combined into an
+ * `overflow` alert, so that no limit hides a failure.
  * @module
  */
 import type { Severity } from "../../model/check.ts";
@@ -23,19 +23,19 @@ export const CHECK_ALERTS_MAX = 500;
 /** Maximum open alerts of single members, for a receiver with `per_member`. */
 export const SINGLE_ALERTS_MAX = 200;
 
-/** The alerts as a receiver gets them, by their keys. One that `listsAll` gets no `overflow`. */
-export function placeAlerts(
+/** The alerts as a receiver gets them, by key. With `listsAll`, there is no limit and no `overflow` alert. */
+export function assignSlots(
   alerts: readonly Alert[],
   logged: ReadonlyMap<string, LoggedAlert>,
   { perMember = 0, listsAll = false } = {},
 ): Map<string, Alert> {
   const open = [...logged.values()]
     .filter(({ message, incidents }) => incidents.length > 0 || !isQuiet(message));
-  const placed = splitByMember(listsAll ? alerts : withOverflow(alerts, open), open, perMember);
-  return new Map(placed.map((alert) => [alertKey(alert), alert]));
+  const assigned = splitByMember(listsAll ? alerts : withOverflow(alerts, open), open, perMember);
+  return new Map(assigned.map((alert) => [alertKey(alert), alert]));
 }
 
-/** The alerts that have a place or get one, and for each schedule one that stands for its others. */
+/** The alerts that have or get a slot, plus an `overflow` alert for each schedule that has others. */
 function withOverflow(alerts: readonly Alert[], open: readonly LoggedAlert[]): Alert[] {
   const shares = new Shares(CHECK_ALERTS_MAX);
   const known = new Set<string>();
@@ -64,7 +64,10 @@ function withOverflow(alerts: readonly Alert[], open: readonly LoggedAlert[]): A
   return [...listed, ...Map.groupBy(rest, ({ schedule }) => schedule).values().map(makeOverflow)];
 }
 
-/** Its incidents are the alerts, each of which is news, and their members, which prove its end. */
+/**
+ * Builds an `overflow` alert. It has an incident for each unlisted alert, which causes an update, and an
+ * incident for each member, which proves the end.
+ */
 function makeOverflow(alerts: readonly Alert[]): Alert {
   const { schedule, seenAtMs, pageUrl } = alerts[0]!;
   const [incidents, held] = [new Map<string, Incident>(), new Map<string, Incident>()];
@@ -89,7 +92,10 @@ function makeOverflow(alerts: readonly Alert[]): Alert {
   return { kind: "overflow", schedule, seenAtMs, pageUrl, ...lists };
 }
 
-/** An incident stays in the alert in which it began, also if `per_member` changes. */
+/**
+ * Splits alerts for `per_member`. An incident stays in the alert in which it began, even if `per_member`
+ * changes.
+ */
 function splitByMember(
   alerts: readonly Alert[],
   open: readonly LoggedAlert[],
@@ -100,7 +106,7 @@ function splitByMember(
   const bySubject = Map.groupBy(singles, sharedKey);
   const shared = new Map(open.map(({ subject, indexes }) => [alertKey(subject), indexes]));
   let free = SINGLE_ALERTS_MAX - singles.length;
-  // A failure of few members gets its places before one of many.
+  // Alerts with few members get their slots first.
   return alerts.toSorted((a, b) => a.incidents.length - b.incidents.length).flatMap((alert) => {
     const { isUndivided, isDividedAlone } = findRules(alert);
     const hasSeveral = alert.incidents.length + alert.held.length > 1;
