@@ -63,12 +63,12 @@ export function issueBatch(context: GossipContext, submission: Submission): Issu
   );
   // Members that are too old or not alive come last, so that they cannot stop a roll-out early. In a reboot,
   // the origin comes just before them.
-  const placeOf = (name: string) => {
+  const sortKey = (name: string) => {
     if (tooOld.has(name)) return 3;
     if (peers.peer(name)!.state !== "alive") return 2;
     return Number(rollout.reboots === true && name === peers.self.name);
   };
-  const sorted = members.toSorted((a, b) => placeOf(a) - placeOf(b));
+  const sorted = members.toSorted((a, b) => sortKey(a) - sortKey(b));
   return { batch, collection: { members: sorted, leftOut, tooOld, rollout: stages } };
 }
 

@@ -42,7 +42,7 @@ export function startWatching(
     fill: (checks) => fillChecks(checks, values()),
     secretVersions: (named) => secrets.keeper.versions(named),
     findAwaitedSecrets: (user) => secrets.keeper.findAwaited(user),
-    holdsRepairs: (schedule, check) => silences.matches({ node: name, schedule, check }),
+    isRepairSilenced: (schedule, check) => silences.matches({ node: name, schedule, check }),
     isAccepted: (schedule, check) => silences.matches({ node: name, schedule, check }, "accept"),
     publish: (event) => events.publish(event),
     endActions: runtime.endActions,

@@ -17,7 +17,7 @@ import { matchesTarget, type Target, type TargetedMember } from "../model/target
 /**
  * The number of members that are asked because they may have been collectors, and so know when others failed.
  */
-const WITNESSES = 16;
+const FORMER_COLLECTORS = 16;
 /** If two members record the same change of a third member within this time, it is one event. */
 const SAME_EVENT_MS = 120_000;
 /** A member with more pages than this counts as not answering. */
@@ -36,10 +36,10 @@ export async function gatherHistory(
   const { nodes } = query;
   const selected = fleetMembers(peers).filter(({ name }) => !nodes || matchesNames(nodes, name));
   const unanswered = new Set(selected.map(({ name }) => name));
-  const witnesses = query.check === undefined || query.timeline
-    ? rankCollectors(peers, calls, WITNESSES)
+  const formerCollectors = query.check === undefined || query.timeline
+    ? rankCollectors(peers, calls, FORMER_COLLECTORS)
     : [];
-  const asked = new Set([...selected.filter(isUp).map(({ name }) => name), ...witnesses]);
+  const asked = new Set([...selected.filter(isUp).map(({ name }) => name), ...formerCollectors]);
   const edits = new Map<string, HistoryEvent>();
   // Each member records an edit as it saw it. A member that was away has missed the versions in between.
   const isNew = (event: HistoryEvent, recorder: string) => {
@@ -57,7 +57,7 @@ export async function gatherHistory(
   let more = false;
   const keepNewest = () => {
     // Every collector records the failure of a member, but it must count as one event.
-    events = mergeWitnesses(events.sort((a, b) => a.atMs - b.atMs));
+    events = mergeMemberEvents(events.sort((a, b) => a.atMs - b.atMs));
     if (events.length <= HISTORY_MAX_EVENTS) return;
     events = events.slice(-HISTORY_MAX_EVENTS);
     sinceMs = events[0]!.atMs;
@@ -68,7 +68,7 @@ export async function gatherHistory(
     if (events.length > 2 * HISTORY_MAX_EVENTS) keepNewest();
     if (page.next === undefined) unanswered.delete(name);
   };
-  const listsAll = (name: string) => name === peers.self.name || witnesses.includes(name);
+  const listsAll = (name: string) => name === peers.self.name || formerCollectors.includes(name);
   const ask = async (name: string) => {
     // A member may fail while others are being asked, and would then delay the rest.
     if (!isUp(peers.peer(name))) return;
@@ -169,7 +169,7 @@ export function serveHistoryAsDelegate(calls: PeerCalls): void {
 }
 
 /** Merges the events that several collectors have recorded for the same change of a member. */
-function mergeWitnesses(events: readonly HistoryEvent[]): HistoryEvent[] {
+function mergeMemberEvents(events: readonly HistoryEvent[]): HistoryEvent[] {
   const latest = new Map<string, { readonly atMs: number; readonly seenBy: string[] }>();
   return events.flatMap((event): HistoryEvent[] => {
     if (event.type !== "member") return [event];

@@ -75,6 +75,7 @@ export interface Batch extends Omit<BatchContent, "originName"> {
 
 /** A batch on its way. */
 export interface BatchCopy {
+  /** The batch, as its issuer encoded it. */
   readonly batch: Batch;
   /** Milliseconds since its issue, as the sender knows them. */
   readonly ageMs: number;

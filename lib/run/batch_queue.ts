@@ -72,7 +72,7 @@ export type Turn =
   | { readonly type: "closed" };
 
 /** The entry of a batch in the queue. Dispose of it when the batch has ended. */
-export interface QueuePlace extends Disposable {
+export interface QueueEntry extends Disposable {
   /** Whether the batch has to wait, so that `turn` is still pending. */
   readonly waits: boolean;
   readonly turn: Promise<Turn>;
@@ -140,7 +140,7 @@ export class BatchQueue {
   }
 
   /** Queues a batch that targets this node. If `signal` aborts, the batch leaves the queue with `start`. */
-  enter(batch: Batch, signal: AbortSignal): QueuePlace {
+  enter(batch: Batch, signal: AbortSignal): QueueEntry {
     const { promise: turn, resolve } = Promise.withResolvers<Turn>();
     const waiting: Waiting = { batch, resolve, mayOverlap: new Map() };
     const leaveEarly = () => {

@@ -24,7 +24,7 @@ import {
   type HostChangesOptions,
   type HostTurn,
 } from "./host_changes.ts";
-import { type KeyedPlace, KeyedQueues } from "./keyed_queues.ts";
+import { type KeyedEntry, KeyedQueues } from "./keyed_queues.ts";
 import { type PathClaim, PathLocks, type PathLocksOptions } from "./path_locks.ts";
 import { rebootOptions } from "./reboots.ts";
 import { type RepairClaim, RepairLocks } from "./repair_locks.ts";
@@ -70,12 +70,12 @@ export class TaskClaims implements Disposable {
   readonly #locks: NodeLocks;
   readonly #run: RunContext;
   readonly #stopping: AbortSignal;
-  readonly #place: KeyedPlace | undefined;
+  readonly #serialEntry: KeyedEntry | undefined;
   readonly #path: PathClaim | undefined;
   #check: Check;
   #repair: RepairClaim | undefined;
   #turn: HostTurn | undefined;
-  readonly #inQueues: KeyedPlace[] = [];
+  readonly #inQueues: KeyedEntry[] = [];
   #hasWaited = false;
   #wasQueued = false;
 
@@ -86,7 +86,7 @@ export class TaskClaims implements Disposable {
     this.#stopping = stopping;
     this.slot = locks.actionSlots.slot();
     const serial = mayChange && check.action !== undefined ? check.serial : undefined;
-    this.#place = serial === undefined ? undefined : locks.serial.enter(serial);
+    this.#serialEntry = serial === undefined ? undefined : locks.serial.enter(serial);
     const kept = mayChange && !check.skip ? findKeptPath(check) : undefined;
     this.#path = kept && locks.paths.claim(kept, run);
   }
@@ -124,13 +124,13 @@ export class TaskClaims implements Disposable {
    */
   async take(found: CheckResult): Promise<string | undefined> {
     const [locks, check, stopping] = [this.#locks, this.#check, this.#stopping];
-    if (this.#place?.isReady === false) {
+    if (this.#serialEntry?.isReady === false) {
       this.#wasQueued = true;
       this.#run.journal?.keep({
         ...found,
         action: refusedAction(this.notStarted("the node went down")),
       });
-      if (!await this.#place.wait(stopping)) return this.notStarted();
+      if (!await this.#serialEntry.wait(stopping)) return this.notStarted();
     }
     const turn = this.#turn = this.newTurn(found);
     const blocked = await turn.wait();
@@ -153,9 +153,9 @@ export class TaskClaims implements Disposable {
     found: CheckResult,
   ): Promise<string | undefined> {
     const [all, stopping] = [[this, ...others], this.#stopping];
-    const place = this.#enterQueue(SERVICE_CHANGES);
-    const isFirst = place.isReady;
-    if (!await place.wait(stopping) || stopping.aborted) return this.notStarted();
+    const entry = this.#enterQueue(SERVICE_CHANGES);
+    const isFirst = entry.isReady;
+    if (!await entry.wait(stopping) || stopping.aborted) return this.notStarted();
     const turn = this.#turn = this.newTurn(found);
     const blocked = await turn.wait();
     if (blocked !== undefined) return blocked;
@@ -180,8 +180,8 @@ export class TaskClaims implements Disposable {
   }
 
   /** Registers the repair as a running change of the host. Resolves with a reason if it must not start. */
-  begin(hold: Parameters<HostTurn["take"]>[0]): Promise<string | undefined> {
-    return this.#turn!.take(hold);
+  begin(beforeAction: Parameters<HostTurn["take"]>[0]): Promise<string | undefined> {
+    return this.#turn!.take(beforeAction);
   }
 
   /** Takes the locks for an action that an earlier session started and that is still running. */
@@ -195,8 +195,8 @@ export class TaskClaims implements Disposable {
 
   /** Lets the next action of its `serial` and of its queue start. */
   endAction(): void {
-    for (const place of this.#inQueues) place.leave();
-    this.#place?.leave();
+    for (const entry of this.#inQueues) entry.leave();
+    this.#serialEntry?.leave();
   }
 
   /** Releases the lock of the host. */
@@ -240,10 +240,10 @@ export class TaskClaims implements Disposable {
     return true;
   }
 
-  #enterQueue(name: string): KeyedPlace {
-    const place = this.#locks.queues.enter(name);
-    this.#inQueues.push(place);
-    return place;
+  #enterQueue(name: string): KeyedEntry {
+    const entry = this.#locks.queues.enter(name);
+    this.#inQueues.push(entry);
+    return entry;
   }
 
   #change(found: CheckResult | undefined): HostChange {

@@ -43,7 +43,7 @@ export function isConfidential(
   paths: readonly string[] = listPaths(task),
 ): boolean {
   const own = paths.length === 0 ? [] : task.pipeline.ownPaths?.() ?? [];
-  return declaresSecret(task) || hasHeldSecret(task, paths) ||
+  return declaresSecret(task) || hasContainedSecret(task, paths) ||
     paths.some((path) => own.some((each) => isWithin(path, each)));
 }
 
@@ -62,7 +62,7 @@ export function findAudience(files: readonly JudgedTask[]): Audience {
 }
 
 /** Whether this member remembers that one of the paths has contained a secret. */
-export function hasHeldSecret(
+export function hasContainedSecret(
   task: JudgedTask,
   paths: readonly string[] = listPaths(task),
 ): boolean {

@@ -45,10 +45,10 @@ export interface HostTurn extends Disposable {
   /** Waits until the lock is available, without taking it. */
   wait(): Promise<string | undefined>;
   /**
-   * Takes the lock, and calls `hold`, which may drain the node or get a lease. If `hold` resolves with a
+   * Takes the lock, and calls `beforeAction`, which may drain the node or get a lease. If `beforeAction` resolves with a
    * reason, the change must not start.
    */
-  take(hold?: () => Promise<string | undefined> | undefined): Promise<string | undefined>;
+  take(beforeAction?: () => Promise<string | undefined> | undefined): Promise<string | undefined>;
   /** Releases the lock. Disposal does the same. */
   release(): void;
 }
@@ -82,7 +82,8 @@ export class HostChanges {
         return hasWaited;
       },
       wait: () => this.#wait(watched),
-      take: (hold) => isReboot ? this.#takeAlone(watched, hold) : this.#takeShared(watched, hold),
+      take: (beforeAction) =>
+        isReboot ? this.#takeAlone(watched, beforeAction) : this.#takeShared(watched, beforeAction),
       release,
       [Symbol.dispose]: release,
     };
@@ -94,19 +95,19 @@ export class HostChanges {
     return () => this.#release(change);
   }
 
-  /** Takes the lock before `hold`, so that a reboot also waits for the drain of this change. */
-  async #takeShared(change: HostChange, hold: Parameters<HostTurn["take"]>[0]) {
-    return await this.#wait(change, () => this.#changes.add(change)) ?? await hold?.();
+  /** Takes the lock before `beforeAction`, so that a reboot also waits for the drain of this change. */
+  async #takeShared(change: HostChange, beforeAction: Parameters<HostTurn["take"]>[0]) {
+    return await this.#wait(change, () => this.#changes.add(change)) ?? await beforeAction?.();
   }
 
   /**
-   * Calls `hold` twice. Another change may begin during the drain, and the lease may expire while the reboot
+   * Calls `beforeAction` twice. Another change may begin during the drain, and the lease may expire while the reboot
    * waits for that change.
    */
-  async #takeAlone(change: HostChange, hold: Parameters<HostTurn["take"]>[0]) {
-    const refusal = await hold?.();
+  async #takeAlone(change: HostChange, beforeAction: Parameters<HostTurn["take"]>[0]) {
+    const refusal = await beforeAction?.();
     if (refusal !== undefined) return refusal;
-    return await this.#wait(change, () => this.#reboots.add(change)) ?? await hold?.();
+    return await this.#wait(change, () => this.#reboots.add(change)) ?? await beforeAction?.();
   }
 
   #release(change: HostChange): void {

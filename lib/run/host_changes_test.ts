@@ -34,7 +34,7 @@ Deno.test("a reboot waits for all changes, and holds up none meanwhile", async (
   const { send, started, end, waits } = bench();
   await send(change("first"), { schedule: "weekly" });
   const held = [];
-  await send(reboot(), { hold: () => Promise.resolve(void held.push("drain")) });
+  await send(reboot(), { beforeAction: () => Promise.resolve(void held.push("drain")) });
   await send({ ...change("run"), type: "command", fields: { command: "ls", output: true } });
   assertEquals([started().length, held], [2, []]);
   await end(0);
@@ -51,7 +51,7 @@ Deno.test("a reboot waits for all changes, and holds up none meanwhile", async (
 Deno.test("a change that begins during the drain of a reboot is not cut short", async () => {
   const { send, started, end } = bench();
   const drain = Promise.withResolvers();
-  await send(reboot(), { hold: () => drain.promise });
+  await send(reboot(), { beforeAction: () => drain.promise });
   await send(change("late"));
   drain.resolve(undefined);
   await settle();

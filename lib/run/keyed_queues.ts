@@ -5,7 +5,7 @@
 import { onAbort } from "../runtime/on_abort.ts";
 
 /** One entry in a queue. */
-export interface KeyedPlace {
+export interface KeyedEntry {
   /** Whether its turn has come. */
   readonly isReady: boolean;
   /** Resolves true when its turn has come, and false if `signal` aborts before. */
@@ -29,17 +29,17 @@ export class KeyedQueues<Owner extends object = object> {
   }
 
   /** Joins the end of the queue for a key. The caller must call `leave` on the result. */
-  enter(key: string, owner: Owner = {} as Owner): KeyedPlace {
+  enter(key: string, owner: Owner = {} as Owner): KeyedEntry {
     const queue = this.#queues.get(key) ?? new Map<Owner, () => void>();
     this.#queues.set(key, queue);
     const advance = () => {
       for (const ready of this.#selectReady(queue.keys())) queue.get(ready)!();
     };
     const turn = Promise.withResolvers<void>();
-    const place = {
+    const entry = {
       isReady: false,
       async wait(signal: AbortSignal) {
-        if (place.isReady || signal.aborted) return place.isReady;
+        if (entry.isReady || signal.aborted) return entry.isReady;
         const aborted = Promise.withResolvers<boolean>();
         const forget = onAbort(signal, () => aborted.resolve(false));
         const isReady = await Promise.race([turn.promise.then(() => true), aborted.promise]);
@@ -53,11 +53,11 @@ export class KeyedQueues<Owner extends object = object> {
       },
     };
     queue.set(owner, () => {
-      place.isReady = true;
+      entry.isReady = true;
       turn.resolve();
     });
     advance();
-    return place;
+    return entry;
   }
 
   /** The number of keys that are in use. */

@@ -175,8 +175,8 @@ export class PathLocks {
  */
 function mayOverlap(a: KeptPath, b: KeptPath): boolean {
   if (a.extent === "folder" || b.extent === "folder") return true;
-  const namesOf = ({ path, nameInside }: KeptPath) => [splitPath(path).at(-1), nameInside];
-  return namesOf(a).some((name) => name !== undefined && namesOf(b).includes(name));
+  const listLastNames = ({ path, nameInside }: KeptPath) => [splitPath(path).at(-1), nameInside];
+  return listLastNames(a).some((name) => name !== undefined && listLastNames(b).includes(name));
 }
 
 function isContent({ extent }: KeptPath): boolean {

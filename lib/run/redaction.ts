@@ -27,7 +27,7 @@ import { WITHHELD_WORDS } from "../model/replaced_file.ts";
 import {
   type Audience,
   findAudience,
-  hasHeldSecret,
+  hasContainedSecret,
   isConfidential,
   isWhollySecret,
   type JudgedTask,
@@ -216,14 +216,14 @@ function withoutConfidentialText(task: JudgedTask, whole: CheckResult): CheckRes
   const copied = output && findRepair(task.check)?.endCommand
     ? splitOutput(output.text)
     : undefined;
-  if (copied?.excerpts && hasHeldSecret(task)) {
+  if (copied?.excerpts && hasContainedSecret(task)) {
     result.output = {
       text: copied.output + notice.trim(),
       droppedBytes: 0,
       status: output!.status,
     };
   }
-  if (outcome.reason !== undefined && hasHeldSecret(task)) {
+  if (outcome.reason !== undefined && hasContainedSecret(task)) {
     result.outcome = withoutStaleCodes({
       ...outcome,
       reason: withoutQuotedContent(outcome.reason),

@@ -6,7 +6,7 @@
  */
 import { findRepair, followingAction } from "../checks/repairs/traits.ts";
 import type { Check } from "../model/check.ts";
-import { type KeyedPlace, KeyedQueues } from "./keyed_queues.ts";
+import { type KeyedEntry, KeyedQueues } from "./keyed_queues.ts";
 
 /** One check's claim on its repair, from before the first probe until the check is decided. */
 export interface RepairClaim extends Disposable {
@@ -34,18 +34,18 @@ export class RepairLocks {
     const claims = this.#byCommand.get(key) ?? new Set();
     this.#byCommand.set(key, claims);
     const claim: Claim = { run, check, isStale: false };
-    let place: KeyedPlace | undefined;
+    let entry: KeyedEntry | undefined;
     claims.add(claim);
     return {
       get isStale() {
         return claim.isStale;
       },
-      acquire: (signal) => (place ??= this.#queues.enter(key, claim)).wait(signal),
+      acquire: (signal) => (entry ??= this.#queues.enter(key, claim)).wait(signal),
       [Symbol.dispose]: () => {
         if (!claims.delete(claim)) return;
         if (claims.size === 0) this.#byCommand.delete(key);
-        for (const other of place ? claims : []) other.isStale ||= isSame(claim, other);
-        place?.leave();
+        for (const other of entry ? claims : []) other.isStale ||= isSame(claim, other);
+        entry?.leave();
       },
     };
   }

@@ -65,7 +65,7 @@ interface WaitingStep {
 export class SharedCalls {
   readonly #timers: Timers;
   /** In a dry run: the transactions that would have been made, and their changes. */
-  readonly #foreseen: { calls: ProgramOperation[][]; changes: Set<string> } | undefined;
+  readonly #simulated: { calls: ProgramOperation[][]; changes: Set<string> } | undefined;
   /** The checks that may still add a step. */
   readonly #expected = new Set<object>();
   #waiting: WaitingStep[] = [];
@@ -76,7 +76,7 @@ export class SharedCalls {
 
   constructor(timers: Timers, { isDryRun = false } = {}) {
     this.#timers = timers;
-    this.#foreseen = isDryRun ? { calls: [], changes: new Set() } : undefined;
+    this.#simulated = isDryRun ? { calls: [], changes: new Set() } : undefined;
   }
 
   /** To be called when a check that may add a step begins. */
@@ -167,8 +167,8 @@ export class SharedCalls {
    * reports only the additional changes.
    */
   async #attempt(calls: ProgramOperation[], runShell: RunShell): Promise<ShellResult> {
-    if (this.#foreseen === undefined) return await runShell(programShell(joinCalls(calls)));
-    const { calls: before, changes } = this.#foreseen;
+    if (this.#simulated === undefined) return await runShell(programShell(joinCalls(calls)));
+    const { calls: before, changes } = this.#simulated;
     const all = before.reduce(
       (all, each) => listOptions([...all, ...each]).length > 1 ? all : [...all, ...each],
       calls,

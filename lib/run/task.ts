@@ -92,7 +92,7 @@ export interface Task {
   readonly pipeline: RunnerParts;
   readonly run:
     & RunContext
-    & Pick<Run, "hold" | "onRepair" | "onUnfetched" | "brakes" | "isAccepted">;
+    & Pick<Run, "beforeAction" | "onRepair" | "onUnfetched" | "brakes" | "isAccepted">;
   /** The check with placeholders for its secrets. */
   readonly check: Check;
   readonly revealed: Revealed;

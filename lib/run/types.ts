@@ -135,7 +135,7 @@ export interface ChangeBlock {
   /** What has failed, and on which member. */
   readonly cause: string;
   /** The reason for users, which says how the block ends. */
-  readonly hold: string;
+  readonly reason: string;
   /** Set if the change was not rolled back, because its service crashed only after the verification. */
   readonly isLate?: boolean | undefined;
   readonly retry?: BlockRetry | undefined;
@@ -218,5 +218,5 @@ export interface Run extends RunContext {
    * Called just before an action starts, or before a `copy` changes a file. If it resolves with a reason, the
    * action is `refused` with that reason, and is not audited. Must not reject.
    */
-  hold?(check: Check): Promise<string | undefined>;
+  beforeAction?(check: Check): Promise<string | undefined>;
 }

@@ -237,7 +237,7 @@ export class BlockedChanges {
       (shared === undefined || shared.inconclusiveTries !== undefined);
     return {
       cause: `on ${own ? self : entry!.writer} ${cause}`,
-      hold: isLate
+      reason: isLate
         ? `the change waits until that service has been stable for 5m, or for ${retry}`
         : `the change was undone; ${retry} tries it again`,
       isLate,

@@ -10,7 +10,7 @@ import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { Log, Timers } from "../runtime/runtime.ts";
 import { formatDuration } from "../base/duration.ts";
 import { SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
-import type { RepairHold } from "./repair_log.ts";
+import type { RepairBlock } from "./repair_log.ts";
 import { BOOT_WAIT_MS } from "./timing.ts";
 
 /** Without systemd, a boot has finished at this uptime. */
@@ -23,7 +23,7 @@ const BOOTING = ["initializing", "starting"];
 const BOOTED = ["running", "degraded", "maintenance", "stopping"];
 
 /** Blocks all repairs while the machine is booting. */
-export const BOOT_HOLD: RepairHold = {
+export const BOOT_BLOCK: RepairBlock = {
   why: "booting",
   reason: `the machine is still booting; repairs wait for up to ${formatDuration(BOOT_WAIT_MS)}`,
 };

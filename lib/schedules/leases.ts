@@ -31,7 +31,7 @@ import {
   type ReleaseResponse,
   SLOTS_MAX,
 } from "./lease_calls.ts";
-import { haltedHold, type RepairHold } from "./repair_log.ts";
+import { haltedBlock, type RepairBlock } from "./repair_log.ts";
 import { quorumSize, type Roster, type Rosters } from "./rosters.ts";
 
 /** Extra duration of a lease, for the calls and for the durable record that precede the action. */
@@ -138,12 +138,12 @@ export class Leases {
   }
 
   /** Gets a lease that covers a repair of `repairMs`. Resolves with the reason if none is available now. */
-  async acquire(schedule: Schedule, repairMs: number): Promise<Lease | RepairHold> {
+  async acquire(schedule: Schedule, repairMs: number): Promise<Lease | RepairBlock> {
     const { isUp, random, rosters, targeted } = this.#options;
     const { maxRepairing } = schedule.definition.brakes;
     const roster = rosters.current(schedule);
     const arbiters = roster.seats.map(({ name }) => name).filter(isUp);
-    if (arbiters.length < quorumSize(roster.seats)) return noMajorityHold(roster);
+    if (arbiters.length < quorumSize(roster.seats)) return noQuorumBlock(roster);
     const slots = maxRepairing && countSlots(maxRepairing, () => targeted(schedule));
     let free = Array.from({ length: slots ?? 0 }, (_, slot) => slot);
     for (let attempt = 1;; attempt++) {
@@ -159,12 +159,12 @@ export class Leases {
       };
       this.#held.add(lease.id);
       this.#store(lease);
-      const { hold, votes } = await this.#request(schedule, lease, repairMs);
-      if (hold === undefined) return lease;
+      const { block, votes } = await this.#request(schedule, lease, repairMs);
+      if (block === undefined) return lease;
       void this.release(lease);
       free = free.filter((other) => other !== slot && !votes.taken.has(other));
-      const mayFindSlot = hold.why === "no_lease" && votes.taken.size > 0 && free.length > 0;
-      if (!mayFindSlot || attempt === SLOT_ATTEMPTS) return hold;
+      const mayFindSlot = block.why === "no_lease" && votes.taken.size > 0 && free.length > 0;
+      if (!mayFindSlot || attempt === SLOT_ATTEMPTS) return block;
     }
   }
 
@@ -173,9 +173,9 @@ export class Leases {
     schedule: Schedule,
     lease: Lease,
     repairMs: number,
-  ): Promise<RepairHold | undefined> {
+  ): Promise<RepairBlock | undefined> {
     if (!lease.failed && this.covers(lease, repairMs + START_MS / 2)) return undefined;
-    return (await this.#request(schedule, lease, repairMs)).hold;
+    return (await this.#request(schedule, lease, repairMs)).block;
   }
 
   /** Whether a lease lasts for at least this time from now. */
@@ -244,45 +244,45 @@ export class Leases {
     schedule: Schedule,
     lease: Lease,
     repairMs: number,
-  ): Promise<{ hold?: RepairHold; votes: Votes }> {
+  ): Promise<{ block?: RepairBlock; votes: Votes }> {
     const { clock, rosters, timers } = this.#options;
     const durationMs = Math.min(LEASE_MAX_MS, repairMs + START_MS);
     const deadlineMs = clock.nowMs() + CHANGE_WAIT_MS;
     for (;;) {
       const [roster, sentMs] = [rosters.current(schedule), clock.nowMs()];
       const votes = await this.#collectVotes(schedule, roster, lease, durationMs);
-      const hold = this.#failureHold(schedule, lease, votes);
-      if (hold !== undefined) return { hold, votes };
+      const block = this.#failureBlock(schedule, lease, votes);
+      if (block !== undefined) return { block, votes };
       if (votes.granted >= quorumSize(roster.seats)) {
         lease.untilMs = Math.max(lease.untilMs, sentMs + durationMs);
         return { votes };
       }
       if (votes.late.size > 0) {
         const isQueued = votes.taken.size > votes.late.size;
-        return { hold: { ...slotsKeptHold(schedule, votes.late), isQueued }, votes };
+        return { block: { ...slotsKeptBlock(schedule, votes.late), isQueued }, votes };
       }
-      if (votes.taken.size > 0) return { hold: slotsTakenHold(), votes };
+      if (votes.taken.size > 0) return { block: slotsTakenBlock(), votes };
       if (!votes.changing || clock.nowMs() >= deadlineMs) {
-        return { hold: noMajorityHold(roster, votes.problem), votes };
+        return { block: noQuorumBlock(roster, votes.problem), votes };
       }
       await new Promise<void>((resolve) => timers.after(CHANGE_POLL_MS, resolve));
     }
   }
 
   /** Returns the block that `-max-failures` imposes, if any. */
-  #failureHold(schedule: Schedule, lease: Lease, votes: Votes): RepairHold | undefined {
+  #failureBlock(schedule: Schedule, lease: Lease, votes: Votes): RepairBlock | undefined {
     const { catalog, self, targeted } = this.#options;
     const { maxFailures = Infinity, maxRepairing } = schedule.definition.brakes;
     const { reported, failed, holders } = votes;
     if (lease.failed) { for (const members of [reported, failed]) members.add(self); }
     if (catalog.haltIfFailed(schedule.name, schedule.epoch, reported)) {
-      return haltedHold(schedule, [...reported].sort());
+      return haltedBlock(schedule, [...reported].sort());
     }
-    if (failed.size >= maxFailures) return unreportedHold(schedule, failed.difference(reported));
+    if (failed.size >= maxFailures) return unreportedBlock(schedule, failed.difference(reported));
     // One arbiter may still count a lease as running although the others have leased its slot again.
     const slots = maxRepairing ? countSlots(maxRepairing, () => targeted(schedule)) : Infinity;
     const reached = failed.union(holders).add(self).size;
-    return reached >= maxFailures + slots ? slotsTakenHold() : undefined;
+    return reached >= maxFailures + slots ? slotsTakenBlock() : undefined;
   }
 
   /** Resolves as soon as a majority has granted the lease, or no longer can. */
@@ -338,7 +338,7 @@ function addVote(votes: Votes, arbiter: string, response: LeaseResponse): void {
   for (const member of response.late ?? []) votes.late.add(member);
 }
 
-function slotsTakenHold(): RepairHold {
+function slotsTakenBlock(): RepairBlock {
   return {
     why: "no_lease",
     reason: "other members are repairing (-max-repairing)",
@@ -346,21 +346,21 @@ function slotsTakenHold(): RepairHold {
   };
 }
 
-function slotsKeptHold({ name }: Schedule, members: ReadonlySet<string>): RepairHold {
+function slotsKeptBlock({ name }: Schedule, members: ReadonlySet<string>): RepairBlock {
   const [first, ...more] = [...members].sort();
   const reason = `${first}${more.length > 0 ? ` and ${more.length} more` : ""} did not come back ` +
     `and pass after a repair (-max-repairing); "gcheck schedule resume ${name}" ends the wait`;
   return { why: "no_lease", reason };
 }
 
-function unreportedHold({ name }: Schedule, members: ReadonlySet<string>): RepairHold {
+function unreportedBlock({ name }: Schedule, members: ReadonlySet<string>): RepairBlock {
   const [first, ...more] = [...members].sort();
   const reason = `${first}${more.length > 0 ? ` and ${more.length} more` : ""} did not report ` +
     `the end of a repair (-max-failures); "gcheck schedule resume ${name}" ends the wait`;
   return { why: "no_lease", reason };
 }
 
-function noMajorityHold({ seats }: Roster, problem?: string): RepairHold {
+function noQuorumBlock({ seats }: Roster, problem?: string): RepairBlock {
   const arbiters = seats.map(({ name }) => name).join(", ");
   const reason = `no majority of the arbiters (${arbiters}) grants a lease`;
   return { why: "no_lease", reason: problem === undefined ? reason : `${reason}; ${problem}` };

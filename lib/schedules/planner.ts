@@ -217,7 +217,7 @@ export class Planner {
    * again, because they may pass by that time.
    */
   #retry(schedule: Schedule, held: HeldRepair, wait: symbol, attempt: number): void {
-    const { active, clock, externalHold, jobs, random, timers } = this.#host;
+    const { active, clock, externalBlock, jobs, random, timers } = this.#host;
     const isWanted = () =>
       this.#wait === wait && isStillWanted(schedule, active(this.#name)) &&
       active(this.#name)!.haltedBy === undefined &&
@@ -225,7 +225,7 @@ export class Planner {
     const later = () => this.#retry(schedule, held, wait, attempt + 1);
     timers.after(backoffMs({ attempt, firstMs: 1_000, maxMs: 30_000, random }), async () => {
       if (!isWanted()) return;
-      if (this.#isRunning || externalHold(schedule, held.check) !== undefined) return later();
+      if (this.#isRunning || externalBlock(schedule, held.check) !== undefined) return later();
       const { brakes, guard } = schedule.definition;
       const needsTurn = held.why === "no_lease" && (brakes.arbiters.length > 0 || !!guard);
       if (!needsTurn) return this.#start({ isRetry: true });

@@ -19,7 +19,7 @@ import type { Guard } from "../model/guard.ts";
 import { describeFailure } from "../status/failure_text.ts";
 import { findUnhealthy, healthProblem } from "../status/schedule_model.ts";
 import type { Schedule } from "./catalog.ts";
-import type { RepairHold } from "./repair_log.ts";
+import type { RepairBlock } from "./repair_log.ts";
 import { withoutFollowed } from "./serving_memory.ts";
 import type { KeptShare, LeaseUser } from "./shared_lease.ts";
 import { changeMs } from "./timing.ts";
@@ -47,7 +47,7 @@ export class RepairDrain {
   /** The guard with which the drain began; it also ends a drain whose schedule was removed. */
   #guard: Guard | undefined;
   #kept: KeptShare | undefined;
-  #begun: Promise<RepairHold | undefined> | undefined;
+  #begun: Promise<RepairBlock | undefined> | undefined;
   /** Present while the member waits after the end of its drain. */
   #returning: Promise<void> | undefined;
   #isSettling = false;
@@ -101,7 +101,7 @@ export class RepairDrain {
    */
   async findRefusal(
     { definition: { guard, target } }: Schedule,
-  ): Promise<Pick<RepairHold, "isQueued"> | undefined> {
+  ): Promise<Pick<RepairBlock, "isQueued"> | undefined> {
     const { health, service, whyNotRun } = this.#host;
     if (guard === undefined) return undefined;
     if ((service.holder ?? this.#holder) !== this.#holder) return { isQueued: true };
@@ -111,13 +111,13 @@ export class RepairDrain {
   }
 
   /** Drains this node, and waits for the `-drain` period. Resolves with a reason if no action may start. */
-  async begin(schedule: Schedule, lease: LeaseUser): Promise<RepairHold | undefined> {
+  async begin(schedule: Schedule, lease: LeaseUser): Promise<RepairBlock | undefined> {
     if (schedule.definition.guard === undefined) return undefined;
     this.#asked++;
     await this.#returning;
-    const hold = await (this.#begun ??= this.#begin(schedule, lease));
-    if (hold !== undefined) this.#begun = undefined;
-    return hold;
+    const block = await (this.#begun ??= this.#begin(schedule, lease));
+    if (block !== undefined) this.#begun = undefined;
+    return block;
   }
 
   /** Records that an action starts. Resolves with the reason if that could not be stored. */
@@ -157,10 +157,10 @@ export class RepairDrain {
     });
   }
 
-  async #begin({ definition }: Schedule, lease: LeaseUser): Promise<RepairHold | undefined> {
+  async #begin({ definition }: Schedule, lease: LeaseUser): Promise<RepairBlock | undefined> {
     const { health, service, whyNotRun } = this.#host;
     const [guard, { target }] = [definition.guard!, definition];
-    const refuse = (reason: string, isQueued = false): RepairHold => {
+    const refuse = (reason: string, isQueued = false): RepairBlock => {
       if (!this.isChanging) service.unlock(this.#holder);
       return { why: "no_lease", reason: `${reason} (-drain)`, isQueued };
     };

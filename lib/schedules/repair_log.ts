@@ -32,7 +32,7 @@ const BACK_OFF_MAX_MS = 3_600_000;
 const NAMED_MAX = 5;
 
 /** Why a repair is blocked. */
-export interface RepairHold {
+export interface RepairBlock {
   readonly why: HeldRepair["why"];
   /** The reason for users. It must not change while the block lasts, so that reports stay the same. */
   readonly reason: string;
@@ -117,7 +117,7 @@ function countTries({ tries, triedWarning }: History, isWarning: boolean): numbe
 }
 
 /** Builds the block for a schedule that is halted because repairs have failed on these members. */
-export function haltedHold({ name }: Schedule, members: readonly string[]): RepairHold {
+export function haltedBlock({ name }: Schedule, members: readonly string[]): RepairBlock {
   const more = members.length > NAMED_MAX ? ` and ${members.length - NAMED_MAX} more` : "";
   const reason = `repairs have failed on ${members.slice(0, NAMED_MAX).join(", ")}${more} ` +
     `(-max-failures); all are halted until "gcheck schedule resume ${name}"`;
@@ -155,7 +155,7 @@ export class RepairLog {
    * Returns the repair limit that blocks a repair of the check now, if any. Repairs of a warning count only
    * against further repairs of a warning.
    */
-  findHold(schedule: Schedule, check: string, isWarning = false): RepairHold | undefined {
+  findBlock(schedule: Schedule, check: string, isWarning = false): RepairBlock | undefined {
     const history = this.#current(schedule, check);
     const { startsMs, forWarning = [], endMs } = history;
     const uncounted = isWarning ? 0 : forWarning.filter(Boolean).length;

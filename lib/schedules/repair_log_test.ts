@@ -29,7 +29,7 @@ function member(schedule = SCHEDULE) {
     /** The brake after this many minutes more. */
     brake(minutes = 0, now = schedule) {
       node.nowMs += minutes * MINUTE;
-      return node.log.findHold(now, "motd")?.why;
+      return node.log.findBlock(now, "motd")?.why;
     },
   };
   node.restart();
@@ -103,7 +103,8 @@ Deno.test("the next session finds a started repair, and whether the machine has 
 Deno.test("repairs for a warning brake only those for a warning", () => {
   const node = member();
   const WARNED = { ...FAILED, outcome: { status: "warning", reason: "large" } };
-  const holds = () => [true, false].map((warns) => node.log.findHold(SCHEDULE, "motd", warns)?.why);
+  const holds = () =>
+    [true, false].map((warns) => node.log.findBlock(SCHEDULE, "motd", warns)?.why);
   for (let count = 0; count < 3; count++) {
     node.start(WARNED);
     node.log.recordEnd("base", WARNED);

@@ -27,7 +27,7 @@ export class UndecidedChecks {
 /** Why the repair of a check has not started. If no field is set, its artifact could not be fetched. */
 export interface Wait {
   readonly held?: HeldRepair["why"] | undefined;
-  /** As in `RepairHold`. */
+  /** As in `RepairBlock`. */
   readonly isQueued?: boolean | undefined;
 }
 

@@ -20,7 +20,7 @@ import { isUpgradeStep } from "../checks/repairs/traits.ts";
 import type { HeldRepair, ScheduleRan } from "../status/schedule_model.ts";
 import type { Boot } from "./boot.ts";
 import type { Schedule } from "./catalog.ts";
-import type { RepairHold } from "./repair_log.ts";
+import type { RepairBlock } from "./repair_log.ts";
 import { type DrainHost, RepairDrain } from "./repair_drain.ts";
 import { RunProgress, UndecidedChecks } from "./run_progress.ts";
 import { recoverRepairs, type RunHost, ScheduledRun } from "./scheduled_run.ts";
@@ -159,7 +159,7 @@ export class Runs {
   }
 
   /** Resolves with a refusal if this node could not drain itself for a repair now. */
-  findDrainRefusal(schedule: Schedule): Promise<Pick<RepairHold, "isQueued"> | undefined> {
+  findDrainRefusal(schedule: Schedule): Promise<Pick<RepairBlock, "isQueued"> | undefined> {
     return this.#drain.findRefusal(schedule);
   }
 

@@ -29,11 +29,11 @@ import type { ChangeBrakes, RunContext } from "../run/types.ts";
 import type { Clock, Random } from "../runtime/runtime.ts";
 import type { ScheduleEvent } from "../status/schedule_model.ts";
 import type { BlockedChanges } from "./blocked_changes.ts";
-import { BOOT_HOLD } from "./boot.ts";
+import { BOOT_BLOCK } from "./boot.ts";
 import { type Catalog, isStillWanted, type Schedule } from "./catalog.ts";
 import type { Jobs } from "./jobs.ts";
 import type { Lease, Leases } from "./leases.ts";
-import { haltedHold, type RepairHold, type RepairLog, type RunningRepair } from "./repair_log.ts";
+import { haltedBlock, type RepairBlock, type RepairLog, type RunningRepair } from "./repair_log.ts";
 import type { RepairDrain } from "./repair_drain.ts";
 import type { Wait } from "./run_progress.ts";
 import type { ServingMemory } from "./serving_memory.ts";
@@ -75,7 +75,7 @@ export interface RunHost {
    * Returns a block that does not come from a repair limit, such as a silence, or a schedule that may be
    * outdated.
    */
-  readonly externalHold: (schedule: Schedule, check: string) => RepairHold | undefined;
+  readonly externalBlock: (schedule: Schedule, check: string) => RepairBlock | undefined;
   /** Whether an operator has accepted the failure of a check on this node. */
   readonly isAccepted?: ((schedule: string, check: string) => boolean) | undefined;
   /** Passes an event to the subscribers of the daemon. */
@@ -91,7 +91,7 @@ export interface RunPlan {
   /** The run's share of the node's lease; the run ends it. */
   readonly lease: LeaseUser;
   readonly drain: Pick<RepairDrain, "begin" | "starting" | "ended">;
-  readonly secrets: Pick<RunSecrets, "hold">;
+  readonly secrets: Pick<RunSecrets, "findBlock">;
   /** Whether the machine was booting when the run began. */
   readonly isBooting: boolean;
   /** Whether a check that this run has decided has succeeded in its newest run. */
@@ -171,7 +171,7 @@ export class ScheduledRun {
       onWait: (_, what, found) => what !== undefined && onWait(found),
       isAccepted: (check) => this.#isAccepted(check),
       onUnfetched: ({ name }) => this.#waits.set(name, {}),
-      hold: (check) => this.#hold(check),
+      beforeAction: (check) => this.#beforeAction(check),
       brakes: this.#makeBrakes(),
       journal: {
         actionStarting: (check, found) => this.#starting(check, found),
@@ -209,7 +209,7 @@ export class ScheduledRun {
   }
 
   #makeBrakes(): ChangeBrakes {
-    const [schedule, { externalHold, repairs, serving, blocked }] = [this.#schedule, this.#host];
+    const [schedule, { externalBlock, repairs, serving, blocked }] = [this.#schedule, this.#host];
     const hasRepairs = schedule.definition.checks.some(({ action }) => action !== undefined);
     return {
       noteFingerprint: (check, hash) => {
@@ -220,10 +220,10 @@ export class ScheduledRun {
       },
       noteTentative: (check) => this.#tentative.add(check),
       findSilence: (check) => {
-        const hold = externalHold(schedule, check);
-        if (hold?.why !== "silence") return undefined;
-        this.#waits.set(check, { held: hold.why });
-        return heldReason(hold.reason);
+        const block = externalBlock(schedule, check);
+        if (block?.why !== "silence") return undefined;
+        this.#waits.set(check, { held: block.why });
+        return heldReason(block.reason);
       },
       review: (change) => blocked.review(schedule, change),
       refresh: (change) => blocked.refresh(schedule, change),
@@ -245,7 +245,7 @@ export class ScheduledRun {
     };
   }
 
-  async #hold(check: Check): Promise<string | undefined> {
+  async #beforeAction(check: Check): Promise<string | undefined> {
     if (this.#isOutdated()) {
       if (this.#schedule.definition.job) this.#waits.set(check.name, { held: "postponed" });
       return heldReason("the schedule was changed during this run");
@@ -258,11 +258,12 @@ export class ScheduledRun {
     this.#noteFilled(check);
     const { drain, lease } = this.#plan;
     // A halt or a silence may arrive while the arbiters are asked, and during the drain.
-    const hold = this.#localHold(check) ?? await this.#leaseHold(check) ?? this.#localHold(check) ??
-      await drain.begin(this.#schedule, lease) ?? this.#localHold(check);
-    if (hold === undefined) return undefined;
-    this.#waits.set(check.name, { held: hold.why, isQueued: hold.isQueued });
-    return heldReason(hold.reason);
+    const block = this.#localBlock(check) ?? await this.#leaseBlock(check) ??
+      this.#localBlock(check) ??
+      await drain.begin(this.#schedule, lease) ?? this.#localBlock(check);
+    if (block === undefined) return undefined;
+    this.#waits.set(check.name, { held: block.why, isQueued: block.isQueued });
+    return heldReason(block.reason);
   }
 
   /**
@@ -289,17 +290,17 @@ export class ScheduledRun {
     return !isStillWanted(this.#schedule, this.#host.catalog.get(this.#schedule.name));
   }
 
-  #localHold({ name }: Check): RepairHold | undefined {
-    const { catalog, externalHold, repairs } = this.#host;
+  #localBlock({ name }: Check): RepairBlock | undefined {
+    const { catalog, externalBlock, repairs } = this.#host;
     const schedule = this.#schedule;
-    if (this.#plan.isBooting) return BOOT_HOLD;
+    if (this.#plan.isBooting) return BOOT_BLOCK;
     const haltedBy = catalog.get(schedule.name)?.haltedBy;
-    return externalHold(schedule, name) ?? (haltedBy && haltedHold(schedule, haltedBy)) ??
-      this.#plan.secrets.hold(name, () => this.#host.serving.isNew(schedule, name)) ??
-      repairs.findHold(schedule, name, this.#warned.has(name));
+    return externalBlock(schedule, name) ?? (haltedBy && haltedBlock(schedule, haltedBy)) ??
+      this.#plan.secrets.findBlock(name, () => this.#host.serving.isNew(schedule, name)) ??
+      repairs.findBlock(schedule, name, this.#warned.has(name));
   }
 
-  #leaseHold(check: Check): Promise<RepairHold | undefined> | undefined {
+  #leaseBlock(check: Check): Promise<RepairBlock | undefined> | undefined {
     const { brakes, guard } = this.#schedule.definition;
     if (brakes.arbiters.length === 0) return undefined;
     return this.#plan.lease.cover(repairMs(check) + guardMs(guard));

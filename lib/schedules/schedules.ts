@@ -50,7 +50,7 @@ import { Jobs, type JobsOptions } from "./jobs.ts";
 import type { RunRequest } from "./run_request.ts";
 import { Leases } from "./leases.ts";
 import { RENEWALS } from "./release_marks.ts";
-import { type RepairHold, RepairLog } from "./repair_log.ts";
+import { type RepairBlock, RepairLog } from "./repair_log.ts";
 import { Rosters } from "./rosters.ts";
 import type { RunHost, RunSubject } from "./scheduled_run.ts";
 import { Seats } from "./seats.ts";
@@ -103,7 +103,7 @@ export interface SchedulesOptions
   readonly isForgotten: (member: string) => boolean;
   readonly trust: Pick<Trust, "judgeEntry" | "contextOfSchedule" | "scheduleChanged">;
   /** Whether a silence blocks the repair of a check on this node. */
-  readonly holdsRepairs: (schedule: string, check: string) => boolean;
+  readonly isRepairSilenced: (schedule: string, check: string) => boolean;
   /**
    * Whether an operator has accepted the failure of a check on this node. By default, no failure is accepted.
    */
@@ -188,7 +188,7 @@ export class Schedules implements ScheduleView {
       spreadMs: () => SPREAD_PER_MEMBER_MS * members.scheduling().length,
       refusalReason: ({ entry }) => this.#verdict(entry).refusal?.reason,
       createContext: (run) => this.#createContext(run),
-      externalHold: (schedule, check) => this.#externalHold(schedule, check),
+      externalBlock: (schedule, check) => this.#externalBlock(schedule, check),
     };
     catalog.onChange((change) => this.#onChange(change));
     catalog.onRunRequest((request, entry) => this.#onRunRequest(request, entry));
@@ -571,11 +571,13 @@ export class Schedules implements ScheduleView {
     return { ...context, audit: this.#audited.once(context.audit, schedule, entry.hash) };
   }
 
-  #externalHold({ name, entry, definition }: Schedule, check: string): RepairHold | undefined {
-    const { clock, holdsRepairs, members, replication, service } = this.#options;
+  #externalBlock({ name, entry, definition }: Schedule, check: string): RepairBlock | undefined {
+    const { clock, isRepairSilenced, members, replication, service } = this.#options;
     // A schedule with its own guard waits for the `ServiceLock` instead.
     const isDrained = isUnderWay(service.drain) && definition.guard === undefined;
-    if (holdsRepairs(name, check)) return { why: "silence", reason: "a silence blocks repairs" };
+    if (isRepairSilenced(name, check)) {
+      return { why: "silence", reason: "a silence blocks repairs" };
+    }
     if (isDrained) {
       const reason = "another change has drained this member";
       return definition.job

@@ -12,7 +12,7 @@ import { type CheckResult, isSuccess } from "../model/check.ts";
 import type { AwaitedSecret, NamedVersion, SecretUser } from "../model/secret_versions.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
 import type { Schedule } from "./catalog.ts";
-import type { RepairHold } from "./repair_log.ts";
+import type { RepairBlock } from "./repair_log.ts";
 
 /** After this time the checks that wait for a secret count as failed. */
 export const SECRET_GRACE_MS: number = 5 * 60_000;
@@ -73,7 +73,7 @@ export class RunSecrets {
    * Returns the block if a repair must wait for a secret. A check that `isNew` also waits for a rotated
    * secret that it does not name, because it may have been sent together with that secret.
    */
-  hold(check: string, isNew: () => boolean): RepairHold | undefined {
+  findBlock(check: string, isNew: () => boolean): RepairBlock | undefined {
     const found = this.#listAwaited().find(({ secret, hasValue }) =>
       this.#needs(check, secret) || hasValue && isNew()
     );

@@ -5,14 +5,14 @@
  */
 import type { Schedule } from "./catalog.ts";
 import type { Lease, Leases } from "./leases.ts";
-import type { RepairHold } from "./repair_log.ts";
+import type { RepairBlock } from "./repair_log.ts";
 
 /** Acquires a lease for its first user, extends it for the others, and releases it after the last. */
 export class SharedLease {
   readonly #leases: Leases;
   readonly #users = new Set<object>();
   #lease: Lease | undefined;
-  #lastCall: Promise<RepairHold | undefined> = Promise.resolve(undefined);
+  #lastCall: Promise<RepairBlock | undefined> = Promise.resolve(undefined);
 
   constructor(leases: Leases) {
     this.#leases = leases;
@@ -20,7 +20,7 @@ export class SharedLease {
 
   /** A new user, which counts from its first `cover` to its `end`. */
   user(schedule: Schedule): LeaseUser {
-    let refused: RepairHold | undefined;
+    let refused: RepairBlock | undefined;
     const user: LeaseUser = {
       cover: (repairMs) => {
         this.#users.add(user);
@@ -48,7 +48,7 @@ export class SharedLease {
     this.#lease = undefined;
   }
 
-  async #cover(schedule: Schedule, repairMs: number): Promise<RepairHold | undefined> {
+  async #cover(schedule: Schedule, repairMs: number): Promise<RepairBlock | undefined> {
     if (this.#lease) return await this.#leases.extend(schedule, this.#lease, repairMs);
     const acquired = await this.#leases.acquire(schedule, repairMs);
     if ("why" in acquired) return acquired;
@@ -71,7 +71,7 @@ export interface LeaseUser {
    * Acquires or extends the lease for a repair that starts now. Resolves with the reason if that fails, and
    * then repeats that reason without asking the arbiters again.
    */
-  cover(repairMs: number): Promise<RepairHold | undefined>;
+  cover(repairMs: number): Promise<RepairBlock | undefined>;
   /** The lease, once a user has got it. */
   lease(): Lease | undefined;
   /** Keeps the lease beyond the end of this user; undefined if there is none. */

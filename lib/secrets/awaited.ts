@@ -25,7 +25,7 @@ export function findAwaited(
   held: Iterable<string>,
   view: (name: string) => SecretView,
 ): AwaitedSecret[] {
-  const findLack = (name: string, version: number): string | undefined => {
+  const describeMissing = (name: string, version: number): string | undefined => {
     const { entry, used = 0, isTargeted, hasOwnFile } = view(name);
     const isKnown = entry !== undefined && entry.counter >= version;
     if (hasOwnFile || used >= version || isKnown && !isTargeted) return undefined;
@@ -36,7 +36,7 @@ export function findAwaited(
   };
   const awaited: AwaitedSecret[] = [];
   for (const { name: secret, version } of user.secrets ?? []) {
-    const what = findLack(secret, version);
+    const what = describeMissing(secret, version);
     if (what !== undefined) {
       awaited.push({ secret, what, hasValue: view(secret).used !== undefined });
     }
@@ -47,14 +47,14 @@ export function findAwaited(
     if (entry === undefined || hasOwnFile || used !== valueVersion(entry)) continue;
     const { withSecrets = [], withSchedules } = readSecretDefinition(entry) ?? {};
     const wanted = findVersion(withSchedules, user.name) ?? 0;
-    const lacks = [
+    const missing = [
       ...withSecrets.flatMap(({ name, version }) =>
-        user.uses(name) && findLack(name, version) || []
+        user.uses(name) && describeMissing(name, version) || []
       ),
       ...user.version < wanted ? [`version ${wanted} of the schedule`] : [],
     ];
-    if (lacks.length === 0) continue;
-    const what = `${lacks[0]}, which was sent with version ${used} of secret ${secret}`;
+    if (missing.length === 0) continue;
+    const what = `${missing[0]}, which was sent with version ${used} of secret ${secret}`;
     awaited.push({ secret, what, hasValue: true });
   }
   return awaited;

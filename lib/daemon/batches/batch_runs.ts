@@ -273,18 +273,18 @@ export class BatchRuns {
       return outcome ? uniformReport(body, outcome) : await this.#execute(batch, body, signal);
     }
     const { id: batchId } = batch;
-    using place = queue.enter(batch, signal);
-    if (place.waits) {
+    using entry = queue.enter(batch, signal);
+    if (entry.waits) {
       // In the same commit as the acceptance.
       store.keep({ type: "waiting", batchId });
       events.publish({ type: "batch_waiting", batchId });
     }
-    const turn = await place.turn;
+    const turn = await entry.turn;
     if (turn.type === "closed") return undefined;
     const outcome = objection && await objection;
     if (outcome !== undefined) return uniformReport(body, outcome);
     // While the journal says that the batch waits, a restart would run it again.
-    const why = place.waits || wasQueued
+    const why = entry.waits || wasQueued
       ? await this.#record({ type: "begun", batchId })
       : undefined;
     if (why !== undefined) {
@@ -328,14 +328,14 @@ export class BatchRuns {
         const showsFiles = body.type === "dry_run" && body.showsFiles;
         const context = { ...this.#contextOf(batch, signal), allChecks: () => checks };
         const run = { ...context, checks, mode, showsFiles } as const;
-        const work = async (hooks?: Pick<Run, "hold">): Promise<Report | undefined> => {
+        const work = async (hooks?: Pick<Run, "beforeAction">): Promise<Report | undefined> => {
           const results = await runner.run({ ...run, ...hooks });
           return results.length === checks.length ? { type: "checks", results } : undefined;
         };
         const guard = guardOf(body);
         if (guard === undefined) return await work();
         const guarded = { ...run, ...this.#guardedPart(batch), guard, signal };
-        return await this.#options.guarded.run(guarded, (hold) => work({ hold }));
+        return await this.#options.guarded.run(guarded, (beforeAction) => work({ beforeAction }));
       }
       default:
         return body satisfies never;
@@ -343,7 +343,7 @@ export class BatchRuns {
   }
 
   async #resumeInOrder(run: ResumableRun, body: ReadBody, signal: AbortSignal): ReturnType<Work> {
-    using _place = this.#options.queue?.resume(run.batch);
+    using _entry = this.#options.queue?.resume(run.batch);
     const work = () => this.#resumeChecks(run, signal);
     if (body.type !== "checks" || body.guard === undefined) return await work();
     const { checks, guard } = body;

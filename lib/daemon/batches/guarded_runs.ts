@@ -81,8 +81,11 @@ export class GuardedRuns {
     return this.#closing.signal;
   }
 
-  /** Runs a batch by calling `work`, which must call `hold` before each action. */
-  async run(run: GuardedRun, work: (hold: () => Promise<string | undefined>) => Ending): Ending {
+  /** Runs a batch by calling `work`, which must call `beforeAction` before each action. */
+  async run(
+    run: GuardedRun,
+    work: (beforeAction: () => Promise<string | undefined>) => Ending,
+  ): Ending {
     const { runner, schedules, service } = this.#options;
     const objection = schedules.whyNotRun(run.guard.schedule);
     if (objection !== undefined) return notChanged(run.checks, objection);
@@ -92,18 +95,18 @@ export class GuardedRuns {
       return notChanged(run.checks, `${service.holder} is changing this member`);
     }
     let drained: Promise<string | undefined> | undefined;
-    const hold = () =>
+    const beforeAction = () =>
       drained ??= this.#takeOut(run, stopping.signal).then((failure) => {
         if (failure === undefined && !stopping.signal.aborted) run.enter("changing");
         return failure;
       });
     return await this.#finish(run, async () => {
-      // A copy is not included: the runner calls `hold` for it, once it knows that the file differs.
+      // A copy is not included: the runner calls `beforeAction` for it, once it knows that the file differs.
       const alwaysChanges = (check: Check) => isRunCommand(check) && !findRepair(check);
       const commands = run.refusal === undefined ? run.checks.filter(alwaysChanges) : [];
       const allowed = await Promise.all(commands.map((check) => runner.allows(check)));
-      const failure = allowed.includes(true) ? await hold() : undefined;
-      return failure === undefined ? await work(hold) : notChanged(run.checks, failure);
+      const failure = allowed.includes(true) ? await beforeAction() : undefined;
+      return failure === undefined ? await work(beforeAction) : notChanged(run.checks, failure);
     });
   }
 

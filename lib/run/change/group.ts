@@ -267,7 +267,7 @@ class GroupChange {
     const refusal = await claims.takeTogether(others, found);
     if (refusal !== undefined) return this.#refuse(differing, refusal);
     if (claims.hasWaited && await this.#isRepaired(differing)) return;
-    const held = await claims.begin(() => run.hold?.(whole));
+    const held = await claims.begin(() => run.beforeAction?.(whole));
     if (held === undefined) await run.brakes?.refresh(subject);
     // While this member was waiting, the same change may have failed on another member, or an earlier change
     // may have failed here.
@@ -372,13 +372,13 @@ class GroupChange {
     });
     if (rollback === undefined) return false;
     brakes?.noteBlocked(differing.map(({ check }) => check.name));
-    const hold = "it waits for the rollback of an earlier change of its service";
+    const reason = "it waits for the rollback of an earlier change of its service";
     for (const task of differing) {
       const found = this.#found(task);
       const shown = own.includes(rollback)
         ? withCause(found, describeUnended(rollback, task))
         : found;
-      this.#results.set(task.check.name, { ...shown, action: refusedAction(heldReason(hold)) });
+      this.#results.set(task.check.name, { ...shown, action: refusedAction(heldReason(reason)) });
     }
     return true;
   }
@@ -446,13 +446,13 @@ class GroupChange {
    * Reports the failing checks as blocked. While a rollback on this member is incomplete, the reason
    * describes that rollback instead of the block.
    */
-  #block(differing: readonly Task[], { cause, hold, isLate }: ChangeBlock): void {
+  #block(differing: readonly Task[], { cause, reason, isLate }: ChangeBlock): void {
     differing[0]!.run.brakes?.noteBlocked(differing.map(({ check }) => check.name));
     const rollback = this.#listUnended().find(({ record }) => record.state !== "open");
     for (const task of differing) {
       this.#results.set(task.check.name, {
         ...withCause(this.#found(task), rollback ? describeUnended(rollback, task) : cause),
-        action: refusedAction(heldReason(hold)),
+        action: refusedAction(heldReason(reason)),
         ...!isLate && !rollback && { isUndone: true },
       });
     }

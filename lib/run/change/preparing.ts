@@ -41,7 +41,7 @@ export async function planAgain(task: Task): Promise<Prepared> {
   const found = await lookAfterStart(task, probe);
   if (!hasFailed(found)) return { result: found };
   const blocked = await task.claims.awaitHost(found);
-  if (blocked !== undefined) return { result: endHeld(task, found, blocked) };
+  if (blocked !== undefined) return { result: endBlocked(task, found, blocked) };
   const prepared = await prepare(task, probe, found, false);
   return prepared.plan?.needsNewLists ? await planWithNewLists(task, probe, found) : prepared;
 }
@@ -61,7 +61,7 @@ export async function prepare(
   const objection = task.isStarting
     ? "not started: the service is still starting"
     : await claims.findObjection();
-  if (objection !== undefined) return { result: endHeld(task, found, objection) };
+  if (objection !== undefined) return { result: endBlocked(task, found, objection) };
   const prepared = await planRepair(task, probe, { found });
   if (prepared.result) return prepared;
   const why = await fetchContents(task, prepared.plan);
@@ -140,7 +140,7 @@ async function lookAfterStart(task: Task, probe: Probe): Promise<CheckResult> {
 }
 
 /** Builds the result of a check whose repair is blocked. A blocked repair is not written to the audit log. */
-export function endHeld(task: Task, found: CheckResult, why: string): CheckResult {
+export function endBlocked(task: Task, found: CheckResult, why: string): CheckResult {
   const action = refusedAction(why);
   return findRepair(task.check)?.endCommand ? endAction(task, found, action) : { ...found, action };
 }

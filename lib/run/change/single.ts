@@ -18,7 +18,7 @@ import { hashSubject } from "../owed.ts";
 import { goesDownWithin, rebootOptions } from "../reboots.ts";
 import { type FailedResult, makeProbe, type Task } from "../task.ts";
 import type { Change } from "./changes.ts";
-import { endHeld, planWithNewLists, prepare } from "./preparing.ts";
+import { endBlocked, planWithNewLists, prepare } from "./preparing.ts";
 
 /** A plan that changes files is made again if it is older than this, as after a long fetch or a drain. */
 const PLAN_MAX_AGE_MS = 5_000;
@@ -39,8 +39,8 @@ export async function changeAlone(
   let prepared = await prepare(task, probe, first, claims.hasWaited || !!task.isStarting);
   if (prepared.result) return prepared.result;
 
-  const hold = () => run.hold?.(check);
-  let held = await claims.begin(hold);
+  const beforeAction = () => run.beforeAction?.(check);
+  let held = await claims.begin(beforeAction);
   const { plan, found: planned } = prepared;
   const isOld = clock.nowMs() - plannedAtMs > PLAN_MAX_AGE_MS &&
     plan?.operations.some((each) => !isProgram(each));
@@ -50,9 +50,9 @@ export async function changeAlone(
       : await prepare(task, probe, planned, true);
     if (prepared.result) return prepared.result;
     // Planning again took time, so extend the lease.
-    held = await hold();
+    held = await beforeAction();
   }
-  if (held !== undefined) return endHeld(task, prepared.found, held);
+  if (held !== undefined) return endBlocked(task, prepared.found, held);
 
   // The probe may have released the slot while a file system was not responding.
   await claims.slot.take(stopping);
