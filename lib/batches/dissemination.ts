@@ -13,7 +13,7 @@
  * - A batch is accepted at most once for each remembered id (`history.ts`). A refused id is not remembered.
  * - An origin sends a batch only after it is durable there.
  * - An origin confirms a final report only after it is durable there. The member retries until then.
- * - A batch expires by its age, never by comparing the wall clocks of two nodes.
+ * - The machine expires a batch by its age, never by comparing the wall clocks of two nodes.
  * - Each part calls only parts that were created before it.
  * @module
  */

@@ -73,7 +73,9 @@ export interface ReportMessage {
   readonly type: "report";
   /** The node that reports. */
   readonly from: NodeReference;
-  /** Random, `REPORT_NONCE_BYTES` long: `confirm` repeats it, so only a receiver of the report can confirm it. */
+  /**
+   * Random, `REPORT_NONCE_BYTES` long: `confirm` repeats it, so only a receiver of the report can confirm it.
+   */
   readonly nonce: Uint8Array;
   readonly report: NodeReport;
   /** Whether it is sent as a `datagram` of the link; `confirm` then is one too. */
@@ -178,5 +180,8 @@ export type GossipMessage =
   | CancelMessage
   | RefusalMessage;
 
-/** The batches that the sender has accepted or cancelled lately; the link header names the sender (`announcements.ts`). */
+/**
+ * The batches that the sender has accepted or cancelled lately; the link header names the sender
+ * (`announcements.ts`).
+ */
 export type Notice = Pick<DigestMessage, "ids" | "cancelled">;

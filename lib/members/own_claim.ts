@@ -77,7 +77,9 @@ export interface OwnClaimOptions {
 
 /** The identity of a cluster, as a node stores it. */
 export interface StoredIdentity extends ClusterClaim, KeysAndLabel {
-  /** The names and addresses of the members before the claim became unverified, as long as a rule needs them. */
+  /**
+   * The names and addresses of the members before the claim became unverified, as long as a rule needs them.
+   */
   readonly former: readonly { readonly name: string; readonly address: string }[];
   readonly formerSize: number;
   readonly wasMoved: boolean;

@@ -45,8 +45,8 @@ export interface HostTurn extends Disposable {
   /** Waits until the lock is available, without taking it. */
   wait(): Promise<string | undefined>;
   /**
-   * Takes the lock, and calls `beforeAction`, which may drain the node or get a lease. If `beforeAction` resolves with a
-   * reason, the change must not start.
+   * Takes the lock, and calls `beforeAction`, which may drain the node or get a lease. If `beforeAction`
+   * resolves with a reason, the change must not start.
    */
   take(beforeAction?: () => Promise<string | undefined> | undefined): Promise<string | undefined>;
   /** Releases the lock. Disposal does the same. */
@@ -101,8 +101,8 @@ export class HostChanges {
   }
 
   /**
-   * Calls `beforeAction` twice. Another change may begin during the drain, and the lease may expire while the reboot
-   * waits for that change.
+   * Calls `beforeAction` twice. Another change may begin during the drain, and the lease may expire while the
+   * reboot waits for that change.
    */
   async #takeAlone(change: HostChange, beforeAction: Parameters<HostTurn["take"]>[0]) {
     const refusal = await beforeAction?.();

@@ -45,7 +45,6 @@ interface LatestResult {
   readonly resumedAtMs?: number;
 }
 
-/** Options of `RunProgress`. */
 export interface RunProgressOptions {
   /** The start, as a Unix time. */
   readonly atMs: number;

@@ -6,7 +6,7 @@
  * value until that is promoted or dropped. If an entry makes one of these current, nothing has to be sent.
  *
  * Invariants:
- * - Values travel only in encrypted calls. They are never in a replicated map or in the journal.
+ * - Between nodes, values travel only in encrypted calls. They are never in a replicated map or the journal.
  * - A member accepts a value only if it is in the target of the entry, and the value matches the entry's
  *   commitment.
  * - A value is sent only to a member of the target, and only after the transfer is in the audit log.
