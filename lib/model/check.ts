@@ -199,7 +199,7 @@ export function markAsPreview(checks: readonly Check[], schedule: string): Check
 }
 
 /** The names of the secrets, or of the daemon's variables, in the templates of a check. */
-export function namesOf(
+export function listReferencedNames(
   { templates, fields, action, onlyIf }: Check,
   source: "secrets" | "env",
 ): string[] {
@@ -525,7 +525,7 @@ const RELEASED_ITEMS = Object.keys(CHECK_FIELDS).indexOf("templates") + 1;
 /** One check as it travels in a batch's body. */
 export const CHECK: Codec<Check> = {
   encode: (check) => {
-    const hasSecrets = namesOf(check, "secrets").length > 0 || undefined;
+    const hasSecrets = listReferencedNames(check, "secrets").length > 0 || undefined;
     const detachesCommand = check.detach && check.action === undefined || undefined;
     const items = row(CHECK_FIELDS).encode({
       ...check,

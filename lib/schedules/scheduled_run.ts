@@ -10,7 +10,7 @@ import {
   type CheckResult,
   isAtMostWarning,
   isSettled,
-  namesOf,
+  listReferencedNames,
   resultOf,
 } from "../model/check.ts";
 import { withSentRelease } from "../checks/corrections.ts";
@@ -276,7 +276,9 @@ export class ScheduledRun {
     if (sent === undefined || sent.isFollowed) return;
     const content = templateField(sent) === "content" ? check.fields.content : undefined;
     const held = secretVersions(this.#schedule.definition.secrets);
-    const versions = namesOf(check.source?.check ?? sent, "secrets").map((name) => held.get(name));
+    const versions = listReferencedNames(check.source?.check ?? sent, "secrets").map((name) =>
+      held.get(name)
+    );
     const filled = versions.length > 0 ? [content, versions] : content;
     if (filled !== undefined) repairs.noteFilled(this.#schedule, check.name, filled);
   }

@@ -2,7 +2,12 @@
  * Questions about a check that are answered from the traits of its repair.
  * @module
  */
-import { type ActionResult, type Check, namesOf, type Probed } from "../../model/check.ts";
+import {
+  type ActionResult,
+  type Check,
+  listReferencedNames,
+  type Probed,
+} from "../../model/check.ts";
 import { runsCommand } from "../effects.ts";
 import { asUser } from "../probes/command_line.ts";
 import { fieldProblems } from "../fields/fields.ts";
@@ -94,7 +99,7 @@ export function isDetached(check: Check): boolean {
 export function hasSecretCommand(check: Check): boolean {
   const sent = check.source?.check ?? check;
   const fields = { validate: sent.fields.validate ?? null };
-  return namesOf({ ...sent, fields, onlyIf: undefined }, "secrets").length > 0;
+  return listReferencedNames({ ...sent, fields, onlyIf: undefined }, "secrets").length > 0;
 }
 
 /**

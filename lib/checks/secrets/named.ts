@@ -3,7 +3,7 @@
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
-import { type Check, type FieldValue, namesOf } from "../../model/check.ts";
+import { type Check, type FieldValue, listReferencedNames } from "../../model/check.ts";
 import { readTemplateText } from "../../model/content.ts";
 import {
   isPackedTemplate,
@@ -23,7 +23,7 @@ export function namesSecret(checks: readonly Check[], name?: string): boolean {
 /** The secrets that the checks name, as in `namesSecret`. */
 export function listSecretNames(checks: readonly Check[]): string[] {
   const names = checks.flatMap((check) => [
-    ...namesOf(check, "secrets"),
+    ...listReferencedNames(check, "secrets"),
     ...templatesOf(check).flatMap(namesInTemplate),
   ]);
   return [...new Set(names)];

@@ -22,7 +22,7 @@ import {
   type Check,
   type FieldValue,
   isSuccess,
-  namesOf,
+  listReferencedNames,
   type Outcome,
   type Probed,
 } from "../../model/check.ts";
@@ -361,7 +361,7 @@ export function listConfidentialLines(check: Check): Redacted[] {
 }
 
 function secretNames({ source }: Check): string[] {
-  return source === undefined ? [] : namesOf(source.check, "secrets");
+  return source === undefined ? [] : listReferencedNames(source.check, "secrets");
 }
 
 /**
@@ -452,7 +452,7 @@ function urlForms(value: string): string[] {
 }
 
 function variablesOf({ source }: Check): Redacted[] {
-  return (source === undefined ? [] : namesOf(source.check, "env")).flatMap((name) => {
+  return (source === undefined ? [] : listReferencedNames(source.check, "env")).flatMap((name) => {
     const value = source?.values.env?.get(name) ?? "";
     if (value.length < NAMED_LEAST_LENGTH) return [];
     return new Redacted(value, `{{env.${name}}}`, NAMED_LEAST_LENGTH);

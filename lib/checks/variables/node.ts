@@ -3,7 +3,12 @@
  * @module
  */
 import { quote } from "../../base/quote.ts";
-import { type Check, type Condition, type FieldValue, namesOf } from "../../model/check.ts";
+import {
+  type Check,
+  type Condition,
+  type FieldValue,
+  listReferencedNames,
+} from "../../model/check.ts";
 import type { TargetedMember } from "../../model/target.ts";
 import { UsageError } from "../../base/errors.ts";
 import {
@@ -78,7 +83,8 @@ export function fillChecks(
   return checks.map((check) => {
     if (hasFileTemplate(check)) return { ...check, source: { check, values } };
     if (check.templates === undefined) return check;
-    const isPrivate = namesOf(check, "secrets").length + namesOf(check, "env").length > 0;
+    const isPrivate =
+      listReferencedNames(check, "secrets").length + listReferencedNames(check, "env").length > 0;
     if (check.confinedTo !== undefined) {
       const problem = "the role check cannot use {{secrets.NAME}} or {{env.NAME}}";
       return isPrivate ? { ...check, problem } : fillCheck(check, { names: open, validates });

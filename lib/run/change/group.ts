@@ -13,7 +13,7 @@ import { messageOf, refusedAction } from "../../checks/outcomes.ts";
 import { PRESENT, type Projection } from "../../checks/repairs/projection.ts";
 import { followingAction } from "../../checks/repairs/traits.ts";
 import { type ChangeGroup, findChangeGroups, findWaiting } from "../../model/change_groups.ts";
-import { type Check, type CheckResult, isSettled, namesOf } from "../../model/check.ts";
+import { type Check, type CheckResult, isSettled, listReferencedNames } from "../../model/check.ts";
 import { dependencyOrder } from "../../model/dependencies.ts";
 import { heldReason } from "../../model/reason_patterns.ts";
 import { within } from "../../runtime/on_abort.ts";
@@ -398,7 +398,8 @@ class GroupChange {
       ? this.group.services.keys().some((name) => brakes.hasPassed(name))
       : services.some(({ state }) => state === "running");
     if (!hasRun || this.#listLeftOut().some((name) => brakes?.isNew(name))) return [];
-    const listSecrets = (check: Check) => namesOf(check.source?.check ?? check, "secrets");
+    const listSecrets = (check: Check) =>
+      listReferencedNames(check.source?.check ?? check, "secrets");
     const written = differing.flatMap(({ check }) => listSecrets(check));
     const isNew = (check: Check) =>
       brakes?.isNew(check.name) ?? listSecrets(check).some((name) => written.includes(name));

@@ -10,7 +10,7 @@ import { utf8Length } from "../../../base/utf8.ts";
 import { mayUseSecret, namesSecret } from "../../../checks/secrets/named.ts";
 import { encodeBody } from "../../../model/body.ts";
 import { isFollower, listPatterns, VERBS } from "../../../model/change_groups.ts";
-import { type Check, namesOf } from "../../../model/check.ts";
+import { type Check, listReferencedNames } from "../../../model/check.ts";
 import { listContents } from "../../../model/content.ts";
 import { hasFileContent } from "../../kept_files.ts";
 
@@ -78,7 +78,8 @@ function withUnsentContent({ templates, ...check }: Check): Check {
 
 function needsAdmin(check: Check): boolean {
   return effectOf({ type: "dry_run", checks: [check] }) !== undefined ||
-    listContents([check]).length > 0 || namesSecret([check]) || namesOf(check, "env").length > 0;
+    listContents([check]).length > 0 || namesSecret([check]) ||
+    listReferencedNames(check, "env").length > 0;
 }
 
 /** The name of a check among those of `chainSchedules`. */
