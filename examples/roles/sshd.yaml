@@ -102,12 +102,15 @@ sshd has read its settings:
   validate: sshd -t && sshd -T | grep -qx 'authenticationmethods publickey'
   depends_on: sshd runs
 
+# From OpenSSH 9.8 on, sshd blocks an address that connects too often without logging in. So this
+# check opens only one connection to each port, and counts "Not allowed at this time" as an answer.
 sshd answers:
   type: command
   command: [try-ports]
   script: |
     for port in $(sshd -T | sed -n 's/^port //p'); do
-      ssh-keyscan -p "$port" 127.0.0.1 2>/dev/null | grep -q ' AAAA' && continue
+      timeout 5 bash -c 'head -n 1 </dev/tcp/127.0.0.1/"$0"' "$port" 2>/dev/null |
+        grep -q -e '^SSH-' -e '^Not allowed at this time' && continue
       echo "sshd does not answer on its port $port; with ssh.socket, set ssh_port" >&2
       exit 1
     done

@@ -2,6 +2,7 @@
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { containerTest, succeeds } from "../support/hosts/container_checks.ts";
 import { serve } from "../support/hosts/service_hosts.ts";
+import { commandOf } from "../support/programs.ts";
 import { BECOME_RED_HAT } from "./red_hat.ts";
 import { assertSetsUp, ROLES, run, SECRETS, startMember } from "./role_runs.ts";
 import { rolesRoot } from "./roles_root.ts";
@@ -98,6 +99,12 @@ for (const [manager, preparation] of Object.entries(MANAGERS)) {
     );
     const former = await run(host, "sshd", [{ administrators: [ada], former: ["bob"] }]);
     assertEquals(former.ends.repaired, ["former administrator bob"], former.printed);
+    await host.sh(
+      "for try in 1 2 3 4 5 6 7 8; do ssh-keyscan 127.0.0.1 || :; done >/dev/null 2>&1",
+    );
+    const penalized = await run(host, "sshd", [{ administrators: [ada] }]);
+    assertEquals(penalized.code, 0, penalized.printed);
+    await host.sh("systemctl restart ssh.service || systemctl restart sshd.service");
 
     if (manager === "apt") {
       await host.sh(
@@ -161,6 +168,28 @@ containerTest(
   BARE,
 );
 
+containerTest(
+  "a failed deploy says that its rollback has added a removed user again",
+  async (host) => {
+    await startMember(host);
+    const deploy = (role: object) =>
+      host.run(
+        commandOf("gcheck", ["deploy", "-", "-name=users", "-nodes=*", "-stage-delay=0s"]),
+        JSON.stringify(role),
+      );
+    const bob = { type: "user", name: "bob", repair: true };
+    assertEquals((await deploy({ present: bob })).code, 0);
+    const { code, stdout, stderr } = await deploy({
+      former: { ...bob, absent: true },
+      breaks: { type: "command", command: "id bob", after: "former" },
+    });
+    assertEquals(code, 1, stdout + stderr);
+    assertMatch(stdout, /remove user bob; but then check "present" of the old version added back/);
+    await host.sh("id bob");
+  },
+  BARE,
+);
+
 containerTest("PostgreSQL has two databases with their logins", async (host) => {
   const setPassword = (name: string, password: string) =>
     host.run(
@@ -188,11 +217,11 @@ containerTest("PostgreSQL has two databases with their logins", async (host) => 
   assertEquals((await run(host, "postgresql", uses)).ends.repaired, ["wiki can log in"]);
   assertEquals([await query("wiki", "first"), await query("wiki", "second")], ["", "wiki"]);
 
-  const local = await run(host, "postgresql", [{ ...uses[0], postgresql_listen: "localhost" }]);
-  assertEquals(local.ends.warning, ["postgresql_listen lets 192.0.2.0/24 connect to shop"]);
-
   const withoutMask = await run(host, "postgresql", [{ ...uses[0], clients: ["192.0.2.5"] }]);
   assertEquals(withoutMask.code, 1, withoutMask.printed);
   assertMatch(withoutMask.printed, /pg_hba.conf, line \d+: invalid IP mask/);
   await host.sh("! grep 192.0.2.5 /etc/postgresql/*/main/pg_hba.conf");
+
+  const local = await run(host, "postgresql", [{ ...uses[0], postgresql_listen: "localhost" }]);
+  assertEquals(local.ends.warning, ["postgresql_listen lets 192.0.2.0/24 connect to shop"]);
 }, BARE);

@@ -2,9 +2,14 @@
  * What a rollback cannot revert: packages, accounts, actions, and files of which there is no backup.
  * @module
  */
-import { findKeptPath, followingAction } from "../../../checks/repairs/traits.ts";
+import {
+  findKeptPath,
+  followingAction,
+  keepsAbsent,
+  listSubjects,
+} from "../../../checks/repairs/traits.ts";
 import { findChangeGroups } from "../../../model/change_groups.ts";
-import type { Check } from "../../../model/check.ts";
+import { type Check, type CheckResult, isSuccess } from "../../../model/check.ts";
 import { withoutMemberValues } from "../../../model/member_values.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
 import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
@@ -53,7 +58,8 @@ export async function listLastingChanges(
     targetedBefore.has(node) && !skip &&
     (onlyIf?.type !== "target" ||
       members.some((member) => member.name === node && isTargeted(member, onlyIf.target)));
-  const repairs = events.flatMap((event) => event.type === "repair" ? [event] : []);
+  const repairs = events.flatMap((event) => event.type === "repair" ? [event] : [])
+    .sort((a, b) => a.atMs - b.atMs);
   const hasRun = (check: Check, node: string) => {
     // One repair stands for all checks of a service's change.
     const group = findChangeGroups(checks).find(({ members }) => members.has(check.name));
@@ -84,7 +90,8 @@ export async function listLastingChanges(
         ).map(({ restoring }) => restoring) ?? [],
     ];
     if (restorers.length === 0 && !isPurged(check, node)) {
-      return description + locateCopy(step, check);
+      const results = repairs.filter((each) => each.node === node).map(({ result }) => result);
+      return description + (describeReversal(check, old, results) ?? locateCopy(step, check));
     }
     const [missed] = listMissedRestarts(check, {
       failed: checks,
@@ -105,6 +112,29 @@ export async function listLastingChanges(
     const reason = (unanswered.includes(node) || hasRun(check, node)) && describe(step, check);
     return reason ? [{ node, check: check.name, reason }] : [];
   });
+}
+
+/**
+ * The remark that the old version has repaired the same user, package or other subject after `check` did:
+ * it creates a removed user again, for example. `repairs` are those of one member, oldest first.
+ */
+function describeReversal(
+  check: Check,
+  old: readonly Check[],
+  repairs: readonly CheckResult[],
+): string | undefined {
+  const first = repairs.findIndex((each) => each.check === check.name);
+  if (first === -1 || findKeptPath(check) !== undefined) return undefined;
+  const later = repairs.slice(first + 1).filter(({ outcome }) => isSuccess(outcome));
+  const subjects = new Set(listSubjects(check));
+  for (const other of old.filter(({ name }) => later.some((each) => each.check === name))) {
+    const subject = listSubjects(other).find((each) => subjects.has(each));
+    if (subject === undefined) continue;
+    const verb = keepsAbsent(other) ? "removed" : keepsAbsent(check) ? "added back" : "changed";
+    return `; but then check ${JSON.stringify(other.name)} of the old version ${verb} ` +
+      withoutMemberValues(subject);
+  }
+  return undefined;
 }
 
 /** Asks the members which files of the failed version a `purge` of the old one has removed. */
