@@ -6,11 +6,12 @@ import { type Problem, UsageError } from "../../base/errors.ts";
 import { LineError, withSource } from "../../base/flag_errors.ts";
 import { shownPath } from "../../base/paths.ts";
 import type { SourceText } from "../../data_formats/source.ts";
+import { SharedVariables } from "../../language/variables/near_misses.ts";
 import { mustCompile } from "../../model/target.ts";
 import { parseFleetFile, parseFleetSecrets } from "../fleet_file.ts";
 import { sharedPathWarnings } from "../kept_files.ts";
 import { warn } from "../safety_checks.ts";
-import { readCheckFiles } from "./check_file.ts";
+import { printWarning, readCheckFiles } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 import { deriveContext } from "./derived_context.ts";
 import { draftOf } from "./schedules/schedule_add.ts";
@@ -44,6 +45,7 @@ export async function validateFleet(
   const listed = await parseFleetFile(file, source, (text) => warn(context, text)).catch(note);
   await parseFleetSecrets(file, source, (text) => warn(context, text)).catch(note);
   const drafts: Draft[] = [];
+  const sharedVariables = new SharedVariables();
   for (const { name, place, settings } of listed) {
     const own = deriveContext(context, {
       settings: { ...context.settings, ...settings, command: "apply" },
@@ -52,12 +54,15 @@ export async function validateFleet(
       mustCompile(own.settings.target);
       const { file, found, problems: errors } = await readCheckFiles(
         own,
-        (options) => own.loadChecks({ ...options, isOffline: true }),
+        (options) => own.loadChecks({ ...options, isOffline: true, sharedVariables }),
       );
       problems.push(...errors.map((each) => ({ file, ...each })));
       const loaded = deriveContext(own, { loadChecks: () => Promise.resolve(found ?? []) });
       drafts.push((await draftOf(loaded, name))!);
     }).catch(note);
+  }
+  if (problems.length === 0) {
+    for (const warning of sharedVariables.listWarnings()) printWarning(context, file, warning);
   }
   for (const warning of sharedPathWarnings(drafts, [])) warn(context, warning);
   return {

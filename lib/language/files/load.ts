@@ -29,7 +29,7 @@ import { type CheckSource, DIFFERS_BY_INCLUDE, formatProblem, readCheckSources }
 import { escapedTexts } from "../../checks/variables/fill.ts";
 import { loadVariables, type VariableSources } from "../variables/load.ts";
 import { NO_VARIABLES, type Scope, type Variables } from "../../checks/variables/names.ts";
-import { type LoneName, warnOfLoneNames } from "../variables/near_misses.ts";
+import { type LoneName, type SharedVariables, warnOfLoneNames } from "../variables/near_misses.ts";
 import type { WrittenCheck } from "./extend.ts";
 import { fieldValueOf } from "./field_value.ts";
 import { type FileUse, IncludeReader } from "./include_reader.ts";
@@ -59,6 +59,8 @@ export interface LoadOptions extends VariableSources {
   readonly inlineBytes?: number;
   /** Set if the checks will not run. A source at a URL is then not downloaded. */
   readonly isOffline?: boolean;
+  /** If set, the caller warns of unused variables, once it has loaded all schedules of a fleet file. */
+  readonly sharedVariables?: SharedVariables;
 }
 
 /**
@@ -300,7 +302,10 @@ class Loader {
 
   #warnOfUnusedNames(): void {
     this.#files.warnOfUnusedParameters();
-    const names = [this.#loneNames, ...this.#files.loneNames.values()].flat();
+    const { sharedVariables } = this.#options;
+    sharedVariables?.add(this.#loneNames, this.#files.named);
+    const names = [sharedVariables ? [] : this.#loneNames, ...this.#files.loneNames.values()]
+      .flat();
     const warnings = warnOfLoneNames(names, this.#files.named);
     for (const warning of warnings.slice(0, CHECK_PROBLEMS_MAX)) this.#warn(warning);
   }

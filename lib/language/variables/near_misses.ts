@@ -4,6 +4,7 @@
  * @module
  */
 import type { Problem } from "../../base/errors.ts";
+import { CHECK_PROBLEMS_MAX } from "../../base/limits.ts";
 import { nearWord } from "../../base/near_word.ts";
 import { quote } from "../../base/quote.ts";
 import type { Mistake } from "../files/mistakes.ts";
@@ -170,4 +171,28 @@ export function findNamesInValues({ offset, value, children = [] }: SourceNode):
   const message = typeof value === "string" ? warnOfNameInValue(value) : undefined;
   if (message !== undefined) return [{ offset, message, isWarning: true }];
   return children.flatMap(findNamesInValues);
+}
+
+/**
+ * Collects the use of variables over the schedules of a fleet file. These often share a file of
+ * variables, so a variable is unused only if no schedule uses it.
+ */
+export class SharedVariables {
+  readonly #loads: { readonly names: readonly LoneName[]; readonly used: ReadonlySet<string> }[] =
+    [];
+
+  /** Adds the variables that one schedule was given, and those that its checks use. */
+  add(names: readonly LoneName[], used: ReadonlySet<string>): void {
+    this.#loads.push({ names, used });
+  }
+
+  /** The warnings of `warnOfLoneNames` for the variables that no schedule uses, each only once. */
+  listWarnings(): Problem[] {
+    const isUnused = ({ name }: LoneName) => !this.#loads.some(({ used }) => used.has(name));
+    const all = this.#loads.flatMap(({ names, used }) =>
+      warnOfLoneNames(names.filter(isUnused), used)
+    );
+    return [...new Map(all.map((each) => [JSON.stringify(each), each])).values()]
+      .slice(0, CHECK_PROBLEMS_MAX);
+  }
 }

@@ -60,6 +60,24 @@ Deno.test("deploy says once why it waits for a drained canary", async () => {
   assertEquals(text.match(waits)?.length, 1, text);
 });
 
+Deno.test("a variable of a shared file is unused only if no schedule uses it", async () => {
+  using lab = await startLab(1);
+  const { files, run } = lab;
+  files["fleet.json"] = fleetOf({ app: { vars: "values.json" }, lb: { vars: "values.json" } });
+  files["values.json"] = { port: "443", wokers: "2" };
+  files["lb.json"] = { conf: managed("/srv/lb", "{{vars.port}}") };
+  files["app.json"] = {
+    defaults: { ports: "80", workers: "1" },
+    conf: managed("/srv/app", "{{vars.ports}} {{vars.workers}}"),
+  };
+  for (const command of ["validate", "plan"]) {
+    const text = await run(`${command} fleet.json`);
+    assertEquals(text.match(/sets "\w+", which no check uses/g), [
+      'sets "wokers", which no check uses',
+    ], text);
+  }
+});
+
 Deno.test("a failure that the repair of a rollback ends is not reported", async () => {
   using lab = await startLab(1);
   const { files, run, world: { daemons: [member] } } = lab;

@@ -6,6 +6,7 @@ import { CheckFileError, EXIT_STATUS, UsageError } from "../../../base/errors.ts
 import { type ValueSource, withSource } from "../../../base/flag_errors.ts";
 import { shownPath } from "../../../base/paths.ts";
 import { SourceText } from "../../../data_formats/source.ts";
+import { SharedVariables } from "../../../language/variables/near_misses.ts";
 import { matchesPattern } from "../../../model/node_patterns.ts";
 import { SCHEDULES_MAX } from "../../../schedules/definition.ts";
 import type { ApplyRecord } from "../../../status/records/schedule_records.ts";
@@ -26,7 +27,7 @@ import {
 } from "../../schedule_output.ts";
 import { type Signer, signerOf } from "../../signed_submission.ts";
 import { warn } from "../../safety_checks.ts";
-import { invalidChecks } from "../check_file.ts";
+import { invalidChecks, printWarning } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
 import { checkScheduleGuard } from "../guard.ts";
 import { checkSameTags, checkTarget, draftOf, printOutlook, reviewChecks } from "./schedule_add.ts";
@@ -396,15 +397,19 @@ export async function readFleet(
 ): Promise<Wanted[] | undefined> {
   const listed = await parseFleetFile(shownPath(path), source, (text) => warn(context, text));
   const wanted: Wanted[] = [];
+  const sharedVariables = new SharedVariables();
   for (const { name, place, settings } of listed) {
     const { rollout = settings.rollout, watchMs = settings.watchMs } = context.settings;
     const own = deriveContext(context, {
       settings: { ...context.settings, ...settings, rollout, watchMs },
+      loadChecks: (options) => context.loadChecks({ ...options, sharedVariables }),
     });
     const draft = await withSource(place, () => draftOf(own, name));
     if (draft !== undefined) wanted.push({ context: own, place, draft });
   }
-  return wanted.length === listed.length ? wanted : undefined;
+  if (wanted.length < listed.length) return undefined;
+  for (const each of sharedVariables.listWarnings()) printWarning(context, shownPath(path), each);
+  return wanted;
 }
 
 /** Compares a schedule of the file with the cluster. Raises `UsageError`. */
