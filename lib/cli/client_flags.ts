@@ -1,7 +1,7 @@
 /**
- * The flags of all commands of `gcheck`, gathered from their definitions, and the settings that they
- * fill. A line is parsed with all flags, so that an error can say which one does not apply; a command's
- * own definitions win.
+ * The flags of all commands of `gcheck`, and the settings that they fill. A command line is parsed with
+ * the flags of all commands, so that an error can say that a flag exists but does not apply. If commands
+ * define a flag differently, the definition of the given command is used.
  * @module
  */
 import type { FlagTable, SettingsOf } from "../config/flag_table.ts";
@@ -11,7 +11,10 @@ import { COMMANDS, type DefinedFlags, findCommand } from "./definitions/groups.t
 import { SHARED_FLAGS } from "./definitions/shared_flags.ts";
 import type { ServerAddress } from "./flag_values.ts";
 
-/** Each flag as the first command defines it, or as it is shared; the shared ones come last. */
+/**
+ * All flags. A shared flag has its shared definition, and any other flag that of the first command with
+ * it.
+ */
 export const CLIENT_FLAGS = gatherFlags() as
   & Omit<DefinedFlags, keyof typeof SHARED_FLAGS>
   & typeof SHARED_FLAGS;
@@ -22,15 +25,15 @@ export function flagsFor(command: string | undefined): typeof CLIENT_FLAGS {
 }
 
 /**
- * The command of a line; undefined if it names none. Flags may stand before it, so `readFirst` finds
- * the first argument by a table that says which of them take a value.
+ * Finds the command in a command line; undefined if there is none. Flags may come before the command, so
+ * `readFirst` needs a flag table to know which flags take a value. It returns the first other argument.
  */
 export function findCommandOfLine(
   readFirst: (flags: FlagTable) => string | undefined,
 ): string | undefined {
   const read = (flags: FlagTable) => findCommand(readFirst(flags) ?? "");
   const common: FlagTable = CLIENT_FLAGS;
-  // As `-sign` is a switch for `keygen`, and takes a value elsewhere.
+  // For example, `-sign` is a switch for `keygen`, but takes a value in all other commands.
   const hasOwnSyntax = (name: string) =>
     Object.entries(COMMANDS[name]!.flags)
       .some(([flag, own]) => "value" in own !== "value" in common[flag]!);
@@ -58,11 +61,11 @@ export type CombinedField = "where" | "targetNodes" | "batchSize" | "maxFailures
 
 /** The settings of `gcheck`: its command, its arguments and the values of its flags. */
 export interface ClientSettings extends Omit<ClientFlagSettings, CombinedField> {
-  /** Its name in the table of commands, also if an alias was typed. */
+  /** The canonical name of the command, even if an alias was typed. */
   readonly command: string;
-  /** The id of a batch, a name, or the step of a command that has steps. */
+  /** The first argument: the id of a batch, a name, or the subcommand. */
   readonly argument?: string;
-  /** The argument of a step, or the destination of `copy`. */
+  /** The argument of a subcommand, or the destination of `copy` or `fetch`. */
   readonly secondArgument?: string;
   /** For `run`: a shell command, or a program and its arguments. For `add`: a type and names. */
   readonly words?: readonly string[];

@@ -89,7 +89,7 @@ export function overviewHelp(): string {
   return [...groups, `Usage: ${USAGE}; ${more}`, ""].join("\n");
 }
 
-/** All flags for the reference: each with what it means for the commands that describe it otherwise. */
+/** All flags, for `gcheck -help` and the manual page. Each has a note on the commands in which it differs. */
 export function referenceFlags(): FlagTable {
   return Object.fromEntries(
     Object.entries<Flag>(CLIENT_FLAGS).map((
@@ -125,9 +125,9 @@ export function fullHelp(): string {
 }
 
 /**
- * `gcheck help COMMAND [STEP]`: its examples and own flags, then its details and the common flags.
- * With a step, the examples and flags of the other steps are left out. A flag has one line, unless
- * `isFull` is set.
+ * The text of `gcheck help COMMAND [SUBCOMMAND]`: examples, own flags, details, exit codes and common
+ * flags. If `word` is a subcommand, the examples and flags of the other subcommands are left out. Each
+ * flag gets one line, or its full description if `isFull` is set.
  */
 export function commandHelp(name: string, word = "", { isFull = false } = {}): string {
   const command = COMMANDS[name]!;

@@ -98,7 +98,7 @@ function parseLine(words: readonly string[]) {
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     const isUnknown = error instanceof UnknownFlagError;
-    // After a flag, a word may be its value: a command is sure only as the first word.
+    // A word after a flag may be that flag's value, so only the first word is certain to be a command.
     const name = words[0]!.startsWith("-")
       ? words.map(findCommand).find(Boolean)
       : (isUnknown ? readCommand : findCommand)(words[0]!);
@@ -110,7 +110,7 @@ function parseLine(words: readonly string[]) {
   }
 }
 
-/** The error for a flag of another command, which matters more than a fault in its value. */
+/** The error for a flag that belongs to another command. It is more useful than an error about the value. */
 function findForeignFlag(name: string, words: readonly string[]): UsageError | undefined {
   const own = Object.entries<ClientFlagTable[string]>(flagsFor(name))
     .filter(([flag, { ignoredElsewhere }]) => ignoredElsewhere || flag in COMMANDS[name]!.flags);
@@ -145,7 +145,7 @@ function inapplicableFlag(flag: string, name: string, words: readonly string[]):
   return new UsageError(`flag -${flag} does not apply to ${name}: ${hint}`);
 }
 
-/** What to type in place of a flag that a command lacks; undefined if it has no synonym there. */
+/** A hint for a flag that the command does not have; undefined if the command has no equivalent. */
 function hintForFlag(flag: string, name: string, words: readonly string[]): string | undefined {
   const { argument } = COMMANDS[name]!;
   const meansArgument =
@@ -155,7 +155,7 @@ function hintForFlag(flag: string, name: string, words: readonly string[]): stri
   return synonym ?? (meansArgument ? `write "gcheck ${name} ${argument}"` : undefined);
 }
 
-/** The flags that a command takes with the step among some words, if there is one. */
+/** The flags that a command takes. If `words` contain a subcommand, only the flags of that subcommand. */
 function flagsOfLine(name: string, words: readonly string[]): ClientFlagTable {
   const { flags, steps = {} } = COMMANDS[name]!;
   const step = words.find((word) => Object.hasOwn(steps, word));
@@ -197,7 +197,7 @@ function helpOn([command, step]: readonly string[], { isFull = false } = {}): He
   return { help: commandHelp(readCommand(command), step, { isFull }) };
 }
 
-/** The error for an argument too many. It names the flag that was probably left out. */
+/** The error for an extra argument. It names the flag that the user has probably left out. */
 function unexpectedArgument(name: string, argument: string): UsageError {
   const { argumentRefusal, maxArguments } = COMMANDS[name]!;
   if (argumentRefusal !== undefined) return new UsageError(argumentRefusal);
@@ -211,7 +211,7 @@ function unexpectedArgument(name: string, argument: string): UsageError {
   return new UsageError(`unexpected argument ${JSON.stringify(argument)} after ${name}: ${hint}`);
 }
 
-/** Raises `UsageError` unless the line is as the definition of its command says. */
+/** Validates a command line against the definition of its command. Raises `UsageError`. */
 function checkLine(line: Line, words: readonly string[]): void {
   const { name, args, given, settings } = line;
   const { argument, summary, steps, validate } = COMMANDS[name]!;
@@ -237,10 +237,10 @@ function checkLine(line: Line, words: readonly string[]): void {
   }
 }
 
-/** Each flag, and the one that it needs in commands that take both. */
+/** Pairs of a flag and the flag that it requires. A pair applies only to commands that take both. */
 const NEEDED_FLAGS = [["stage-delay", "batch-size"], ["sleep", "retry-timeout"]] as const;
 
-/** The same for the flags that mean something else in a command that `describesSchedule`. */
+/** More such pairs, which do not apply to a command that `describesSchedule`. */
 const NEEDED_IN_ROLLOUT = [
   ["max-failures", "batch-size"],
   ["drain", "healthy"],
@@ -291,7 +291,7 @@ function checkStdin(settings: ClientFlagSettings): void {
   }
 }
 
-/** Whether a batch is a roll-out also without `-batch-size`. */
+/** Whether a batch is rolled out to one member at a time even without `-batch-size`. */
 function goesOneByOne(command: Command, { healthy }: Pick<ClientFlagSettings, "healthy">): boolean {
   return command.rollout !== undefined || healthy !== undefined && !command.describesSchedule;
 }

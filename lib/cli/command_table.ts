@@ -15,7 +15,7 @@ type Run = (context: CommandContext) => Promise<number>;
 
 const silences = () => import("./commands/watch/silence.ts");
 
-/** The commands that consist of the steps `plan` and `send`. */
+/** The commands that first plan their change and then send it (`planned_change.ts`). */
 const PLANNERS = {
   check: async (context) => (await import("./commands/check_file.ts")).planCheck(context),
   run: async (context) => (await import("./commands/batches/run.ts")).planRun(context),
@@ -28,7 +28,7 @@ const PLANNERS = {
   deploy: async (context) => (await import("./commands/deploy/deploy.ts")).planDeploy(context),
 } satisfies Partial<Record<CommandName, ChangePlanner>>;
 
-/** The other commands. The parser answers `version`, and `help` on a command, itself. */
+/** The other commands. `version` and `help COMMAND` are handled by the parser, and never get here. */
 const CODE: Readonly<Record<string, Run>> = {
   results: async (context) => (await import("./commands/batches/results.ts")).results(context),
   cancel: async (context) => (await import("./commands/batches/cancel.ts")).cancel(context),
@@ -65,7 +65,7 @@ const CODE: Readonly<Record<string, Run>> = {
   help: async (context) => (await import("./commands/help.ts")).help(context),
 } satisfies Record<Exclude<CommandName, "version" | keyof typeof PLANNERS>, Run>;
 
-/** Runs the command that the settings name. Returns the exit status; raises `GossipcheckError`. */
+/** Runs the command that the settings name. Returns the exit code; raises `GossipcheckError`. */
 export async function dispatchCommand(context: CommandContext): Promise<number> {
   const { command, target } = context.settings;
   inFlag("-target", () => mustCompile(target));
@@ -84,7 +84,7 @@ export async function dispatchCommand(context: CommandContext): Promise<number> 
   }
 }
 
-/** What to add to the message of an error, for the flags that the command has. */
+/** A hint to append to an error message, if the command has a flag that would help. */
 function adviseOn({ kind }: GossipcheckError, { settings, clusters }: CommandContext): string {
   const { command, target } = settings;
   if (kind === "unsigned" && takesFlag(command, "sign") && !clusters) return ": give -sign KEYFILE";

@@ -1,5 +1,6 @@
 /**
- * Writes the files that one member sends for a folder or a pattern. Each gets its name when it is whole.
+ * Writes the files that one member sends for a folder or a pattern. Each file gets its final name only
+ * when it is complete.
  * @module
  */
 import { createHash, type Hash } from "node:crypto";
@@ -9,7 +10,10 @@ import { FOLDER_ENTRIES_MAX } from "../model/content.ts";
 import { ArchiveDecoder, type ArchiveRecord } from "../model/fetch_archive.ts";
 import type { Download, DownloadFolder } from "../runtime/downloads.ts";
 
-/** The bytes of an archive as a `Download`. It trusts no member: paths and sizes are checked here. */
+/**
+ * Unpacks an archive while it is downloaded. The member is not trusted, so paths and sizes are checked
+ * here.
+ */
 export class FetchedArchive implements Download {
   readonly #folder: DownloadFolder;
   readonly #subfolder: string;
@@ -19,7 +23,7 @@ export class FetchedArchive implements Download {
   #entries = 0;
   #arrivedBytes = 0;
 
-  /** The files that are whole, and their size. */
+  /** The number and total size of the complete files. */
   readonly whole = { files: 0, bytes: 0 };
 
   constructor(folder: DownloadFolder, subfolder: string, maxBytes: number) {

@@ -1,6 +1,6 @@
 /**
- * Writes the files of a fetch as their parts arrive. It trusts no member: the name of a file is the
- * one that was typed, that of a member is escaped, and size and checksum are verified here.
+ * Writes the files of a fetch as their parts arrive. Members are not trusted: the file name comes from the
+ * command line, the member's name is escaped, and the size and checksum are verified here.
  * @module
  */
 import { createHash, type Hash } from "node:crypto";
@@ -11,7 +11,6 @@ import type { Download, DownloadFolder } from "../runtime/downloads.ts";
 import type { FetchedFileRecord } from "../status/records/fetch_records.ts";
 import { FetchedArchive } from "./fetched_archive.ts";
 
-/** Options of `FetchedFiles`. */
 export interface FetchedFilesOptions {
   readonly folder: DownloadFolder;
   /** The path of that folder, as it was typed. */
@@ -21,7 +20,7 @@ export interface FetchedFilesOptions {
   readonly maxBytes: number;
 }
 
-/** A file that has not ended. */
+/** A file whose transfer is in progress. */
 interface Arriving {
   readonly download: Download;
   readonly hash: Hash;
@@ -53,12 +52,12 @@ export class FetchedFiles {
     this.#options = options;
   }
 
-  /** The members that have ended, by name. */
+  /** The result of each member whose transfer has ended, by name. */
   get ended(): ReadonlyMap<string, FetchedFileRecord> {
     return this.#ended;
   }
 
-  /** The bytes that have come, and the sizes of all files that have begun. */
+  /** The bytes received so far, and the total size of all files whose transfer has begun. */
   get progress(): { readonly bytes: number; readonly knownBytes: number } {
     let [bytes, knownBytes] = [this.#wholeBytes, this.#wholeBytes];
     for (const file of this.#arriving.values()) {
@@ -68,7 +67,7 @@ export class FetchedFiles {
     return { bytes, knownBytes };
   }
 
-  /** Writes the next bytes of a member's file. If that fails, the member has ended. */
+  /** Writes the next bytes of a member's file. If that fails, the member's transfer ends with an error. */
   add(node: string, data: Uint8Array, sizeBytes: number, isArchive = false): void {
     if (isArchive) this.#archived.add(node);
     if (data.length === 0) return;
@@ -84,7 +83,7 @@ export class FetchedFiles {
     });
   }
 
-  /** Gives a member's file its name if it is whole, and otherwise removes it. */
+  /** Gives a member's file its final name if it is complete, and otherwise removes it. */
   end(node: string, { status, reason, sha256, modifiedMs }: FetchEnd): void {
     if (status !== "fetched") return this.#fail(node, { status, reason });
     this.#step(node, ({ hash, download, bytes }) => {
@@ -101,7 +100,7 @@ export class FetchedFiles {
     });
   }
 
-  /** Removes the files that are not whole. */
+  /** Removes the incomplete files. */
   close(): void {
     for (const { download } of this.#arriving.values()) download.discard();
     this.#arriving.clear();

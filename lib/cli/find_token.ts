@@ -17,7 +17,7 @@ import { hasInvisible } from "../base/printable.ts";
  */
 export type ReadSecretFile = (path: string, options: { rootReadsAll: true }) => string | undefined;
 
-/** The environment variable that holds the path of a token's file. */
+/** The environment variable with the path of a token file. */
 export const TOKEN_VARIABLE = "GOSSIPCHECK_TOKEN";
 
 /**

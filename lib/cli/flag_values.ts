@@ -19,12 +19,12 @@ import type { RolloutOptions } from "../model/progress.ts";
 import { STAGE_SIZES_MAX } from "../model/stage_sizes.ts";
 import { parseSince, type Since } from "../status/since.ts";
 
-/** Any text. */
+/** Any string. */
 export function anyText(placeholder: string): ValueKind<string> {
   return { placeholder, parse: (text) => text };
 }
 
-/** A text that matches `pattern`; an error names what was `expected`. */
+/** A string that matches `pattern`. `expected` describes it in the error. */
 export function matching(
   placeholder: string,
   pattern: RegExp,
@@ -39,7 +39,7 @@ export function matching(
   };
 }
 
-/** A text of 1 to `maxBytes` bytes. */
+/** A string of 1 to `maxBytes` bytes. */
 export function textUpTo(maxBytes: number, placeholder: string): ValueKind<string> {
   return {
     placeholder,
@@ -69,7 +69,7 @@ export const SERVER_ADDRESS: ValueKind<ServerAddress> = {
     if (scheme !== undefined && scheme !== "tls") {
       throw new UsageError(`${shown} has an unknown scheme: expected tls://HOST, or HOST`);
     }
-    // The resolver would take a mere port for an IPv4 address.
+    // The resolver would read a bare port number as an IPv4 address.
     const isPort = /^\d+$/.test(rest);
     const defaultPort = scheme ? DEFAULT_CLIENT_TLS_PORT : DEFAULT_CLIENT_PORT;
     const address = formatAddress(splitHostPort(rest, isPort ? {} : { defaultPort }));
@@ -77,7 +77,7 @@ export const SERVER_ADDRESS: ValueKind<ServerAddress> = {
   },
 };
 
-/** The names of clusters, which are those of their files, or patterns of them as in `-nodes`. */
+/** The value of `-cluster`: names of cluster files without their extension, or patterns as in `-nodes`. */
 export const CLUSTER_NAME: ValueKind<string> = {
   placeholder: "NAME,…",
   parse: (text) => {
@@ -94,7 +94,7 @@ export const CLUSTER_NAME: ValueKind<string> = {
 /** `10` members, or `10%` of them. */
 export const AMOUNT_FLAG: ValueKind<Amount> = { placeholder: "N|N%", parse: parseAmount };
 
-/** A number of members, or a share of them. */
+/** A number of members, or a percentage of them. */
 export type FailureLimit = number | { readonly percent: number };
 
 /** The value of `-batch-size`: `10`, `10%`, or a list such as `1,10%,50%`. */
@@ -120,7 +120,10 @@ export const FAILURE_LIMIT: ValueKind<FailureLimit> = {
   },
 };
 
-/** The roll-out that the flags ask for. It has no new field unless they need one. */
+/**
+ * The roll-out options for the flags. Optional fields are set only if needed, since older daemons lack
+ * them.
+ */
 export function rolloutOptions(
   sizes: readonly Amount[],
   limit: FailureLimit,
@@ -135,7 +138,7 @@ export function rolloutOptions(
   };
 }
 
-/** The value of `-max-failures` for a schedule. Raises `UsageError` for a share. */
+/** The value of `-max-failures` for a schedule. Raises `UsageError` for a percentage. */
 export function failureCount(limit: FailureLimit): number {
   if (typeof limit === "number") return limit;
   throw new UsageError(

@@ -24,7 +24,7 @@ export interface ListedSchedule {
   readonly name: string;
   /** For messages: `fleet.yaml:3: schedule web`. */
   readonly place: FileLine;
-  /** What its keys would set as flags. */
+  /** The settings that its keys give, as if they had been flags. */
   readonly settings: Partial<ClientSettings>;
 }
 
@@ -45,7 +45,7 @@ export interface ListedSecret {
 /** The secrets of the file. */
 export interface ListedSecrets {
   readonly secrets: readonly ListedSecret[];
-  /** Whether the file lacks the key `schedules`, and so says nothing about them. */
+  /** Whether the file has only secrets. Without the key `schedules`, `-prune` removes no schedules. */
   readonly areAlone: boolean;
 }
 
@@ -103,7 +103,7 @@ const SECRET_KEYS = {
 const EXAMPLE = "{ file: checks/web.yaml, every: 1m }";
 const SECRET_EXAMPLE = "{ target: role=web, env: DB_PASSWORD }";
 
-/** The values under the keys of the file, and the means to read them. Rejects with `UsageError`. */
+/** The sections of a fleet file, and helpers to read their entries. Rejects with `UsageError`. */
 async function readSections(path: string, source: SourceText) {
   const root = await parseDocument(path, source);
   const at = ({ offset }: SourceNode) => new FileLine(path, source.line(offset));

@@ -8,7 +8,10 @@ import { readTemplateFile } from "../deno/storage/check_file.ts";
 import { isGossFile } from "../language/goss/recognize.ts";
 import type { ClientSettings } from "./client_flags.ts";
 
-/** Values of `-var` that mean false to their author, and true to a template. */
+/**
+ * Values of `-var` that the user probably means as false. They are strings, so a template treats them as
+ * true.
+ */
 const LOOKS_FALSE = /^(false|no|off|0)$/i;
 
 /** Translates Goss files; the translator is loaded on first use. */
@@ -17,7 +20,7 @@ export class GossFiles implements Translator {
   readonly #environment: Readonly<Record<string, string>>;
   #isUsed = false;
 
-  /** Templates see `environment`. */
+  /** `environment` has the environment variables that Goss templates can read. */
   constructor(settings: ClientSettings, environment: Readonly<Record<string, string>>) {
     this.#settings = settings;
     this.#environment = environment;

@@ -1,6 +1,6 @@
 /**
  * The help on check files, check types and other topics, for `gcheck help TOPIC` and the manual page of
- * check files. It loads all check types, so only these import it.
+ * check files. This module loads all check types, which is slow, so nothing else should import it.
  * @module
  */
 import type { CheckType } from "../checks/check_type.ts";
@@ -245,7 +245,7 @@ function fieldEntries(fields: CheckType["fields"]): HelpEntry[] {
   });
 }
 
-/** Removes the marks of Markdown, in which the reference shows the same sentences. */
+/** Removes Markdown links and backticks. The reference shows the same sentences with that markup. */
 function plain(text: string): string {
   return text.replace(/\[([^\]]+)\]\([\w./-]*(?:\.md|#)[\w#-]*\)/g, "$1").replaceAll("`", "");
 }

@@ -9,7 +9,10 @@ import { quoteWord } from "../base/quote.ts";
 import { CLIENT_FLAGS, type ClientSettings } from "./client_flags.ts";
 import { findCommand, takesFlag } from "./definitions/groups.ts";
 
-/** The start of a quoted command, unless the words after it say that it is for another member. */
+/**
+ * Matches the start of a quoted `gcheck` command, except one that the message says to run on another
+ * member.
+ */
 const QUOTED_COMMAND = /"gcheck ([a-z][a-z-]*)(?=[^"]*"(?! there| on a))/g;
 
 /** A command line with the flags that reach the daemon: `gcheck -cluster=eu results ID`. */
@@ -26,7 +29,9 @@ export function hintedCommand(settings: ClientSettings, words: readonly string[]
   return printable(["gcheck", ...flags.map(quoteWord), ...words].join(" "));
 }
 
-/** Adds those flags to each command in double quotes that asks a daemon. */
+/**
+ * Adds the connection flags (see `hintedCommand`) to each quoted command in `text` that talks to a daemon.
+ */
 export function completeHints(settings: ClientSettings, text: string): string {
   return text.replace(QUOTED_COMMAND, (start, word) => {
     const command = findCommand(word);

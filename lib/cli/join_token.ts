@@ -12,7 +12,7 @@ import { formatKeyringFile, parseKeyringFile } from "../cluster/wire/keyring.ts"
 
 const PREFIX = "gossipcheck-join-1.";
 
-/** What a join token holds. */
+/** The content of a join token. */
 export interface JoinToken {
   /** `HOST:PORT` of members. */
   readonly peers: readonly string[];
@@ -37,7 +37,7 @@ export function formatJoinToken({ peers, label, keys, id, name }: JoinToken): st
   return PREFIX + Buffer.from(json).toString("base64url");
 }
 
-/** Finds the token among lines, such as those of a login. Raises `UsageError` that repeats none of them. */
+/** Finds the token among other lines, such as an SSH banner. Raises a `UsageError` that quotes no input. */
 export function parseJoinToken(text: string): JoinToken {
   const expected = "expected the line that gcheck join-token prints on a member";
   const line = text.split("\n").map((each) => each.trim()).find((each) => each.startsWith(PREFIX));

@@ -1,6 +1,6 @@
 /**
- * What stays on the hosts when no check manages it any more: nothing undoes the repair of a dropped check,
- * or the repairs on a member that leaves a target.
+ * Finds what stays on the hosts when no check manages it any more. Nothing reverts the repairs of a
+ * removed check, or the repairs on a member that leaves a target.
  * @module
  */
 import { basename, dirname, join } from "@std/path";
@@ -14,7 +14,7 @@ import { foldNames, sortNames } from "../status/name_list.ts";
 import type { MemberInfo } from "../status/read_model.ts";
 import type { LeftBehindRecord } from "../status/records/plan_records.ts";
 
-/** Without `-v`, a warning names this many. */
+/** Without `-v`, a warning lists at most this many items. */
 const NAMED_MAX = 10;
 
 /** A schedule, as far as it decides what is managed on a member. */
@@ -23,14 +23,14 @@ export interface TargetedChecks {
   readonly checks: readonly Check[];
 }
 
-/** What the repairs of `before` make, and no check of `after` manages. */
+/** The items, such as files, that the checks `before` create, and that no check of `after` manages. */
 export function listLeftBehind(
   before: readonly Check[],
   after: readonly Check[],
 ): LeftBehindRecord[] {
   const kept = new Set(after.flatMap(listSubjects));
   const left = new Map(
-    // A check that keeps something absent has made nothing.
+    // A check that ensures that something is absent has created nothing.
     before.filter((check) => !keepsAbsent(check)).flatMap((check) =>
       listSubjects(check).filter((subject) =>
         !kept.has(subject) && !after.some((other) => purges(other, subject))
@@ -49,7 +49,7 @@ export function purges(check: Check, path: string): boolean {
     join(String(directory), ".") === dirname(path);
 }
 
-/** What `checks` leave on members that no longer run them, and that none of the `remaining` schedules manages there. */
+/** What `checks` leave behind on the `leaving` members, except what a `remaining` schedule manages there. */
 export function listLeftOnMembers(
   checks: readonly Check[],
   leaving: readonly MemberInfo[],

@@ -1,5 +1,5 @@
 /**
- * The contents of `gcheck local-check`, which has their sources and changes nothing.
+ * Access to artifacts for `gcheck local-check`, which reads their local sources and changes nothing.
  * @module
  */
 import { HostError } from "../base/errors.ts";
@@ -10,7 +10,7 @@ import type { Host } from "../runtime/host.ts";
 import type { Clock } from "../runtime/runtime.ts";
 import type { SourceFiles } from "./source_files.ts";
 
-/** Compares with the sources that the command has read. */
+/** Lets checks compare the host with the local sources that the command has read. */
 export function localContents(
   { host, clock }: { readonly host: Host; readonly clock: Clock },
   sourceFiles: () => Promise<SourceFiles>,

@@ -43,7 +43,7 @@ export function printResults(context: CommandContext, arrived: readonly ArrivedR
   if (text !== "") context.print(text);
 }
 
-/** Prints a report whose results have been passed to `printResults`. Returns the exit status. */
+/** Prints a report whose results have been passed to `printResults`. Returns the exit code. */
 export function printReport(
   { settings, print, color, terminal, columns, verbose, collector, clock, completeHints }:
     CommandContext,
@@ -73,14 +73,18 @@ export function formatError(message: string, columns: number | undefined): strin
   return proseText(`gcheck: ${printable(message)}\n`, { columns });
 }
 
-/** What a format prints and how it exits after an error; undefined if it leaves that to the error. */
+/**
+ * The output and exit code of a format after an error; undefined if the format has no special form for
+ * that.
+ */
 export function formatFailure(format: string, message: string): FormatFailure | undefined {
   return reportFormat(format).failure?.(message);
 }
 
 /**
- * Ends a command that has no report and has said why on stderr: prints the message if the format has
- * a form for failures. Returns the format's exit status, or else `exitStatus`.
+ * Ends a command that failed before it had a report, and has already printed the error to stderr. If the
+ * output format can represent a failure, prints `message` in that format too. Returns the format's own
+ * exit code, or else `exitStatus`.
  */
 export function printFailure(context: CommandContext, message: string, exitStatus: number): number {
   const failure = formatFailure(context.settings.output, message);

@@ -6,7 +6,7 @@ import type { Check } from "../model/check.ts";
 import { CHECK_TIMEOUT_MS } from "../base/limits.ts";
 import { listContents } from "../model/content.ts";
 
-/** Timers take no more than about 24 days. */
+/** Caps the wait, because a timer cannot be set for more than about 24 days. */
 const RUN_MAX_MS = 7 * 24 * 3_600_000;
 
 const SLOWEST_BYTES_PER_MS = 50;
@@ -20,9 +20,9 @@ function limitOf(check: Check): number {
   const { timeoutMs = CHECK_TIMEOUT_MS, retry, onlyIf, action, recheckMs = 0 } = check;
   const lookMs = (retry?.attempts ?? 1) * (timeoutMs + (retry?.delayMs ?? 0));
   const conditionMs = onlyIf?.type === "check" ? timeoutMs : 0;
-  // A repair that had to wait looks again before its action, and the last recheck may time out.
+  // A repair that had to wait runs its check again before its action, and the last recheck may time out.
   const repairMs = lookMs + check.actionTimeoutMs + recheckMs + timeoutMs;
-  // A pull has no timeout while it makes progress.
+  // The download of an artifact has no timeout while it makes progress, so assume a slow rate.
   const pullMs = listContents([check]).reduce(
     (sum, { size }) => sum + size / SLOWEST_BYTES_PER_MS,
     0,

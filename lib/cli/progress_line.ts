@@ -11,7 +11,6 @@ import { DEFAULT_COLUMNS, RedrawnLines, type RedrawnLinesOptions } from "./redra
 
 const INDENT = "  ";
 
-/** Options of `ProgressLine`. */
 export interface ProgressLineOptions extends Omit<RedrawnLinesOptions, "lines"> {
   /** For the elapsed time. */
   readonly clock: Clock;
@@ -19,7 +18,7 @@ export interface ProgressLineOptions extends Omit<RedrawnLinesOptions, "lines"> 
   readonly counts: () => BatchCounts;
   /** The state of the roll-out, read at each redraw; undefined for a batch without stages. */
   readonly rollout: () => RolloutStanding | undefined;
-  /** In a dry run, the members that do not pass may only have to change. */
+  /** In a dry run, members that do not pass are shown as "differing", since they may only need a change. */
   readonly isDryRun?: boolean;
   /** Further lines, read at each redraw. */
   readonly details?: (() => readonly string[]) | undefined;
@@ -39,7 +38,7 @@ export class ProgressLine extends RedrawnLines {
     this.#startMs = options.clock.nowMs();
   }
 
-  /** Notes what a member has done for `ageMs`, such as `rebooting`; no phase if it does nothing. */
+  /** Records a member's phase, such as `rebooting`, which began `ageMs` ago. Without a phase, it is idle. */
   setPhase(node: string, phase?: string, ageMs = 0): void {
     if (phase === undefined) this.#phases.delete(node);
     else if (phase !== this.#phases.get(node)?.phase) {

@@ -14,7 +14,6 @@ const REDRAW_MS = 100;
 /** The width of a terminal that states none. */
 export const DEFAULT_COLUMNS = 80;
 
-/** Options of `RedrawnLines`. */
 export interface RedrawnLinesOptions {
   /** Whether stderr is a terminal; otherwise nothing is written. */
   readonly live: boolean;
@@ -31,7 +30,7 @@ export interface RedrawnLinesOptions {
 export class RedrawnLines {
   readonly #options: RedrawnLinesOptions;
   #cancel: (() => void) | undefined;
-  /** The lines on the screen above that of the cursor. */
+  /** The number of drawn lines above the cursor's line. */
   #linesAbove = 0;
 
   constructor(options: RedrawnLinesOptions) {
@@ -48,7 +47,7 @@ export class RedrawnLines {
     this.#cancel = timers.after(REDRAW_MS, () => this.start());
   }
 
-  /** Erases the lines for what `print` writes; the next redraw puts them below that. */
+  /** Erases the lines, and calls `print`. The next redraw puts the lines below that output. */
   above(print: () => void): void {
     if (this.#cancel !== undefined) this.#options.write(this.#erase());
     print();

@@ -1,6 +1,17 @@
 /**
- * Runs the commands of `gcheck` with the sockets, files and processes of Deno. The first Control-C
- * ends the command, a second one ends the program at once with status 130.
+ * Runs the commands of `gcheck` with the real sockets, files and processes of Deno. The first Control-C
+ * ends the command, and a second one ends the program at once with exit code 130.
+ *
+ * Invariants:
+ * - A command is described only by its entry in `definitions/`. Parsing, help, completion, the reference
+ *   and the permissions of the process are derived from that entry.
+ * - Commands get the daemon, the terminal, the clock and the user's files through `CommandContext`, so
+ *   that tests can replace them. Only `init`, `join`, `join-token` and `leave` also use the host directly.
+ * - The process gives up the permissions to write files and start processes as soon as it no longer needs
+ *   them.
+ * - The code of a command is loaded only when it runs. `run` and `status` must not load the check types.
+ * - Text from members or files is escaped (`printable`) before it reaches a terminal.
+ * - A private signing key never leaves this process or ssh-agent. The daemon receives only signatures.
  * @module
  */
 import type { LoadOptions } from "../language/files/load.ts";
@@ -50,7 +61,10 @@ import type { SourceFiles } from "./source_files.ts";
 import type { Downloader } from "../content/archives/downloader.ts";
 import type { FileAccess } from "../language/files/paths.ts";
 
-/** The user's directory for the caches of `gcheck`. The permission to read variables ends before their use. */
+/**
+ * The user's cache directory for `gcheck`. Call this early: the permission to read variables is dropped
+ * later.
+ */
 function findCacheDirectory(): string | undefined {
   const { variable } = CONFIG_MACHINE;
   return [variable("XDG_CACHE_HOME"), variable("HOME")?.concat("/.cache")]
@@ -116,7 +130,7 @@ function localRunner(
   };
 }
 
-/** Reads a key, which needs a process to inspect its mount. */
+/** Reads a key file. This may start a process, to find out whether the file is on a read-only mount. */
 async function readSecret(path: string): Promise<string> {
   if (path === "-") return decodeText(await readCheckFile(path)).text;
   return inSecretPath(path, () => {
@@ -231,7 +245,8 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
   let interrupted: AbortSignal | undefined;
   const { processes = false, files = false } = COMMANDS[command]!.permissions ?? {};
   const needs = { processes, files: files || settings.outFile !== undefined };
-  // What still needs a process: each key, and the names in a source folder.
+  // The inputs whose reading needs a subprocess: each key file, and the file names in a source folder. The
+  // permission to start processes is dropped when all of them have been read.
   const unread = new Set<string | undefined | typeof sourceFiles>(
     accesses.flatMap(({ settings }) => [settings.signKeyFile, settings.keyFile])
       .filter((path) => path && !path.endsWith(".pub")),
@@ -244,7 +259,7 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
   };
   const isTyped = terminal.interactive &&
     (await import("../deno/host/foreground.ts")).leadsForeground();
-  // The fingerprints of a source are saved when it is read.
+  // Reading a source folder writes its fingerprints to the cache.
   const writes = needs.files || unread.has(sourceFiles);
   revokePermissions({ files: writes, processes: processes || unread.size > 0 });
   const complete = names ? undefined : (text: string) => completeHints(settings, text);
@@ -349,7 +364,7 @@ function readGroupTokenFile(path: string): string | undefined {
   );
 }
 
-/** Runs the command that the settings name. Returns the exit status; raises `GossipcheckError`. */
+/** Runs the command that the settings name. Returns the exit code; raises `GossipcheckError`. */
 export async function runClient(settings: ClientSettings): Promise<number> {
   const context = await contextOf(settings);
   try {

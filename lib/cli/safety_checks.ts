@@ -1,6 +1,7 @@
 /**
- * Catches command lines that are valid but probably reach more members than the operator meant. A
- * typed command is refused; a script gets a warning, so that it keeps working.
+ * Catches command lines that are valid, but would probably affect more members than the operator intended.
+ * A command that was typed in a terminal is refused. A script only gets a warning, so that it keeps
+ * working.
  * @module
  */
 import { UsageError } from "../base/errors.ts";
@@ -32,8 +33,8 @@ export function warn({ printError }: Pick<CommandContext, "printError">, message
 }
 
 /**
- * The message about flags of `gcheck` among the words of a command, where they restrict nothing;
- * undefined if there are none.
+ * The message for flags such as `-nodes` that come after the remote command, and are therefore passed to
+ * that command instead of limiting it. Undefined if there are none.
  */
 export function misplacedFlags(words: readonly string[]): string | undefined {
   const flags = [...new Set(words.flatMap((word) => RESTRICTING_FLAG.exec(word)?.[0] ?? []))];

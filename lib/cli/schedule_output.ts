@@ -39,20 +39,20 @@ import { type Output, printOutput } from "./output.ts";
 import { makeTimetable } from "../schedules/timing.ts";
 import { membersOnScreen } from "../status/text/screen_rows.ts";
 
-/** What a step has done to a schedule. */
+/** What a subcommand has done to a schedule. */
 export interface ScheduleChange {
   readonly schedule: string;
   readonly version: number;
   readonly change: ScheduleChangeRecord["change"];
-  /** Of `add`. */
+  /** For `add`: how the definition has changed. */
   readonly differences?: readonly DefinitionChange[];
-  /** Of `add` and `run`: the present members in the target. */
+  /** For `add` and `run`: the current members of the target. */
   readonly runsOn?: readonly string[];
-  /** Of a rollback: the version whose definition it restores, if that is known. */
+  /** For a rollback: the version whose definition it restores, if that is known. */
   readonly restores?: number | undefined;
-  /** Whether `printDifference` has printed them. */
+  /** Whether `printDifference` has already printed `differences`. */
   readonly isDifferenceShown?: true;
-  /** Why a roll-out was taken back. */
+  /** The failures that caused a roll-out to be rolled back. */
   readonly failures?: readonly StageFailureRecord[];
   readonly dryRun?: true;
   /** Absent in a dry run. */
@@ -68,7 +68,7 @@ const STATE_STYLES: Readonly<Record<ScheduleRecord["state"], Style>> = {
   blocked: "red",
 };
 
-const LACKING: Readonly<Record<Exclude<MemberReceipt["state"], "held">, string>> = {
+const NOT_RECEIVED: Readonly<Record<Exclude<MemberReceipt["state"], "held">, string>> = {
   replaced: "a newer change replaces it",
   refused: "refused",
   unreached: "unreachable; it gets the change when it returns",
@@ -111,7 +111,7 @@ export function listOutput(schedules: readonly ScheduleInfo[], nowMs?: number): 
 export function describeNextRuns(schedules: readonly ScheduleInfo[], nowMs: number): string[] {
   return schedules.filter(({ job, timing }) => job || timing.type === "cron").map((schedule) => {
     const { name, job, timing, paused, nextRunAtMs } = schedule;
-    // The daemon knows the next run of a plain schedule only if it is in the target.
+    // The daemon knows the next run of an interval schedule only if its own member is in the target.
     const atMs = timing.type === "cron" ? makeTimetable(timing).next(nowMs, 0) : nextRunAtMs;
     const next = paused || atMs === undefined
       ? "no run is planned"
@@ -191,7 +191,7 @@ function arbiterNotes(schedule: ScheduleInfo): string[] {
   ];
 }
 
-/** Prints a change. Returns its exit status. */
+/** Prints a change. Returns its exit code. */
 export function printChange(context: CommandContext, change: ScheduleChange): number {
   const text = (options: TextOptions) => changeText(change, options);
   printOutput(context, { text, document: changeRecord(change) });
@@ -262,14 +262,17 @@ export function changeRecord(change: ScheduleChange): ScheduleChangeRecord {
   });
 }
 
-/** 1 if a stage or a result has failed or a member refuses the change, else 3 if one lacks it or a result. */
+/**
+ * The exit code: 1 if a stage or a result failed, or a member refused the change. Otherwise 3 if a member
+ * has not received the change or has no result.
+ */
 export function changeStatus({ failures, receipts = [], results }: ScheduleChange): number {
   if (failures || results?.failures.length) return EXIT_STATUS.failed;
   return receiptsStatus(receipts) ||
     (results?.unanswered.length ? EXIT_STATUS.unanswered : EXIT_STATUS.ok);
 }
 
-/** The exit status after a replicated change. */
+/** The exit code after a replicated change. */
 export function receiptsStatus(receipts: readonly MemberReceipt[]): number {
   const states = new Set(receipts.map(({ state }) => state));
   if (states.has("refused") || states.has("replaced")) return EXIT_STATUS.failed;
@@ -290,14 +293,14 @@ export function differenceText(all: readonly DefinitionChange[], options: TextOp
   )).filter(({ before, after }) => before !== undefined || after !== undefined);
   const line = (sign: "-" | "+" | "~", name: string, value: string | undefined) => {
     if (value === undefined) return "";
-    // The line only stands for the content of a file, whose changed lines `-diff` shows.
+    // This line is only a placeholder for the content of a file. `-diff` shows the changed lines.
     const style = name === "content" ? "dim" : sign === "-" ? "red" : "green";
     return `${paint(printable(`${sign} ${name}: ${value}`), { style, color })}\n`;
   };
   return differences.map(({ check, name, before, after }, index) => {
     const isFirst = check !== undefined && check !== differences[index - 1]?.check;
     const head = isFirst ? `check ${printable(check)}\n` : "";
-    // Only a hidden value looks the same on both sides.
+    // A changed value can look the same before and after only if it is hidden.
     if (terminal && before === after) return head + line("~", name, `${after}, changed`);
     return head + line("-", name, before) + line("+", name, after);
   }).join("");
@@ -308,11 +311,11 @@ function summaryText(
   options: TextOptions,
 ): string {
   const done = change.replace("_", " ");
-  const place = options.terminal && runsOn && !failures &&
+  const members = options.terminal && runsOn && !failures &&
     (runsOn.length === 0 ? "no member yet" : membersOnScreen(runsOn));
   if (dryRun) {
     const effect = change === "unchanged" ? "is unchanged" : `would be ${done}`;
-    const where = place && change === "added" ? `, to run on ${place}` : "";
+    const where = members && change === "added" ? `, to run on ${members}` : "";
     const earlier = restores ? `the definition of version ${restores}` : "its previous definition";
     const back = options.terminal && change === "rolled_back"
       ? ` to ${earlier}, as version ${version}`
@@ -320,14 +323,14 @@ function summaryText(
     return proseText(`schedule ${schedule} ${effect}${where}${back}; nothing was sent\n`, options);
   }
   const what = change === "removed" ? change : `${done}, version ${version}`;
-  if (!place) return receiptsText(`schedule ${schedule} ${what}`, receipts, options);
-  const summary = `schedule ${schedule} ${what}: runs on ${place}`;
+  if (!members) return receiptsText(`schedule ${schedule} ${what}`, receipts, options);
+  const summary = `schedule ${schedule} ${what}: runs on ${members}`;
   return receipts.every(({ state }) => state === "held")
     ? proseText(`${summary}\n`, options)
     : receiptsText(`${summary}; stored so far`, receipts, options);
 }
 
-/** Says how many members have a replicated change, and why the others lack it. */
+/** Says how many members have received a replicated change, and why the others have not. */
 export function receiptsText(
   change: string,
   receipts: readonly MemberReceipt[],
@@ -337,7 +340,7 @@ export function receiptsText(
   const lacking = Map.groupBy(
     receipts.filter(({ state }) => state !== "held"),
     ({ state, reason }) => {
-      const why = LACKING[state as keyof typeof LACKING];
+      const why = NOT_RECEIVED[state as keyof typeof NOT_RECEIVED];
       if (reason === undefined) return why;
       return state === "too_old" ? `too old: ${reason}; upgrade it` : `${why}: ${reason}`;
     },

@@ -4,11 +4,11 @@
  * @module
  */
 
-/** Also for a host without needrestart, which may get it later. */
+/** This directory is created even if needrestart is not installed, since it may be installed later. */
 export const NEEDRESTART_FOLDER = "/etc/needrestart/conf.d";
 /** The path of the setting. */
 export const NEEDRESTART_FILE = `${NEEDRESTART_FOLDER}/gossipcheck.conf`;
-/** Its text. dpkg asks no question about a file that equals the package's. */
+/** The content of the file. It must equal the file in the package, so that dpkg asks no question about it. */
 export const NEEDRESTART_TEXT =
   `# A restart of gossipcheckd would end the upgrade that it runs. needrestart only lists it.
 $nrconf{override_rc}{qr(^gossipcheck\\.service$)} = 0;

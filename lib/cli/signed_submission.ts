@@ -1,6 +1,6 @@
 /**
- * `-sign`: encodes and signs the content of a batch in the client, so that the daemon never holds
- * the private key.
+ * `-sign`: encodes and signs the content of a batch in the client, so that the daemon never has the
+ * private key.
  * @module
  */
 import { encodeBatchContent } from "../model/batch.ts";
@@ -19,7 +19,7 @@ export interface Signer {
   readonly key: OperatorKey;
   readonly clock: Pick<Clock, "wallMs">;
   readonly random: Random;
-  /** From the daemon, if the batch changes hosts. */
+  /** The batch's position in the order of changes. The daemon provides it for a batch that changes hosts. */
   readonly precedence?: Precedence;
 }
 
@@ -79,7 +79,10 @@ export function batchRequest(
   };
 }
 
-/** False for `run`, which a confined token may not send, and which starts sooner without the check types. */
+/**
+ * Whether the batch may need confinement. It is false for `run`: a confined token may not send commands
+ * anyway, and `run` starts faster if it does not load the check types.
+ */
 function mayNeedConfinement(bytes: Uint8Array): boolean {
   const body = readBody(bytes);
   return "checks" in body && body.checks.some(({ type }) => type !== "command");

@@ -1,5 +1,5 @@
 /**
- * The local files and folders, and the downloads, that a command sends as contents.
+ * The local files, local folders and downloads that a command sends as artifacts.
  * @module
  */
 import { isAbsolute, join } from "@std/path";
@@ -25,7 +25,7 @@ export class SourceFiles {
   readonly #inspect: Inspect;
   readonly #known: FingerprintOptions;
   readonly #listings = new Map<string, SourceListing>();
-  /** By the same keys: whether all names of the source are UTF-8. */
+  /** For each entry of `#listings`: the check that all file names in the source are valid UTF-8. */
   readonly #verified = new Map<string, Promise<void>>();
   readonly #downloads = new Map<SourceListing, FolderReader>();
 
@@ -35,19 +35,19 @@ export class SourceFiles {
     this.#reader = reader;
   }
 
-  /** What a path leads to; undefined if that cannot be known. */
+  /** The type and size of a path, after following links; undefined if it cannot be inspected. */
   describe(path: string): { readonly isFolder: boolean; readonly sizeBytes: number } | undefined {
     try {
       const real = this.#reader.realPath(path);
       const status = real === undefined ? undefined : this.#reader.status(real);
       return status && { isFolder: status.type === "directory", sizeBytes: status.sizeBytes };
     } catch {
-      // Reading it says what is wrong.
+      // The error is reported later, when the source is read.
       return undefined;
     }
   }
 
-  /** Reads a source. With `deletes`, it must have a file. Rejects with `UsageError`. */
+  /** Reads a source. With `deletes`, an empty source is an error. Rejects with `UsageError`. */
   async read(
     path: string,
     options: SourceOptions & { readonly deletes?: boolean },
@@ -114,18 +114,18 @@ export class SourceFiles {
     return await identifyPackage(file);
   }
 
-  /** The source that was read as a content; undefined if none was. */
+  /** The source of the artifact with this list digest; undefined if the command has not read it. */
   find(list: string): SourceListing | undefined {
     return this.#listings.values().find(({ name }) => name.list === list);
   }
 
-  /** A path from the root directory: as it was typed, and without links. */
+  /** The absolute forms of a path: one as it was typed, and one with links resolved. */
   #absolutePaths(path: string): string[] {
     try {
       const typed = isAbsolute(path) ? join(path) : join(this.#reader.realPath(".") ?? "/", path);
       return [typed, this.#reader.realPath(path) ?? typed];
     } catch {
-      // Reading it says what is wrong.
+      // The error is reported later, when the source is read.
       return [];
     }
   }

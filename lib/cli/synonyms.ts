@@ -1,12 +1,11 @@
 /**
- * Answers a guessed command, step or flag with the one that `gcheck` has. A guess is never run: it only gets
- * a suggestion.
+ * Suggests the right command, subcommand or flag for one that the user has guessed. A guess is never run.
  * @module
  */
 import { nearWord } from "../base/near_word.ts";
 import { quoteWord } from "../base/quote.ts";
 
-/** The words of other tools, by the command line that does their work. */
+/** For each `gcheck` command line, the command names that other tools use for the same job. */
 export const COMMAND_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   "list-members": ["nodes", "node", "hosts", "host", "servers", "machines", "peers", "ping"],
   "history": ["events", "timeline", "audit", "changes"],
@@ -53,7 +52,7 @@ const ROLE_ADVICE =
   'roles"';
 const ROLLBACK_ADVICE = 'use "gcheck schedule rollback NAME" or "gcheck secret rollback NAME"';
 
-/** The words of other tools for which no one command line does the work. */
+/** Advice for command names of other tools that have no single equivalent in `gcheck`. */
 export const COMMAND_ADVICE: Readonly<Record<string, string>> = {
   install: 'a check of type package with repair: true installs one; see "gcheck help package"',
   get: `${LIST_ADVICE}; "gcheck fetch" gets files`,
@@ -86,7 +85,7 @@ export const COMMAND_ADVICE: Readonly<Record<string, string>> = {
   restart: `${SERVICE_ADVICE("restart")}, and "gcheck reboot" for members`,
 };
 
-/** Guessed steps, by the command line that does their work. */
+/** For each `gcheck` command line, the subcommands that users may guess for it. */
 export const STEP_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   "schedule add": ["schedule create", "schedule new", "schedule set", "schedule update"],
   "schedule remove": ["schedule rm", "schedule delete", "schedule del"],
@@ -186,7 +185,7 @@ const FLAG_ADVICE: Readonly<Record<string, string>> = {
   inventory: NO_INVENTORY,
 };
 
-/** The commands that change nothing. Any other one is suggested only for a slip of the fingers. */
+/** The commands that change nothing. Any other command is suggested only for an obvious typo. */
 const QUESTIONS: readonly string[] = [
   "plan",
   "results",
@@ -218,12 +217,12 @@ export function findCommandSynonym(word: string): string | undefined {
 /** The command that was probably mistyped; undefined if none is likely. */
 export function suggestCommand(word: string, commands: readonly string[]): string | undefined {
   const typed = word.toLowerCase();
-  const likely = commands.filter((name) => QUESTIONS.includes(name) || isSlip(typed, name));
+  const likely = commands.filter((name) => QUESTIONS.includes(name) || isTypo(typed, name));
   const nearest = nearWord(word, likely);
   return nearest && `the nearest known one is ${nearest}`;
 }
 
-/** What to type in place of an unknown step of a command; undefined if nothing is likely. */
+/** A hint for an unknown subcommand; undefined if no subcommand is a likely match. */
 export function suggestStep(
   command: string,
   word: string,
@@ -232,11 +231,14 @@ export function suggestStep(
   const typed = `${command} ${word.toLowerCase()}`;
   const synonym = Object.entries(STEP_SYNONYMS).find(([, lines]) => lines.includes(typed));
   if (synonym !== undefined) return `use "gcheck ${synonym[0]}"`;
-  const nearest = nearWord(word, steps.filter((step) => isSlip(word, step)));
+  const nearest = nearWord(word, steps.filter((step) => isTypo(word, step)));
   return nearest && `the nearest known one is ${nearest}`;
 }
 
-/** The advice on a flag that a command lacks. Without `-dry-run`, the command would make its change. */
+/**
+ * The advice for a flag that a command does not have. For `-dry-run`, it says "leave it out" only if the
+ * command changes nothing.
+ */
 export function adviseWithout(flag: string, command: string): string {
   if (flag !== "dry-run") return "leave it out";
   if (command === "deploy") return 'use "gcheck plan", which shows what deploy would change';
@@ -292,7 +294,10 @@ function explainN(flags: readonly string[], next = "-"): string | undefined {
   return hints.length > 0 ? `use ${hints.join(", or ")}` : undefined;
 }
 
-/** Whether a word is a name with letters missing, doubled or swapped. Other letters make another word. */
-function isSlip(word: string, name: string): boolean {
+/**
+ * Whether `word` is `name` with letters missing, doubled or swapped. Any other letter makes it another
+ * word.
+ */
+function isTypo(word: string, name: string): boolean {
   return word[0] === name[0] && [...word.replace(/s$/, "")].every((each) => name.includes(each));
 }

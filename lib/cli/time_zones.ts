@@ -1,5 +1,5 @@
 /**
- * Names of time zones that the runtime accepts in another sense than people mean.
+ * Time zone names that the runtime accepts, but interprets differently than users expect.
  * @module
  */
 import { UsageError } from "../base/errors.ts";
@@ -7,9 +7,11 @@ import { UsageError } from "../base/errors.ts";
 /** The time zone of a cron expression that names none. */
 export const DEFAULT_TIME_ZONE = "UTC";
 
-/** Abbreviations that ICU takes for a zone far from where they are in use: BST is Dhaka, AST Alaska. */
+/** Abbreviations that ICU maps to an unexpected region: BST becomes Dhaka, and AST becomes Alaska. */
 const MISLEADING = /^(?:ACT|ART|AST|BST|ECT|NST|SST)$/i;
-/** Abbreviations that ICU takes for one of the zones that use them, or for an offset without summer time. */
+/**
+ * Abbreviations that ICU maps to just one of the zones that use them, or to an offset without summer time.
+ */
 const AMBIGUOUS = /^(?:CST|EST|IST|MST|PST)$/i;
 const REMEDY = "write the name of a place, such as Europe/London or America/New_York";
 
@@ -19,7 +21,7 @@ export function parseTimeZone(text: string): string {
   throw new UsageError(`${text} is an abbreviation, not a zone of the tz database: ${REMEDY}`);
 }
 
-/** A warning about a zone that may be meant otherwise; `undefined` if it has one meaning. */
+/** A warning for an ambiguous zone name; `undefined` if the name has only one meaning. */
 export function timeZoneWarning(zone: string): string | undefined {
   const [, sign, hours] = /^Etc\/GMT([+-])([1-9]\d?)$/i.exec(zone) ?? [];
   if (sign) return `${zone} is UTC${sign === "+" ? "-" : "+"}${hours}: its sign is reversed`;

@@ -54,7 +54,7 @@ export const ACCESS_SETTINGS = {
   },
 } as const;
 
-/** Raises `UsageError` if one of the settings that were given lacks another. */
+/** Raises `UsageError` if a setting was given without another setting that it requires. */
 export function checkAccessSettings(sources: ReadonlyMap<string, string>): void {
   const needs = [
     ["cli-tls-cert", "cli-tls-key"],

@@ -44,7 +44,6 @@ export interface TextRequest {
   readonly positional: readonly string[];
 }
 
-/** Options of `parseFlags`. */
 export interface CommandLineOptions {
   /**
    * A command whose arguments are another program's command line, such as `run`: flags end at its
@@ -53,7 +52,7 @@ export interface CommandLineOptions {
   readonly verbatimAfter?: string;
 }
 
-/** A flag that the table lacks. */
+/** The error for a flag that is not in the table. */
 export class UnknownFlagError extends UsageError {
   /** The flag as it was typed, without dashes. */
   readonly flag: string;
@@ -156,7 +155,8 @@ function* partsOf(
     else if (flag === undefined || !("value" in flag)) yield { flag: name, text: "true" };
     else {
       const next = args[++index];
-      // A value may begin with a dash ("-file -"), but a known flag was meant as that flag.
+      // A value may begin with a dash ("-file -"). But if it is a known flag, the user has left out the
+      // value.
       if (next === undefined || next === "--" || isKnown(nameIn(next), flags)) {
         throw new UsageError(`flag -${name} needs a value: -${name} ${flag.value.placeholder}`);
       }
@@ -165,7 +165,7 @@ function* partsOf(
   }
 }
 
-/** The name of the flag that an argument spells; another text if it spells none. */
+/** The flag name in an argument such as `--name=value`; empty if the argument is not a flag. */
 function nameIn(argument: string): string {
   return /^--?([^=]+)/s.exec(argument)?.[1] ?? "";
 }
@@ -174,9 +174,9 @@ function isKnown(name: string, flags: FlagTable): boolean {
   return Object.hasOwn(flags, name) || BUILT_IN.includes(name);
 }
 
-/** What to type in place of an unknown flag; undefined if none of `flags` is near it. */
+/** A hint for an unknown flag; undefined if none of `flags` is similar to it. */
 export function findNearFlag(name: string, flags: FlagTable): string | undefined {
-  // A value in place of its flag, or joined to it: `-json`, `-ojson`.
+  // The user may have typed a value instead of its flag (`-json`), or joined to its flag (`-ojson`).
   for (const [known, flag] of Object.entries(flags).reverse()) {
     const choices = "value" in flag ? flag.value.choices : undefined;
     const value = choices?.find((choice) => name === choice || name === known + choice);

@@ -15,14 +15,14 @@ import { type Given, takesList, warnOfBlank, type WarnOfSetting } from "./source
 
 /** Editors find the JSON Schema by this key. */
 const SCHEMA_KEY = "$schema";
-/** An error lists the keys of a table up to this size, such as those of a cluster of `gcheck`. */
+/** The error for an unknown key lists all valid keys if there are at most this many. */
 const LISTED_KEYS_MAX = 8;
 const LOST = 'loses a value to a repeated key, a "!" or a "#": begin each item with "-", and put ' +
   "strings in quotes";
 
 /**
- * Parses a file. A relative path in it starts at its folder. Rejects with `UsageError` that names
- * the file and the line.
+ * Parses a configuration file. Relative paths are resolved from the file's directory. Rejects with a
+ * `UsageError` that names the file and the line.
  */
 export async function parseConfigFile(
   path: string,
@@ -48,7 +48,10 @@ export interface SettingsFile {
   readonly source: SourceText;
   readonly table: FlagTable;
   readonly warn: WarnOfSetting;
-  /** Whether they are flags of `gcheck`: none may be blank, and an item of a list may have commas. */
+  /**
+   * Set if the settings are flags of `gcheck`. A blank value is then an error, and list items may have
+   * commas.
+   */
   readonly areFlags?: true;
 }
 
@@ -78,7 +81,7 @@ export function settingsIn(object: SourceNode, file: SettingsFile): PlacedSettin
       continue;
     }
     const [mistake] = mistakesIn(value);
-    // The message of a mistake quotes the value.
+    // The parser's message quotes the value, so it must not be shown for a secret.
     const isSecret = "value" in flag && flag.value.isSecret;
     if (mistake && areFlags && !mistake.isWarning) {
       throw new LineError(place(key), `${name} ${mistake.message}`);
@@ -127,7 +130,7 @@ function unknownSetting(name: string, { table, areFlags }: SettingsFile): string
   return `unknown setting ${JSON.stringify(name)}: ${hint}`;
 }
 
-/** A value as the texts of its flag: one for each item of a list, `key=value` for each of a map. */
+/** Converts a value to flag strings: one for each item of a list, and `key=value` for each entry of a map. */
 function textsOf(node: SourceNode, flag: Flag, at: FileLine): string[] {
   const kind = "value" in flag ? flag.value : undefined;
   if (node.type !== "array" && node.type !== "object") return [scalarText(node, at)];
@@ -157,7 +160,7 @@ function isJson(flag: Flag): boolean {
   return "value" in flag && flag.value.inFile === "json";
 }
 
-/** A text, number or boolean as it was written. */
+/** A string, number or boolean, exactly as it was written in the file. */
 function scalarText(node: SourceNode, at: FileLine): string {
   if (node.children !== undefined) {
     throw new LineError(at, "expected a string, not a list or map");
@@ -170,6 +173,6 @@ function scalarText(node: SourceNode, at: FileLine): string {
 
 function withFolder(text: string, flag: Flag, folder: string): string {
   const isPath = "value" in flag && flag.value.inFile === "path" && !["", "none"].includes(text);
-  // The parser of the setting refuses what looks as if a shell should have expanded it.
+  // A path that begins with ~ or $ is left as it is, so that the setting's parser rejects it as unexpanded.
   return isPath && !isAbsolute(text) && !/^[~$]/.test(text) ? join(folder, text) : text;
 }

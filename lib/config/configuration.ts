@@ -1,5 +1,16 @@
 /**
- * The whole configuration of a daemon: its flags, its environment and its files.
+ * Loads the whole configuration of a daemon from its flags, its environment and its files.
+ *
+ * Invariants:
+ * - Each setting is defined once, in `settings_table.ts`. Its flag, environment variable, file key, help
+ *   and reference are all derived from that entry.
+ * - A flag overrides a variable, and a variable overrides a file. Among files, lists are merged, and any
+ *   other value is replaced by the later file.
+ * - Values from all sources are parsed by the same parser, and an error names the source of the bad value.
+ * - `-check-config` never prints a secret value, and a file that contains one must not be readable by
+ *   others.
+ * - A reload applies all reloadable settings or none. All other settings keep their values until a
+ *   restart.
  * @module
  */
 import { isIp } from "../base/address.ts";
@@ -37,11 +48,11 @@ export interface ConfigMachine {
 /** The settings of a daemon, and where they come from. */
 export interface Configuration {
   readonly settings: DaemonSettings;
-  /** The settings that do not have their defaults. */
+  /** The settings that a flag, a variable or a file has set. */
   readonly given: readonly Given[];
   /** The configuration files that were read. */
   readonly files: readonly string[];
-  /** What was accepted but may be meant otherwise, a line for each. */
+  /** One line for each value that was accepted, but is probably a mistake. */
   readonly warnings: readonly string[];
 }
 
@@ -70,7 +81,7 @@ export async function loadConfiguration(
   return { settings, given, files: paths, warnings: [...warnings, ...doubtsOf(settings)] };
 }
 
-/** The files to read, in order: of a folder, `config.yaml` and then those in `config.d` by name. */
+/** The files to read, in order. For a directory, these are `config.yaml` and then `config.d/*` by name. */
 function configPaths(
   named: Given | undefined,
   machine: ConfigMachine,
@@ -114,7 +125,7 @@ async function readFile(
   return values;
 }
 
-/** People do not know what `init` and `join` have written, so its precedence surprises them. */
+/** Warns if the file of `init` and `join` overrides a setting. Users do not expect that file to win. */
 function warnOfReplaced(
   earlier: readonly Given[],
   written: readonly Given[],
@@ -154,7 +165,7 @@ export function describeConfiguration({ given }: Configuration): string {
 const NUMERIC_HOST = /^[\d.]+$/;
 const LIKE_NONE = /(?:^|\/)(?:none|false|off|no|null)$/i;
 
-/** A warning for each value that is valid, but is probably meant otherwise. */
+/** A warning for each value that is valid, but is probably a mistake. */
 function doubtsOf(settings: DaemonSettings): string[] {
   const { tags, peers, bind, advertise, clientBind, http, agentCheck, stateDirectory = "" } =
     settings;
@@ -174,7 +185,7 @@ function doubtsOf(settings: DaemonSettings): string[] {
   }
   const { receivers = [], checkConfig } = settings;
   doubts.push(...receivers.flatMap(({ name, match }) => describeDoubtfulMatch(name, match)));
-  // Only a daemon that runs knows the checks and the members, and names those that are left out.
+  // Only a running daemon can tell which checks and members no receiver matches, so this warning is general.
   if (checkConfig && receivers.length > 0 && receivers.every(({ match }) => match)) {
     doubts.push(
       "every receiver has a match, so other checks and members may alert nobody: " +

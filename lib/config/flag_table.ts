@@ -31,8 +31,8 @@ export interface ValueKind<T> {
   /** Minimum and maximum, as a user types them, such as `1 to 1000`. */
   readonly range?: string;
   /**
-   * Parses what was typed. `earlier` holds the settings of the flags above this one in the table.
-   * Raises `UsageError` or `AddressError` that says what was expected, without the flag's name.
+   * Parses what was typed. `earlier` contains the settings of the flags above this one in the table.
+   * Raises a `UsageError` or `AddressError` that says what was expected, without the flag's name.
    */
   readonly parse: (text: string, earlier: never) => T;
   /**
@@ -40,11 +40,11 @@ export interface ValueKind<T> {
    * Without it, the flag may be given once.
    */
   join?(values: readonly T[]): T;
-  /** For help: the sentence on what `join` does, if it does not add up lists. */
+  /** For help: what repeating the flag does, if it does not simply add more values. */
   readonly repeated?: string;
   /** Whether errors must not repeat a value. */
   readonly isSecret?: true;
-  /** All values, if they are few. */
+  /** All valid values, if the flag is an enumeration. */
   readonly choices?: readonly string[];
   /**
    * How a configuration file may write it. `path`: relative to the file. `map`: also as a map, for
@@ -57,13 +57,13 @@ export interface ValueKind<T> {
 export interface FlagText {
   /** The field of the settings that the flag fills. */
   readonly field: string;
-  /** What the flag does, one or two sentences without its default. */
+  /** What the flag does, without its default, in the markup of `help.ts`. */
   readonly meaning: string;
   /** What a higher and a lower value cost. */
   readonly tradeOff?: string;
   /** Sentences that follow the default in help, each after a space. */
   readonly note?: string;
-  /** Set if no configuration file may hold it. */
+  /** Set if the setting is not allowed in a configuration file. It names the sources that are allowed. */
   readonly only?: "flag" | "flag or variable";
 }
 
@@ -82,15 +82,15 @@ export interface DefaultedFlag extends ValueFlag {
 
 /** A flag whose field is absent unless the flag is given. */
 export interface OptionalFlag extends ValueFlag {
-  /** What applies if it is not given, a phrase for help. */
+  /** Describes the default for help, as a phrase that follows "Default:". */
   readonly unset: string;
 }
 
 /** A flag without a value, or with `=true` or `=false`. */
 export interface Switch extends FlagText {
-  /** What the field holds if the switch is on. */
+  /** The value of the field if the switch is on. */
   readonly on: unknown;
-  /** What the field holds otherwise, of the same type; without it, the field is left alone. */
+  /** The value of the field if the switch is off. Without `off`, the field is then not set. */
   readonly off?: unknown;
 }
 
@@ -126,7 +126,7 @@ export type FlagValue<F> = F extends { readonly value: ValueKind<infer V> } ? V
   : F extends { readonly on: infer On } ? On extends boolean ? boolean : On
   : never;
 
-/** The texts of flags by name, in the order in which they were given; at least one each. */
+/** By flag name: the strings that were given for the flag, in order. Each list has at least one. */
 export type FlagTexts = ReadonlyMap<string, readonly string[]>;
 
 /**

@@ -8,7 +8,7 @@
 import { COMMIT, VERSION } from "../base/version.ts";
 import type { Flag, FlagTable } from "./flag_table.ts";
 
-/** The user asked for help or the version: print the text and exit with status 0. */
+/** The user asked for help or the version. The caller prints the text and exits with code 0. */
 export interface HelpRequest {
   /** The text to print, ending in a newline. */
   readonly help: string;

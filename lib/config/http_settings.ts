@@ -15,7 +15,7 @@ const PUBLIC_URL: ValueKind<string> = {
     const isPlain = url !== null && /^https?:$/.test(url.protocol) &&
       url.href === url.origin + url.pathname && url.href.length <= URL_MAX_LENGTH;
     if (isPlain) return url.href.replace(/\/?$/, "/");
-    // Not quoted: it may hold a password.
+    // The error does not quote the URL, which may contain a password.
     throw new UsageError(
       "expected a URL without user and query, such as https://ops.example/fleet/",
     );

@@ -1,11 +1,11 @@
 /**
- * The files and directories that hold a daemon's keys, tokens and configuration.
+ * The files and directories that contain a daemon's keys, tokens and configuration.
  * @module
  */
 import type { Configuration } from "./configuration.ts";
 import { DEFAULT_CONFIG_FOLDER } from "./settings_table.ts";
 
-/** Where the service of a host has them by default, and where systemd has credentials. */
+/** The default locations of the service's files, and the directories of systemd's credentials. */
 const USUAL = [
   DEFAULT_CONFIG_FOLDER,
   "/var/lib/gossipcheck",
@@ -15,7 +15,7 @@ const USUAL = [
   "/etc/credstore",
 ];
 
-/** The paths that a configuration names, as it names them, and the usual ones. */
+/** The default locations, plus the paths in a configuration, exactly as they are written there. */
 export function ownPathsOf({ settings, files }: Configuration): string[] {
   return [
     ...USUAL,

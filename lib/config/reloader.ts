@@ -29,13 +29,15 @@ const RELOADABLE: readonly string[] = [
 /** The settings that decide whether the daemon keeps the permission to start processes. */
 const OF_PROCESSES: readonly string[] = ["no-actions", "checks", "notify"];
 
-/** Options of a `Reloader`. */
 export interface ReloaderOptions {
   /** The configuration that the daemon started with. */
   readonly configuration: Configuration;
   /** Reads the configuration again. */
   readonly load: () => Promise<Configuration>;
-  /** Resolves when the file system has answered for a file: a read of a hung one would block. */
+  /**
+   * Resolves when the file system has responded for this path. Reading from a hung one would block the
+   * daemon.
+   */
   readonly untilAnswered: (path: string) => Promise<void>;
   /** Whether the daemon still has the permissions that these settings need. */
   readonly isPermitted: (settings: DaemonSettings) => boolean;
@@ -79,7 +81,8 @@ export class Reloader {
     const wanted = await load();
     this.#files = wanted.files;
     for (const message of wanted.warnings) log.write("warn", "doubtful_setting", message);
-    // The keys and peers of another cluster must not meet the state of this one.
+    // Without a restart, the daemon would use the keys and peers of another cluster with the state of this
+    // one.
     if (differences(this.#applied, wanted.given).includes("cluster-id")) {
       throw new UsageError("cluster-id has changed, which needs a restart");
     }

@@ -19,7 +19,7 @@ export function configSchema(): Record<string, unknown> {
   };
 }
 
-/** The schemas of the flags that a file may hold, by name. */
+/** The schemas of the settings that are allowed in a file, by name. */
 export function schemaOfTable(table: FlagTable): Record<string, object> {
   return Object.fromEntries(
     Object.entries(table).filter(([, { only }]) => !only)

@@ -6,11 +6,11 @@ import { UsageError } from "../base/errors.ts";
 import { FlagError } from "../base/flag_errors.ts";
 import type { Flag, FlagTable, FlagTexts } from "./flag_table.ts";
 
-/** The value that one source gives a setting, as the texts of its flag. */
+/** The value that one source gives a setting, as the strings that its flag would take. */
 export interface Given {
   /** The name of the flag. */
   readonly name: string;
-  /** One for each time that the flag would be given. */
+  /** One string for each time that the flag would be given. */
   readonly texts: readonly string[];
   /** For messages: `flag -bind`, `variable GOSSIPCHECK_BIND`, `/etc/x.yaml:3: bind`. */
   readonly source: string;
@@ -27,8 +27,8 @@ export function fromFlags(texts: FlagTexts): Given[] {
 }
 
 /**
- * Runs what uses the settings. Its `FlagError` then names the line or the variable that has given the
- * value, in place of a flag that nobody typed.
+ * Runs `use`. If that throws a `FlagError` for a value from a file or a variable, the error is rewritten
+ * to name that file line or variable, because the user never typed the flag.
  */
 export async function namingSources<T>(given: readonly Given[], use: () => T): Promise<Awaited<T>> {
   try {
@@ -40,12 +40,12 @@ export async function namingSources<T>(given: readonly Given[], use: () => T): P
   }
 }
 
-/** Gets a line about a setting that is accepted, but may be meant otherwise. */
+/** Receives a warning about a setting that is accepted, but is probably a mistake. */
 export type WarnOfSetting = (message: string) => void;
 
 /**
- * Warns of a setting without a value, as a template with an unset variable leaves it. A list that is
- * empty by default is as it was written.
+ * Warns of a setting without a value, which typically comes from a template with an unset variable. There
+ * is no warning for a list whose default is empty, because a blank value then means just that.
  */
 export function warnOfBlank(source: string, flag: Flag, warn: WarnOfSetting): void {
   if (takesList(flag) && "default" in flag && flag.default === "") return;
@@ -62,7 +62,7 @@ export function fromVariables(
     const source = `variable ${variableOf(name)}`;
     const text = flag.only === "flag" ? undefined : variable(variableOf(name));
     if (text === "") warnOfBlank(source, flag, warn);
-    // The files of variables of systemd and Docker have no comments at the end of a line.
+    // The environment files of systemd and Docker do not support comments at the end of a line.
     if (text && /\s#/.test(text) && !text.startsWith("[")) {
       warn(`${source} has a "#", which is part of its value: put a comment on a line of its own`);
     }
@@ -89,8 +89,8 @@ export function mergeFiles(table: FlagTable, files: readonly (readonly Given[])[
 }
 
 /**
- * The values that count, of sources in the order of their precedence. Settings that fill the same
- * field override each other: `-cli-bind` wins over `no-cli: true` in a file.
+ * The effective values. `layers` are the sources, with the highest precedence first. Settings that fill
+ * the same field override each other: `-cli-bind` wins over `no-cli: true` in a file.
  */
 export function effective(table: FlagTable, layers: readonly (readonly Given[])[]): Given[] {
   const taken = new Set<string | undefined>();

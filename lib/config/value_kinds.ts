@@ -148,7 +148,7 @@ export const VARIABLE_NAMES: ValueKind<readonly string[]> = {
   join: (lists) => lists.flat(),
 };
 
-/** Variables of check files, each as `name=value`; a value may hold anything. */
+/** Variables of check files, each as `name=value`. The value may contain any characters. */
 export const VARIABLE_VALUES: ValueKind<Readonly<Record<string, string>>> = {
   placeholder: "NAME=VALUE",
   parse: (text) => {
@@ -210,9 +210,7 @@ export const NODE_NAME_SETTING: ValueKind<string> = {
   },
 };
 
-/**
- * The name of a signing key: as `NODE_NAME_SETTING`, one word, because it begins a line of `-trusted-keys`.
- */
+/** The name of a signing key. It must be one word, because it begins a line in the `-trusted-keys` file. */
 export const SIGNER_NAME: ValueKind<string> = {
   placeholder: "NAME",
   parse: (text) => {
@@ -232,7 +230,7 @@ export const LABEL: ValueKind<string> = {
   },
 };
 
-/** A text that may be a secret: not empty, and never repeated in an error. */
+/** A string that may be a secret. It must not be empty, and errors never quote it. */
 export function secretText(options: { readonly placeholder: string }): ValueKind<string> {
   return {
     placeholder: options.placeholder,
@@ -274,7 +272,10 @@ export const DIRECTORY_OR_NONE: ValueKind<string> = {
   parse: (text) => parsePath(text, { expected: "a directory, or none" }),
 };
 
-/** Under its permission set, a program cannot open a standard stream by its path. */
+/**
+ * A path, or `-`. Paths such as /dev/stdin become `-`, because the program's Deno permissions do not allow
+ * opening them.
+ */
 function dashOrFile(names: readonly string[]): ValueKind<string> {
   const paths = names.flatMap((name) => [`/dev/${name}`, `/proc/self/${name}`]);
   return {

@@ -39,9 +39,9 @@ const KEYS = {
 export type ClusterFiles = Pick<ConfigMachine, "variable" | "kindOf" | "list" | "read">;
 
 /**
- * The settings with what the variables and the cluster add: a flag wins over both, and `-cluster` or
- * `-server` over both variables. In `-nodes`, `eu/web-1` is `web-1` of the cluster `eu`. Rejects with
- * `UsageError`.
+ * Completes the settings from the environment variables and the cluster file. Flags override both. If
+ * `-cluster` or `-server` is given, both variables are ignored. In `-nodes`, `eu/web-1` means the member
+ * `web-1` of the cluster `eu`. Rejects with `UsageError`.
  */
 export async function withCluster(
   settings: ClientSettings,
@@ -75,9 +75,9 @@ export async function withCluster(
 }
 
 /**
- * The clusters that a list, a pattern or `all` selects, in the order given; undefined for one name or
- * none. The form decides and not the number, so that a script gets the same output from one match as
- * from many. Raises `UsageError`.
+ * The clusters that a list, a pattern or `all` selects, in the order given. Undefined if `-cluster` is a
+ * single name or is absent. A pattern counts as several clusters even if it matches only one, so that the
+ * output format of a script does not depend on the number of matches. Raises `UsageError`.
  */
 export function selectClusters(
   settings: ClientSettings,
@@ -135,8 +135,9 @@ export function selectClusters(
 }
 
 /**
- * Opens several clusters. For a question, one whose file, token or certificate cannot be read gets a
- * client that says so, and the others answer. Rejects with `UsageError`.
+ * Opens several clusters. For a read-only command, a cluster whose file, token or certificate cannot be
+ * read gets a client that reports that error, so that the other clusters still answer. Rejects with
+ * `UsageError`.
  */
 export async function openClusters(
   typed: ClientSettings,
@@ -165,7 +166,7 @@ export async function openClusters(
   return accesses;
 }
 
-/** How the command, or its step, works on several clusters; undefined if it does not. */
+/** How the command or its subcommand works on several clusters; undefined if it does not support that. */
 function findClustersUse({ command, argument = "" }: ClientSettings) {
   const { steps, onClusters } = COMMANDS[command]!;
   return steps?.[argument]?.onClusters ?? onClusters;
@@ -212,7 +213,7 @@ async function readCluster(
   }
   const { parseConfigFile } = await import("../../config/config_file.ts");
   const given = await parseConfigFile(path, files.read(path), KEYS, warn);
-  // The default would send to the cluster of this host what is meant for another.
+  // With the default server, a command for another cluster would go to the cluster of this host.
   if (!given.some(({ name }) => name === "server")) {
     throw new UsageError(`${path} names no daemon: add a line such as "server: tls://web-1"`);
   }
@@ -230,7 +231,7 @@ export function clusterNames(files: ClusterFiles): string[] {
   return listFiles(files).flatMap((file) => /^(.+)\.yaml$/.exec(file)?.[1] ?? []).sort();
 }
 
-/** Without hidden files, such as the lock of an editor. */
+/** The files in the directory of clusters, without hidden files such as an editor's lock file. */
 function listFiles(files: ClusterFiles): readonly string[] {
   const folder = clustersFolder(files);
   return files.kindOf(folder) === "folder"
@@ -238,7 +239,10 @@ function listFiles(files: ClusterFiles): readonly string[] {
     : [];
 }
 
-/** By the XDG Base Directory Specification, which ignores a relative path. */
+/**
+ * The directory of cluster files. As the XDG specification requires, a relative XDG_CONFIG_HOME is
+ * ignored.
+ */
 function clustersFolder({ variable }: ClusterFiles): string {
   const [config, home] = ["XDG_CONFIG_HOME", "HOME"].map(variable);
   if (config?.startsWith("/")) return `${config}/gossipcheck/clusters`;

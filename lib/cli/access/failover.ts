@@ -10,7 +10,7 @@ import { onAbort } from "../../runtime/on_abort.ts";
 import type { Timers } from "../../runtime/runtime.ts";
 import type { ServerAddress } from "../flag_values.ts";
 
-/** How long a daemon is tried alone, before the next one is tried beside it (as in RFC 8305). */
+/** How long to try one daemon before also trying the next one in parallel (as in RFC 8305). */
 const HEAD_START_MS = 1_000;
 
 /** One of the daemons. */
@@ -20,12 +20,13 @@ export interface ListedDaemon {
 }
 
 /**
- * Asks the first daemon that accepts a connection, and another one when that is gone. No request is sent
- * twice. After a request that may write, it stays with that daemon, which is the origin of the change.
+ * Uses the first daemon that accepts a connection, and switches to another if that daemon goes down. No
+ * request is sent twice. After a request that may write, the client stays with the same daemon, because
+ * that daemon is the origin of the change.
  */
 export class FailoverClient {
   readonly #timers: Timers;
-  /** The one in use comes first. */
+  /** All daemons, with the daemon in use first. */
   #daemons: readonly ListedDaemon[];
   #choosing: Promise<ListedDaemon> | undefined;
   #origin: ListedDaemon | undefined;
@@ -49,7 +50,7 @@ export class FailoverClient {
     yield* daemon.client.request(source, options);
   }
 
-  /** Requests that are made together share one choice. */
+  /** Chooses a daemon. Concurrent requests share one attempt to connect. */
   #choose(signal: AbortSignal): Promise<ListedDaemon> {
     signal.throwIfAborted();
     this.#choosing ??= this.#connect().finally(() => this.#choosing = undefined);

@@ -59,7 +59,7 @@ export async function readOperatorKey(source: string, sources: KeySources): Prom
   };
 }
 
-/** Others may read the file of a public key. */
+/** Reads a key file. Unlike a private key, a public key may be readable by other users. */
 async function readKeyText(path: string, { readInput, readSecret }: KeySources): Promise<string> {
   if (path.endsWith(".pub")) {
     const { text } = decodeText((await readInput(path, PUBLIC_FILE_MAX_BYTES)).bytes);

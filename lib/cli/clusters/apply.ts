@@ -10,7 +10,7 @@ import { deriveContext } from "../commands/derived_context.ts";
 import { listSites } from "./each_cluster.ts";
 import { changeWithOutputs, indentBelow, printWithVerdict } from "./outputs.ts";
 
-/** Applies the file to each cluster. Returns the exit status. */
+/** Applies the file to each cluster. Returns the exit code. */
 export async function applyToClusters(
   context: CommandContext,
   planner: ChangePlanner,
@@ -28,13 +28,13 @@ export async function applyToClusters(
   const parts = await changeWithOutputs(once, {
     sites: listSites(context),
     planner,
-    // A member that is down gets the change when it returns, and stops no stage either.
+    // Only a failure stops the later clusters. A member that is down just gets the change when it returns.
     stopsAt: isStaged ? ({ verdict }) => verdict === "fail" : undefined,
   }, indentBelow);
   return printWithVerdict(context, parts);
 }
 
-/** Plans the file on all clusters at once, or deploys it to one after the other. Returns the exit status. */
+/** Plans the file on all clusters at once, or deploys it to one after the other. Returns the exit code. */
 export async function deployToClusters(
   context: CommandContext,
   planner: ChangePlanner,

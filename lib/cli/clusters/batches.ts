@@ -32,7 +32,7 @@ import type { ChangePlanner } from "../commands/planned_change.ts";
 import { changeWithOutputs, printOutputs } from "./outputs.ts";
 import { selectSites } from "./selection.ts";
 
-/** Sends the batch to each cluster. Returns the exit status. */
+/** Sends the batch to each cluster. Returns the exit code. */
 export async function sendToClusters(
   context: CommandContext,
   planner: ChangePlanner,
@@ -82,7 +82,7 @@ function collectReport(
 ): ChangeCollector<BatchReport> {
   const cluster = context.settings.cluster!;
   const { output, quiet, rollout, strict, dryRun } = settings;
-  // It has what has arrived, also if the daemon is lost.
+  // Collects the results separately, so that they can be shown even if the connection to the daemon is lost.
   const builder = new ReportBuilder({ strict });
   let report: BatchReport | undefined;
   const client: Requester = {
@@ -109,7 +109,7 @@ function collectReport(
     if (report === undefined) {
       return { cluster, gap, report: builder.batchId ? builder.report({ dryRun }) : undefined };
     }
-    // The report comes after the last cluster, which may be hours away.
+    // Print a summary now, because the full report comes only after the last cluster, which may take hours.
     if (rollout && output === "text" && !quiet && progress.context.terminal) {
       print(`${countLine(cluster, report, "member")}\n`);
     }
@@ -122,7 +122,7 @@ function resultLines(arrived: readonly ArrivedResults[]): object[] {
   return arrived.flatMap((each) => each.results.map((result) => resultRecord(result, each)));
 }
 
-/** Prints the report on all clusters. Returns the exit status. */
+/** Prints the report on all clusters. Returns the exit code. */
 function printJoined(
   context: CommandContext,
   sites: readonly Site[],

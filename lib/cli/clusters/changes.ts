@@ -1,7 +1,7 @@
 /**
- * The order of a change on several clusters. It is first planned on all, so that a usage error or a
- * role that is too low on one sends nothing to any. Then it goes to all at once, or, if it has stages, to
- * one after the other.
+ * Coordinates a change on several clusters. The change is first planned on all of them, so that nothing is
+ * sent if any cluster has a usage error or a token with too few permissions. It is then sent to all
+ * clusters at once or, if it has stages, to one cluster after another.
  * @module
  */
 import { roleRefusal } from "../../access/caller.ts";
@@ -22,11 +22,11 @@ import type { ChangePlanner, PlannedChange } from "../commands/planned_change.ts
 import { allClusters, attempt, printShared, requireNoRefusal, type Site } from "./each_cluster.ts";
 import { identifyClusters, type Identity, readCaller } from "./identity.ts";
 
-/** Collects what a change puts out on one cluster. */
+/** Collects the output of a change on one cluster. */
 export interface ChangeCollector<T> {
   /** The context in which the change is planned and sent. */
   readonly context: CommandContext;
-  /** Makes the cluster's part from the exit status of the change, or from its gap. */
+  /** Builds the cluster's result from the exit code of the change, or from the reason why there is none. */
   finish(sent: ClusterPart<number>): ClusterPart<T>;
 }
 
@@ -36,11 +36,17 @@ export interface ClustersChange<T> {
   readonly planner: ChangePlanner;
   /** Called for each plan, with the context of its cluster. */
   readonly collect: (context: CommandContext) => ChangeCollector<T>;
-  /** The clusters that an earlier question has not reached. */
+  /** The clusters that were unreachable for an earlier request of this command. */
   readonly unreached?: readonly ClusterPart<unknown>[];
-  /** Compares the target with a cluster that is back by its turn. Raises what `attempt` makes a gap. */
+  /**
+   * Resolves the target on a cluster that was unreachable at first, but is back when its turn comes. May
+   * raise the errors that `attempt` catches.
+   */
   readonly selectLate?: (site: Site) => Promise<Site>;
-  /** Present if the change has stages: whether it has failed on a cluster, so that no further one starts. */
+  /**
+   * Present if the change has stages. Says whether it has failed on a cluster, which stops the later
+   * clusters.
+   */
   readonly stopsAt?: ((report: T) => boolean) | undefined;
 }
 
@@ -104,7 +110,7 @@ async function planSite<T>(
   return { ...plan, send: async () => finish(await attempt({ cluster, context }, plan.send)) };
 }
 
-/** Raises `UsageError` if the daemon would refuse the change for the role of its token. */
+/** Raises `UsageError` if the token's permissions do not allow the change. */
 async function requireRole(identity: Identity, needs: PlannedChange["needs"]): Promise<void> {
   if (needs === undefined) return;
   const caller = await readCaller(identity);
@@ -150,8 +156,9 @@ async function sendInTurn<T extends { readonly verdict: Verdict }>(
 }
 
 /**
- * The plan to send when a cluster's turn has come. After the `last` change, which may have taken hours,
- * it is made anew, and waits for that change's delay unless it changes nothing.
+ * The plan to send when a cluster's turn has come. If an earlier cluster was changed (`last`), hours may
+ * have passed, so the plan is made again. Before that, the stage delay of `last` is awaited, except if
+ * there is nothing to change on this cluster.
  */
 async function planAtTurn<T>(
   context: CommandContext,
@@ -188,7 +195,7 @@ async function planAgain<T>(
     if (gap !== undefined) {
       const others = sites.filter((_, other) => other < index || !plans[other]!.gap);
       const lost = (await identifyClusters([...others, site])).at(-1)!.gap;
-      // Without its identity, it may be a cluster that has had the change.
+      // If it cannot be identified, it may be the same cluster as one that has already been changed.
       if (lost !== undefined) throw new UnreachableError(lost.reason!);
       selected = await selectLate?.(site) ?? site;
     }
@@ -207,7 +214,9 @@ function withoutRepeats(context: CommandContext, shown: readonly string[]): Comm
   return deriveContext(context, { printError });
 }
 
-/** The interruption, between the verdicts of the clusters that have ended and those not started. */
+/**
+ * Extends the message of an interruption with the clusters that are done, and those that were not started.
+ */
 function namingOthers(
   { message }: Interrupted,
   ended: readonly ClusterPart<{ readonly verdict: Verdict }>[],

@@ -12,7 +12,7 @@ const send: Run = async (...args) => (await import("./batches.ts")).sendToCluste
 const deploy: Run = async (...args) => (await import("./apply.ts")).deployToClusters(...args);
 const lists = () => import("./lists.ts");
 
-/** Has each command whose definition, or one of whose steps, has `onClusters`. */
+/** Must have an entry for each command that sets `onClusters`, itself or in a subcommand. */
 const CODE: Readonly<Record<string, Run>> = {
   status: async (context) => (await import("./status.ts")).showClustersStatus(context),
   history: async (context) => (await lists()).showClustersHistory(context),
@@ -31,7 +31,7 @@ const CODE: Readonly<Record<string, Run>> = {
   deploy,
 };
 
-/** Runs the command on all of `context.clusters`, with its planner if it has one. Returns the exit status. */
+/** Runs the command on all of `context.clusters`, with its planner if it has one. Returns the exit code. */
 export function runOnClusters(
   context: CommandContext,
   planner: ChangePlanner | undefined,

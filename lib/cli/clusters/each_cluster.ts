@@ -1,6 +1,15 @@
 /**
- * Runs a command on each of several clusters. Each gets a context of its own, in which the command
- * works as it does on one cluster: with that cluster's client, and its name before each message.
+ * Runs a command on each of several clusters. Each cluster gets its own context, with its own client and
+ * with its name before each message. In that context, the command works as it does on a single cluster.
+ *
+ * Invariants:
+ * - Only the client knows of several clusters. No daemon is told about another cluster.
+ * - A cluster without a result appears in the output as a "gap" with its reason, and is never just
+ *   omitted.
+ * - A change is planned on all reachable clusters before it is sent to any (`changes.ts`).
+ * - Two cluster files that lead to the same cluster are an error, so no change is made twice
+ *   (`identity.ts`).
+ * - Each input, such as stdin or a check file, is read once and shared by all clusters.
  * @module
  */
 import { UnreachableError, UsageError } from "../../base/errors.ts";
@@ -79,8 +88,8 @@ function withClusterName(cluster: string, text: string): string {
 }
 
 /**
- * Does some work on one cluster. An error of the cluster or of the command line becomes its gap.
- * Raises `Interrupted`, with the name of the cluster in its message.
+ * Runs `work` on one cluster. An `UnreachableError` or a `UsageError` is returned as the cluster's `gap`,
+ * the reason why it has no report. Raises `Interrupted`, with the name of the cluster in its message.
  */
 export async function attempt<T>(
   { cluster, context }: Site,
@@ -102,7 +111,9 @@ export async function attempt<T>(
   }
 }
 
-/** Waits for all, so that after Control-C each cluster says what it leaves running. */
+/**
+ * Like `Promise.all`, but lets all work settle, so that after Control-C each cluster says what still runs.
+ */
 export async function allClusters<T>(work: readonly Promise<T>[]): Promise<T[]> {
   const ends = await Promise.allSettled(work);
   const errors = ends.flatMap((end) => end.status === "rejected" ? [end.reason] : []);
@@ -111,7 +122,7 @@ export async function allClusters<T>(work: readonly Promise<T>[]): Promise<T[]> 
     new Interrupted(errors.map(({ message }) => message).filter(Boolean).join("\ngcheck: "));
 }
 
-/** Asks all clusters at once. Raises `UsageError` if each that was asked has refused. */
+/** Queries all clusters at once. Raises `UsageError` if every queried cluster has refused. */
 export async function askAll<T>(
   sites: readonly Site[],
   work: (context: CommandContext) => Promise<T>,
@@ -123,7 +134,7 @@ export async function askAll<T>(
   return parts;
 }
 
-/** Raises `UsageError` if a cluster has refused the command line. It names them unless all did. */
+/** Raises `UsageError` if a cluster has refused the command. If only some refused, the error names them. */
 export function requireNoRefusal(parts: readonly ClusterPart<unknown>[]): void {
   const refused = parts.filter(({ gap }) => gap?.state === "refused");
   if (refused.length === 0) return;
@@ -132,7 +143,7 @@ export function requireNoRefusal(parts: readonly ClusterPart<unknown>[]): void {
   throw new UsageError(same.length === parts.length ? reason : `${listClusters(same)}: ${reason}`);
 }
 
-/** Prints the messages of clusters to stderr, each once; without their names if all have it. */
+/** Prints each distinct message of the clusters to stderr. A message that all clusters have gets no names. */
 export function printShared(
   { printError }: CommandContext,
   all: readonly { readonly cluster: string; readonly lines: readonly string[] }[],
@@ -155,8 +166,8 @@ export function askMembers(sites: readonly Site[]): Promise<ClusterPart<MemberIn
 }
 
 /**
- * What is probably mistyped in the conditions of a target, judged by the members of all clusters that
- * have answered; undefined if nothing is.
+ * Describes a probable typo in the conditions of the target, based on the members of all clusters that
+ * have answered. Undefined if there is none.
  */
 export function findMistyped(
   { settings: { target: { where } } }: CommandContext,
@@ -174,17 +185,20 @@ export function namesMembers({ settings }: CommandContext): boolean {
   return settings.target.nodes?.some((name) => !isPattern(name)) ?? false;
 }
 
-/** Raises `UsageError` for a name of `-nodes` that no cluster has, if all that may have it have answered. */
+/**
+ * Raises `UsageError` for a name in `-nodes` that no cluster has. A name is not checked if it could belong
+ * to a cluster that has not answered.
+ */
 export function requireKnownMembers(
   context: CommandContext,
   parts: readonly ClusterPart<readonly Pick<MemberInfo, "name">[]>[],
 ): void {
   if (!namesMembers(context)) return;
   const isOf = (name: string, cluster: string) => name.startsWith(qualifyName(cluster, ""));
-  const silent = parts.filter(({ gap }) => gap && gap.state !== "not_selected");
+  const unanswered = parts.filter(({ gap }) => gap && gap.state !== "not_selected");
   const nodes = context.settings.target.nodes!.filter((name) => {
     const owner = parts.find(({ cluster }) => isOf(name, cluster));
-    return owner ? !silent.includes(owner) : silent.length === 0;
+    return owner ? !unanswered.includes(owner) : unanswered.length === 0;
   });
   const members = parts.flatMap(({ cluster, report = [] }) =>
     report.flatMap(({ name }) => [{ name }, { name: qualifyName(cluster, name) }])

@@ -10,13 +10,13 @@ import { listSites } from "./each_cluster.ts";
 import { changeWithOutputs, indentBelow, printWithVerdict } from "./outputs.ts";
 import { selectSites } from "./selection.ts";
 
-/** Fetches from all clusters at once. Returns the exit status. */
+/** Fetches from all clusters at once. Returns the exit code. */
 export async function fetchFromClusters(
   context: CommandContext,
   planner: ChangePlanner,
 ): Promise<number> {
   const { secondArgument: path = "" } = context.settings;
-  // The command says that the folder is missing.
+  // Let the planner raise its usage error for the missing folder.
   if (path === "") return await (await planner(context)).send();
   const selection = await selectSites(context, listSites(context));
   const folder = await context.openDownloadFolder(path);

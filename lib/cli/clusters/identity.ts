@@ -1,5 +1,5 @@
 /**
- * Finds two cluster files that reach one cluster, and the role of each token.
+ * Detects two cluster files that lead to the same cluster, and finds the permissions of each token.
  * @module
  */
 import { type Caller, OWNER, ROLES } from "../../access/caller.ts";
@@ -18,10 +18,12 @@ const COMPARED_EVENTS = 20;
 /** What a daemon says about its cluster and the client. */
 export interface Identity {
   readonly context: CommandContext;
-  /** Absent, like `caller`, if its release does not say. */
+  /** Absent, like `caller`, if the daemon's release does not support the request `identity`. */
   readonly sessions?: ReadonlySet<string>;
   readonly caller?: Caller;
-  /** Set if it did not answer a question of the comparison, so that it may be any cluster. */
+  /**
+   * Set if the daemon failed to answer during the comparison, so that its cluster could not be identified.
+   */
   gap?: ClusterGap;
 }
 
@@ -35,7 +37,7 @@ export async function identifyClusters(sites: readonly Site[]): Promise<ClusterP
   );
   const compare = async (a: Identity, b: Identity) => {
     if (serverOf(a) === serverOf(b)) return true;
-    // Names and private addresses may be equal in two clusters; their past is not.
+    // Two clusters may have the same member names and private addresses, so compare their histories too.
     const [ofA, ofB] = await Promise.all([members(a), members(b)]);
     const node = ofA.keys().find((name) => ofA.get(name) === ofB.get(name));
     if (node === undefined) return false;
@@ -63,7 +65,7 @@ export async function identifyClusters(sites: readonly Site[]): Promise<ClusterP
   );
 }
 
-/** As `askAll`, and in the same round trip. Raises `UsageError` if two sites are one cluster. */
+/** Like `askAll`, but also identifies the clusters. Raises `UsageError` if two of them are the same. */
 export async function askDistinct<T>(
   sites: readonly Site[],
   work: (context: CommandContext) => Promise<T>,
@@ -110,13 +112,16 @@ async function readMembers(identity: Identity): Promise<Map<string, string>> {
 async function readEvents(identity: Identity, node: string): Promise<string[]> {
   const query = { sinceMs: 0, nodes: [node] };
   const history = await ask(identity, (context) => apiOf(context).history(query));
-  // Two daemons may hear from different observers, and tokens of two roles see different results.
+  // Compare only what any daemon and any token would report alike: observers and results may differ.
   return (history?.events ?? [])
     .filter((event) => event.type !== "member" || event.seenBy.includes(node))
     .map(({ type, atMs }) => `${type} ${atMs}`);
 }
 
-/** The batches and, for an admin, the tokens: a cluster without schedules has no events. */
+/**
+ * The batches and (for an admin) the tokens. They identify a cluster without schedules, which has no
+ * events.
+ */
 async function readMade(identity: Identity): Promise<string[]> {
   const [batches, tokens] = await Promise.all([
     ask(identity, (context) => apiOf(context).ask({ type: "batches" })),

@@ -44,13 +44,13 @@ import { indentBelow, joinTexts, passingParts, printClusters } from "./outputs.t
 import { withOwnNames } from "./selection.ts";
 import { UsageError } from "../../base/errors.ts";
 
-/** Shows the members of all clusters. Returns the exit status. */
+/** Shows the members of all clusters. Returns the exit code. */
 export async function listClustersMembers(context: CommandContext): Promise<number> {
   const parts = await selectMembers(context, listSites(context));
   return printJoined(context, passingParts(parts, membersOutput), membersOutput(joinNamed(parts)));
 }
 
-/** Shows the facts, or the inventory, of all clusters. Returns the exit status. */
+/** Shows the facts, or the inventory, of all clusters. Returns the exit code. */
 export async function showClustersFacts(context: CommandContext): Promise<number> {
   const sites = listSites(context);
   const parts = await selectMembers(context, sites);
@@ -74,7 +74,7 @@ export async function showClustersFacts(context: CommandContext): Promise<number
   return printJoined(context, records, inventoryOutput(joinNamed(read), columns));
 }
 
-/** Shows the schedules of all clusters, equal lists once. Returns the exit status. */
+/** Shows the schedules of all clusters, equal lists once. Returns the exit code. */
 export async function listClustersSchedules(context: CommandContext): Promise<number> {
   const parts = await askDistinct(listSites(context), (own) => apiOf(own).schedules());
   const texts = (options: TextOptions) => {
@@ -110,7 +110,7 @@ async function selectMembers(
   }));
 }
 
-/** What all clusters have listed, each with its cluster before its name. */
+/** The items of all clusters in one list, with names of the form `CLUSTER/NAME`. */
 function joinNamed<T extends { readonly name: string }>(
   parts: readonly ClusterPart<readonly T[]>[],
 ): T[] {
@@ -119,7 +119,7 @@ function joinNamed<T extends { readonly name: string }>(
   );
 }
 
-/** Prints the records of the clusters, or the `joined` text or rows. Returns the exit status. */
+/** Prints the records of the clusters, or the `joined` text or rows. Returns the exit code. */
 function printJoined(
   context: CommandContext,
   parts: readonly ClusterPart<ClusterJson>[],
@@ -131,7 +131,7 @@ function printJoined(
   return clustersRecord(parts).exit_status;
 }
 
-/** Shows the events of all clusters in the order of their times. Returns the exit status. */
+/** Shows the events of all clusters in the order of their times. Returns the exit code. */
 export async function showClustersHistory(context: CommandContext): Promise<number> {
   const { argument: check, showsFiles } = context.settings;
   if (showsFiles) throw new UsageError("history -diff asks one cluster: name it with -cluster");
@@ -148,7 +148,8 @@ export async function showClustersHistory(context: CommandContext): Promise<numb
       return { ...part, report: [...report, ...past] };
     }),
   );
-  // Before the first event of a cluster that has left some out, the joined history would have holes.
+  // If a cluster's history was truncated, cut all histories at the same time, so that the result has no
+  // holes.
   const fromMs = Math.max(
     0,
     ...found.map(({ report }) => report?.more ? report.events[0]?.atMs ?? 0 : 0),

@@ -1,5 +1,6 @@
 /**
- * Joins the outputs that are no reports, such as those of `apply` and `-no-wait`.
+ * Joins the outputs of several clusters that are not check reports, such as those of `apply` and
+ * `-no-wait`.
  * @module
  */
 import { EXIT_STATUS } from "../../base/errors.ts";
@@ -23,7 +24,7 @@ import { Interrupted } from "../commands/interrupted.ts";
 import { RedrawnLines } from "../redrawn_lines.ts";
 import { changeClusters, type ChangeCollector, type ClustersChange } from "./changes.ts";
 
-/** What a command has put out on one cluster. */
+/** The output of a command on one cluster. */
 export interface ClusterOutput extends ClusterJson {
   /** The text that is not printed yet. */
   readonly text: string;
@@ -38,8 +39,8 @@ export function indentBelow(clusters: string, text: string): string {
 }
 
 /**
- * Makes a change, and keeps the output of each cluster. A change in stages prints its text as it comes.
- * After Control-C, it prints the text that it has kept.
+ * Makes a change, and collects the output of each cluster. A change in stages prints its text as it is
+ * produced. After Control-C, the text that was collected so far is printed.
  */
 export async function changeWithOutputs(
   context: CommandContext,
@@ -107,7 +108,7 @@ function outputPart(
   return { ...part, report: { verdict, text, document: last?.document ?? {}, lines } };
 }
 
-/** The texts of clusters, equal ones once. */
+/** Joins the texts of the clusters. Clusters with the same text share one copy. */
 export function joinTexts(
   all: readonly { readonly cluster: string; readonly text: string }[],
   layOut: LayOut,
@@ -116,7 +117,7 @@ export function joinTexts(
   return Array.from(byText, ([text, same]) => text && layOut(listClusters(same), text)).join("");
 }
 
-/** Prints the outputs below their clusters, and for text a line with the verdict. Returns the exit status. */
+/** Prints the outputs below their clusters, and for text a line with the verdict. Returns the exit code. */
 export function printWithVerdict(
   context: CommandContext,
   parts: readonly ClusterPart<ClusterOutput>[],
@@ -128,7 +129,7 @@ export function printWithVerdict(
   return exitStatus;
 }
 
-/** Prints the outputs of all clusters, equal texts once as `layOut` says. Returns the exit status. */
+/** Prints the outputs of all clusters, equal texts once as `layOut` says. Returns the exit code. */
 export function printOutputs(
   context: CommandContext,
   parts: readonly ClusterPart<ClusterOutput>[],
@@ -138,7 +139,7 @@ export function printOutputs(
   return printClusters(context, parts, () => joinTexts(texts, layOut));
 }
 
-/** The answers of clusters to a question, each as the JSON of its output. */
+/** Converts each cluster's answer to a read-only request into its JSON output, with the verdict `pass`. */
 export function passingParts<T>(
   parts: readonly ClusterPart<T>[],
   makeOutput: (answer: T) => Output,
@@ -151,8 +152,8 @@ export function passingParts<T>(
 }
 
 /**
- * Prints the text on all clusters and then their gaps, or their records. Returns the exit status.
- * `lines` replaces those of the clusters in `-output jsonl`.
+ * Prints the joined text, followed by the clusters that have no result, or else the JSON records. With
+ * `-output jsonl`, it prints `lines`. Returns the exit code.
  */
 export function printClusters(
   context: CommandContext,

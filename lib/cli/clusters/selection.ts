@@ -21,9 +21,10 @@ interface Selection {
 }
 
 /**
- * Gives each cluster the names that it has, and leaves out those of which the target selects no member.
- * Raises `UsageError` if it selects none at all, or is probably mistyped. With `dividesPatterns`, a
- * cluster does not get a pattern that matches only in others.
+ * Restricts `-nodes` for each cluster to that cluster's own members, and skips the clusters in which the
+ * target selects no member. With `dividesPatterns`, a cluster also does not get a pattern that matches
+ * only in other clusters. Raises `UsageError` if the target selects no member at all, or is probably
+ * mistyped.
  */
 export async function selectSites(
   context: CommandContext,
@@ -41,7 +42,7 @@ export async function selectSites(
     const mistyped = checksConditions ? findMistyped(context, members) : undefined;
     if (mistyped !== undefined) refuseOrWarn(context, mistyped);
   };
-  // A target that selects nobody here may be meant for a cluster that is not reached.
+  // A target that selects no member so far may be meant for a cluster that is unreachable.
   checkTarget(selectsAny || unreached.length === 0);
   if (unreached.length === 0 && !selectsAny) {
     throw new UsageError("the target names no member of any cluster; list-members shows them all");
@@ -63,7 +64,10 @@ export async function selectSites(
   };
 }
 
-/** Raises `UnreachableError` if the daemon has not joined, and the target may mean members that it lacks. */
+/**
+ * Raises `UnreachableError` if the daemon has not joined its cluster, and so may not know the targeted
+ * members.
+ */
 async function readSelection(context: CommandContext): Promise<Selection> {
   const [api, { target }] = [apiOf(context), context.settings];
   const members = await api.members();
@@ -77,8 +81,8 @@ async function readSelection(context: CommandContext): Promise<Selection> {
 }
 
 /**
- * A site whose `-nodes` has only the patterns and the names of its own members, if those are known.
- * It lacks the patterns that match only others of `everyone`.
+ * The site with `-nodes` reduced to its own members, if those are known. A pattern is kept, except if it
+ * matches members in `everyone` but none in this cluster.
  */
 function withSelection(
   site: Site,

@@ -27,7 +27,7 @@ import {
 } from "./outputs.ts";
 import { selectSites } from "./selection.ts";
 
-/** Carries out the step that the argument names. Returns the exit status. */
+/** Runs the subcommand. Returns the exit code. */
 export async function silenceClusters(context: CommandContext): Promise<number> {
   const { argument: step, secondArgument: start = "" } = context.settings;
   const sites = listSites(context);

@@ -27,7 +27,7 @@ import {
 } from "./each_cluster.ts";
 import { askDistinct } from "./identity.ts";
 
-/** Shows the status of all clusters, once or until Control-C. Returns the exit status. */
+/** Shows the status of all clusters, once or until Control-C. Returns the exit code. */
 export function showClustersStatus(context: CommandContext): Promise<number> {
   const sites = listSites(context);
   let isChecked = false;
@@ -41,7 +41,7 @@ export function showClustersStatus(context: CommandContext): Promise<number> {
   });
 }
 
-/** A cluster does not count if it has joined, and the target selects none of its members. */
+/** Marks a cluster as not selected if its daemon has joined, and the target selects none of its members. */
 function withSelection(
   { settings: { target } }: CommandContext,
   part: ClusterPart<FleetStatus>,
@@ -52,7 +52,7 @@ function withSelection(
   return isEmpty && hasTarget ? { cluster, gap: { state: "not_selected" } } : part;
 }
 
-/** Asks for the members only if the target may be mistyped: their lists are long. */
+/** Validates the target. Member lists are long, so they are requested only if the target may be mistyped. */
 async function checkTarget(
   context: CommandContext,
   sites: readonly Site[],

@@ -18,7 +18,7 @@ interface AddedChecks {
   readonly format: Language;
 }
 
-/** Prints a check of each thing, or adds it to the file. Returns the exit status. */
+/** Generates a check for each name, and prints it or appends it to the file. Returns the exit code. */
 export async function add(context: CommandContext): Promise<number> {
   const { settings, runner, printError } = context;
   const { words: [word = "", ...things] = [], files: [path] = [] } = settings;

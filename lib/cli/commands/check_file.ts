@@ -49,7 +49,7 @@ export async function findFleet(
   return await (await import("./fleet_source.ts")).readIfFleet(context, path!);
 }
 
-/** Ends a command after `readChecks` has printed errors. Returns the exit status. */
+/** Ends a command after `readChecks` has printed errors. Returns the exit code. */
 export function invalidChecks(context: CommandContext): number {
   const message = 'the check files have errors: "gcheck validate" shows them';
   return printFailure(context, message, EXIT_STATUS.usage);
@@ -80,7 +80,7 @@ export async function planCheck(context: CommandContext): Promise<PlannedChange>
   return await (await import("./batches/send_batch.ts")).planChecks(context, checks, checkType);
 }
 
-/** Warns that a batch and `local-check` compare no members. */
+/** Warns that the field `same` has no effect in a batch or in `local-check`. */
 export function warnOfSame(context: CommandContext, checks: readonly Check[]): void {
   const first = checks.find(sameOf);
   if (first === undefined) return;
@@ -116,7 +116,7 @@ export function validationOutput(
   };
 }
 
-/** The command `convert`: prints the checks as one file in YAML. Returns the exit status. */
+/** The command `convert`: prints the checks as one file in YAML. Returns the exit code. */
 export async function convert(context: CommandContext): Promise<number> {
   const { file, found, problems } = await readCheckFiles(context, context.convertChecks);
   printProblems(context, { file, problems });

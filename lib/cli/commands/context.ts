@@ -43,7 +43,7 @@ export interface LocalRunner {
     /** Called with each result as soon as it is known. */
     onResult: (result: CheckResult) => void;
   }): Promise<readonly CheckResult[]>;
-  /** Makes a check of a thing as it is now, with `presentCheck` of `lib/checks`. */
+  /** Generates a check from the current state of a file, service or other item, with `presentCheck`. */
   describe(thing: NamedThing): Promise<PresentCheck>;
 }
 
@@ -59,7 +59,7 @@ export interface Output {
   rows?(): readonly (readonly string[])[];
 }
 
-/** What each of several clusters has of its own. `settings.cluster` is its name. */
+/** The parts of the context that differ between clusters. `settings.cluster` is the cluster's name. */
 export type ClusterAccess = Pick<CommandContext, "settings" | "client" | "agent" | "findServer">;
 
 /** Takes the output of a command on one of several clusters, to be joined with that of the others. */
@@ -67,7 +67,7 @@ export interface ClusterCollector {
   results(arrived: readonly ArrivedResults[]): void;
   report(report: BatchReport): void;
   output(output: Output): void;
-  /** Takes the function that words the progress of a transfer. */
+  /** Receives a function that describes the progress of a transfer. */
   progress?(describe: () => string): void;
 }
 
@@ -90,9 +90,9 @@ export interface CommandContext {
   readonly readHeight?: () => number | undefined;
   /** Whether stdin and stderr are terminals: a person is watching. */
   readonly interactive: boolean;
-  /** Whether that person has typed the command, and not started a script that has it. */
+  /** Whether the user typed this command directly, rather than running a script that contains it. */
   readonly isTyped: boolean;
-  /** Whether to cut nothing (`-v`). */
+  /** Whether to print everything without truncation (`-v`). */
   readonly verbose: boolean;
   /** Whether stderr is a terminal that can redraw a line. */
   readonly live: boolean;
@@ -101,8 +101,8 @@ export interface CommandContext {
   /** For `-timeout` and the progress line. */
   readonly timers: Timers;
   /**
-   * Aborts at the first Control-C. Until it is first read, Control-C ends the program: a command
-   * reads it when its input is complete.
+   * Aborts at the first Control-C. The handler is installed when this property is first read; until then,
+   * Control-C ends the program. A command should therefore read it only after it has read all its input.
    */
   readonly interrupted: AbortSignal;
   readonly client: Requester;

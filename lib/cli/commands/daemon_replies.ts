@@ -12,7 +12,7 @@ import type { CommandContext } from "./context.ts";
 import { readErrorKind } from "../../model/reason_patterns.ts";
 import { Interrupted } from "./interrupted.ts";
 
-/** The daemon knows the token, and does not allow it the request. */
+/** The daemon knows the token, but the token's permissions do not allow the request. */
 export class Forbidden extends UnreachableError {}
 
 /**
@@ -54,10 +54,13 @@ export async function follow(
 export async function repliesTo(context: CommandContext, request: RequestSource): Promise<Reply[]> {
   const replies: Reply[] = [];
   if (await follow(context, request, (reply) => replies.push(reply))) return replies;
-  throw silent(context);
+  throw makeTimeoutError(context);
 }
 
-/** As `repliesTo`, for a question; undefined if the daemon's release does not know it. */
+/**
+ * Like `repliesTo`, for a read-only request. Undefined if the daemon's release does not support the
+ * request.
+ */
 export async function repliesIfKnown(
   context: CommandContext,
   request: Request,
@@ -81,7 +84,7 @@ export function describeServer({ findServer, settings }: CommandContext): string
 }
 
 /** The error if the daemon did not reply within `-timeout`. */
-export function silent(context: CommandContext): UnreachableError {
+export function makeTimeoutError(context: CommandContext): UnreachableError {
   const { settings } = context;
   const where = describeServer(context);
   const time = formatDuration(settings.timeoutMs);

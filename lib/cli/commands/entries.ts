@@ -22,7 +22,7 @@ export function authorOf({ clock, user, settings: { comment } }: CommandContext)
   return { user: user(), atMs: Math.floor(clock.wallMs()), comment };
 }
 
-/** Removes an entry. To remove it again shows which members know of the removal. */
+/** Removes an entry. If it is already removed, resends the removal to find out which members have it. */
 export function removeEntry(
   context: CommandContext,
   current: ReplyOf<"entry"> & { readonly entry: Entry },
@@ -35,7 +35,7 @@ export function removeEntry(
     : writer.write(current, { collection: entry.collection, key: entry.key, value: undefined });
 }
 
-/** Whether the key of `-sign` has not signed the entry, as after a change of keys. */
+/** Whether `-sign` was given and the entry is not signed with that key, for example after a key rotation. */
 export function needsSignature(entry: Entry, signer: Signer | undefined): boolean {
   const { publicKey = new Uint8Array() } = readBatchSignature(entry.signature) ?? {};
   return signer !== undefined && !equals(publicKey, signer.key.publicKey);

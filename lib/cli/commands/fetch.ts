@@ -18,17 +18,17 @@ import { RedrawnLines } from "../redrawn_lines.ts";
 import { signerOf, signOrder } from "../signed_submission.ts";
 import type { CommandContext } from "./context.ts";
 import type { PlannedChange } from "./planned_change.ts";
-import { follow, silent } from "./daemon_replies.ts";
+import { follow, makeTimeoutError } from "./daemon_replies.ts";
 import { Interrupted } from "./interrupted.ts";
 import { freeBytes } from "../../base/free_bytes.ts";
 import { supports } from "../../base/features.ts";
 import { findExclusionProblem, hasWildcard, splitAtWildcard } from "../../base/path_patterns.ts";
 import { reviewCondition } from "./member_review.ts";
 
-/** The daemon gives up a member after `-timeout`; `gcheck` waits this much longer for the daemon. */
+/** The daemon stops waiting for a member after `-timeout`. `gcheck` waits this much longer for the daemon. */
 const DAEMON_GRACE_MS = 5_000;
 
-/** Plans to fetch the file, and to show what has come. */
+/** Plans to fetch the file, and to show what was downloaded. */
 export async function planFetch(context: CommandContext): Promise<PlannedChange> {
   const { settings } = context;
   const { argument = "", secondArgument: folderPath = "", maxFileBytes: maxBytes } = settings;
@@ -102,7 +102,7 @@ async function fetchRequest(context: CommandContext, wanted: WantedFile): Promis
   const sender = { user: context.user() };
   const order = { type: "unsigned", body, target, expiresInMs, sender } as const;
   return async ({ node, grant, release }) => {
-    // An older daemon still brings single files.
+    // Omit the new field if possible, so that an older daemon can still fetch single files.
     const isNew = wanted.isPattern || wanted.exclude ||
       supports({ version: release }, "folder_fetch");
     const request = {
@@ -118,7 +118,7 @@ async function fetchRequest(context: CommandContext, wanted: WantedFile): Promis
   };
 }
 
-/** Passes the replies to `files`, until each member has ended there. Leaves no partial file. */
+/** Passes the replies to `files` until the transfer of each member has ended. Leaves no partial file. */
 async function receive(
   context: CommandContext,
   request: RequestSource,
@@ -146,13 +146,13 @@ async function receive(
       accepted = reply;
       line.start();
     }, () => timeoutMs + DAEMON_GRACE_MS);
-    if (!isSettled) throw silent(context);
+    if (!isSettled) throw makeTimeoutError(context);
   } catch (error) {
     if (error instanceof Interrupted) {
       const whole = files.ended.values().filter(({ file }) => file !== undefined).toArray().length;
       throw new Interrupted(`interrupted; whole files stay (${whole}), partial ones are removed`);
     }
-    // The report says which files have come before the daemon was lost.
+    // If the connection is lost midway, still report the files that have arrived.
     if (accepted === undefined || !(error instanceof UnreachableError)) throw error;
     reason = error.message;
   } finally {
@@ -160,7 +160,7 @@ async function receive(
     for (const node of accepted?.nodes ?? []) files.end(node, { status: "unreached", reason });
     files.close();
   }
-  if (accepted === undefined) throw silent(context);
+  if (accepted === undefined) throw makeTimeoutError(context);
   return { batchId: accepted.batchId, state: accepted.state ?? { target, cancelled: false } };
 }
 

@@ -1,5 +1,5 @@
 /**
- * Tells a fleet file from a check file.
+ * Distinguishes a fleet file from a check file.
  * @module
  */
 import { CheckFileError, UsageError } from "../../base/errors.ts";
@@ -8,8 +8,9 @@ import { parseDocument } from "../../config/config_file.ts";
 import type { CommandContext } from "./context.ts";
 
 /**
- * The text of a file whose key `schedules` or `secrets` has such entries under it; undefined for any other
- * file. A check of that name has a `type`, or at least no map with their keys.
+ * Returns the text of the file if it is a fleet file, and otherwise undefined. A check file may also have
+ * a check named `schedules` or `secrets`. Such a check has a `type`, and no entries with the keys of a
+ * schedule or a secret.
  */
 export async function readIfFleet(
   context: CommandContext,

@@ -26,7 +26,7 @@ import { SAME_CHECKS_MAX, sameOf } from "../../model/same.ts";
 /** A member adds up to two results of its own to its report. */
 const GUARDED_CHECKS_MAX = CHECKS_MAX - 2;
 
-/** A schedule that `-healthy` may name: one of the cluster, or of the same file. */
+/** A schedule that `-healthy` may name. It is in the cluster already, or in the same fleet file. */
 type HealthSchedule = Pick<ScheduleInfo, "name" | "target"> & { readonly paused?: boolean };
 
 /** The guard that the flags ask for. Raises `UsageError` if a member could never pass it. */
@@ -75,8 +75,9 @@ export function checkScheduleGuard(
 }
 
 /**
- * Raises `UsageError` unless all members have a feature of schedules. Any member may become an arbiter
- * or a sender, and one that refuses a version keeps the one before. So one that is shut down counts.
+ * Raises `UsageError` if any member is too old for a feature of schedules. All members matter, because any
+ * may become a voter or a sender of notifications, and a member that refuses a version keeps the previous
+ * one. Members that are shut down count too.
  */
 export function requireOfAll(members: readonly MemberInfo[], feature: Feature, flag: string): void {
   const tooOld = members.filter((member) =>
@@ -94,7 +95,7 @@ export function requireOfAll(members: readonly MemberInfo[], feature: Feature, f
   );
 }
 
-/** Raises `UsageError` unless one of the schedules of `-healthy` runs on each member of a target. */
+/** Raises `UsageError` if a member of the target runs none of the schedules in `-healthy`. */
 function requireWatched(
   healthy: string,
   target: Target,

@@ -1,5 +1,5 @@
 /**
- * `gcheck help TOPIC` and `gcheck help TYPE`. The parser answers the help on commands itself.
+ * `gcheck help TOPIC` and `gcheck help TYPE`. `gcheck help COMMAND` is handled by the parser.
  * @module
  */
 import { EXIT_STATUS, UsageError } from "../../base/errors.ts";

@@ -1,6 +1,6 @@
 /**
- * Control-C as an error. Every wait for the daemon raises it, and `runCommand` maps it to the exit
- * status.
+ * Control-C as an error. Every wait for the daemon raises it, and `dispatchCommand` maps it to the exit
+ * code.
  * @module
  */
 

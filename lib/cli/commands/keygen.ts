@@ -16,7 +16,7 @@ import type { CommandContext } from "./context.ts";
 /** AES-256. */
 const CLUSTER_KEY_BYTES = 32;
 
-/** Generates a key. Returns the exit status; raises `UsageError` if its file cannot be created. */
+/** Generates a key. Returns the exit code; raises `UsageError` if its file cannot be created. */
 export function keygen(context: CommandContext): Promise<number> {
   const { settings: { signKeyFile, outFile, name = DEFAULT_SIGNER_NAME }, printError, random } =
     context;
@@ -26,7 +26,7 @@ export function keygen(context: CommandContext): Promise<number> {
     : signingKey(name);
   if (file !== undefined) context.createSecret(file, made.text);
   printOutput(context, keyOutput(made, file));
-  // On stderr, so that stdout holds only the private key and can be redirected to a key file.
+  // On stderr, so that stdout contains only the private key and can be redirected to a key file.
   if (made.trusted !== undefined && file === undefined) printError(`${made.trusted}\n`);
   return Promise.resolve(EXIT_STATUS.ok);
 }

@@ -26,12 +26,12 @@ import { shownPath } from "../../base/paths.ts";
 import { printable } from "../../base/printable.ts";
 import { describeNames } from "../../status/name_list.ts";
 import type { CommandContext } from "./context.ts";
-import { apiOf, follow, silent } from "./daemon_replies.ts";
+import { apiOf, follow, makeTimeoutError } from "./daemon_replies.ts";
 import { ifInterrupted } from "./interrupted.ts";
 import { memberNoun } from "../../status/text/counts.ts";
 
 /**
- * Runs the step that the argument names. Returns the exit status; raises `UsageError` for bad
+ * Runs the step that the argument names. Returns the exit code; raises `UsageError` for bad
  * arguments.
  */
 export async function keys(context: CommandContext): Promise<number> {
@@ -60,7 +60,9 @@ export async function keys(context: CommandContext): Promise<number> {
   return show(context, withMissingKeys(report), { showPassing: false, batchShown: true });
 }
 
-/** A row for each key and its use, with the members that have it so. */
+/**
+ * A table with a row for each key and its use (`encrypts` or `installed`), and the members that use it so.
+ */
 function keysOnScreen(nodes: readonly NodeResults[], options: TextOptions): string {
   const uses = [...listingsOf(nodes)].flatMap(([node, { primary, held }]) =>
     held.map((key) => ({ node, key, use: key === primary ? "encrypts" : "installed" }))
@@ -121,11 +123,11 @@ async function sendOperation(
   }, await signerOf(context));
   const startMs = clock.nowMs();
   await follow(context, request, (reply) => addReply(builder, reply));
-  if (builder.batchId === undefined) throw silent(context);
+  if (builder.batchId === undefined) throw makeTimeoutError(context);
   return builder.report({ elapsedMs: clock.nowMs() - startMs });
 }
 
-/** The members that have left and may return. An ephemeral one does not. */
+/** The members that have left and may return. Ephemeral members never return, so they are not included. */
 async function shutDownMembers(context: CommandContext, { state }: BatchReport): Promise<string[]> {
   if (!state?.left) return [];
   const members = await apiOf(context).members();

@@ -12,10 +12,10 @@ import { invalidChecks, readChecks, warnOfSame } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 import { Interrupted } from "./interrupted.ts";
 
-/** The node name in results; without a daemon this host has no other. */
+/** The member name in results. Without a daemon, this host has no member name. */
 const NODE = "localhost";
 
-/** Runs every check, without actions, and shows every outcome. Returns the exit status. */
+/** Runs every check, without actions, and shows every outcome. Returns the exit code. */
 export async function localCheck(context: CommandContext): Promise<number> {
   const checks = await readChecks(context);
   if (checks === undefined) return invalidChecks(context);

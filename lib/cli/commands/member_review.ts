@@ -1,5 +1,6 @@
 /**
- * The warnings about checks that need the list of members: what would be left out, or misread, there.
+ * Warnings that need the list of members: checks that no member would run, and conditions that a member
+ * would interpret differently than intended.
  * @module
  */
 import { quote } from "../../base/quote.ts";
@@ -93,7 +94,10 @@ function warnOfLeftOut(
   });
 }
 
-/** A file of variables may have sections for members that are yet to come, so only a near miss counts. */
+/**
+ * Warns of mistyped sections of variables. A section may be for future members, so only a near miss
+ * counts.
+ */
 function warnOfMistypedSections(checks: readonly Check[], all: readonly MemberInfo[]): string[] {
   const targets = checks.flatMap(listSectionTargets);
   const warn = (section: string, why: string | undefined) =>

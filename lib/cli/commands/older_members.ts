@@ -24,7 +24,7 @@ import type { MemberInfo } from "../../status/read_model.ts";
 /** Finds a check type by its name. It is a parameter, since `run` starts sooner without the registry. */
 export type TypeLookup = (name: string) => CheckType | undefined;
 
-/** A batch reads the list of members only if it uses something that this release lacks. */
+/** A batch asks for the list of members only if it uses a feature that is newer than this release. */
 const ASSUMED_RELEASE = "0.5.0";
 
 /** Whether the checks or their target use something that is recent enough to ask for the members. */
@@ -47,7 +47,7 @@ export function warnOfOlderMembers(
 ): string[] {
   const warnings = new Map<string, string>();
   for (const check of checks) {
-    // The newest requirement names all members that cannot run the check.
+    // The newest requirement is enough: it excludes every member that an older one excludes.
     const [newest] = listRequirements(check, checkType)
       .sort((a, b) => Number(isOlder(a.since, b.since)) - Number(isOlder(b.since, a.since)));
     if (newest === undefined || warnings.has(newest.what)) continue;
@@ -62,8 +62,8 @@ export function warnOfOlderMembers(
 }
 
 /**
- * The warnings about a target with a fact that some members lack. A negated condition selects such a
- * member whatever its host is, and any other condition leaves it out.
+ * Warns if a target uses a fact that older members do not report. A negated condition always selects such
+ * a member, and any other condition never does, whatever the real value is.
  */
 export function warnOfLackingFacts(target: Target, members: readonly MemberInfo[]): string[] {
   return listTargetFacts(target).flatMap((fact) => {
@@ -122,7 +122,7 @@ function requireFact(fact: FactName): Requirement {
   return { what: `the fact ${fact}`, since: FACT_RELEASES[fact] };
 }
 
-/** A member without a version may only lack the room to publish it. */
+/** Whether a member is older than `release`. A missing version is no proof: its metadata may just be full. */
 function lacks({ runsGossipcheck, version }: MemberInfo, release: Release): boolean {
   return runsGossipcheck && version !== undefined && isOlder(version, release);
 }

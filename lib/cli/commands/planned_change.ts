@@ -9,20 +9,23 @@ import type { CommandContext } from "./context.ts";
 
 /** A change that is compared with its cluster, and not sent yet. */
 export interface PlannedChange {
-  /** The role that the token needs, or the request by which that is judged; absent if any will do. */
+  /**
+   * The permissions that the token needs, or the request from which they follow. Absent if any token will
+   * do.
+   */
   readonly needs?: NeededRole | Request | undefined;
-  /** Set if the cluster is as wanted already. */
+  /** Set if the cluster is already in the desired state. */
   readonly isUnchanged?: boolean;
-  /** The time between its stages, which also passes before the next cluster. */
+  /** The delay between its stages. With several clusters, it is also the delay before the next cluster. */
   readonly stageDelayMs?: number | undefined;
-  /** Sends the change and shows its result. Returns the exit status. */
+  /** Sends the change and shows its result. Returns the exit code. */
   send(): Promise<number>;
 }
 
 /** Plans a command. Raises `UsageError`, and as `repliesTo` does. */
 export type ChangePlanner = (context: CommandContext) => Promise<PlannedChange>;
 
-/** The plan of a command that has said why it sends nothing. */
+/** A plan that sends nothing, for a command that has already printed the reason. */
 export function planNothing(exitStatus: number): PlannedChange {
   return { isUnchanged: true, send: () => Promise.resolve(exitStatus) };
 }

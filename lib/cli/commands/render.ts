@@ -1,6 +1,6 @@
 /**
- * The command `render`: prints the file that a template gives for one member. It fills it in here, from
- * the list of members, so nothing runs on the member and no secret leaves it.
+ * The command `render`: prints a template as it would be rendered for one member. The client renders it
+ * from the list of members, so nothing runs on the member and no secret leaves it.
  * @module
  */
 import { EXIT_STATUS, HostError, UsageError } from "../../base/errors.ts";
@@ -22,7 +22,7 @@ import { apiOf } from "./daemon_replies.ts";
 import { requireKnownNames } from "./members/list_members.ts";
 import { readSchedules } from "./schedules/schedule_plan.ts";
 
-/** Prints the filled template of a check. Returns the exit status; raises `UsageError`. */
+/** Prints the filled template of a check. Returns the exit code; raises `UsageError`. */
 export async function render(context: CommandContext): Promise<number> {
   const { target } = context.settings;
   const [all, check] = await Promise.all([apiOf(context).members(), findCheck(context)]);

@@ -40,7 +40,7 @@ export function sendAhead(
     const replies = Array.fromAsync(context.client.request(request, { signal: ending.signal }));
     replies.catch(() => {});
     early.push({ request, replies, ending });
-    // The replies are for the equal request.
+    // Never resolves: the replies go to the equal request that the command makes later.
     return new Promise(() => {});
   });
   ask(api);

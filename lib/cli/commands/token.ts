@@ -26,7 +26,7 @@ import { apiOf } from "./daemon_replies.ts";
 import { removeEntry, writerOf } from "./entries.ts";
 import { sendAhead } from "./send_ahead.ts";
 
-/** Carries out the step that the argument names. Returns the exit status. */
+/** Runs the subcommand. Returns the exit code. */
 export async function token(context: CommandContext): Promise<number> {
   const { argument: step, secondArgument: name = "" } = context.settings;
   if (step === "list") return await list(context);
@@ -67,7 +67,7 @@ async function create(
   try {
     if (outFile !== "-") context.createSecret(outFile, `${text}\n`);
   } catch (error) {
-    // Nobody has the token, so it must not keep its name.
+    // The token could not be saved, so revoke it to free its name.
     await revoke(context, name, signer);
     throw error;
   }
@@ -110,7 +110,7 @@ async function revoke(
   const current = await apiOf(context).entry(TOKENS, name);
   const { entry } = current;
   if (entry === undefined) {
-    // The daemon's own token has the form of a name.
+    // The user may have typed a token instead of its name, so do not print what looks like one.
     const which = /[0-9a-f]{32}/i.test(name) ? "with this name" : `"${name}"`;
     throw new UsageError(`there is no token ${which}: "gcheck token list" shows all`);
   }

@@ -1,5 +1,6 @@
 /**
- * Sends the daemon the pieces of the contents that checks name, and shows how they spread.
+ * Uploads the chunks (`pieces`) of the artifacts that checks refer to, and shows how they spread to
+ * members.
  * @module
  */
 import { OFFERED_MAX } from "../../api/requests.ts";
@@ -19,12 +20,15 @@ import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { warn } from "../safety_checks.ts";
 
-/** Requests with pieces that are on their way to the daemon at once. */
+/** The number of concurrent upload requests. */
 const PARALLEL_REQUESTS = 8;
 const POLL_MS = 500;
 const SLOWEST_SHOWN = 3;
 
-/** Stores at the daemon what it lacks of the local sources of checks. Raises as `repliesTo` does. */
+/**
+ * Uploads the chunks of the checks' local sources that the daemon does not have. Raises as `repliesTo`
+ * does.
+ */
 export async function uploadContents(
   context: CommandContext,
   checks: readonly Check[],
@@ -88,7 +92,7 @@ async function upload(context: CommandContext, listing: SourceListing): Promise<
   });
 }
 
-/** Yields the pieces of each request: one, or as many as have at most `maxBytes` together. */
+/** Groups chunks into requests of at most `maxBytes`. Each request has at least one chunk. */
 function* groupPieces(pieces: readonly PieceRecord[], maxBytes: number): Generator<PieceRecord[]> {
   let [group, bytes] = [[] as PieceRecord[], 0];
   for (const piece of pieces) {
@@ -102,7 +106,7 @@ function* groupPieces(pieces: readonly PieceRecord[], maxBytes: number): Generat
   if (group.length > 0) yield group;
 }
 
-/** Asks the daemon how far the members are with the contents of checks, until `stop`. */
+/** Polls the daemon for the members' progress in downloading the artifacts of checks, until `stop`. */
 export function watchPulls(
   context: CommandContext,
   checks: readonly Check[],

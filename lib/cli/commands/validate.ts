@@ -16,7 +16,7 @@ interface Validation {
   readonly schedules?: readonly string[];
 }
 
-/** The command `validate`: shows every error in the files. Returns the exit status. */
+/** The command `validate`: shows every error in the files. Returns the exit code. */
 export async function validate(context: CommandContext): Promise<number> {
   const { words: paths = [] } = context.settings;
   const found = paths.length > 1
@@ -30,7 +30,10 @@ export async function validate(context: CommandContext): Promise<number> {
   return valid ? EXIT_STATUS.ok : EXIT_STATUS.usage;
 }
 
-/** Validates each file by itself. Every problem names its file, and none keeps the next file unread. */
+/**
+ * Validates each file separately. Every problem names its file, and an error does not stop the later
+ * files.
+ */
 async function validateEach(
   context: CommandContext,
   paths: readonly string[],
@@ -65,7 +68,7 @@ async function validateFile(context: CommandContext): Promise<Validation> {
     const { validateFleet } = await import("./validate_fleet.ts");
     return { file, ...await validateFleet(context, context.settings.files![0]!, source) };
   }
-  // What `convert` has made of a broken resource of a Goss file.
+  // `convert` turns a broken resource of a Goss file into a check of type `invalid`. Report those as errors.
   const broken = found.filter(({ type, skip }) => type === "invalid" && !skip)
     .map(({ name, fields }) => ({ check: name, message: `is always an error: ${fields.reason}` }));
   return { file, problems: [...errors, ...broken], checks: found.map(({ name }) => name) };

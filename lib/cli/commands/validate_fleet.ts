@@ -9,7 +9,7 @@ import type { SourceText } from "../../data_formats/source.ts";
 import { SharedVariables } from "../../language/variables/near_misses.ts";
 import { mustCompile } from "../../model/target.ts";
 import { parseFleetFile, parseFleetSecrets } from "../fleet_file.ts";
-import { sharedPathWarnings } from "../kept_files.ts";
+import { sharedPathWarnings } from "../managed_files.ts";
 import { warn } from "../safety_checks.ts";
 import { printWarning, readCheckFiles } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";

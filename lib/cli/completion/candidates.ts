@@ -17,7 +17,7 @@ import type { NameKind } from "./name_kinds.ts";
 /** The words that may be typed, or the kind of path that the shell completes by itself. */
 export type Candidates = readonly Candidate[] | "files" | "directories";
 
-/** A kind of name that no table has: those of the daemon, and the user's clusters. */
+/** A kind of name that is looked up at run time: from the daemon, or from the user's cluster files. */
 export type DynamicNames = NameKind | "clusters";
 
 /** Finds names; `connection` has the flags of the line that select the daemon. */
@@ -139,7 +139,7 @@ function literalWords(placeholder: string): string[] {
   return placeholder.split(/[[|\]]/).filter((word) => /^[a-z][a-z-]*$/.test(word));
 }
 
-/** The flags that any command may have, without those that concern only its wait and its output. */
+/** The given flags that select the daemon: the common flags, except those for the timeout and the output. */
 function connection({ given }: Earlier): string[] {
   const flags: ClientFlagTable = CLIENT_FLAGS;
   return [...given]

@@ -1,7 +1,13 @@
 /**
- * Answers the scripts of `scripts.ts`, which call `gcheck __complete SHELL LINE [BREAKS]` at each
- * Tab. The first line of the answer is `words`, `files` or `directories`; each further line is a word
- * in the form that the shell needs.
+ * Answers the scripts of `scripts.ts`, which call `gcheck __complete SHELL LINE [BREAKS]` at each Tab. The
+ * first line of the answer is `words`, `files` or `directories`. Each further line is a word in the form
+ * that the shell needs.
+ *
+ * Invariants:
+ * - Completion sends only read-only requests, and waits at most two seconds for the daemon.
+ * - If the daemon cannot be asked, there are no candidates and no error message.
+ * - Nothing on the command line or in the answer is evaluated by the shell, and names with control
+ *   characters are dropped.
  * @module
  */
 import { GossipcheckError } from "../../base/errors.ts";

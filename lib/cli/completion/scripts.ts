@@ -1,7 +1,7 @@
 /**
- * The command `completion`: prints the script that completes `gcheck` and `gossipcheckd` in a shell.
- * A script holds no names. It asks `complete.ts`, so it stays right when the programs are upgraded,
- * and it never evaluates the answer.
+ * The command `completion`: prints the script that completes `gcheck` and `gossipcheckd` in a shell. A
+ * script contains no names of commands or flags. It asks `complete.ts`, so it stays correct when the
+ * programs are upgraded, and it never evaluates the answer.
  * @module
  */
 import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
@@ -55,7 +55,7 @@ complete -c gossipcheckd -f -a '(__gcheck_complete)'
 `,
 } as const;
 
-/** Prints the script of the shell that the argument names. Returns the exit status. */
+/** Prints the script of the shell that the argument names. Returns the exit code. */
 export function completion({ settings, print }: CommandContext): number {
   const script = Object.entries(COMPLETION_SCRIPTS).find(([shell]) => shell === settings.argument);
   if (script === undefined) {

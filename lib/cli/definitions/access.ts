@@ -13,7 +13,7 @@ import { ASKING, OUTPUT, shared, SHARED_FLAGS } from "./shared_flags.ts";
 /** The name of a signing key without `-name`. */
 export const DEFAULT_SIGNER_NAME = "operator";
 
-/** The group in the order of help. */
+/** The commands of this group, in the order in which help lists them. */
 export const ACCESS_COMMANDS = {
   token: defineCommand({
     brief: "manage access tokens",

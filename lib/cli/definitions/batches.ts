@@ -91,7 +91,7 @@ const REBOOTING = {
   },
 } as const;
 
-/** The group in the order of help. */
+/** The commands of this group, in the order in which help lists them. */
 export const BATCH_COMMANDS = {
   check: defineCommand({
     brief: "apply a check file once",
@@ -420,7 +420,7 @@ export const BATCH_COMMANDS = {
       "patch -target role=web -dry-run",
       "patch -target role=web -drain 10s -healthy web -restart -reboot",
     ],
-    // Also without a reboot, an upgrade may restart the origin.
+    // Even without a reboot, the upgrade may restart the daemon that coordinates the roll-out.
     rollout: { reboots: true, patches: true },
     onClusters: "change",
     flags: {

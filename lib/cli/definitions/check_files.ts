@@ -1,5 +1,5 @@
 /**
- * The commands that write and try check files.
+ * The commands that generate, validate and test check files.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -9,7 +9,7 @@ import { defineCommand, requireChecks } from "./command.ts";
 import { NO_DAEMON } from "./exit_codes.ts";
 import { ASKING, OUTPUT, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
-/** The group in the order of help. */
+/** The commands of this group, in the order in which help lists them. */
 export const CHECK_FILE_COMMANDS = {
   add: defineCommand({
     brief: "generate checks",

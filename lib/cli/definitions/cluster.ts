@@ -16,7 +16,7 @@ import { defineCommand } from "./command.ts";
 import { BATCH_EXIT_CODES, CHANGE_EXIT_CODES, INVALID_USAGE, NO_DAEMON } from "./exit_codes.ts";
 import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
-/** The flags that describe the node of this host. */
+/** The flags of `init` and `join` that configure this host's daemon. */
 const NODE = {
   "node-name": {
     field: "nodeName",
@@ -59,7 +59,7 @@ const NODE = {
 } as const;
 const LOCAL_DAEMON = shared("server", "token-file", "timeout");
 
-/** The group in the order of help. */
+/** The commands of this group, in the order in which help lists them. */
 export const CLUSTER_COMMANDS = {
   "list-members": defineCommand({
     brief: "list the members (ls)",

@@ -43,7 +43,7 @@ export type ClientFlagTable = Readonly<
   >
 >;
 
-/** One table with the flags of a union of tables. */
+/** Merges a union of flag tables into one table type that has all their flags. */
 export type Merged<Tables> = {
   readonly [Name in Tables extends unknown ? keyof Tables : never]: Tables extends
     { readonly [_ in Name]: infer F extends Flag } ? F : never;
@@ -53,25 +53,25 @@ export type Merged<Tables> = {
 export interface TypedLine<Flags extends FlagTable = FlagTable> {
   /** The name of the command. */
   readonly name: string;
-  /** The arguments after it; the first one is its step, if it has steps. */
+  /** The arguments after the command. If the command has subcommands, the first is the subcommand. */
   readonly args: readonly string[];
   readonly given: Pick<ReadonlySet<keyof Flags>, "has">;
   readonly settings: SettingsOf<Flags>;
 }
 
-/** A subcommand, such as `add` of `schedule`. */
+/** A subcommand, such as `add` of `schedule`. The code calls subcommands "steps". */
 export interface Step {
-  /** Its required argument, as an error names it: `the NAME of a schedule`. */
+  /** Describes its required argument for an error message, such as `the NAME of a schedule`. */
   readonly needs?: string;
   /** Whether it takes an optional argument. */
   readonly mayHaveArgument?: true;
-  /** What to type in place of an argument that it does not take. */
+  /** The hint for a user who gives an argument although the subcommand takes none. */
   readonly instead?: string;
   /** What Tab offers for its argument. */
   readonly completes?: NameKind;
-  /** As for a command. */
+  /** Overrides `onClusters` of the command. */
   readonly onClusters?: Command["onClusters"];
-  /** Its flags beyond those of the command. Steps that do not name one of them refuse it. */
+  /** Flags in addition to the command's flags. A subcommand that does not list such a flag rejects it. */
   readonly flags?: ClientFlagTable;
 }
 
@@ -82,36 +82,52 @@ export interface Command extends CommandText {
   /** The description for `gcheck help COMMAND` and for the reference, in the markup of `config/help.ts`. */
   readonly details: string;
   readonly exitCodes?: ExitCodes;
-  /** Command lines after `gcheck`: at least one, and one for each step. */
+  /** Example command lines, without the word `gcheck`. There is at least one, and one for each subcommand. */
   readonly examples: readonly string[];
   /** Other names that are accepted. */
   readonly aliases?: readonly string[];
-  /** The most arguments, a step included. With `Infinity` they become `words` of the settings. */
+  /**
+   * The maximum number of arguments, including the subcommand. With `Infinity`, they become
+   * `settings.words`.
+   */
   readonly maxArguments: number;
   /** What Tab offers for its argument. */
   readonly completes?: NameKind | "files";
   readonly steps?: Readonly<Record<string, Step>>;
-  /** In the order of its help. Flags of the same name in two commands must fill the same field. */
+  /**
+   * Its flags, in the order of help. Flags that have the same name in two commands must fill the same
+   * field.
+   */
   readonly flags: ClientFlagTable;
-  /** Set if its arguments are another program's command line, at which the flags of `gcheck` end. */
+  /** Set if its arguments are another program's command line. The flags of `gcheck` end where that begins. */
   readonly takesCommandLine?: true;
-  /** Replaces the error that quotes an argument too many, if that may be a secret. */
+  /** The error for an extra argument, if that argument may be a secret. The usual error would quote it. */
   readonly argumentRefusal?: string;
   /** Set if its batch is always a roll-out, by default of one member at a time. */
   readonly rollout?: Pick<RolloutOptions, "reboots" | "patches">;
-  /** Set if `-max-failures`, `-healthy` and `-drain` describe a schedule, and no roll-out. */
+  /**
+   * Set if `-max-failures`, `-healthy` and `-drain` are settings of a schedule, not of a batch's roll-out.
+   */
   readonly describesSchedule?: true;
-  /** Set if it has stages also without `-batch-size`, and watches them for `-stage-delay`. */
+  /**
+   * Set if it uses stages even without `-batch-size`. `-stage-delay` is then how long it monitors a stage.
+   */
   readonly hasDefaultStages?: true;
-  /** Set if `-cluster` may select several. A question goes on without one whose files cannot be read. */
+  /**
+   * Set if `-cluster` may select several clusters. A `question` (a read-only command) continues if the
+   * files of one cluster cannot be read. A `change` does not.
+   */
   readonly onClusters?: "question" | "change";
-  /** Set if, without a target, it acts on the member that `gcheck` asks. */
+  /** Set if, without a target, it applies to the member that `gcheck` is connected to. */
   readonly defaultsToOwnNode?: true;
   /** Set if it has `-output csv`, although it has no report on checks. */
   readonly hasRows?: true;
   /** Whether it starts processes and writes files; otherwise it gives up these permissions. */
   readonly permissions?: { readonly processes?: true; readonly files?: true };
-  /** Raises `UsageError` if the flags and arguments do not go together. The step is valid. */
+  /**
+   * Raises `UsageError` for an invalid combination of flags and arguments. The subcommand is already
+   * checked.
+   */
   readonly validate?: (line: TypedLine) => void;
 }
 
@@ -123,7 +139,7 @@ type AllFlags<Flags, Steps> = Merged<
   Flags | Extract<Steps[keyof Steps], { readonly flags: unknown }>["flags"]
 >;
 
-/** A command as it is written: `flags` lacks those of its steps. */
+/** The input of `defineCommand`. Here `flags` does not yet include the flags of the subcommands. */
 interface Definition<Flags, Steps>
   extends Omit<Command, "maxArguments" | "flags" | "steps" | "validate"> {
   readonly maxArguments?: number;
@@ -132,7 +148,7 @@ interface Definition<Flags, Steps>
   readonly validate?: (line: TypedLine<AllFlags<Flags, Steps>>) => void;
 }
 
-/** Completes a definition: steps add to the placeholder of the argument, and to the flags. */
+/** Builds a command from its definition. Adds the subcommands to its usage, and their flags to its flags. */
 export function defineCommand<
   const Flags extends ClientFlagTable,
   const Steps extends Readonly<Record<string, Step>> = Record<never, never>,
@@ -150,7 +166,7 @@ export function defineCommand(command: Omit<Command, "maxArguments">): Command {
   };
 }
 
-/** Raises `UsageError` unless the line names a step, with that step's argument and flags. */
+/** Raises `UsageError` if the subcommand is missing or unknown, or has the wrong argument or flags. */
 export function checkStep(
   steps: Readonly<Record<string, Step>>,
   { name, args: [word = "", argument], given }: TypedLine,
@@ -181,7 +197,7 @@ export function checkStep(
   }
 }
 
-/** The flags that only some steps of a command take. */
+/** The flags that only some subcommands of a command take. */
 export function flagsOfSteps(steps: Readonly<Record<string, Step>>): ClientFlagTable {
   return Object.assign({}, ...Object.values(steps).map(({ flags }) => flags));
 }
@@ -194,7 +210,10 @@ export function requireChecks(
   throw new UsageError(`command ${name} needs checks: give -file FILE, or -file - for stdin`);
 }
 
-/** Raises `UsageError` with the remedy if `-quiet` or the format needs a report on checks. */
+/**
+ * For output that is not a report on checks: raises `UsageError`, ending in `remedy`, if `-quiet` or a
+ * format such as JUnit was given.
+ */
 export function refuseReportFlags(
   { output, quiet }: { readonly output: string; readonly quiet?: boolean },
   remedy: string,
@@ -204,7 +223,7 @@ export function refuseReportFlags(
   throw new UsageError(`flag ${flag} needs the results of checks: ${remedy}`);
 }
 
-/** Raises `UsageError` if `-diff` is given with a format that has no place for differences. */
+/** Raises `UsageError` if `-diff` is combined with a format other than text. */
 export function requireTextForDiff(
   { settings: { showsFiles, output } }: {
     readonly settings: { readonly output: string; readonly showsFiles?: boolean };

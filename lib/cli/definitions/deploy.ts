@@ -23,7 +23,7 @@ export const DEPLOY_STAGES: RolloutOptions = {
 
 const { "batch-size": _size, "stage-delay": _delay, ...SETTINGS } = SCHEDULE_FLAGS;
 
-/** The flags that make a schedule of a role. A fleet file has keys in their place. */
+/** The flags that turn a role into a schedule. A fleet file uses keys instead. */
 export const ROLE_FLAGS = {
   name: {
     field: "name",
@@ -55,7 +55,7 @@ const ABOUT_FILE = "FILE is a fleet file or a role. A role becomes one schedule,
   "override with a flag. Its variables are not kept, so give -var and -vars again each time. In " +
   "a script, you must give -target or -nodes for a new schedule.";
 
-/** The commands in the order of help. */
+/** The commands, in the order in which help lists them. */
 export const DEPLOY_COMMANDS = {
   plan: defineCommand({
     brief: "preview a deploy",

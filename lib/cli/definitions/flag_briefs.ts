@@ -108,7 +108,7 @@ const USUAL: Readonly<Record<string, string>> = {
   "yes": "do not ask for confirmation",
 };
 
-/** By command and flag, if the flag means something else there. */
+/** Overrides for a flag that means something else in one command. The key is `COMMAND FLAG`. */
 const OF_COMMAND: Readonly<Record<string, string>> = {
   "add file": "check file to append to",
   "apply strict": "with -dry-run: exit with 1 if anything differs",

@@ -46,7 +46,7 @@ export function findCommand(word: string): string | undefined {
   );
 }
 
-/** The commands that have a step of this name, as `schedule` has `rollback`. */
+/** The commands that have a subcommand of this name. For `rollback`, these are `secret` and `schedule`. */
 export function commandsWithStep(word: string): string[] {
   return Object.keys(COMMANDS).filter((name) => Object.hasOwn(COMMANDS[name]!.steps ?? {}, word));
 }

@@ -173,7 +173,7 @@ const RUNNING = {
 const OF_SCHEDULE = { needs: "the NAME of a schedule", completes: "schedules" } as const;
 const CHANGES_SCHEDULE = { ...OF_SCHEDULE, flags: CHANGING } as const;
 
-/** The commands in the order of help. */
+/** The commands, in the order in which help lists them. */
 export const SCHEDULE_COMMANDS = {
   schedule: defineCommand({
     brief: "run checks periodically",

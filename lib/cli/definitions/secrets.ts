@@ -20,7 +20,7 @@ const SECRET_CHANGE = {
   ...shared("sign"),
 } as const;
 
-/** A part of the group that acts on the members. */
+/** The `secret` command. Help lists it with the commands that change servers. */
 export const SECRET_COMMANDS = {
   secret: defineCommand({
     brief: "manage secrets",

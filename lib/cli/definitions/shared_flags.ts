@@ -1,6 +1,6 @@
 /**
- * The flags that commands of several groups have. A definition takes them with `shared`, and
- * replaces a text that does not fit it.
+ * The flags that several commands share. A definition includes them with `shared`, and overrides any
+ * description that does not fit its command.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -74,7 +74,7 @@ const CRON: ValueKind<string> = { placeholder: "EXPRESSION", parse: (text) => te
 const ZONE: ValueKind<string> = { placeholder: "ZONE", parse: parseTimeZone };
 const COMMENT: ValueKind<string> = textUpTo(COMMENT_MAX_BYTES, "TEXT");
 
-/** The conditions as they were typed. Regular expressions are compiled when the command runs. */
+/** Validates the conditions of `-target`. Regular expressions are compiled later, when the command runs. */
 function validTarget(text: string): string {
   if (/^[\w.*?[\]-]+(,[\w.*?[\]-]+)*$/.test(text)) {
     throw new UsageError(

@@ -65,7 +65,7 @@ const OWN_NODE = {
   target: { ...SHARED_FLAGS.target, unset: "the member that gcheck is connected to" },
 } as const;
 
-/** The commands in the order of help. */
+/** The commands, in the order in which help lists them. */
 export const SILENCE_COMMANDS = {
   silence: defineCommand({
     brief: "suppress alerts, repairs",

@@ -1,5 +1,5 @@
 /**
- * The commands that keep checks running, and show and route what they find.
+ * The monitoring commands: schedules, status, history, silences, notifications and the web UI.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -10,7 +10,7 @@ import { SCHEDULE_COMMANDS } from "./schedules.ts";
 import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 import { SILENCE_COMMANDS } from "./silences.ts";
 
-/** The group in the order of help. */
+/** The commands of this group, in the order in which help lists them. */
 export const WATCH_COMMANDS = {
   ...SCHEDULE_COMMANDS,
   status: defineCommand({

@@ -16,7 +16,7 @@ import { batchIdOf, seeLater } from "./find_batch.ts";
 /** A cancellation that the daemon has accepted. */
 export interface Cancellation {
   readonly batchId: string;
-  /** Why there was nothing to stop; absent if there was. */
+  /** Present if the batch had already ended: why it had. */
   readonly ended?: BatchEnd;
   /** The origin, if it is another node; only the origin knows whether the batch had ended. */
   readonly origin?: string;
@@ -24,7 +24,7 @@ export interface Cancellation {
   readonly seeLater: string;
 }
 
-/** Cancels the batch whose id begins with the argument. Returns the exit status. */
+/** Cancels the batch whose id begins with the argument. Returns the exit code. */
 export async function cancel(context: CommandContext): Promise<number> {
   const batchId = await batchIdOf(context, context.settings.argument ?? "");
   const done = await apiOf(context).ask({ type: "cancel", batchId });

@@ -41,7 +41,7 @@ export async function planCopy(context: CommandContext): Promise<PlannedChange> 
   const { bytes, mode: sourceMode = NEW_FILE_MODE } = listing
     ? { bytes: undefined, mode: listing.mode }
     : await readSmallSource(context, source);
-  // As cp with the usual umask: a private file stays private.
+  // Like cp with the usual umask, so that a private file stays private.
   const newMode = sourceMode & 0o755;
   const words = [
     "copy",

@@ -32,10 +32,10 @@ type MemberState =
 const FAILED: readonly MemberState[] = ["failed", "refused", "unreached"];
 
 /**
- * Narrows the target to the members that failed in the batch whose id begins with `typed`, and names
- * them on stderr. Members that have not reported yet are named and left out, since their actions may
- * still run; so are those that a roll-out skipped. Returns an exit status if no member is left. Raises `UsageError` if the daemon does not
- * have the results of the batch.
+ * Narrows the target to the members that failed in the batch whose id begins with `typed`, and lists them
+ * on stderr. Two groups are listed but not selected: members that have not reported yet, since their
+ * actions may still run, and members that a roll-out skipped. Returns an exit code if no member is left.
+ * Raises `UsageError` if the daemon does not have the results of the batch.
  */
 export async function failedTarget(
   context: CommandContext,
@@ -51,9 +51,9 @@ export async function failedTarget(
     return member !== undefined && isTargeted(member, target);
   });
   const byState = Map.groupBy(selected, stateOf);
-  const namesOf = (state: MemberState) => (byState.get(state) ?? []).map(({ node }) => node);
-  const failed = FAILED.flatMap(namesOf);
-  const counts = FAILED.map((state) => [namesOf(state).length, state] as const)
+  const listInState = (state: MemberState) => (byState.get(state) ?? []).map(({ node }) => node);
+  const failed = FAILED.flatMap(listInState);
+  const counts = FAILED.map((state) => [listInState(state).length, state] as const)
     .filter(([count]) => count > 0).map(([count, state]) => `${count} ${state}`).join(", ");
   const batch = `batch ${printable(batchId)}`;
   context.printError(
@@ -61,11 +61,11 @@ export async function failedTarget(
       ? `gcheck: no member of the target failed in ${batch}: nothing was sent\n`
       : `gcheck: target (${failed.length}): ${listed(failed)}: ${counts} in ${batch}\n`,
   );
-  const late = namesOf("not reported yet");
+  const late = listInState("not reported yet");
   if (late.length > 0) {
     context.printError(`gcheck: left out, not reported yet (${late.length}): ${listed(late)}\n`);
   }
-  const skipped = namesOf("skipped");
+  const skipped = listInState("skipped");
   if (skipped.length > 0) {
     const how = `"${resumeCommand(context, batchId)}" continues a stopped roll-out`;
     context.printError(
@@ -76,7 +76,7 @@ export async function failedTarget(
   return { exitStatus: late.length + skipped.length > 0 ? EXIT_STATUS.unanswered : EXIT_STATUS.ok };
 }
 
-/** The members that have failed in a batch, as a text; empty if this daemon knows of none. */
+/** The names of the members that failed in a batch, as one string; empty if this daemon knows of none. */
 export async function listFailed(context: CommandContext, batchId: BatchId): Promise<string> {
   const { nodes } = (await resultsOf(context, batchId)).report();
   const failed = nodes.filter((each) => FAILED.includes(stateOf(each)) && !hasOnlyWarnings(each));

@@ -65,8 +65,9 @@ export async function batchIdOf(
 }
 
 /**
- * As `batchIdOf`, for a command that then reads the results of the batch without waiting. If they have
- * come in the same round trip, the context that it returns has them.
+ * Like `batchIdOf`, for a command that then reads the results without waiting. The results are requested
+ * in the same round trip. If that works, the returned context replays them instead of asking the daemon
+ * again.
  */
 export async function findResults(
   context: CommandContext,

@@ -1,7 +1,7 @@
 /**
- * The command `patch`: sends the check `updates` with its repair and, for `-reboot`, the check of
- * `gcheck reboot -if-required` after it. `-restart` adds `restart_required`, which a reboot leaves
- * nothing to do.
+ * The command `patch`. It sends the check `updates` with its repair. `-reboot` adds the check of
+ * `gcheck reboot -if-required`, and `-restart` adds `restart_required`, which simply passes after a
+ * reboot.
  * @module
  */
 import { UsageError } from "../../../base/errors.ts";
@@ -22,10 +22,13 @@ import { apiOf } from "../daemon_replies.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import { planForHosts, rebootCheck } from "./reboot.ts";
 
-/** A look at the updates asks the package manager several times. */
+/** The timeout of the `updates` check, which calls the package manager several times. */
 const LOOK_TIMEOUT_MS = 120_000;
 
-/** A reboot that is skipped would skip the restart too. */
+/**
+ * The condition of the reboot with `-restart`. If no reboot is needed, the check passes instead of being
+ * skipped, because the restart depends on it and would be skipped too.
+ */
 const REBOOT_FOR_SERVICES: Condition = {
   type: "check",
   check: { type: "reboot_required", fields: { required: true, services: true } },
@@ -76,7 +79,10 @@ export async function planPatch(context: CommandContext): Promise<PlannedChange>
   });
 }
 
-/** Whether a dry run lists versions. Scripts get the names alone, and an older member would refuse it. */
+/**
+ * Whether a dry run lists package versions. It does so only on a terminal, and only if no targeted member
+ * is too old for that field.
+ */
 async function showsPreview(context: CommandContext): Promise<boolean> {
   const { dryRun, output, target } = context.settings;
   if (!dryRun || !context.terminal || output !== "text") return false;
@@ -88,7 +94,10 @@ function lacksOptions(member: MemberInfo): boolean {
   return member.runsGossipcheck && member.state !== "left" && !supports(member, "patch_options");
 }
 
-/** A member without the options would install the updates, and then fail at the restart. */
+/**
+ * Raises `UsageError` if a member is too old for the options. It would update, and then fail at the
+ * restart.
+ */
 function requireOptions(members: readonly MemberInfo[]): void {
   const tooOld = members.filter(lacksOptions);
   if (tooOld.length === 0) return;

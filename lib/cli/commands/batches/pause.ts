@@ -18,12 +18,12 @@ import { batchIdOf, cancelCommand, resumeCommand } from "./find_batch.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
 import { proseText } from "../../../status/text/wrap.ts";
 
-/** Pauses the roll-out whose id begins with the argument. Returns the exit status. */
+/** Pauses the roll-out whose id begins with the argument. Returns the exit code. */
 export async function pause(context: CommandContext): Promise<number> {
   const batchId = await batchIdOf(context, context.settings.argument ?? "");
   await apiOf(context).ask({ type: "pause", batchId });
   printOutput(context, {
-    // The commands on the further lines must stay whole.
+    // Wrap only the first line. The other lines contain commands to copy.
     text: (options) =>
       pausedText(context, batchId).replace(/.*/, (line) => proseText(line, options)),
     document: { batch: batchId, paused: true },
@@ -61,7 +61,10 @@ function pausedText(context: CommandContext, batchId: string): string {
     `end it with:      ${cancelCommand(context, batchId)}\n`;
 }
 
-/** Warns if the batch expires before its last stage starts, should each stage take its longest. */
+/**
+ * Warns if the batch could expire before its last stage starts, assuming that each stage takes its
+ * maximum.
+ */
 export async function warnOfExpiry(
   context: CommandContext,
   checks: readonly Check[],

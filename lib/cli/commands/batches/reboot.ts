@@ -40,13 +40,13 @@ export function rebootCheck(settings: CommandContext["settings"]): Check {
 }
 
 /**
- * Plans checks that may take their hosts down, the origin's too, unless `vet` raises an error for the
- * members.
+ * Plans checks that may reboot their hosts, including the host of the connected daemon. `checkMembers`
+ * gets the list of members first, and may raise an error.
  */
 export async function planForHosts(
   context: CommandContext,
   checks: readonly Check[],
-  vet?: (members: readonly MemberInfo[]) => void,
+  checkMembers?: (members: readonly MemberInfo[]) => void,
 ): Promise<PlannedChange> {
   const { command, target, failedOf, limit, dryRun } = context.settings;
   const isForAll = (target.where ?? target.nodes ?? failedOf ?? limit) === undefined;
@@ -56,23 +56,23 @@ export async function planForHosts(
         "-nodes '*' for all; nothing was sent",
     );
   }
-  return await planChecks(await overRestart(context, vet), checks);
+  return await planChecks(await overRestart(context, checkMembers), checks);
 }
 
-/** A context that follows a batch over a restart of its origin. */
+/** A context that keeps following a batch even if the connected daemon restarts. */
 export async function overRestart(
   context: CommandContext,
-  vet?: (members: readonly MemberInfo[]) => void,
+  checkMembers?: (members: readonly MemberInfo[]) => void,
 ): Promise<CommandContext> {
   const { healthy } = context.settings;
   const ahead = sendAhead(context, (api) => [api.members(), healthy && api.schedules()]);
   const members = await apiOf(ahead).members();
-  vet?.(members);
+  checkMembers?.(members);
   const origin = members.find(({ self }) => self)!.name;
   return { ...ahead, client: overReboot(ahead, origin) };
 }
 
-/** A client that follows a batch again when its origin is back from its own reboot. */
+/** A client that reconnects, and resumes following the batch, after the connected daemon has rebooted. */
 function overReboot(context: CommandContext, origin: string): Requester {
   const { client, clock, printError, settings: { bootTimeoutMs, dryRun, quiet, wait }, timers } =
     context;
@@ -95,7 +95,10 @@ function overReboot(context: CommandContext, origin: string): Requester {
       }
     }
   }
-  /** The id of the batch if this reply says that the origin may restart; it warns of a reboot. */
+  /**
+   * Returns the batch id if this reply shows that the connected daemon is targeted, and so may restart. It
+   * also prints a notice if that daemon will reboot.
+   */
   function rebootOfOrigin(reply: Reply): string | undefined {
     if (reply.type !== "accepted" || !reply.nodes.includes(origin) || dryRun) return undefined;
     const { command, reboots } = context.settings;

@@ -18,7 +18,7 @@ import { showBatch, untilRolloutEnds } from "./show_batch.ts";
 import { printable } from "../../../base/printable.ts";
 import { sendAhead } from "../send_ahead.ts";
 
-/** Lists batches, or shows the one whose id begins with the argument. Returns the exit status. */
+/** Lists batches, or shows the one whose id begins with the argument. Returns the exit code. */
 export async function results(context: CommandContext): Promise<number> {
   const { argument, waitsForMissing, since, target: { nodes } } = context.settings;
   if (argument !== undefined && waitsForMissing) {
@@ -56,7 +56,7 @@ export function batchesOutput(batches: readonly BatchInfo[], nowMs: number): Out
   };
 }
 
-/** Resumes the roll-out whose id begins with the argument, and shows it. Returns the exit status. */
+/** Resumes the roll-out whose id begins with the argument, and shows it. Returns the exit code. */
 export async function resume(context: CommandContext): Promise<number> {
   const { batchId, context: found } = await findResults(context, context.settings.argument ?? "");
   const failed = await listFailed(found, batchId);

@@ -1,5 +1,12 @@
 /**
- * Sends the batch of `check`, `run` or `copy`, and shows its results.
+ * Sends the batch of `check`, `run`, `copy`, `patch` or `reboot`, and shows its results.
+ *
+ * Invariants:
+ * - Planning only reads from the cluster. Artifacts and the batch are sent only by `send`.
+ * - The body is encoded once, here, and exactly those bytes are signed and sent.
+ * - With `-sign`, the target is checked for typos before anything is signed.
+ * - A batch is sent at most once. After a lost connection, `gcheck` only asks for its results again.
+ * - A timeout or Control-C never cancels a batch. At most, it pauses a roll-out (`pause.ts`).
  * @module
  */
 import { basename } from "@std/path";
@@ -39,7 +46,7 @@ import {
 } from "../../signed_submission.ts";
 import { mistypedCondition, refuseOrWarn, warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
-import { apiOf, repliesIfKnown, repliesTo, silent } from "../daemon_replies.ts";
+import { apiOf, makeTimeoutError, repliesIfKnown, repliesTo } from "../daemon_replies.ts";
 import { warnOfExpiry } from "./pause.ts";
 import { interruptedEarly, showBatch, untilRolloutEnds } from "./show_batch.ts";
 import { ifInterrupted } from "../interrupted.ts";
@@ -50,7 +57,7 @@ import type { TypeLookup } from "../older_members.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { listContents } from "../../../model/content.ts";
 
-/** Sends checks and, without `-no-wait`, waits for their results. Returns the exit status. */
+/** Sends checks and, without `-no-wait`, waits for their results. Returns the exit code. */
 export async function sendChecks(
   context: CommandContext,
   checks: readonly Check[],
@@ -58,7 +65,7 @@ export async function sendChecks(
   return await (await planChecks(context, checks)).send();
 }
 
-/** The plan of `sendChecks`. The checks of files need `checkType`, for the fields that older members lack. */
+/** Plans `sendChecks`. For checks from files, pass `checkType` to get warnings about older members. */
 export async function planChecks(
   given: CommandContext,
   checks: readonly Check[],
@@ -107,7 +114,7 @@ export async function planChecks(
       );
       const unchecked = checksFirst ? undefined : where;
       const isRefusing = unchecked !== undefined && context.isTyped;
-      // The batch need not wait for warnings. If the daemon fails, `show` says so.
+      // Compute the warnings in parallel with the batch. If the daemon fails, `show` reports that.
       const warned = Promise.allSettled([
         unchecked !== undefined && !isRefusing && checkCondition(context, unchecked),
         needsReview(checks, chosen.target, checkType) &&
@@ -149,7 +156,7 @@ async function checkCondition(context: CommandContext, where: string): Promise<v
   if (mistyped !== undefined) refuseOrWarn(context, mistyped);
 }
 
-/** Leaves `checkCondition` to a daemon that is able to do it, which saves a round trip. */
+/** Asks the daemon to refuse a mistyped target itself if its release can, which saves a round trip. */
 function refusingMistyped(
   context: CommandContext,
   source: RequestSource,
@@ -165,7 +172,7 @@ function refusingMistyped(
 }
 
 /**
- * Sends a batch, and names the members that cannot get it now. Returns the exit status: 3 if there
+ * Sends a batch, and names the members that cannot get it now. Returns the exit code: 3 if there
  * are such members.
  */
 async function sendWithoutWaiting(
@@ -173,7 +180,7 @@ async function sendWithoutWaiting(
   request: RequestSource,
 ): Promise<number> {
   const [accepted] = await ifInterrupted(repliesTo(context, request), interruptedEarly(context));
-  if (accepted?.type !== "accepted") throw silent(context);
+  if (accepted?.type !== "accepted") throw makeTimeoutError(context);
   const { batchId, state, warnings = [] } = accepted;
   for (const warning of warnings) warn(context, warning);
   const missing = (accepted.missing ?? []).map(nodeResults);
@@ -221,7 +228,8 @@ function unsignedBatch(
 ): UnsignedBatch {
   const { limit, rollout, expiresInMs, wait, aliveOnly } = context.settings;
   const body = encodeBody(sent);
-  // A node that returns later should not repair or change anything unexpectedly.
+  // A batch that changes hosts expires sooner, so that a member that returns late changes nothing
+  // unexpectedly.
   const defaultMs = mayAct(context, sent.checks)
     ? ACTIONS_EXPIRE_DEFAULT_MS
     : BATCH_EXPIRES_DEFAULT_MS;
@@ -249,8 +257,8 @@ function nameFiles({ settings: { command, files = [] } }: CommandContext): { fil
 }
 
 /**
- * The signer with the precedence of the next batch, which the daemon cannot add to signed content.
- * It is unchanged if the daemon's release has none.
+ * Adds the precedence of the next batch to the signer, because the daemon cannot add it to signed content.
+ * Returns the signer unchanged if the daemon's release does not support precedence.
  */
 async function withPrecedence(context: CommandContext, signer: Signer): Promise<Signer> {
   const [reply] = await repliesIfKnown(context, { type: "precedence" }) ?? [];

@@ -19,7 +19,7 @@ import { printReport, printResults } from "../../output.ts";
 import { ProgressLine } from "../../progress_line.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
-import { follow, silent } from "../daemon_replies.ts";
+import { follow, makeTimeoutError } from "../daemon_replies.ts";
 import { cancelCommand, seeLater } from "./find_batch.ts";
 import { pauseAfterInterrupt } from "./pause.ts";
 import { warnOfSkippedChecks } from "./skipped_checks.ts";
@@ -33,7 +33,7 @@ import { OLD_REFUSALS } from "../../../model/reason_patterns.ts";
 
 /**
  * Sends a `check` or `results` request and shows the batch. `sentChecks` are its checks if
- * the request sends the batch. Returns the exit status.
+ * the request sends the batch. Returns the exit code.
  */
 export async function showBatch(
   context: CommandContext,
@@ -49,14 +49,15 @@ export async function showBatch(
     .catch(async (error) => {
       throw error instanceof Interrupted ? await interruptionOf(context, builder) : error;
     });
-  if (builder.batchId === undefined) throw silent(context);
+  if (builder.batchId === undefined) throw makeTimeoutError(context);
   const see = seeLater(context, builder.batchId);
   const report = builder.report(sends ? { elapsedMs: clock.nowMs() - startMs, dryRun } : {});
   const { command, target } = context.settings;
   if (command === "results") requireParts(report, target.nodes, "flag -nodes");
   if (sends && command === "check") explainUnknownRepairs(context, report);
   else if (sends) explainOldMembers(context, report, sentChecks);
-  // A collector has a part of the members, or the checks of `facts`, whose conditions are its questions.
+  // No warning with a collector: it sees only one of several clusters, or the checks of `facts`, which are
+  // meant to be skipped.
   const skipped = sends && command === "check" && !context.collector &&
     warnOfSkippedChecks(report.nodes, sentChecks);
   if (skipped) warn(context, skipped);
@@ -200,7 +201,7 @@ async function streamResults(
   }
 }
 
-/** What a member that runs the batch does, and for how long if its origin knows that. */
+/** The phase of a member that is running the batch, and its duration if the origin knows that. */
 function findPhase(progress: NodeProgress, command: string): [phase?: string, ageMs?: number] {
   if (progress.state !== "running") return [];
   if (progress.waitsFor !== undefined) return ["waiting"];
@@ -209,7 +210,7 @@ function findPhase(progress: NodeProgress, command: string): [phase?: string, ag
   return [progress.awayMs && command === "reboot" ? "rebooting" : "running"];
 }
 
-/** The lines about what members have begun to wait for. `shown` has the last wait of each. */
+/** A line for each new wait of a member. `shown` has the last wait that was printed for each member. */
 function newWaits(
   members: readonly NodeProgress[],
   shown: Map<string, string | undefined>,

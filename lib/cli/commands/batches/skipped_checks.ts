@@ -1,5 +1,5 @@
 /**
- * The warning about checks that a run has skipped on every member, since such a run passes.
+ * Warns about checks that were skipped on every member, because such a run passes without checking them.
  * @module
  */
 import { quote } from "../../../base/quote.ts";
@@ -10,8 +10,8 @@ import type { NodeResults } from "../../../status/node_results.ts";
 const NAMED_CHECKS_MAX = 5;
 
 /**
- * The warning, or undefined if there is none or a member has not reported. It leaves out the checks that
- * `skip` turns off, and those with a target as their condition, of which `reviewForMembers` warns.
+ * Returns the warning; undefined if there is none, or if a member has not reported. It ignores checks with
+ * `skip`, and checks whose `only_if` is a target, because `reviewForMembers` already warns about those.
  */
 export function warnOfSkippedChecks(
   nodes: readonly NodeResults[],

@@ -1,5 +1,6 @@
 /**
- * Finds the changes of a dry run that a `validate` may still refuse, since a dry run starts none.
+ * Finds the changes in a dry run that a `validate` command may still reject. A dry run does not run
+ * `validate`.
  * @module
  */
 import { findChangeGroups } from "../../../model/change_groups.ts";
@@ -8,8 +9,8 @@ import type { BatchReport } from "../../../status/batch_report.ts";
 import { findEffect, toEffectSource } from "../../../status/changes.ts";
 
 /**
- * Whether a check would change that has a `validate`, or whose service has one. `isValidatedCopy` is
- * true for `copy -validate`.
+ * Whether the dry run plans a change that `validate` would check, either in the check itself or in its
+ * service. `isValidatedCopy` is true for `copy -validate`.
  */
 export function skipsValidate(
   { nodes, state }: BatchReport,

@@ -29,7 +29,10 @@ export interface AddedFile {
   readonly owner: Check;
   /** The check that it is absent. */
   readonly absence: Check;
-  /** The members that lacked it before. Any other has a file of its own there, which must stay. */
+  /**
+   * The members that did not have the file before. On any other member, the existing file must not be
+   * removed.
+   */
   readonly lacking: ReadonlySet<string>;
 }
 
@@ -72,7 +75,7 @@ export async function findAddedFiles(
   });
 }
 
-/** The files and links that the source of a folder has, and that of `old` lacks. */
+/** The files and links that are in the source folder of `check`, but not in that of `old`. */
 export async function listAddedEntries(
   context: CommandContext,
   old: Check | undefined,
@@ -82,13 +85,13 @@ export async function listAddedEntries(
   const to = readContentName(check.fields.content)?.list;
   if (from === to) return [];
   const known = new Set((await readList(context, from)).map(({ path }) => path));
-  // A member would fill in what looks like a variable.
+  // Skip paths with "{{", which a member would expand as a variable.
   return (await readList(context, to))
     .filter(({ type, path }) => type !== "directory" && !known.has(path) && !path.includes("{{"))
     .map(({ path }) => path);
 }
 
-/** The check that a path of another check is absent. `index` makes its name unique. */
+/** Makes a check that `path`, which another check manages, is absent. `index` makes its name unique. */
 export function makeAbsence(
   { name, templates, actionTimeoutMs }: Check,
   path: string,

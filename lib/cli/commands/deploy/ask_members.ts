@@ -10,7 +10,7 @@ import { BATCH_LABEL } from "../../../status/node_results.ts";
 import { runLimitMs } from "../../patience.ts";
 import { batchRequest, type Signer } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";
-import { follow, silent } from "../daemon_replies.ts";
+import { follow, makeTimeoutError } from "../daemon_replies.ts";
 
 /** A member that returns later than this does not run the batch: nobody waits for its results. */
 const EXPIRES_MS = 300_000;
@@ -25,7 +25,7 @@ export interface MemberOrder {
   readonly signer: Signer | undefined;
 }
 
-/** As `runOn`, without any change. `showsFiles` asks for the changed lines, which needs the role `admin`. */
+/** Like `runOn`, but as a dry run. `showsFiles` asks for diffs, which requires an admin token. */
 export function dryRunOn(
   context: CommandContext,
   { showsFiles = false, ...order }: MemberOrder & { readonly showsFiles?: boolean },
@@ -58,7 +58,7 @@ export async function runOn(
     (reply) => addReply(builder, reply),
     waitsForMissing ? undefined : () => timeoutMs + (builder.isRunning ? limitMs : 0),
   );
-  if (builder.batchId === undefined) throw silent(context);
+  if (builder.batchId === undefined) throw makeTimeoutError(context);
   const answers = new Map<string, ResultsByCheck>();
   for (const each of builder.report().nodes) {
     if (each.state === "done") {

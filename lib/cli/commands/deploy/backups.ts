@@ -1,6 +1,6 @@
 /**
- * Has the members save the files that a new version takes over, edits or purges. The old version has no check
- * that would bring them back, so a rollback restores them from these backups.
+ * Backs up the files that a new version starts to manage, edits or purges. The old version has no check
+ * that would restore these files, so a rollback restores them from the backups on the members.
  * @module
  */
 import { supports } from "../../../base/features.ts";
@@ -26,7 +26,7 @@ const CLEARING = "discard the backups";
 export interface Backup {
   /** The checks that change the path. */
   readonly owners: Check[];
-  /** The check that it is saved. */
+  /** The check whose repair makes the backup. */
   readonly saving: Check;
   /** The members that have it. */
   readonly holders: Set<string>;
@@ -34,7 +34,7 @@ export interface Backup {
   readonly problems: Map<string, string>;
 }
 
-/** The check of a backup that wants another state. */
+/** Turns the check that makes a backup into one that restores or discards it. */
 export function withState(saving: Check, state: "restored" | "discarded"): Check {
   return { ...saving, fields: { ...saving.fields, state } };
 }
@@ -45,7 +45,7 @@ export class Backups {
   readonly #signer: Signer | undefined;
   /** By the id of the backup. */
   readonly #all = new Map<string, Backup>();
-  /** The members that may have copies. */
+  /** The members that may have backups, which must be discarded in the end. */
   readonly #asked = new Set<string>();
 
   constructor(preview: SchedulePreview, signer: Signer | undefined) {
@@ -53,7 +53,7 @@ export class Backups {
     this.#signer = signer;
   }
 
-  /** Those that were made or tried so far. */
+  /** The backups that were made or attempted so far. */
   get all(): Backup[] {
     return [...this.#all.values()];
   }
@@ -73,7 +73,10 @@ export class Backups {
     }
   }
 
-  /** To be called before members get the new version. A backup that fails stops nothing. */
+  /**
+   * Makes the backups. Call it before the members get the new version. A failed backup does not stop
+   * `deploy`.
+   */
   async save(members: readonly string[]): Promise<void> {
     const { plan: { context, versions: { stage } }, steps } = this.#preview;
     const isResumed = (node: string) => stage?.nodes.includes(node) === true;
@@ -81,7 +84,7 @@ export class Backups {
       members,
       (node, check) =>
         steps.some((step) => step.node === node && step.check === check.name) &&
-        // The file is no longer the old one.
+        // The interrupted roll-out has already changed the file, so a backup would not have the old content.
         !(isResumed(node) && listManagers(stage!.definition.checks, check).length > 0),
     );
     const nodes = [...new Set(wanted.values().flatMap((each) => each))];
@@ -103,14 +106,14 @@ export class Backups {
     }
   }
 
-  /** To be called when nothing can be rolled back any more. */
+  /** Deletes the backups. Call it when no rollback is possible any more. */
   async discard(): Promise<void> {
     const { context } = this.#preview.plan;
     const nodes = [...this.#asked];
     await runOn(context, { checks: [this.#makeClearing()], nodes, signer: this.#signer });
   }
 
-  /** The backups that some members need for the checks that `counts`, each with these members. */
+  /** The needed backups, each with the members that need it. `counts` selects the checks for each member. */
   async #listWanted(
     nodes: readonly string[],
     counts: (node: string, check: Check) => boolean,
@@ -136,7 +139,9 @@ export class Backups {
     );
   }
 
-  /** The fields of the backups of a check, for what `old` would not restore. */
+  /**
+   * The fields of a backup for each path that `check` changes and that the checks `old` would not restore.
+   */
   async #listPaths(check: Check, old: readonly Check[]): Promise<Check["fields"][]> {
     const kept = check.skip ? undefined : findKeptPath(check);
     const { path, purge, follow, filetype, linked_to: target } = check.fields;
@@ -200,7 +205,7 @@ export class Backups {
   }
 }
 
-/** The check, for these members only. */
+/** Restricts a check to these members. */
 export function onlyOn(check: Check, nodes: readonly string[]): Check {
   return { ...check, onlyIf: { type: "target", target: { nodes } } };
 }

@@ -36,8 +36,8 @@ export function orderMembers(
 }
 
 /**
- * The unchanged checks that would fail without the change too. `failedBefore` is from the last runs, which
- * may be old, so the dry run decides whether a check still fails, or has begun to.
+ * The unchanged checks that would fail even without the change. `failedBefore` comes from the last
+ * scheduled runs, which may be old, so the dry run decides whether a check fails now.
  */
 export function findOldFailures(
   { plan: { versions: { stage }, change }, draft, steps, results }: SchedulePreview,
@@ -58,7 +58,7 @@ export function findOldFailures(
     const unchanged = [...lasting, ...waiting].filter((check) => !changed.has(check));
     found.set(node, new Set([...failing, ...unchanged]));
   }
-  // The members of an interrupted stage have no result of the old version.
+  // The members of an interrupted stage have no result of the old version, so use the others' failures.
   const anywhere = new Set(found.values().flatMap((checks) => checks));
   for (const node of stage?.nodes ?? []) found.set(node, anywhere);
   return found;

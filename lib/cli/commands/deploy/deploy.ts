@@ -1,6 +1,17 @@
 /**
  * The command `deploy`: shows the plan, deploys the schedules of a file one after another, and rolls back
  * what fails.
+ *
+ * Invariants:
+ * - No schedule or secret is changed before the plan has been made and, on a terminal, confirmed.
+ * - Schedules are deployed in the order of the file. After a failure, no later schedule is sent.
+ * - Progress is stored only in the cluster, as the stage in a schedule's entry, so repeating an
+ *   interrupted command continues it.
+ * - If someone else changes the schedule meanwhile, `deploy` stops without overwriting that change or
+ *   rolling it back (`Overtaken`).
+ * - A changed secret is only staged at first. It becomes current only if all schedules of the file that
+ *   use it stay deployed.
+ * - After any change, the result is `deployed` only if a new plan finds nothing left to do.
  * @module
  */
 import { roleRefusal } from "../../../access/caller.ts";
@@ -15,7 +26,7 @@ import type { CommandContext } from "../context.ts";
 import { apiOf, Forbidden } from "../daemon_replies.ts";
 import { Interrupted } from "../interrupted.ts";
 import { type PlannedChange, planNothing } from "../planned_change.ts";
-import { printOutlook } from "../schedules/schedule_add.ts";
+import { printNextRuns } from "../schedules/schedule_add.ts";
 import { readStored } from "../schedules/schedule_plan.ts";
 import { encodeStage } from "../schedules/schedule_rollout.ts";
 import { describeResult, endText, failureText } from "./deploy_output.ts";
@@ -47,7 +58,10 @@ export async function planDeploy(context: CommandContext): Promise<PlannedChange
   return { needs: "admin", send: () => deploy(context, compared) };
 }
 
-/** Raises `UsageError` if the old and the new version do not fit into one entry, as a stage needs. */
+/**
+ * Raises `UsageError` if the old and the new version together are too large. A stage stores both in one
+ * entry.
+ */
 function requireStages({ plan, draft }: ScheduleEdit): void {
   if (!hasNewDefinition(plan) || !runsAtOnce(draft)) return;
   try {
@@ -101,9 +115,9 @@ function hasFilesToPurge({ draft, steps, state }: SchedulePreview): boolean {
 class FileDeployment {
   readonly #context: CommandContext;
   readonly #compared: FileComparison;
-  /** In the order of the file. One is replaced if its plan is made again. */
+  /** The schedules, in the order of the file. An element is replaced when its schedule is planned again. */
   readonly #schedules: ScheduleDeployment[];
-  /** By schedule: what the last plan has found, if that changes its record. */
+  /** By schedule: findings of the final plan that override fields of the schedule's record. */
   readonly #corrections = new Map<string, Partial<DeployedScheduleRecord>>();
 
   constructor(
@@ -158,7 +172,8 @@ class FileDeployment {
     for (const [index, edit] of edits.entries()) {
       const { steps, results } = this.#schedules[index]!.preview;
       const hasWork = edit.plan.change.change !== "unchanged" || steps.length > 0;
-      // What went before decides which members would change now.
+      // Plan this schedule again: earlier changes, or the time since the plan, may affect what it would
+      // change.
       if ((hasChanged || isStale) && hasWork && results.size > 0) {
         const [preview] = await this.#preview([edit], { hasSecrets: false });
         this.#schedules[index] = new ScheduleDeployment(preview!, signer);
@@ -176,7 +191,7 @@ class FileDeployment {
     for (const schedule of this.#schedules) await schedule.dropPlaceholders();
     await secrets?.promote();
     await secrets?.prune();
-    await printOutlook(context, edits.map(({ plan }) => plan.change));
+    await printNextRuns(context, edits.map(({ plan }) => plan.change));
     if (!hasChanged) return this.#judge(this.#schedules.map(({ preview }) => preview));
     const planAgain = () => this.#preview(edits, { hasSecrets: true });
     const previews = await planAgain();
@@ -186,8 +201,8 @@ class FileDeployment {
   }
 
   /**
-   * Runs a deployed schedule again, since another one has dropped a file that it purges. Resolves with whether
-   * that has worked.
+   * Runs a deployed schedule again, to purge a file that another schedule no longer manages. Resolves with
+   * whether that succeeded.
    */
   async #purge(index: number): Promise<boolean> {
     const context = this.#context;
@@ -234,7 +249,7 @@ class FileDeployment {
     return await previewSchedules(this.#context, edits, now);
   }
 
-  /** Ends at a schedule that has failed, or that no member could try. */
+  /** Stops the deployment at a schedule that has failed, or that no member could test, and rolls back. */
   async #stop(last: ScheduleDeployment): Promise<DeployRecord["result"]> {
     const context = this.#context;
     const { record } = last;
@@ -253,8 +268,9 @@ class FileDeployment {
   }
 
   /**
-   * The schedules that roll back with `last`, and their secrets. A new value of a secret stays only if all
-   * its schedules in the file stay deployed, since they may share a password.
+   * The schedules to roll back together with `last`, and the secrets whose new values are dropped.
+   * Schedules may share a password, so a new value is kept only if all schedules in the file that use it
+   * stay deployed.
    */
   #findTogether(last: ScheduleDeployment): { together: ScheduleDeployment[]; secrets: string[] } {
     const uses = ({ preview: { draft } }: ScheduleDeployment, secret: string) =>
@@ -262,7 +278,7 @@ class FileDeployment {
     const changed = this.#compared.facts.secrets.filter(({ change }) => change === "changed")
       .map(({ secret }) => secret.name);
     const undone = new Set(this.#schedules.slice(this.#schedules.indexOf(last)));
-    // A secret without a schedule in the file would have been sent last.
+    // A secret that no schedule in the file uses would have become current only at the end, so it is dropped.
     const secrets = new Set(
       changed.filter((name) => !this.#schedules.some((it) => uses(it, name))),
     );
@@ -279,7 +295,7 @@ class FileDeployment {
     return { together, secrets: [...secrets] };
   }
 
-  /** The result by a plan after the deployment, which must be empty. */
+  /** Determines the result from a plan that was made after the deployment. That plan must be empty. */
   #judge(previews: readonly SchedulePreview[]): DeployRecord["result"] {
     const context = this.#context;
     for (const [index, { plan, steps, unreached, silenced, state }] of previews.entries()) {

@@ -45,7 +45,7 @@ export function failureText(
   }).join("");
 }
 
-/** What stays as it is after a deployment, and the summary. */
+/** The final text of `deploy`: rollbacks, skipped members and schedules, and the summary line. */
 export function endText({ result, plan, schedules }: DeployRecord, options: TextOptions): string {
   if (result === "refused" || result === "deployed" && plan.empty) return "";
   const rollbacks = schedules.map((each, index) => {

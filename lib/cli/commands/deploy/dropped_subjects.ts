@@ -30,7 +30,9 @@ export function listUnmanaged(
   });
 }
 
-/** The dropped files that the `purge` of another schedule would remove. No dry run shows that yet. */
+/**
+ * The unmanaged files that the `purge` of another schedule will remove. The dry runs cannot show that yet.
+ */
 export function listPurgedByOthers({ plan }: SchedulePreview): LeftBehindRecord[] {
   const staying = new Set(listDropped(plan).map(({ subject }) => subject));
   const otherChecks = plan.otherChecks?.map(({ fields: { purge: _, ...fields }, ...check }) => (
@@ -39,7 +41,7 @@ export function listPurgedByOthers({ plan }: SchedulePreview): LeftBehindRecord[
   return listDropped({ ...plan, otherChecks }).filter(({ subject }) => !staying.has(subject));
 }
 
-/** A name without a value stays in its braces. */
+/** Expands a member's name, tags and facts in a path. A variable without a value is left as it is. */
 function fillSubject(path: string, { name, tags, facts = {} }: MemberInfo): string {
   const check = {
     name,

@@ -1,7 +1,7 @@
 /**
- * The checks that a plan sends in place of those of a schedule. A member cannot plan with a secret that
- * it does not have yet, a token of the role `check` may not send every check, and a schedule may need
- * what an earlier one would create.
+ * Adapts the checks of a schedule for the dry run of a plan. This is needed in three cases: a member does
+ * not have the new value of a secret yet, a `check` token may not send every check, or a schedule depends
+ * on something that an earlier schedule would create.
  * @module
  */
 import { effectOf } from "../../../access/read_only.ts";
@@ -12,9 +12,9 @@ import { encodeBody } from "../../../model/body.ts";
 import { isFollower, listPatterns, VERBS } from "../../../model/change_groups.ts";
 import { type Check, listReferencedNames } from "../../../model/check.ts";
 import { listContents } from "../../../model/content.ts";
-import { hasFileContent } from "../../kept_files.ts";
+import { hasFileContent } from "../../managed_files.ts";
 
-/** No file has this content, as none has a value that is yet to be sent. */
+/** Stands in for content with a new secret value. No file has this content, so the check reports a change. */
 const UNSENT_CONTENT = "gcheck plan: the value of a secret that is not sent yet\n";
 
 /** The checks of a schedule for a dry run. */
@@ -27,9 +27,9 @@ export interface AdaptedChecks {
 }
 
 /**
- * Adapts checks for members that would get new values of `secrets`. A file with such a secret gets another
- * content, so that its directory and its owner are still examined. Any other check with one is left out: it
- * could try a wrong password.
+ * Adapts checks for members that would get new values of `secrets`. A file that uses such a secret gets
+ * placeholder content, so that its directory and its owner are still examined. Any other check that uses
+ * such a secret is omitted, because it could try a wrong password.
  */
 export function adaptChecks(
   checks: readonly Check[],
@@ -66,7 +66,7 @@ export function adaptChecks(
   };
 }
 
-/** `secret` keeps the lines of the present file, with the old value, out of the result. */
+/** Replaces the content. `secret: true` keeps the current file, with the old value, out of the result. */
 function withUnsentContent({ templates, ...check }: Check): Check {
   const others = templates?.filter((field) => field !== "content");
   return {
@@ -88,8 +88,9 @@ export function chainedName(schedule: string, check: string): string {
 }
 
 /**
- * The checks of several schedules as one batch, in which each schedule runs after the one before, and so is
- * planned with its changes. Undefined if they exceed the limits of a batch.
+ * Combines the checks of several schedules into one batch, in which each schedule runs after the previous
+ * one. A dry run then plans each schedule as if the earlier changes had been made. Undefined if the checks
+ * exceed the limits of a batch.
  */
 export function chainSchedules(
   schedules: readonly { readonly name: string; readonly checks: readonly Check[] }[],

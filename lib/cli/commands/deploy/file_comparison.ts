@@ -50,7 +50,9 @@ export async function compareFile(context: CommandContext): Promise<FileComparis
   };
 }
 
-/** Asks the members about all schedules of the file. They need its large files and folders for that. */
+/**
+ * Runs the dry runs for all schedules of the file. It first uploads the artifacts, which the members need.
+ */
 export async function previewFile(
   context: CommandContext,
   { edits, facts }: FileComparison,

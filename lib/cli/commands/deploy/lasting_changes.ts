@@ -33,13 +33,16 @@ export interface RolledBack {
   readonly nodes: readonly string[];
   /** Its start, as a Unix time. */
   readonly sinceMs: number;
-  /** By member: the stage with which its rollback has begun. */
+  /** By member: the first stage of its rollback. */
   readonly stages: ReadonlyMap<string, RollbackStage>;
   readonly backups: readonly Backup[];
   readonly signer: Signer | undefined;
 }
 
-/** The steps of the plan that were carried out and are still in force. A member that does not answer has all. */
+/**
+ * The steps of the plan that were carried out and not reverted. If a member does not answer, all its steps
+ * are assumed to have run.
+ */
 export async function listLastingChanges(
   preview: SchedulePreview,
   rolledBack: RolledBack,
@@ -61,7 +64,7 @@ export async function listLastingChanges(
   const repairs = events.flatMap((event) => event.type === "repair" ? [event] : [])
     .sort((a, b) => a.atMs - b.atMs);
   const hasRun = (check: Check, node: string) => {
-    // One repair stands for all checks of a service's change.
+    // A service and its files change as one group, so a repair of any check in the group counts.
     const group = findChangeGroups(checks).find(({ members }) => members.has(check.name));
     const isUndoable = findKeptPath(check) !== undefined && followingAction(check) === undefined;
     return repairs.some(({ node: own, result }) =>
@@ -156,7 +159,7 @@ async function findPurged(
     answers.get(node)?.get(absences.get(check)!.name)?.outcome.status === "pass";
 }
 
-/** Where the operator finds what a step has removed or overwritten; empty if that is not known. */
+/** A hint on where to find the content that a step removed or overwrote; empty if that is not known. */
 function locateCopy({ node, details = "" }: PlanStep, check: Check): string {
   if ("purge" in check.fields) {
     return "; the member keeps purged files in purged/ of its state directory";

@@ -30,20 +30,26 @@ import { isSilenced } from "./steps.ts";
 const RETRY_MS = 1_000;
 /** After its drain period, a member has this long before the wait for it is explained. */
 const EXPLAIN_AFTER_MS = 15_000;
-/** The further runs that must have a failure outside a stage. The first may overlap the end of a repair. */
+/**
+ * Outside a stage, a failure counts only if this many further runs have it too. The first run may overlap
+ * with the end of a repair.
+ */
 const CONFIRMATIONS = 2;
 
-/** Someone else has changed or paused a schedule, so its deployment neither goes on nor rolls back. */
+/** Someone else has changed or paused the schedule, so its deployment neither continues nor rolls back. */
 export class Overtaken extends Error {}
 
 /** A version, and the members that are to run it now. */
 export interface AwaitedVersion extends Omit<WrittenVersion, "hash"> {
-  /** Of the entry. */
+  /** The version of the schedule's replicated entry. */
   readonly version: ScheduleVersion;
   /** Whether `nodes` are the members of its stage. */
   readonly isStaged: boolean;
   readonly nodes: readonly string[];
-  /** The members that are being changed. If one of them goes down, that may be the change, and so fails. */
+  /**
+   * The members that are being changed. If one goes down, the change may be the cause, so that is a
+   * failure.
+   */
   readonly changing: readonly string[];
   /** Whether to wait for all members after a failure. */
   readonly awaitsAll?: boolean;
@@ -127,8 +133,8 @@ export async function awaitMembers(
 }
 
 /**
- * As `awaitMembers`. Outside a stage, a member does not mark the results that its repair may have outdated,
- * so there a failure counts only if further runs have it too.
+ * Like `awaitMembers`. Outside a stage, a member does not mark a result as outdated by a repair, so a
+ * failure there counts only if further runs confirm it.
  */
 export async function awaitConfirmed(
   context: CommandContext,
@@ -145,7 +151,7 @@ export async function awaitConfirmed(
     if (nodes.length === 0) break;
     await pause(RETRY_MS, context.timers, context.interrupted);
     const later = await checkNow(context, { ...all, nodes }, signer);
-    // The first result has the words of a failed repair.
+    // Prefer the first report of a failure, because only that one quotes the output of the failed repair.
     failures = [
       ...failures.filter(({ node }) => !nodes.includes(node)),
       ...later.map((each) =>
@@ -198,14 +204,14 @@ async function awaitStatus(context: CommandContext): Promise<FleetStatus> {
   }
 }
 
-/** Asks members for a run now. Resolves with the `notBeforeMs` by which that run is told from earlier ones. */
+/** Asks members to run the schedule now. Resolves with the `notBeforeMs` that excludes their earlier runs. */
 export async function requestRun(
   context: CommandContext,
   { name, version, nodes }: Pick<AwaitedVersion, "name" | "version" | "nodes">,
   { repairs, signer }: { readonly repairs: boolean; readonly signer: Signer | undefined },
 ): Promise<Map<string, number>> {
   const { members } = await readStatus(context, name, version);
-  // A summary does not show a later run with the same outcomes.
+  // A member's summary is not updated by a later run with the same outcomes, so ask for its details.
   const detailed = await Promise.all(
     members.filter((member) => nodes.includes(member.name)).map((member) =>
       apiOf(context).withDetails(member, (error) => error instanceof UnreachableError)

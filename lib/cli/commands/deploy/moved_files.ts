@@ -8,8 +8,9 @@ import { purges } from "../../left_behind.ts";
 import type { Plan } from "../schedules/schedule_plan.ts";
 
 /**
- * Skipped checks that name such files, for a new version that drops or purges them. They have `absent`, so
- * they do not end the rule that a role without a matching file purges nothing.
+ * Placeholder checks for such files, to add to a new version that drops or purges them. A role with no
+ * file that matches its `purge` pattern purges nothing. The placeholders have `absent`, so that they do
+ * not count as matching files for that rule.
  */
 export function listPlaceholders(plan: Plan, later: readonly Plan[]): Check[] {
   const { versions: { present, stage }, next, remaining = [] } = plan;

@@ -12,7 +12,7 @@ import { type PlannedChange, planNothing } from "../planned_change.ts";
 import { compareFile, previewFile } from "./file_comparison.ts";
 import { planRecord, planText } from "./plan_output.ts";
 
-/** Plans the command `plan`, whose dry runs are what it sends. */
+/** Plans the command `plan`. Its `send` only runs dry runs, and changes nothing. */
 export async function planPlan(given: CommandContext): Promise<PlannedChange> {
   const context = deriveContext(given, { settings: { ...given.settings, dryRun: true } });
   const compared = await compareFile(context);

@@ -153,10 +153,10 @@ function scheduleText(
       : [],
   ];
   if (change === "unchanged" && steps.length + notes.length === 0) return "";
-  const place = change === "added" ? `, for ${names(targeted) || "no member yet"}` : "";
+  const members = change === "added" ? `, for ${names(targeted) || "no member yet"}` : "";
   const isBrief = options.isAsked && !options.verbose;
   const differences = isBrief ? shortenDifferences(record) : record.differences;
-  const head = `schedule ${schedule} ${CHANGES[change]}${place}`;
+  const head = `schedule ${schedule} ${CHANGES[change]}${members}`;
   return `${
     paint(proseText(printable(head), options), { style: "bold", color: options.color })
   }\n` +
@@ -164,7 +164,10 @@ function scheduleText(
     stepsText(steps, options) + linesText(notes.map((note) => `  ${note}`), options);
 }
 
-/** A whole check that is added or removed takes one line. The steps say more than a hidden content. */
+/**
+ * Shortens the differences. An added or removed check takes one line, and a change of `content` is omitted
+ * if the check has steps, which show its diff.
+ */
 function shortenDifferences(
   { change, differences, steps }: PlannedScheduleRecord,
 ): DifferenceRecord[] {

@@ -66,7 +66,7 @@ export function runsAtOnce(draft: Pick<Draft, "timing" | "job"> | undefined): bo
   return draft?.timing.type === "every" && !draft.job;
 }
 
-/** Previews the changes, each after those before it. Raises as `follow` does. */
+/** Previews the changes, each as if the earlier ones had been made. Raises as `follow` does. */
 export async function previewSchedules(
   context: CommandContext,
   edits: readonly ScheduleEdit[],
@@ -140,7 +140,10 @@ function listNewSecrets(secrets: readonly SecretChange[], node: string): string[
   }).map(({ secret }) => secret.name);
 }
 
-/** The schedules of a member from its first change to its last impossible step; none unless these differ. */
+/**
+ * A member's schedules to chain: from the first with a change to the last with an impossible step. Empty
+ * if no change comes before such a step.
+ */
 function selectChain(
   own: readonly MemberDryRun[],
   steps: ReadonlyMap<MemberDryRun, readonly PlanStep[]>,
@@ -176,7 +179,9 @@ async function dryRunChains(
   return answers.flatMap((each) => [...each]);
 }
 
-/** A check that was planned by itself keeps its result, which assumes nothing of other schedules. */
+/**
+ * Prefers a check's result from its own dry run, if that could plan it, since it assumes no other changes.
+ */
 function mergeResults(
   { schedule, results }: MemberDryRun,
   chained: ResultsByCheck,
@@ -215,7 +220,10 @@ function summarize(
   };
 }
 
-/** A member whose daemon was stopped has the state `left`. It counts as down, unless it is ephemeral. */
+/**
+ * The targeted members. A member in the state `left` is included and counts as down, unless it is
+ * ephemeral.
+ */
 function listTargeted(members: readonly MemberInfo[], target: Target | undefined): MemberInfo[] {
   return members.filter((member) =>
     target && member.runsGossipcheck && !(member.state === "left" && member.ephemeral) &&

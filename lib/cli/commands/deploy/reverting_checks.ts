@@ -1,5 +1,5 @@
 /**
- * Whether a check of the old version brings back what a check of the new version has changed.
+ * Decides whether a check of the old version reverts what a check of the new version has changed.
  * @module
  */
 import { isObject } from "../../../data_formats/json_values.ts";
@@ -9,7 +9,7 @@ import type { Check } from "../../../model/check.ts";
 /** For each attribute of a file, the fields that set it. */
 const ATTRIBUTES = [["mode"], ["owner", "uid"], ["group", "gid"], ["linked_to"], ["recursive"]];
 
-/** Those of `checks` that manage the path of a check. */
+/** The checks among `checks` that manage the same path as `check`. */
 export function listManagers(checks: readonly Check[], check: Check): Check[] {
   const path = findKeptPath(check)?.path;
   if (path === undefined) return [];
@@ -33,7 +33,7 @@ export function revertsContent(old: Check, check: Check): boolean {
   }
   if (before.extent === "folder") return !now.deletes || before.deletes === true;
   if (before.extent !== "lines" || now.extent !== "lines") return before.extent === "file";
-  // A line that was only added stays.
+  // The old check does not remove a line that the new check has added, so it must know every rule.
   const known = new Set(listLineKeys(old));
   return listLineKeys(check).every((key) => known.has(key));
 }

@@ -76,7 +76,7 @@ async function isMissing({ checkFile }: CommandContext, path: string): Promise<b
   return path !== "-" && await checkFile.read(path).then((bytes) => !bytes, () => false);
 }
 
-/** Takes one round trip. */
+/** Reads the cluster, the token's permissions and the silences in one round trip. */
 async function readState(
   context: CommandContext,
   names: readonly string[],

@@ -1,7 +1,7 @@
 /**
- * The stage with which a rollback begins. It is the old version, with checks that restore the backups and remove
- * the added files, and with the restarts that only the failed version has. So a service loads its old
- * configuration in one change.
+ * Builds the first stage of a rollback. It is the old version, plus checks that restore the backups and
+ * remove the added files, plus the restarts that only the failed version has. A service therefore loads
+ * its whole old configuration in one change.
  * @module
  */
 import { markFollowed } from "../../../language/files/followed.ts";
@@ -51,8 +51,8 @@ export function groupByOldVersion(
 }
 
 /**
- * Undefined if the old version needs no addition. A service that did not run before is not restarted, and its
- * files stay, as in any change.
+ * Plans the first stage of a rollback; undefined if the old version alone reverts everything. A service
+ * that was not running before is not restarted, and its files stay, as in any failed change.
  */
 export function planRollbackStage(
   { plan: { next }, results }: SchedulePreview,
@@ -120,7 +120,7 @@ export function planRollbackStage(
   return { definition: { ...present ?? failed, checks }, removed, restored };
 }
 
-/** The check with the action of the first of `others` that makes a service load its file. */
+/** Gives `check` the action of the first check in `others` whose action restarts or reloads a service. */
 function withRestartAction(check: Check, others: readonly Check[]): Check {
   const found = others.find(hasRestartAction);
   if (found === undefined) return check;
@@ -134,7 +134,9 @@ function withRestartAction(check: Check, others: readonly Check[]): Check {
   };
 }
 
-/** The services that have loaded the file of a failed check, and would not load it when `old` restores it. */
+/**
+ * The services that have loaded the file of `owner`, but would not reload it when `old` restores the file.
+ */
 export function listMissedRestarts(
   owner: Check,
   { failed, old }: { readonly failed: readonly Check[]; readonly old: readonly Check[] },
@@ -153,14 +155,14 @@ function listSubscriptions(checks: readonly Check[], { name }: Check): Subscript
     });
 }
 
-/** A restart also stands for a reload. */
+/** Whether the service subscribes to `check`. A subscription for a restart also covers a reload. */
 function isSubscribed(checks: readonly Check[], check: Check, wanted: Subscription): boolean {
   return listSubscriptions(checks, check).some(({ service, verb }) =>
     service.fields.name === wanted.service.fields.name && [wanted.verb, "restart"].includes(verb)
   );
 }
 
-/** The checks, in which a service of the failed version also subscribes to the check `name`. */
+/** Returns `checks`, with the service of the failed version also subscribed to the check `name`. */
 function subscribe(
   checks: readonly Check[],
   { service: failed, verb }: Subscription,
@@ -175,7 +177,7 @@ function subscribe(
   return known ? checks.with(checks.indexOf(known), subscribed) : [...checks, subscribed];
 }
 
-/** The check of a service, without what ties it to the other checks of its version. */
+/** The check of a service, without its dependencies on and subscriptions to other checks. */
 function withoutOrder({ dependsOn: _d, after: _a, fields, ...check }: Check): Check {
   const ties = VERBS.map((verb) => `${verb}_after`);
   const own = Object.entries(fields).filter(([field]) => !ties.includes(field));

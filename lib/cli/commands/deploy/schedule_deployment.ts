@@ -1,7 +1,8 @@
 /**
- * Deploys one schedule: a canary, then the other members in stages. It can roll that back, also after
- * its end. A new definition goes out as the stages of its entry (`lib/schedules/versions.ts`), so an
- * interrupted deployment can be repeated. An unchanged one is only run on the members that have drifted.
+ * Deploys one schedule: first to a canary, then to the other members in stages. The deployment can be
+ * rolled back, even after it has finished. A new definition is stored as a stage in the schedule's entry
+ * (`lib/schedules/versions.ts`), so that an interrupted deployment can be continued. If the definition is
+ * unchanged, the schedule is only run on the members that have drifted.
  * @module
  */
 import { formatDuration } from "../../../base/duration.ts";
@@ -53,7 +54,7 @@ export function printProgress(context: CommandContext, line: string): void {
 /** The deployment of one schedule. */
 export class ScheduleDeployment {
   readonly preview: SchedulePreview;
-  /** With the placeholders. */
+  /** The plan, including the placeholder checks of `moved_files.ts`. */
   readonly #plan: Plan;
   /** The versions without the placeholders. */
   readonly #finalVersions: Plan["next"];
@@ -156,22 +157,26 @@ export class ScheduleDeployment {
     this.#result = { result: failures.length > 0 ? "failed" : done, failures };
   }
 
-  /** To be called when the later schedules are deployed. It changes no host, and so needs no stages. */
+  /**
+   * Removes the placeholders, once the later schedules are deployed. This changes no host, so it has no
+   * stages.
+   */
   async dropPlaceholders(): Promise<void> {
     if (this.preview.placeholders.length > 0) {
       await this.#write(encodeVersions(this.#finalVersions));
     }
   }
 
-  /** To be called when it will not be rolled back, or has been. */
+  /** Deletes the backups. Call it after the rollback, or when it is certain that there will be none. */
   async discardBackups(): Promise<void> {
-    // The operator needs the copies of a member that is not back.
+    // If the rollback failed on a member, the operator needs the backups.
     if (!this.#result.rollback_failures?.length) await this.#backups.discard();
   }
 
   /**
-   * Restores the old definition, or removes a new schedule, and waits until the members are back.
-   * They use the `current` versions of these secrets, also if an interrupted deployment has given them staged ones.
+   * Restores the old definition, or removes a new schedule, and waits until the members have recovered.
+   * The members then use the `current` versions of these secrets, even if an interrupted deployment has
+   * given them staged versions.
    */
   async rollBack(current: readonly NamedVersion[]): Promise<void> {
     const { name, versions: { present: old, previous, previousNumber, stage } } = this.#plan;
@@ -236,7 +241,7 @@ export class ScheduleDeployment {
     };
   }
 
-  /** A member without `file_backups` cannot run a stage that restores one. */
+  /** Moves members without the feature `file_backups` into separate groups: they cannot restore a backup. */
   async #separateOlder(groups: MemberGroup[]): Promise<MemberGroup[]> {
     if (this.#backups.all.every(({ holders }) => holders.size === 0)) return groups;
     const members = await apiOf(this.#context).members();
@@ -298,7 +303,9 @@ export class ScheduleDeployment {
     return [];
   }
 
-  /** Leaves out the members that have gone down or were silenced since the plan, and those without stages. */
+  /**
+   * Skips the members that have gone down or were silenced since the plan, or that are too old for stages.
+   */
   async #dropAbsent(queue: readonly string[]): Promise<string[]> {
     if (queue.length === 0) return [];
     const { members, silences = [] } = await apiOf(this.#context).status();
@@ -371,8 +378,8 @@ export class ScheduleDeployment {
 }
 
 /**
- * A newer release mark lets corrected checks repair, on all members at once if it is only renewed. So it
- * goes out as a new version, which has stages.
+ * Turns the renewal of a release mark into a new version. A newer mark allows repairs that an upgrade has
+ * blocked. A plain renewal would allow them on all members at once, whereas a new version has stages.
  */
 function withStagedMark(plan: Plan): Plan {
   const { change, versions: { present }, wantedMark, corrected } = plan;

@@ -24,13 +24,13 @@ export interface PlanStep extends Omit<PlanStepRecord, "nodes"> {
 export interface MemberDryRun {
   readonly node: string;
   readonly schedule: string;
-  /** As the schedule has them. */
+  /** The checks of the schedule, before `adaptChecks`. */
   readonly checks: readonly Check[];
   readonly adapted: AdaptedChecks;
   readonly results: ResultsByCheck;
   readonly silences: readonly SilenceInfo[];
   readonly isAdmin: boolean;
-  /** Whether an earlier schedule has a repair that was not planned, after which anything may exist. */
+  /** Whether an earlier schedule has a repair that was not planned. Such a repair might create anything. */
   readonly followsUnplanned: boolean;
   /** Whether a check differs from the version that the member runs. */
   isNew(check: string): boolean;

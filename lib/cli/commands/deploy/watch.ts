@@ -16,7 +16,6 @@ import { isSilenced, wantsRunningService } from "./steps.ts";
 /** The pause between two runs of the checks. */
 const INTERVAL_MS = 10_000;
 
-/** Options of `watchMembers`. */
 export interface WatchOptions {
   readonly durationMs: number;
   /** The checks of the services that were started, restarted or reloaded. */
@@ -79,7 +78,7 @@ export async function watchMembers(
   );
 }
 
-/** The check that a service has run for so long; none if it may stop or restart. */
+/** A check that the service has been running for `seconds`; none if the service may stop or restart. */
 function withUptime(service: Check, seconds: number): Check[] {
   const { name, type, fields, templates } = service;
   if (!wantsRunningService(service) || fields.allow_restarts) return [];

@@ -24,22 +24,22 @@ import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
 import { sendAhead } from "../send_ahead.ts";
 
-/** Maximum receipts of one command. Beyond it, only the last name is confirmed by each member. */
+/** The maximum of names times members. Above it, the members acknowledge only the last name. */
 const RECEIPTS_MAX = 1_000_000;
 
-/** Forgets the members that the words name. Returns the exit status; raises `UsageError`. */
+/** Forgets the members that the words name. Returns the exit code; raises `UsageError`. */
 export async function forget(context: CommandContext): Promise<number> {
   const patterns = (context.settings.words ?? []).flatMap(parseNodePatterns);
   const signer = await signerOf(context);
   const api = apiOf(context);
   const [schedules, members] = await Promise.all([api.schedules(), api.members()]);
-  const names = sortNames(new Set(patterns.flatMap((pattern) => namesOf(pattern, members))));
+  const names = sortNames(new Set(patterns.flatMap((pattern) => expandPattern(pattern, members))));
   const ahead = sendAhead(context, (api) => names.map((name) => api.entry(FORGOTTEN, name)));
   const known = new Set(members.map(({ name }) => name));
-  // All are awaited here: the first change would wait behind them, with one -timeout for all.
+  // Await all reads first. Otherwise the first write would queue behind them, and might exceed its -timeout.
   for (const name of names) {
     const current = await apiOf(ahead).entry(FORGOTTEN, name);
-    // A name may be forgotten again, for the members that lacked or refused the entry.
+    // Forgetting a name again is allowed, to reach the members that missed or refused the first entry.
     if (current.entry === undefined && !known.has(name)) throw unknownMember(name, members);
   }
   const atMs = Math.floor(context.clock.wallMs());
@@ -62,7 +62,7 @@ export async function forget(context: CommandContext): Promise<number> {
       lines.push({ node: key, members: others.sort((a, b) => compareNames(a.node, b.node)) });
     }
   } finally {
-    // Also those before an error: they are forgotten.
+    // Even after an error, list the members that have been forgotten so far.
     if (lines.length > 0) {
       printOutput(context, {
         text: (options) =>
@@ -81,8 +81,8 @@ export async function forget(context: CommandContext): Promise<number> {
   return receiptsStatus(lines.flatMap(({ members }) => members));
 }
 
-/** A name as it is, or the failed and left members that a pattern matches. */
-function namesOf(pattern: string, members: readonly MemberInfo[]): string[] {
+/** Expands a pattern to the failed and left members that match it. A plain name is returned as it is. */
+function expandPattern(pattern: string, members: readonly MemberInfo[]): string[] {
   const matched = members.filter(({ name }) => matchesPattern(pattern, name));
   const down = matched.filter(({ state }) => state === "failed" || state === "left");
   if (down.length > 0) return down.map(({ name }) => name);
@@ -101,7 +101,10 @@ function unknownMember(name: string, members: readonly MemberInfo[]): UsageError
   return new UsageError(`no member is named ${JSON.stringify(name)}: ${hint}`);
 }
 
-/** Says so if forgotten arbiters are not replaced. */
+/**
+ * Warns if a forgotten member is a voter (arbiter) of the schedule, and will not be replaced
+ * automatically.
+ */
 export function warnOfArbiters(
   context: CommandContext,
   schedule: ScheduleInfo,

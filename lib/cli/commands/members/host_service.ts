@@ -15,12 +15,15 @@ import { readSecretFile } from "../../../deno/storage/secret_file.ts";
 
 /** The folder of further configuration files. */
 export const PARTS_FOLDER = `${DEFAULT_CONFIG_FOLDER}/config.d`;
-/** A folder of its own: a daemon without privileges must own it to replace its keys. */
+/** The keys have their own directory, because an unprivileged daemon must own it to replace the key file. */
 export const KEYS_FOLDER = `${DEFAULT_CONFIG_FOLDER}/keys`;
 /** The keys that `init` and `join` write. */
 export const KEYRING_FILE = `${KEYS_FOLDER}/keyring.json`;
 
-/** The configuration that the service reads; it does not have the variables of this program. */
+/**
+ * The configuration that the service reads. The environment of `gcheck` is ignored: the service has its
+ * own.
+ */
 export async function configuration(): Promise<Configuration> {
   return await loadConfiguration([], {
     ...CONFIG_MACHINE,
@@ -40,7 +43,10 @@ export async function configuredNodeName({ settings }: Configuration): Promise<s
   return settings.name ?? defaultName(await hostname(), (settings.advertise ?? settings.bind).port);
 }
 
-/** Where a configuration names a key, peers or an id; undefined if it is for no cluster. */
+/**
+ * The source of a setting that ties this host to a cluster (a key, peers or an id); undefined if none
+ * does.
+ */
 export function clusterSource({ given }: Configuration): string | undefined {
   return given.find(({ name, texts }) =>
     /^(keyring-file|encrypt|peers|cluster-id)$/.test(name) && texts.join("")

@@ -22,11 +22,11 @@ import { sendChecks } from "../batches/send_batch.ts";
 import { findCode } from "../../../model/reason_patterns.ts";
 
 const PACKAGE = "package:";
-/** A member that gets the batch later would answer nobody. */
+/** The batch expires soon, because nobody waits for the results of a late member. */
 const EXPIRES_MS = 60_000;
 const SECONDS_OF_DAY = 86_400;
 
-/** Shows the members that have not left. Returns the exit status: 3 if a value is not known. */
+/** Shows the members that have not left. Returns the exit code: 3 if a value is not known. */
 export async function showInventory(
   context: CommandContext,
   selected: readonly MemberInfo[],
@@ -63,7 +63,8 @@ function isAsked(column: string): boolean {
 function makeCheck(name: string): Check {
   const check = { name, type: "uptime", fields: { time: ">=0s" }, actionTimeoutMs: 1_000 };
   if (!name.startsWith(PACKAGE)) return check;
-  // A condition that does not hold skips the check, with a reason that names the versions.
+  // The condition is that the package is absent. If it is installed, the reason for the skip has its
+  // versions.
   const fields = {
     name: name.slice(PACKAGE.length),
     version: { "match-regexp": "." },
@@ -150,7 +151,8 @@ export function inventoryOutput(
           }))
         );
       if (rows.length === 0) return "no members\n";
-      // Each column was asked for, so those that do not fit stand below their rows, and none is cut.
+      // The user asked for each column, so truncate none. Columns that do not fit are printed below their
+      // row.
       const titles = heads.map((head) => printableCell(head.toUpperCase()));
       return table(titles, { ...options, rows, verbose: true });
     },

@@ -1,5 +1,5 @@
 /**
- * The command `leave`: retires this host. It undoes `init` or `join`, and the cluster forgets the node.
+ * The command `leave`: retires this host. It reverts `init` or `join`, and the cluster forgets the member.
  * @module
  */
 import { formatAddress, isLoopback } from "../../../base/address.ts";
@@ -32,7 +32,7 @@ import { defaultStateDirectory, nodeDirectory } from "../../../deno/storage/stat
 import { SECRET_STORE_DIRECTORY } from "../../../runtime/secret_store.ts";
 import { join } from "@std/path";
 
-/** Returns the exit status: 3 if no other member was told. Raises `UsageError` and `HostError`. */
+/** Returns the exit code, which is 3 if no other member was notified. Raises `UsageError` and `HostError`. */
 export async function leave(context: CommandContext): Promise<number> {
   const { server } = context.settings;
   requireRoot();
@@ -73,7 +73,7 @@ export async function leave(context: CommandContext): Promise<number> {
   return EXIT_STATUS.unanswered;
 }
 
-/** Removes the values of `gcheck secret set`, which a daemon that did not run has kept. */
+/** Removes the stored values of secrets. A daemon that was not running could not delete them itself. */
 async function removeSecrets(name: string): Promise<void> {
   const given = await configuration().then(
     ({ settings }) => settings.stateDirectory,
@@ -84,7 +84,10 @@ async function removeSecrets(name: string): Promise<void> {
   removeSecretStore(join(nodeDirectory({ root, name }), SECRET_STORE_DIRECTORY));
 }
 
-/** Tells the members to forget this node. Resolves with whether one has that, or none needs it. */
+/**
+ * Asks the other members to forget this one. Resolves with true if one has acknowledged, or if there are
+ * none.
+ */
 async function announce(context: CommandContext): Promise<boolean> {
   const signer = await signerOf(context);
   const members = await apiOf(context).members();
@@ -100,7 +103,7 @@ async function announce(context: CommandContext): Promise<boolean> {
     context.print(`${printable(key)} was the last member of its cluster\n`);
     return true;
   }
-  // The receipts would say that the change follows later, but this daemon is about to stop.
+  // Do not print that the members get the change later: this daemon is about to stop, and cannot send it.
   if (others.every(({ state }) => state === "unreached")) return false;
   context.print(receiptsText(`${printable(key)} forgotten`, others, context));
   for (const schedule of await handOverSeats(context, own)) {

@@ -17,7 +17,7 @@ import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 
 /**
- * Shows the members that `-target` and `-nodes` select, sorted by name. Returns the exit status;
+ * Shows the members that `-target` and `-nodes` select, sorted by name. Returns the exit code;
  * raises `UsageError` if a name without wildcards is not that of a member.
  */
 export async function listMembers(context: CommandContext): Promise<number> {
@@ -64,7 +64,7 @@ async function selectMembers(context: CommandContext): Promise<MemberInfo[]> {
     .toSorted((a, b) => compareNames(a.name, b.name));
 }
 
-/** Raises `UsageError` for a name that no member has: it must not look like an empty list. */
+/** Raises `UsageError` for a name that no member has, so that a typo does not look like an empty list. */
 export function requireKnownNames(target: Target, members: readonly MemberInfo[]): void {
   const unknown = unknownName(target, members);
   if (unknown === undefined) return;

@@ -1,6 +1,6 @@
 /**
- * The wait of `leave` until other members have taken this node's seats as an arbiter. Without it, hosts
- * that leave together could take the majority along that must agree on their successors.
+ * Makes `leave` wait until other members have replaced this one as a voter (arbiter). Otherwise, several
+ * hosts that leave together could destroy the quorum that has to agree on their successors.
  * @module
  */
 import { supports } from "../../../base/features.ts";
@@ -10,7 +10,7 @@ import type { ScheduleInfo } from "../../../status/schedule_model.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 
-/** The longest wait: a few reviews of the arbiters, and less than a leaving member has to stop. */
+/** The longest wait. It allows a few reviews of the voters, and ends before a leaving member must stop. */
 const HANDOVER_MS = 20_000;
 const POLL_MS = 500;
 
@@ -26,7 +26,7 @@ export async function handOverSeats(
   let schedules = await apiOf(context).schedules();
   while (schedules.some(hasSeat) && clock.nowMs() < untilMs && !interrupted.aborted) {
     schedules = await apiOf(context).schedules();
-    // Also after the last answer: this node may have to pass on who the new arbiters are.
+    // Pause even after the last answer, since this member may still have to announce the new voters.
     await pause(POLL_MS, timers, interrupted);
   }
   return schedules;

@@ -63,10 +63,10 @@ const CLUSTER_ID_BYTES = 8;
 const STATE_DIRECTORY = "/var/lib/gossipcheck";
 const TOKEN_PEERS_MAX = 5;
 const POLL_MS = 250;
-/** The members that are asked to answer a new node, and how often; a call takes up to 5 s. */
+/** How many members are asked to connect back to a new member, and how often. One attempt takes up to 5 s. */
 const [ASKED_MAX, REACH_ATTEMPTS] = [3, 2];
 
-/** Starts a new cluster. Returns the exit status; raises `UsageError` and `HostError`. */
+/** Starts a new cluster. Returns the exit code; raises `UsageError` and `HostError`. */
 export async function init(context: CommandContext): Promise<number> {
   const present = await presentCluster();
   const { label = "", clusterName: name } = context.settings;
@@ -88,8 +88,8 @@ export async function init(context: CommandContext): Promise<number> {
 }
 
 /**
- * The id of a new cluster; undefined on a host that has state. Under a new id the daemon would set that
- * state aside, and stop the schedules of a host that has run alone so far.
+ * Generates the id of a new cluster; undefined if the host already has state. With a new id, the daemon
+ * would archive that state, which would stop the schedules of a host that has run alone so far.
  */
 async function makeClusterId(context: CommandContext): Promise<string | undefined> {
   const { stateDirectory = STATE_DIRECTORY } = (await configuration()).settings;
@@ -106,7 +106,7 @@ async function makeClusterId(context: CommandContext): Promise<string | undefine
   return undefined;
 }
 
-/** Joins the cluster of the token on stdin. Returns the exit status; raises as `init` does. */
+/** Joins the cluster of the token on stdin. Returns the exit code; raises as `init` does. */
 export async function join(context: CommandContext): Promise<number> {
   const present = await presentCluster();
   if (SETUP_MACHINE.readsTerminal()) {
@@ -122,10 +122,10 @@ export async function join(context: CommandContext): Promise<number> {
   throw configuredAlready(present, difference, "get a new token from a member");
 }
 
-/** Prints a join token. Returns the exit status; raises `UsageError` and `UnreachableError`. */
+/** Prints a join token. Returns the exit code; raises `UsageError` and `UnreachableError`. */
 export async function joinToken(context: CommandContext): Promise<number> {
   const configured = await configuration();
-  // An id that the members have only agreed on may still change, so no new host may fix it.
+  // Use only a configured id. An id that the members have negotiated may still change.
   const { label, clusterId: id, trustedKeysFile } = configured.settings;
   const keys = keysOf(configured);
   if (keys === undefined) {
@@ -147,7 +147,8 @@ export async function joinToken(context: CommandContext): Promise<number> {
     );
   }
   const peers = addresses.map(formatAddress);
-  // A name from another file is the operator's to distribute: the file of `join` would override it.
+  // Pass on only the name that `init` or `join` wrote. If the operator distributes the name in another file,
+  // the file of `join` must not override it.
   const name = configured.given.find((each) =>
     each.name === "cluster-name" && each.source.startsWith(CLUSTER_FILE)
   )?.texts[0];
@@ -158,12 +159,12 @@ export async function joinToken(context: CommandContext): Promise<number> {
 /** The cluster that this host is configured for. */
 interface PresentCluster {
   readonly configuration: Configuration;
-  /** The file that says so. */
+  /** The file or setting that ties this host to the cluster. */
   readonly source: string;
   readonly keys: readonly Uint8Array[];
 }
 
-/** Undefined if this host is free. Raises `UsageError` if it cannot have the service. */
+/** The host's current cluster, if it has one. Raises `UsageError` if the host cannot run the service. */
 async function presentCluster(): Promise<PresentCluster | undefined> {
   requireRoot();
   const configured = await configuration();
@@ -177,7 +178,7 @@ async function presentCluster(): Promise<PresentCluster | undefined> {
   return present;
 }
 
-/** `stay` is what to do if the host is to stay in its cluster. */
+/** The error for a host that is in another cluster. `stay` says what to do to keep it in that cluster. */
 function configuredAlready(
   { source }: PresentCluster,
   difference: string,
@@ -190,7 +191,10 @@ function configuredAlready(
   );
 }
 
-/** For a host that is configured as the flags say: starts and enables its service if that is not so. */
+/**
+ * For a host that is already in the cluster: verifies the flags, and starts and enables the service if
+ * needed.
+ */
 async function keepRunning(
   context: CommandContext,
   present: PresentCluster,
@@ -233,8 +237,8 @@ async function keepRunning(
 }
 
 /**
- * Raises `HostError` if a node without peers knows none of the members that a token names, as on a copy
- * of the host that ran `init`.
+ * Raises `HostError` if a daemon without peers knows none of the members in the join token. This happens
+ * on a clone of the host that ran `init`.
  */
 async function requireOthers(
   context: CommandContext,
@@ -271,7 +275,7 @@ async function provideUnit(context: CommandContext): Promise<void> {
   await reloadUnits();
 }
 
-/** Tells needrestart not to restart the service. The service works without that. */
+/** Configures needrestart not to restart the service. A failure is only a warning. */
 function exemptFromNeedrestart(context: CommandContext): void {
   if (exists(NEEDRESTART_FILE)) return;
   try {
@@ -343,10 +347,10 @@ async function start(
   return members;
 }
 
-/** The error with which the daemon has exited since a Unix time, with its flags as this command names them. */
+/** The daemon's last fatal error since a Unix time, with `-name` rewritten to this command's `-node-name`. */
 async function readFatalError(sinceMs: number): Promise<string | undefined> {
   const log = await daemonLog(sinceMs).catch(() => []);
-  // Only such an error has the name of the program before it.
+  // Only fatal errors are prefixed with the program's name.
   const errors = log.flatMap((line) => /^(?:\S*\/)?gossipcheckd: (.*)/.exec(line)?.[1] ?? []);
   return errors.at(-1)?.replace(/ -name\b/, " -node-name");
 }
@@ -358,8 +362,8 @@ async function askJoinFailure(context: CommandContext): Promise<string | undefin
 }
 
 /**
- * Raises `HostError` unless a member can connect to the address that this node advertises. A join needs
- * only a connection from here.
+ * Raises `HostError` if no member can connect to the address that this member advertises. A successful
+ * join does not prove that, because it needs only an outgoing connection.
  */
 async function requireReached(
   context: CommandContext,

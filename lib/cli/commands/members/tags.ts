@@ -25,15 +25,16 @@ import { selectMembers } from "../secrets/secret_plan.ts";
 const POLL_MS = 100;
 const POLLS_MAX = 50;
 
-/** Sends the change to the members of `-nodes`, or to the daemon's node. Returns the exit status. */
+/** Sends the change to the members of `-nodes`, or to the daemon's node. Returns the exit code. */
 export async function tags(context: CommandContext): Promise<number> {
   const { words = [], target, aliveOnly, expiresInMs = ACTIONS_EXPIRE_DEFAULT_MS } =
     context.settings;
-  const changes = changesOf(words);
+  const changes = parseTagChanges(words);
   const signer = await signerOf(context);
-  // Also without a signer: a daemon without `tag_changes` is then named as too old.
+  // Ask for the precedence even without a signer, so that a daemon without `tag_changes` is reported as too
+  // old.
   const api = apiOf(context);
-  const [place, cluster] = await Promise.all([
+  const [{ precedence }, cluster] = await Promise.all([
     api.ask({ type: "precedence" }),
     readCluster(context, { all: true }),
   ]);
@@ -49,7 +50,7 @@ export async function tags(context: CommandContext): Promise<number> {
     },
     ...(aliveOnly && { aliveOnly }),
     wait: true,
-  }, signer && { ...signer, precedence: place.precedence });
+  }, signer && { ...signer, precedence });
   const asCheck = { name: tagsLabel(changes), type: "tags", fields: {}, actionTimeoutMs: 0 };
   const status = await showBatch(context, request, [asCheck]);
   if (status === EXIT_STATUS.ok) await untilSeen(context, nodes, changes);
@@ -57,7 +58,7 @@ export async function tags(context: CommandContext): Promise<number> {
   return status;
 }
 
-/** Names what stays on the members that their new tags take out of a schedule. */
+/** Warns of what is left behind on members that leave the target of a schedule because of their new tags. */
 async function warnOfLeftBehind(
   context: CommandContext,
   cluster: ClusterFacts,
@@ -88,7 +89,7 @@ async function warnOfLeftBehind(
 }
 
 /** Reads `set KEY=VALUE…` or `unset KEY…`. Raises `UsageError`. */
-function changesOf([step, ...words]: readonly string[]): TagChange[] {
+function parseTagChanges([step, ...words]: readonly string[]): TagChange[] {
   const list = words.join(",");
   const keys = list.split(",").map((key) => key.trim()).filter((key) => key !== "");
   if (keys.length === 0) {
@@ -110,7 +111,10 @@ function changesOf([step, ...words]: readonly string[]): TagChange[] {
   );
 }
 
-/** Waits until gossip has brought the new tags to the daemon: it selects the next target by them. */
+/**
+ * Waits until the daemon has learned the new tags by gossip, so that the next command's target can use
+ * them.
+ */
 async function untilSeen(
   context: CommandContext,
   nodes: readonly string[],

@@ -1,5 +1,5 @@
 /**
- * The command `apply`: makes the schedules and secrets of the cluster those of a file.
+ * The command `apply`: updates the schedules and secrets of the cluster to match a fleet file.
  * @module
  */
 import { CheckFileError, EXIT_STATUS, UsageError } from "../../../base/errors.ts";
@@ -16,7 +16,7 @@ import {
   hasFileContent,
   listCoveringChecks,
   sharedPathWarnings,
-} from "../../kept_files.ts";
+} from "../../managed_files.ts";
 import { printOutput } from "../../output.ts";
 import {
   changeRecord,
@@ -30,7 +30,13 @@ import { warn } from "../../safety_checks.ts";
 import { invalidChecks, printWarning } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
 import { checkScheduleGuard } from "../guard.ts";
-import { checkSameTags, checkTarget, draftOf, printOutlook, reviewChecks } from "./schedule_add.ts";
+import {
+  checkSameTags,
+  checkTarget,
+  draftOf,
+  printNextRuns,
+  reviewChecks,
+} from "./schedule_add.ts";
 import {
   type ClusterFacts,
   compareHidden,
@@ -61,7 +67,7 @@ import { folderDifferences } from "./folder_differences.ts";
 
 /** A schedule of a fleet file, with its checks. */
 export interface Wanted {
-  /** Has the keys of the schedule as its flags. */
+  /** A context whose settings come from the keys of this schedule. */
   readonly context: CommandContext;
   /** For messages. */
   readonly place: ValueSource;
@@ -80,7 +86,7 @@ export interface FleetFile {
   readonly wanted: readonly Wanted[];
   /** Absent if it lacks the key `secrets`. */
   readonly secrets?: readonly FleetSecret[] | undefined;
-  /** False if it says nothing about the schedules that it lacks. */
+  /** False if `-prune` must not remove the schedules that are missing from it, as for a role. */
   readonly listsAllSchedules: boolean;
 }
 
@@ -90,11 +96,11 @@ export interface FleetChange {
   readonly steps: readonly FleetStep[];
   readonly secrets: FleetSecrets | undefined;
   readonly signer: Signer | undefined;
-  /** The schedules that the file lacks, and that stay for lack of `-prune`. */
+  /** The schedules that are not in the file, and that stay because `-prune` was not given. */
   readonly unlisted: readonly string[];
 }
 
-/** Reads the fleet file of the argument. Returns undefined, and raises, as `readFleet` does. */
+/** Reads the fleet file of the argument. Errors are handled as in `readFleet`. */
 export async function readFleetFile(
   context: CommandContext,
   source: SourceText,
@@ -136,7 +142,8 @@ export async function compareFleet(
   const secrets = values &&
     await planFleetSecrets(context, values, { ...cluster, signer, remaining, stages: isDeployed });
   const writes = plans.map((plan) => secrets?.bind(plan) ?? plan).map((plan): FleetStep => {
-    // Several operators may apply one file, each with a key that the cluster trusts.
+    // Do not sign a trusted schedule again: several operators may apply one file, each with another trusted
+    // key.
     const isTrusted = cluster.schedules.some(({ name, signer }) => name === plan.name && signer);
     const members = isDeployed ? [] : stagedMembers(plan, cluster);
     return { name: plan.name, plan: isTrusted ? plan : withSignature(plan, signer), members };
@@ -172,14 +179,14 @@ export async function planApply(context: CommandContext): Promise<PlannedChange>
       ...staged.map(({ plan }) => plan.context.settings.rollout?.delayMs ?? 0),
     ),
     async send() {
-      // Also for an unchanged schedule: the members may have lost its content.
+      // Upload even for an unchanged schedule, since the members may have lost its artifacts.
       if (!dryRun) await uploadContents(context, wanted.flatMap(({ draft }) => draft.checks));
       await secrets?.set(steps.map(({ plan }) => plan));
       const changes = await sendSteps(context, steps, signer);
-      // A schedule that was taken back may still name them.
+      // A schedule that was rolled back may still use the secrets, so prune them only after a success.
       if (!changes.some(({ failures }) => failures)) await secrets?.prune();
-      await printOutlook(context, changes);
-      // Only now, since the checks of one schedule may need the repairs of a later one.
+      await printNextRuns(context, changes);
+      // Wait only after all are sent, since the checks of one schedule may need the repairs of a later one.
       await Promise.all(changes.map((change, index) => awaitCopies(steps[index]!.plan, change)));
       for (const [index, change] of changes.entries()) {
         changes[index] = await withFirstResults(steps[index]!.plan, change);
@@ -264,7 +271,7 @@ async function sendSteps(
   return changes;
 }
 
-/** A change without the lines that only stand for the contents which `-diff` has shown. */
+/** A change without the placeholder lines for file contents, whose diffs `-diff` has already shown. */
 function withoutContents(change: ScheduleChange, { next }: FleetStep["plan"]): ScheduleChange {
   const isFile = (check: string | undefined) =>
     next.present?.checks.some((each) => each.name === check && hasFileContent(each));
@@ -283,7 +290,10 @@ function describeChanged(changes: readonly ScheduleChange[]): string {
   ).join("; ") || "no change is complete";
 }
 
-/** To send an unchanged entry only asks which members hold it, so that need not wait for its turn. */
+/**
+ * Resends all unchanged entries at once. That only finds out which members have them, so order is
+ * irrelevant.
+ */
 async function confirmUnchanged(
   context: CommandContext,
   steps: readonly FleetStep[],
@@ -305,7 +315,7 @@ async function confirmUnchanged(
   return confirmed;
 }
 
-/** Names a schedule whose differences follow, and shows those of its files for `-diff`. */
+/** Prints the heading for a schedule's differences and, with `-diff`, the diffs of its files. */
 async function printHeading(context: CommandContext, { name, plan }: FleetStep): Promise<void> {
   const { dryRun, showsFiles } = context.settings;
   const { change: planned, differences = [] } = plan.change;
@@ -319,7 +329,7 @@ async function printHeading(context: CommandContext, { name, plan }: FleetStep):
   }
 }
 
-/** Prints the record, and the schedules that were left alone. Returns the exit status. */
+/** Prints the record, and the schedules that were left alone. Returns the exit code. */
 function printResult(
   context: CommandContext,
   { steps, changes, unlisted, secrets }: {
@@ -351,8 +361,8 @@ function printResult(
 }
 
 /**
- * The order of the steps: removals come last, but for those that must make room for a new schedule.
- * Raises `UsageError` if there is no room.
+ * Orders the steps. Removals come last, except where one is needed to stay within the maximum number of
+ * schedules. Raises `UsageError` if that maximum would be exceeded.
  */
 function withinLimit(
   writes: FleetStep[],

@@ -1,5 +1,6 @@
 /**
- * Waits until the contents of schedules would survive the daemon to which they were sent.
+ * Waits until another member has the artifacts of a schedule, so that they survive the loss of this
+ * daemon.
  * @module
  */
 import { formatDuration } from "../../../base/duration.ts";
@@ -12,19 +13,19 @@ import { repliesIfKnown } from "../daemon_replies.ts";
 import { ifInterrupted } from "../interrupted.ts";
 import type { Plan } from "./schedule_plan.ts";
 
-/** The pauses between two questions grow from the first to the second. */
+/** The polling interval starts at the first value, and doubles up to the second. */
 const [POLL_FIRST_MS, POLL_MAX_MS] = [20, 500];
 
-/** Waits, up to `-timeout`, until another member has all contents of a written change. Warns if none has. */
+/** Waits, up to `-timeout`, until another member has all artifacts of a written change. Warns if none has. */
 export async function awaitCopies(plan: Plan, change: ScheduleChange): Promise<void> {
   const { context, name, next: { present } } = plan;
   const { receipts = [], failures } = change;
-  // A cluster of one member has no other place for them.
+  // In a cluster of one member, there can be no second copy.
   if (present === undefined || failures || receipts.length < 2) return;
   const deadlineMs = context.clock.nowMs() + context.settings.timeoutMs;
   for (const root of new Set(listContents(present.checks).map(({ list }) => list))) {
     const problem = await ifInterrupted(
-      // The schedule is written, so no error here changes the exit status.
+      // The schedule is written, so no error here changes the exit code.
       findProblem(plan, root, deadlineMs).catch((error) => {
         if (error instanceof UnreachableError) return error.message;
         throw error;

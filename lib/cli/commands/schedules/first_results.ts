@@ -53,7 +53,7 @@ async function findSecretChanges(
   return changes;
 }
 
-/** Whether a member neither works on a cron schedule nor has one of its times within `-timeout`. */
+/** Whether a member is only waiting for a cron time that is more than `-timeout` away. */
 function waitsForCronTime(
   { context: { settings }, name, next }: Plan,
   member: MemberStatus,

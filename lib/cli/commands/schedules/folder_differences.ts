@@ -64,7 +64,7 @@ function listChanges(old: ListEntry, entry: ListEntry): string[] {
   ].filter((change) => change !== false);
 }
 
-/** The entries of a local source, or else of a content that the cluster holds. */
+/** The entries of an artifact, from its local source if there is one, and otherwise from the cluster. */
 export async function readList(
   context: CommandContext,
   root: string | undefined,

@@ -39,7 +39,10 @@ export function markFor(target: Target, members: readonly MemberInfo[]): Release
   return makeMark(VERSION, listTargeted(target, members));
 }
 
-/** The mark for a stored definition; undefined if its own is as new, or the daemon takes no renewal. */
+/**
+ * The new mark for a stored definition; undefined if its mark is current, or the daemon cannot renew
+ * marks.
+ */
 export function findWantedMark(
   stored: Definition,
   members: readonly MemberInfo[],
@@ -102,7 +105,7 @@ function isRenewed(wanted: WantedMark, renewal: Uint8Array | undefined): boolean
   return !isNewer(wanted, [mark, findRenewedMark(renewal, checks)]);
 }
 
-/** Whether a mark gives a newer release than the stored ones, to a member of today or to a later one. */
+/** Whether a mark gives a newer release than the stored marks do, for any current or future member. */
 function isNewer(
   { mark, members }: WantedMark,
   stored: readonly (ReleaseMark | undefined)[],

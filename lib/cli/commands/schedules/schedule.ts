@@ -1,6 +1,6 @@
 /**
- * The command `schedule`: lists, shows, pauses, resumes, runs and removes schedules, and passes
- * the other steps on.
+ * The command `schedule`: lists, shows, pauses, resumes and removes schedules, and dispatches the other
+ * subcommands.
  * @module
  */
 import { STEP_DONE } from "../../../api/entry_changes.ts";
@@ -22,7 +22,7 @@ import { readSchedules, warnOfDropped } from "./schedule_plan.ts";
 import { rollBack } from "./schedule_rollback.ts";
 import { runSchedule } from "./schedule_run.ts";
 
-/** Carries out the step that the argument names. Returns the exit status. */
+/** Runs the subcommand. Returns the exit code. */
 export async function schedule(context: CommandContext): Promise<number> {
   const { argument, secondArgument: name = "" } = context.settings;
   const step = argument as ControlStep | "add" | "list" | "show" | "remove" | "rollback" | "export";
@@ -75,7 +75,7 @@ async function list(context: CommandContext): Promise<number> {
   return EXIT_STATUS.ok;
 }
 
-/** None for an entry that this release cannot read, which must still be removable. */
+/** Decodes an entry. Returns no versions if this release cannot read it, so that it can still be removed. */
 function readVersions(value: Uint8Array | undefined): DefinitionVersions {
   try {
     return value ? decodeVersions(value) : {};

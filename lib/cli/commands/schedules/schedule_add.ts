@@ -39,7 +39,7 @@ import { withFirstResults } from "./first_results.ts";
 import { describeMissingReceiver } from "../../../status/receiver_model.ts";
 import { apiOf } from "../daemon_replies.ts";
 
-/** Adds the schedule `name`. Returns the exit status. */
+/** Adds the schedule `name`. Returns the exit code. */
 export async function addSchedule(context: CommandContext, name: string): Promise<number> {
   const draft = await draftOf(context, name);
   if (draft === undefined) return invalidChecks(context);
@@ -53,16 +53,16 @@ export async function addSchedule(context: CommandContext, name: string): Promis
   const members = stagedMembers(plan, facts);
   await uploadContents(context, draft.checks);
   const change = await carryOut(plan, { members, signer });
-  // The text is shown before the waits, and a record has their results.
+  // Text is printed before the waits. JSON is printed after them, so that it includes their results.
   if (context.settings.output === "text") printChange(context, change);
-  await printOutlook(context, [change]);
+  await printNextRuns(context, [change]);
   await awaitCopies(plan, change);
   const awaited = await withFirstResults(plan, change);
   return context.settings.output === "text" ? changeStatus(awaited) : printChange(context, awaited);
 }
 
 /** On a terminal, says when the written schedules run next, and whether their failures would alert nobody. */
-export async function printOutlook(
+export async function printNextRuns(
   context: CommandContext,
   changes: readonly ScheduleChange[],
 ): Promise<void> {
@@ -71,7 +71,7 @@ export async function printOutlook(
   )
     .map(({ schedule }) => schedule);
   if (!context.terminal || context.settings.output !== "text" || names.length === 0) return;
-  // The change is made, so a daemon that no longer answers is no failure of it.
+  // The change has been made, so ignore a daemon that no longer answers.
   const all = await apiOf(context).schedules().catch((error) => {
     if (error instanceof UnreachableError) return [];
     throw error;
@@ -147,7 +147,7 @@ function requireSchedulable({ name, type, fields }: Check): void {
   if (why !== undefined) throw new UsageError(`check ${JSON.stringify(name)} ${why}`);
 }
 
-/** A schedule may be for members that join later, so a target that selects nobody is allowed. */
+/** Checks the target for typos. A target without members gets only a warning, since they may join later. */
 export function checkTarget(
   context: CommandContext,
   members: readonly MemberInfo[],

@@ -1,5 +1,5 @@
 /**
- * The arbiters that `schedule add` writes into a definition.
+ * Chooses the voters (arbiters) that `schedule add` writes into a definition.
  * @module
  */
 import { UsageError } from "../../../base/errors.ts";
@@ -30,15 +30,16 @@ export interface ArbiterFacts {
   readonly info: ScheduleInfo | undefined;
 }
 
-/** The first arbiters of a definition, and how they came about. */
+/** The initial voters of a definition, and whether they were named or chosen automatically. */
 export interface FirstArbiters {
   readonly arbiters: readonly string[];
   readonly choice: ArbiterChoice;
 }
 
 /**
- * Without `-arbiters` a schedule keeps its lineage of arbiters: a choice by the members that seem alive
- * would give each side of a partition its own. Raises `UsageError`.
+ * Chooses the voters. Without `-arbiters`, an existing schedule keeps its voters and their successors.
+ * Choosing again from the members that seem alive would give each side of a partition its own voters.
+ * Raises `UsageError`.
  */
 export function arbitersOf(context: CommandContext, facts: ArbiterFacts): FirstArbiters {
   const { name, version, before, info } = facts;
@@ -52,7 +53,7 @@ export function arbitersOf(context: CommandContext, facts: ArbiterFacts): FirstA
   const present = info?.brakes.arbiters ?? first;
   const isBlocked = info !== undefined && lacksMajority(info);
 
-  // Named arbiters that are only down keep their lineage, and with it the bound.
+  // Named voters that are merely down are kept, so that the concurrency limit stays in force.
   const isKept = named.length > 0
     ? [first, present].every((names) => names.join() === named.join()) &&
       !(isBlocked && named.filter(isAlive).length >= quorumSize(named))

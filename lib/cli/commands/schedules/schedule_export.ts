@@ -24,7 +24,7 @@ import type { CommandContext } from "../context.ts";
 import { planWanted, readFleet } from "./apply.ts";
 import { type ClusterFacts, readCluster, readStored } from "./schedule_plan.ts";
 
-/** Exports to a directory. Returns the exit status: 1 if the files do not hold all of a schedule. */
+/** Exports to a directory. Returns the exit code, which is 1 if a schedule could not be exported exactly. */
 export async function exportSchedules(context: CommandContext, directory: string): Promise<number> {
   const texts = new Map<string, string>();
   const listed = new Map<string, object>();
@@ -50,7 +50,7 @@ export async function exportSchedules(context: CommandContext, directory: string
     throw new UsageError(`${path} exists, and is not overwritten: name a new directory`);
   }
   context.createFolder(join(directory, "checks"));
-  // A check may hold a password.
+  // A check may contain a password, so the files are readable only by their owner.
   for (const [path, text] of texts) context.createSecret(path, text);
 
   const inexact: string[] = [];
@@ -104,7 +104,7 @@ function keysOf(definition: Definition): object {
     "alert-after": !definition.isAlertAfterGiven &&
       defaultAlertAfter(definition.timing, definition.job),
   };
-  // Numbers, switches, and texts that need quotes, are in JSON.
+  // `settingValues` writes numbers, switches and strings that need quotes as JSON.
   const flags = Array.from(
     settingValues(definition),
     ([flag, text]) => [flag, /^"|^(?:\d+|true)$/.test(text) ? JSON.parse(text) : text],

@@ -1,6 +1,16 @@
 /**
- * Compares a wanted schedule with the one that the cluster has, and writes the change: the common part
- * of `schedule add`, `schedule rollback` and `apply`.
+ * Compares a desired schedule with the one in the cluster, and writes the change. `schedule add`,
+ * `schedule rollback`, `apply` and `deploy` share this code.
+ *
+ * Invariants:
+ * - Making a `Plan` writes nothing, and with `-dry-run`, `writePlan` writes nothing either.
+ * - A schedule is one replicated entry, which contains its current version, its previous version and any
+ *   stage. Each step of a roll-out is a single write of that entry.
+ * - Sending an identical schedule creates no new version, unless something else in its entry must change,
+ *   such as its signature or the versions of its secrets.
+ * - Without `-arbiters`, a change keeps the schedule's voters (`schedule_arbiters.ts`).
+ * - Removing a check or shrinking a target reverts nothing on the hosts, so the user is shown what is left
+ *   behind.
  * @module
  */
 import type { ApiClient } from "../../../api/api_client.ts";
@@ -75,11 +85,11 @@ export interface ClusterFacts {
 export interface WantedEntries {
   /** These schedules need not exist. */
   readonly names?: readonly string[];
-  /** Also those of all other schedules, if the daemon sends them in the same reply. */
+  /** Also read the entries of all other schedules, if the daemon can send them in the same reply. */
   readonly all?: boolean;
 }
 
-/** The entry of a schedule as the daemon holds it. */
+/** The entry of a schedule as the daemon stores it. */
 export interface Stored {
   readonly name: string;
   readonly current: ReplyOf<"entry">;
@@ -89,16 +99,16 @@ export interface Stored {
 
 /** A change that is not written yet. */
 export interface Plan extends Stored {
-  /** Has the flags of this schedule. */
+  /** A context with the settings of this schedule. */
   readonly context: CommandContext;
   readonly change: ScheduleChange;
   /** The versions afterwards; without `present` if the schedule is removed. */
   readonly next: DefinitionVersions;
   /** Whether values that are hidden from the token may differ too: the daemon cannot compare them. */
   readonly isUnsure?: boolean | undefined;
-  /** Of an unchanged schedule: its new release mark, if the stored one is older. */
+  /** For an unchanged schedule: its new release mark, if the stored mark is older. */
   readonly wantedMark?: WantedMark | undefined;
-  /** Of an unchanged schedule: its definition with a setting that an earlier release has not stored. */
+  /** For an unchanged schedule: its definition, plus a setting that an earlier release did not store. */
   readonly corrected?: Definition;
   /** The checks of the other schedules on the same members, if known: a check may have moved there. */
   readonly otherChecks?: readonly Check[] | undefined;
@@ -163,8 +173,8 @@ export async function readFacts(
 }
 
 /**
- * As `planOf`, and a new version names the current versions of its secrets. The daemon compares the values
- * that it hides from the token, if it is able to.
+ * Like `planOf`, but a new version also records the current versions of its secrets. Values that are
+ * hidden from the token are compared by the daemon, if its release supports that.
  */
 export async function planChange(
   context: CommandContext,
@@ -208,13 +218,13 @@ export function planOf(
     ? arbitersOf(context, { name, version, members, before, info })
     : { arbiters: [] };
   const brakes = { ...draft.brakes, arbiters };
-  // Such a token can only see the difference, and writes nothing.
+  // A token from which values are hidden cannot write, so redact the draft in the same way to compare it.
   const checks = current.hidden ? draft.checks.map(checkForViewers) : draft.checks;
   const mark = restores ? restores.mark : markFor(draft.target, members);
   const definition = decodeDefinition(
     encodeDefinition({ ...draft, ...choice, brakes, checks, mark }),
   );
-  // Arbiters that give way to others are shown as they are now, not as they were at first.
+  // If the voters are being replaced, the diff shows the current voters, not the initial ones.
   const isKept = arbiters.join() === before?.brakes.arbiters.join();
   const isMoved = present?.brakes.arbiters.length && info && !isKept;
   const found = diffDefinitions(
@@ -270,7 +280,7 @@ export function findPresentNumber({ current, versions }: Omit<Stored, "name">): 
   return versions.stage ? versions.presentNumber : versions.present && current.entry!.counter;
 }
 
-/** The change that takes the members of a stage back to the present version. */
+/** The change that rolls the members of a stage back to the current version. */
 export function planToEndStage(context: CommandContext, { name, current, versions }: Stored): Plan {
   const { present, previous, previousNumber, stage } = versions;
   const change = {
@@ -298,7 +308,10 @@ export function withSignature(plan: Plan, signer: Signer | undefined): Plan {
   };
 }
 
-/** Writes a change for all members at once. To send an unchanged entry shows which members hold it. */
+/**
+ * Writes a change for all members at once. An unchanged entry is resent, to find out which members have
+ * it.
+ */
 export async function writePlan(plan: Plan, signer: Signer | undefined): Promise<ScheduleChange> {
   const { context, name, current, change, next } = plan;
   warnOfDropped(plan);
@@ -363,7 +376,10 @@ export function warnOfDropped(
   }
 }
 
-/** Warns if the key of `-sign` is to sign a stored version that only the daemon vouches for. */
+/**
+ * Warns if `-sign` is about to sign a stored version that the same key has not signed before. The user
+ * then has to trust the daemon's copy of that version.
+ */
 export function warnOfForeignVersion({ context, name, current }: Plan, signer?: Signer): void {
   const { entry } = current;
   if (signer === undefined || entry?.value === undefined) return;

@@ -1,6 +1,6 @@
 /**
- * The command `schedule rollback`: ends an unfinished roll-out, or else restores the version before,
- * with `-batch-size` in stages.
+ * The command `schedule rollback`: ends an unfinished roll-out, or else restores the previous version.
+ * With `-batch-size`, it restores that version in stages.
  * @module
  */
 import { UsageError } from "../../../base/errors.ts";
@@ -26,7 +26,7 @@ import { carryOut, stagedMembers } from "./schedule_rollout.ts";
 import { diffDefinitions } from "../../../schedules/difference.ts";
 import { warn } from "../../safety_checks.ts";
 
-/** Rolls the schedule `name` back. Returns the exit status. */
+/** Rolls the schedule `name` back. Returns the exit code. */
 export async function rollBack(context: CommandContext, name: string): Promise<number> {
   const signer = await signerOf(context);
   const facts = await readFacts(context, name);
@@ -40,7 +40,7 @@ export async function rollBack(context: CommandContext, name: string): Promise<n
   }
   const plan = endsStage ? planToEndStage(context, facts) : restoring(context, facts);
   const members = stagedMembers(plan, facts);
-  // A roll-out warns by itself.
+  // A staged roll-out prints this warning itself.
   if (members.length === 0 || context.settings.dryRun) warnOfForeignVersion(plan, signer);
   await warnOfChangedSecrets(plan, facts);
   const change = await carryOut(plan, { members, signer });
@@ -53,7 +53,10 @@ export async function rollBack(context: CommandContext, name: string): Promise<n
   return printChange(context, change);
 }
 
-/** A rollback restores no secret, so it may pair an old certificate with a new key. */
+/**
+ * Warns if a secret has changed. A rollback keeps secrets, so it may pair an old certificate with a new
+ * key.
+ */
 async function warnOfChangedSecrets(
   { context, name, change, next: { present } }: Plan,
   { members }: ClusterFacts,
@@ -79,7 +82,7 @@ function isStagedRollback({ versions: { stage, previous } }: Stored): boolean {
     .every(({ check, name }) => check === undefined && name === "arbiters");
 }
 
-/** The arbiters that were chosen for the version before may have been replaced since. */
+/** Plans to restore the previous version. It keeps the current automatic voters: the old ones may be gone. */
 function restoring(context: CommandContext, facts: ClusterFacts & Stored): Plan {
   const { name, versions: { present, previous, previousNumber } } = facts;
   if (present === undefined) throw unknownSchedule(name, facts.schedules);

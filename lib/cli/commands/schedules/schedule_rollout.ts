@@ -1,6 +1,7 @@
 /**
- * `-batch-size` for a schedule: gives a new version to the members stage by stage, and takes it back
- * from all if it fails on one. Each step is one entry, so a roll-out that was killed can go on.
+ * `-batch-size` for a schedule: gives a new version to the members stage by stage, and rolls it back on
+ * all if it fails on one. Each stage is one write of the entry, so an interrupted roll-out can be
+ * continued.
  * @module
  */
 import { UsageError } from "../../../base/errors.ts";
@@ -45,7 +46,7 @@ const NAMES = { maxColumns: 60 };
  */
 export function stagedMembers(plan: Plan, { members, schedules }: ClusterFacts): string[] {
   const { context, name, change, versions, next: { present: definition } } = plan;
-  // The end of a stage keeps the present version.
+  // A change that only ends a stage keeps the current version, and so needs no stages.
   const isNew = definition && definition !== versions.present && change.differences?.length;
   if (context.settings.rollout === undefined || !isNew) return [];
   const targeted = members.filter((each) =>
@@ -65,7 +66,7 @@ export function stagedMembers(plan: Plan, { members, schedules }: ClusterFacts):
     );
   }
   const nodes = able.map((each) => each.name);
-  // Raises now what the last stage would raise.
+  // Encode the largest stage now, so that a size error comes before anything is sent.
   encodeStage(plan, { definition, nodes });
   const others = [...new Set(targeted).difference(new Set(able))].map((each) => each.name);
   if (others.length > 0) {
@@ -98,8 +99,8 @@ export async function carryOut(
 }
 
 /**
- * The entry that ends a roll-out is a new version, for which the runs of the stages do not count.
- * Waits until their members have run it, so that a status right afterwards is complete. Gives up
+ * Waits until the members have run the final version of a roll-out, so that a `status` right afterwards is
+ * complete. That version is a new entry, for which the runs during the stages do not count. Gives up
  * silently after `-timeout`.
  */
 async function awaitPresentVersion(
@@ -143,7 +144,7 @@ async function rollOut(
   const changed = new Set(plan.change.differences?.map(({ check }) => check));
   const isKnownFailure = (node: string, check: string) =>
     !changed.has(check) && failedBefore.get(node)?.has(check) === true;
-  // A correction reaches first those that the faulty version has reached.
+  // A corrected version goes first to the members that have the faulty version.
   const reached = new Set(earlier?.nodes);
   const rank = (node: string) => reached.has(node) ? 0 : failedBefore.get(node)?.size ? 2 : 1;
   const order = rendezvous(name, members).sort((a, b) => rank(a) - rank(b));

@@ -19,7 +19,7 @@ import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
 import { requireOfAll } from "../guard.ts";
 
-/** Starts the run. `entry` is the schedule's definition. Returns the exit status. */
+/** Starts the run. `entry` is the schedule's definition. Returns the exit code. */
 export async function runSchedule(
   context: CommandContext,
   info: ScheduleInfo,

@@ -26,7 +26,7 @@ import { wholeOutput } from "../../../model/excerpts.ts";
 import { readHeldReason } from "../../../model/reason_patterns.ts";
 
 const POLL_MS = 250;
-/** For each member of the cluster: a poll reads all of them. */
+/** Extra polling delay for each member of the cluster, because a poll reads the status of all members. */
 const POLL_MS_PER_MEMBER = 2;
 /** The last lines of a failed action that a failure quotes. */
 const ACTION_LINES = 3;
@@ -35,7 +35,7 @@ const ACTION_LINES = 3;
 export interface WrittenVersion {
   readonly name: string;
   readonly definition: Definition;
-  /** As the runs of that version state it. */
+  /** The hash by which runs identify that version. */
   readonly hash: string;
   /** All members that are to get it, over which `-fail-when` counts. */
   readonly members: readonly string[];
@@ -47,7 +47,7 @@ export interface WrittenVersion {
 
 /** A stage that was written. */
 export interface WrittenStage extends Omit<WrittenVersion, "hash"> {
-  /** Of the entry. */
+  /** The version of the schedule's replicated entry. */
   readonly version: ScheduleVersion;
   readonly nodes: readonly string[];
 }
@@ -111,7 +111,7 @@ export function countingFailures(
   });
 }
 
-/** The verdict on the new version alone. A member that is `open`, or in a later stage, has not run it. */
+/** Applies `-fail-when` to the new version alone. Members in `open` or in later stages have not run it. */
 function judgeVersion(
   { name, definition: { failWhen }, hash, members: names }: WrittenVersion,
   status: FleetStatus,
@@ -128,7 +128,10 @@ function judgeVersion(
   return judgeFleet({ ...status, members, schedules }, status.silences ?? []).checks(name);
 }
 
-/** Undefined while a member that is up has not run the version after its repairs, or a repair may still help. */
+/**
+ * The failures of one member that is up. Undefined if it has not yet run the version after its repairs, or
+ * if a repair may still fix a failure.
+ */
 export async function judgeMember(
   context: CommandContext,
   stage: WrittenVersion,
@@ -140,7 +143,7 @@ export async function judgeMember(
   const isRepairing = member.repairing.some(({ schedule }) => schedule === stage.name);
   const isEarly = ({ atMs }: RunState) => atMs < (stage.notBeforeMs?.get(node) ?? 0);
   const summary = runOf(member);
-  // A summary does not show a later run with the same outcomes.
+  // A member's summary is not updated by a later run with the same outcomes, so ask for its details.
   const run = summary && (summary.omitted || isEarly(summary))
     ? runOf(await apiOf(context).withDetails(member, (error) => error instanceof UnreachableError))
     : summary;
@@ -149,7 +152,7 @@ export async function judgeMember(
     stopsRollout(result) && !stage.isKnownFailure?.(node, result.check)
   );
   if (failing.length > 0 && awaitsRepair(run, stage.definition)) return undefined;
-  // A check that has waited for a repair is shown as skipped, without a run, until it has looked.
+  // A check that was waiting for a repair is shown as skipped, with no runs, until it has run.
   const isPending = ({ result, runs }: CheckState) =>
     result.outcome.status === "skipped" && runs === 0;
   if (failing.length > 0 && failing.every(isPending)) return undefined;
@@ -175,20 +178,20 @@ export async function judgeMember(
 }
 
 /**
- * What `validate` or the service has said about a change that was rolled back. Only `admin` gets that, and
- * the runs after the change no longer have it.
+ * The output of `validate`, or the service's log line, for a change that was rolled back. Only an admin
+ * token gets this output, and later runs no longer include it.
  */
 function quoteService({ action, validateOutput }: CheckResult): string {
   const log = action?.excerpts?.find(({ kind }) => kind === "service_log");
   return printableCell(validateOutput ?? failureLine(log?.text ?? ""));
 }
 
-/** The reason of a failure, with the end of its action and what that said last. */
+/** The reason of a failure, with how its action ended and the action's last lines of output. */
 function failureText(
   { outcome: { reason = "" }, action, validateOutput, isUndone }: CheckResult,
 ): string {
   if (validateOutput) return `${reason}: ${printableCell(validateOutput)}`;
-  // A change that was rolled back is blocked afterwards, which adds nothing to its cause.
+  // After a rollback the repair is blocked. That is a consequence and not the cause, so do not mention it.
   if (action === undefined || isUndone && action.end.type === "refused") return reason;
   if (action.end.type === "refused") {
     const why = readHeldReason(action.end.reason);
@@ -207,7 +210,7 @@ export function stopsRollout({ outcome }: Pick<CheckResult, "outcome">): boolean
   return !isAtMostWarning(outcome);
 }
 
-/** The first run of a cron schedule repairs nothing. */
+/** Whether a repair is still to come. Never for a cron schedule, whose first run repairs nothing. */
 function awaitsRepair(run: RunState, { timing, checks }: Definition): boolean {
   const repairable = new Set(checks.filter(({ action }) => action).map(({ name }) => name));
   return timing.type === "every" &&

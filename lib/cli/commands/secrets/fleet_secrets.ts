@@ -73,7 +73,7 @@ export class FleetSecrets {
     return Array.from(this.#done.values(), secretChangeRecord);
   }
 
-  /** The exit status of each of those changes. */
+  /** The exit code of each of those changes. */
   get statuses(): number[] {
     return Array.from(this.#done.values(), secretChangeStatus);
   }
@@ -101,7 +101,7 @@ export class FleetSecrets {
     return this.#send(staged, (plan) => plan.promote!(listCompanions(plan, staged, [])));
   }
 
-  /** Drops the staged values; by default all. A schedule that still names one then holds its repairs. */
+  /** Drops the staged values; by default all. A schedule that still refers to one then blocks its repairs. */
   drop(names?: readonly string[]): Promise<void> {
     const dropped = this.#listStaged().filter(({ secret }) => names?.includes(secret.name) ?? true);
     return this.#send(dropped, (plan) => plan.drop!());
@@ -195,7 +195,7 @@ export async function planFleetSecrets(
       }),
     );
   }
-  // A value cannot be brought back, so one that was set by hand stays.
+  // A removed value cannot be recovered, so prune only the secrets that a fleet file has set.
   const pruned = existing.filter(({ name, fleetFile }) =>
     given.settings.prunes && fleetFile !== undefined && !wanted.some((each) => each.name === name)
   );
@@ -223,8 +223,8 @@ async function readSource(
 }
 
 /**
- * A file may be applied before its members exist, or to a cluster without them, so a target may select
- * nobody. But a secret must not be taken from all its members by mistake.
+ * Checks the target of a secret. It may select no member, because a fleet file may be applied before its
+ * members exist. However, a changed target must not take the secret away from all its members by mistake.
  */
 function checkTarget(
   context: CommandContext,

@@ -32,7 +32,7 @@ import {
 import { askSecrets } from "./secret_requests.ts";
 import { warnOfLackingFacts } from "../older_members.ts";
 
-/** Carries out the step that the argument names. Returns the exit status. */
+/** Runs the subcommand. Returns the exit code. */
 export async function secret(context: CommandContext): Promise<number> {
   const { argument: step, secondArgument: name = "", dryRun } = context.settings;
   if (step === "list") {
@@ -69,7 +69,7 @@ async function planSet(given: CommandContext, name: string): Promise<SecretPlan>
   const signer = await signerOf(given);
   const context = sendAhead(given, (api) => [api.members(), api.entry(SECRETS, name)]);
   const api = apiOf(context);
-  // First, since it says so if the daemon is too old.
+  // Ask for the secrets first, since that request gives a clear error if the daemon is too old.
   const [known] = await askSecrets(context, name);
   const [members, current] = [await api.members(), await api.entry(SECRETS, name)];
   requireKnownNames(target, members);

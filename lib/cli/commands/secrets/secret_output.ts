@@ -1,5 +1,5 @@
 /**
- * What `gcheck secret` and `apply` print about secrets, and their exit statuses.
+ * What `gcheck secret` and `apply` print about secrets, and their exit codes.
  * @module
  */
 import { formatDuration } from "../../../base/duration.ts";
@@ -107,7 +107,10 @@ export function secretChangeRecord(shown: ShownChange): SecretChangeRecord {
   };
 }
 
-/** 1 if a member refuses a change or cannot store it, else 3 if one lacks it. */
+/**
+ * The exit code: 1 if a member refuses the change or cannot store it, else 3 if a member has not received
+ * it.
+ */
 export function secretChangeStatus({ secret: { members }, change, dryRun }: ShownChange): number {
   if (change === "skipped") return EXIT_STATUS.unanswered;
   const has = (...states: SecretMember["state"][]) =>

@@ -1,5 +1,11 @@
 /**
- * The change of one secret, for `secret set`, `secret remove` and `apply`: its plan, and how it is sent.
+ * Plans and sends the change of one secret, for `secret set`, `secret remove`, `apply` and `deploy`.
+ *
+ * Invariants:
+ * - A value is sent to the daemon only over TLS or loopback.
+ * - The replicated entry contains only a salted commitment to the value. Comparisons use commitments too.
+ * - A value is never taken from an argument, and never appears in output or in an error.
+ * - If the target has members but none of them can receive a new value, nothing is sent.
  * @module
  */
 import type { ReplyOf } from "../../../api/protocol.ts";
@@ -57,7 +63,7 @@ export interface SecretChange
 /** A change that is not sent yet. */
 export interface SecretPlan extends SecretChange {
   send(companions?: Companions): Promise<SecretChange>;
-  /** Present if `send` only stages the value. One of them ends that. */
+  /** Present if `send` only stages the value. Either `promote` or `drop` must then be called. */
   promote?(companions: Companions): Promise<SecretChange>;
   drop?(): Promise<SecretChange>;
 }
@@ -74,7 +80,7 @@ export function readValue(bytes: Uint8Array, source: string, { isExact = false }
   }
 }
 
-/** As `decodeSecret`, which refuses a value within the size limit only if it is no text. */
+/** Like `decodeSecret`, but suggests `-binary`. Within the size limit, only binary data can be refused. */
 function decodeTextValue(bytes: Uint8Array, source: string): string {
   try {
     return decodeSecret(bytes, source);
@@ -210,7 +216,7 @@ function requireVersions(what: string, members: readonly MemberInfo[], alternati
   );
 }
 
-/** Plans to remove a secret that the cluster has had. To remove it again shows which members know of that. */
+/** Plans to remove a secret. If it is already removed, `send` only reports which members know that. */
 export function planSecretRemoval(
   context: CommandContext,
   secret: SecretInfo,
@@ -260,14 +266,17 @@ async function chooseChange(
   if (isMoved || isSame === false) return { change: "changed", isSame };
   const uncompared = isSame === undefined && context.settings.dryRun || undefined;
   if (!isSame && !uncompared) return { change: "changed" };
-  // The salt of this version is on its holders alone, so only a new version can be sent.
+  // Only the members that have this version know its salt, so a resend has to be a new version.
   const isMissed = present.members.some(({ state }) => state === "lacking" || state === "refused");
   const isUnsettled = isMissed || present.stagedVersion !== undefined ||
     present.lostOrigin !== undefined || await awaitsCompanions(context, current);
   return { change: isUnsettled ? "resent" : "unchanged", uncompared, isSame };
 }
 
-/** Whether the command that has set a secret has ended before it sent all that belongs to the value. */
+/**
+ * Whether the command that set this secret was interrupted before it sent the related secrets and
+ * schedules.
+ */
 async function awaitsCompanions(
   context: CommandContext,
   { entry }: ReplyOf<"entry">,

@@ -1,6 +1,7 @@
 /**
- * The requests about secrets. If the daemon asks the members for one, it is told to answer before
- * `-timeout`, so that a member that has just crashed only counts as unreached.
+ * The requests about secrets. When the daemon has to ask the members, it gets a deadline before
+ * `-timeout`. A member that has just crashed then counts as unreachable, instead of making the whole
+ * command time out.
  * @module
  */
 import type { Reply, Request } from "../../../api/protocol.ts";
@@ -13,7 +14,10 @@ import type { SecretInfo } from "../../../status/secret_model.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf, repliesIfKnown, repliesTo } from "../daemon_replies.ts";
 
-/** The parts of `-timeout` for which the daemon waits. Before a list it also waits for one peer. */
+/**
+ * The fractions of `-timeout` that the daemon waits for members. Before a list, it also waits for one
+ * peer.
+ */
 const LIST_SHARE = 0.5;
 const PUT_SHARE = 0.8;
 
@@ -32,8 +36,8 @@ export async function putSecret(
 }
 
 /**
- * The current versions of the secrets of a schedule; undefined if it has none. Only the members read a
- * large template, so that counts as a user of all secrets. Raises as `repliesTo` does.
+ * The current versions of the secrets that a schedule uses; undefined if it uses none. The client cannot
+ * read a large template, so such a template is assumed to use all secrets. Raises as `repliesTo` does.
  */
 export async function readSecretVersions(
   context: CommandContext,

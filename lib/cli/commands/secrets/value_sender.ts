@@ -36,7 +36,7 @@ export interface WantedSecret {
   readonly stages?: boolean | undefined;
 }
 
-/** What one command sends together with a value. */
+/** The other secrets and schedules that one command sends together with a value. */
 export type Companions = Pick<SecretDefinition, "withSecrets" | "withSchedules">;
 
 /** What a `ValueSender` knows of the cluster, and signs with. */
@@ -106,7 +106,7 @@ export class ValueSender {
     return { target, commitment: commitTo(this.#salted), fleetFile, previous };
   }
 
-  /** The definition from before, without a value that an earlier command has left staged. */
+  /** The previous definition, without any value that an earlier command has left staged. */
   #unchanged(): SecretDefinition {
     const version = valueVersion(this.#facts.current.entry!);
     return { ...this.#before!, version, staged: undefined };

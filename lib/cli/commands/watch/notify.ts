@@ -11,7 +11,7 @@ import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 
-/** Tests the receivers. Returns the exit status. */
+/** Tests the receivers. Returns the exit code. */
 export async function notify(context: CommandContext): Promise<number> {
   const { secondArgument = "" } = context.settings;
   const name = truncateUtf8(secondArgument, NAME_MAX_BYTES).text;

@@ -11,7 +11,7 @@ import { statusOfName } from "../../../fleet/selection.ts";
 import { isPattern, matchesNames } from "../../../model/node_patterns.ts";
 import type { FleetStatus, MemberStatus } from "../../../status/fleet_model.ts";
 import type { CommandContext } from "../context.ts";
-import { apiOf, follow, silent } from "../daemon_replies.ts";
+import { apiOf, follow, makeTimeoutError } from "../daemon_replies.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
 
@@ -59,7 +59,7 @@ async function withOwnSilences(context: CommandContext, status: FleetStatus): Pr
   return { ...status, silences };
 }
 
-/** An older daemon sends all members. Each page is then made brief, so that they are never all held. */
+/** Reads a brief status. An older daemon sends all members, so each page is shortened here to save memory. */
 async function readBrief(context: CommandContext): Promise<FleetStatus> {
   const { argument: name, target, timeoutMs } = context.settings;
   const replies: Reply[] = [];
@@ -70,7 +70,7 @@ async function readBrief(context: CommandContext): Promise<FleetStatus> {
     const { members, passing } = briefStatus(page, name);
     replies.push({ ...reply, members, passing });
   }, () => timeoutMs);
-  if (!isWhole) throw silent(context);
+  if (!isWhole) throw makeTimeoutError(context);
   return statusIn(replies);
 }
 

@@ -11,7 +11,7 @@ import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 import { repliesTo } from "../daemon_replies.ts";
 
-/** Reads the files that the flags select. The function that it returns prints them, and has the exit status. */
+/** Reads the files that the flags select. Returns a function that prints them and returns the exit code. */
 export async function readReplacedFiles(context: CommandContext): Promise<() => number> {
   const { argument: check, since, until, target: { nodes } } = context.settings;
   const query = { ...periodOf(context.clock.wallMs(), since, until), nodes, ...check && { check } };

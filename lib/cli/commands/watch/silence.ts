@@ -37,7 +37,7 @@ import { reviewCondition } from "../member_review.ts";
 
 const DAY_MS = 86_400_000;
 
-/** Carries out the step of `silence` that the argument names. Returns the exit status. */
+/** Runs the subcommand of `silence`. Returns the exit code. */
 export async function silence(context: CommandContext): Promise<number> {
   const { argument: step, secondArgument: start = "" } = context.settings;
   if (step === "add") return await (await planSilence(context)).send();
@@ -61,16 +61,16 @@ export function planSilence(context: CommandContext, id?: string): Promise<Plann
   return planOrder(ahead, { kind: "silence", schedule, check }, id);
 }
 
-/** Starts or ends maintenance. Returns the exit status. */
+/** Starts or ends maintenance. Returns the exit code. */
 export async function maintenance(context: CommandContext): Promise<number> {
   const { argument: step, target: { nodes, where: target } } = context.settings;
   if (step === "start") {
     const ahead = sendAhead(context, (api) => api.members());
     return await (await planOrder(ahead, { kind: "maintenance" })).send();
   }
-  // Maintenance that has run out is no error of the script that ends it.
+  // If the maintenance has already expired, only warn, so that a script that ends it does not fail.
   const ahead = sendAhead(context, (api) => [api.members(), api.silences(), api.status()]);
-  const changes = await changesOf(ahead, (problem) => warn(context, problem));
+  const changes = await openSilenceChanges(ahead, (problem) => warn(context, problem));
   const done = await changes.endMaintenance({ nodes, target });
   const lines = done.map(silenceChangeRecord);
   printOutput(context, {
@@ -115,7 +115,7 @@ async function planOrder(
   if (doubt) warn(context, doubt);
   // A target for several clusters is compared with the members of all of them.
   if (target && !context.collector) await reviewCondition(context, target);
-  const changes = await changesOf(context, (problem) => refuseOrWarn(context, problem));
+  const changes = await openSilenceChanges(context, (problem) => refuseOrWarn(context, problem));
   const add = await changes.plan(order, id);
   return {
     needs: "operator",
@@ -123,7 +123,7 @@ async function planOrder(
       const done = await add();
       const status = printChange(context, done);
       if (given.kind === "silence" && hold !== "repairs" && given.check !== undefined) {
-        // The silence is in place, whatever becomes of the warning.
+        // The silence has been added, so ignore any error while computing the warning.
         await warnOfUnwatched(context, done.silence).catch((error) => {
           if (!(error instanceof GossipcheckError)) throw error;
         });
@@ -146,7 +146,7 @@ export function silencesOutput(
   };
   const rows = silences.map((silence) => {
     const { id, nodes, target, author, comment } = silence;
-    const [schedule, check] = [namesOf(silence, "schedule"), namesOf(silence, "check")];
+    const [schedule, check] = [formatCovered(silence, "schedule"), formatCovered(silence, "check")];
     const { nextAtMs, endsAtMs, untilMs = endsAtMs, windows } = silence;
     const names = [nodes && foldNames(nodes).join(","), target].filter(Boolean).join("; ") || "*";
     const cron = windows?.cron ?? "";
@@ -185,8 +185,8 @@ export function silencesOutput(
   };
 }
 
-/** The schedules or the checks that a silence covers; of many, the first. */
-function namesOf(silence: SilenceInfo, field: "schedule" | "check"): string {
+/** The names of the schedules or checks that a silence covers, shortened to the first three. */
+function formatCovered(silence: SilenceInfo, field: "schedule" | "check"): string {
   if (silence.problems === undefined) return silence[field] ?? "*";
   const names = [...new Set(silence.problems.map((each) => each[field] ?? "-"))];
   return names.slice(0, 3).join(",") + (names.length > 3 ? ",…" : "");
@@ -214,14 +214,14 @@ export async function planRemoval(
   context: CommandContext,
   silence: SilenceInfo,
 ): Promise<PlannedChange> {
-  const changes = await changesOf(context, () => {});
+  const changes = await openSilenceChanges(context, () => {});
   return {
     needs: "operator",
     send: async () => printChange(context, await changes.remove(silence)),
   };
 }
 
-async function changesOf(
+async function openSilenceChanges(
   context: CommandContext,
   warn: (problem: string) => void,
 ): Promise<SilenceChanges> {

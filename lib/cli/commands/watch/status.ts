@@ -38,7 +38,10 @@ const CLEAR_SCREEN = "\x1b[H\x1b[2J";
 const CLEAR_FIRST_LINE = "\x1b[H\x1b[K";
 /** Erases from the cursor down. Terminals copy the screen to their scrollback if all of it is erased. */
 const CLEAR_BELOW = "\x1b[J";
-/** If more members have events of a check, the history has the commands of all selected members. */
+/**
+ * The history of a check includes the commands that ran on the members with events. If there are more such
+ * members than this, it includes the commands of all selected members instead.
+ */
 const NAMED_MEMBERS_MAX = 100;
 
 /** A status as it is printed. */
@@ -49,18 +52,18 @@ export interface StatusScreen {
   readonly exitStatus: number;
 }
 
-/** Shows the status, once or until Control-C. Returns the exit status. */
+/** Shows the status, once or until Control-C. Returns the exit code. */
 export async function status(context: CommandContext): Promise<number> {
   const checked = checkTarget(context);
   return await showStatus(context, async () => {
     const screen = fetchScreen(context);
-    // An error in the target is the one to report.
+    // If both fail, report the error in the target.
     await Promise.all([checked, screen.catch(() => {})]);
     return await screen;
   });
 }
 
-/** Prints the status that `fetch` gives, as `-watch` and `-quiet` say. Returns the exit status. */
+/** Prints the status that `fetch` gives, as `-watch` and `-quiet` say. Returns the exit code. */
 export async function showStatus(
   context: CommandContext,
   fetch: () => Promise<StatusScreen>,
@@ -84,7 +87,7 @@ export function screenOptions(
   };
 }
 
-/** Shows the events. Returns the exit status: 3 if those of a member are missing. */
+/** Shows the events. Returns the exit code, which is 3 if the events of a member are missing. */
 export async function history(given: CommandContext): Promise<number> {
   const { argument: check, target: { nodes } } = given.settings;
   const context = sendAhead(given, (api) => [nodes && api.members(), check && api.schedules()]);
@@ -93,7 +96,8 @@ export async function history(given: CommandContext): Promise<number> {
     ? await readReplacedFiles(context)
     : () => EXIT_STATUS.ok;
   const { events, unanswered, more } = found;
-  // A member that is no longer known may have events. Edits are listed for any name.
+  // Check the names only if there are no events, since a forgotten member may still have some. Edits do not
+  // count, because they are listed for any name.
   const isEmpty = events.every(({ type }) => type === "edited");
   if (isEmpty) await checkTarget(context);
   if (isEmpty && check) await warnOfUnknownName(context, check);
@@ -146,12 +150,15 @@ export async function readTimeline(context: CommandContext): Promise<History<Tim
   return timelineOf(events, explained, query);
 }
 
-/** Whether a roll-out was stopped by a member that its counts omit. They then lack the cause too. */
+/**
+ * Whether a roll-out was stopped by a member outside the selection, so that its counts do not show the
+ * cause.
+ */
 function hasFailedElsewhere({ rollout, counts }: BatchInfo): boolean {
   return !!rollout?.failures && counts !== undefined && counts.notPassing + counts.refused === 0;
 }
 
-/** A mistyped name must not look like a quiet night. */
+/** Warns of an unknown name, so that a typo does not look like a period without events. */
 export async function warnOfUnknownName(context: CommandContext, name: string): Promise<void> {
   const schedules = await apiOf(context).schedules();
   const names = schedules.flatMap(({ name: schedule, checks }) => [

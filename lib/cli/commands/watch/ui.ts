@@ -1,5 +1,5 @@
 /**
- * The command `ui`: prints a link that logs in to the daemon's page.
+ * The command `ui`: prints a login link for the web UI.
  * @module
  */
 import { isLoopback, splitHostPort } from "../../../base/address.ts";
@@ -9,7 +9,7 @@ import { printOutput } from "../../output.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 
-/** Prints the link. Returns the exit status. */
+/** Prints the link. Returns the exit code. */
 export async function ui(context: CommandContext): Promise<number> {
   const link = await apiOf(context).ask({ type: "login_link" });
   const { url, expiresAtMs } = link;
@@ -23,7 +23,7 @@ export async function ui(context: CommandContext): Promise<number> {
   return EXIT_STATUS.ok;
 }
 
-/** How to reach a page on loopback from another machine. */
+/** A hint on how to reach a web UI on a loopback address from another machine. */
 function tunnelHint(url: string): string {
   const { host, port } = URL.parse(url) ?? {};
   if (!host || !port) return "";

@@ -1,6 +1,6 @@
 /**
- * What `apply` says about the files that schedules keep: two checks for one path, and the difference of
- * a file for `-diff`.
+ * What `apply` prints about managed files: warnings about two checks that manage one path, and the diffs
+ * for `-diff`.
  * @module
  */
 import { printable } from "../base/printable.ts";
@@ -18,11 +18,11 @@ import type { MemberInfo } from "../status/read_model.ts";
 import { differenceBlock } from "../status/text/differences.ts";
 import { listContents } from "../model/content.ts";
 
-/** A difference with more changed lines takes long to find, and nobody reads it. */
+/** A diff with more changed lines than this is slow to compute, and too long to read. */
 const CHANGED_LINES_MAX = 5_000;
 
-/** A schedule as it will be. */
-interface KeepingSchedule {
+/** A schedule as it will be after the change. */
+interface NamedSchedule {
   readonly name: string;
   readonly target: Target;
   readonly checks: readonly Check[];
@@ -31,7 +31,7 @@ interface KeepingSchedule {
 /** The checks of the other schedules that run on all members of a schedule's `target`. */
 export function listCoveringChecks(
   { name, target }: { readonly name: string; readonly target: Target | undefined },
-  schedules: readonly KeepingSchedule[],
+  schedules: readonly NamedSchedule[],
   members: readonly MemberInfo[],
 ): Check[] {
   const own = members.filter((member) => target !== undefined && isTargeted(member, target));
@@ -42,20 +42,21 @@ export function listCoveringChecks(
     .flatMap(({ checks }) => checks);
 }
 
-/** A warning for each path that two schedules keep on one member. */
+/** A warning for each path that two schedules manage on the same member. */
 export function sharedPathWarnings(
-  schedules: readonly KeepingSchedule[],
+  schedules: readonly NamedSchedule[],
   members: readonly MemberInfo[],
 ): string[] {
   const all = schedules.flatMap((schedule) =>
     schedule.checks.map((check) => ({ schedule, check }))
   );
-  const overlap = ({ target: one }: KeepingSchedule, { target: other }: KeepingSchedule) =>
+  const overlap = ({ target: one }: NamedSchedule, { target: other }: NamedSchedule) =>
     JSON.stringify(one) === JSON.stringify(other) ||
     members.some((member) => isTargeted(member, one) && isTargeted(member, other));
   const shown = (path: string) => quote(withoutMemberValues(path));
   const nameOf = ({ schedule, check }: typeof all[number]) => `${schedule.name}/${check.name}`;
-  // The reader of check files warns of two checks of one schedule, whose folders spare each other.
+  // Two checks of one schedule are skipped here: the check file loader warns of those, and a folder check
+  // does not delete the files of another check in its schedule.
   const meet = (a: typeof all[number], b: typeof all[number]) =>
     a.schedule !== b.schedule && overlap(a.schedule, b.schedule);
   return [
@@ -113,7 +114,7 @@ function textOf({ fields: { content = "" } }: Check): string | undefined {
   if (isPackedTemplate(content)) {
     const { text, variables } = unpackTemplate(content);
     const values = variables.flatMap(({ values }) => Object.entries(values));
-    // A changed value changes the file as a changed line does.
+    // A changed variable also changes the rendered file, so the variables are part of the diff.
     return text +
       values.map(([name, value]) => `vars.${name} = ${JSON.stringify(value)}\n`).join("");
   }

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { packTemplate } from "../checks/templates/packed.ts";
-import { fileDifferences } from "./kept_files.ts";
+import { fileDifferences } from "./managed_files.ts";
 
 function kept(text, port) {
   const variables = [{ target: {}, values: { port } }];
