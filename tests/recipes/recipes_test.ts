@@ -55,6 +55,35 @@ containerTest(
   BARE,
 );
 
+containerTest(
+  "each migration runs once and in order, and one with an error changes nothing",
+  async (host) => {
+    await save(host, `${SECRETS}/shop`, ODD);
+    const recipe = await prepare(host, "migrations.yaml");
+    await assertPasses(host, "postgresql", { name: "shop", password: "{{secrets.shop}}" });
+    const write = (name, sql) =>
+      host.sh(`mkdir -p /recipe/migrations; echo "${sql}" >"/recipe/migrations/${name}"`);
+    const query = (sql) => host.sh(`cd /; runuser -u postgres -- psql -XAtc "${sql}" shop`);
+    await write("1 it's.sql", "CREATE TABLE orders (id int);");
+    await write("2.sql", "INSERT INTO orders VALUES (1);");
+    await assertPasses(host, recipe);
+    await write("3.sql", "INSERT INTO orders VALUES (2); INSRET;");
+    await write("4.sql", "INSERT INTO orders VALUES (3);");
+    assertEquals((await run(host, recipe, [{}])).code, 1);
+    assertEquals(await query("SELECT id FROM orders"), "1");
+    await write("3.sql", "INSERT INTO orders VALUES (2);");
+    await assertPasses(host, recipe);
+    await host.sh("rm /recipe/migrations/4.sql");
+    await assertPasses(host, recipe);
+    assertEquals(await query("SELECT id FROM orders"), "1\n2\n3");
+    assertEquals(
+      await query("SELECT tableowner FROM pg_tables WHERE tablename = 'orders'"),
+      "shop",
+    );
+  },
+  BARE,
+);
+
 containerTest("MariaDB has a database whose logins follow the secret", async (host) => {
   await save(host, `${SECRETS}/shop`, ODD);
   await startMember(host);

@@ -2,7 +2,8 @@
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { containerTest, succeeds } from "../support/hosts/container_checks.ts";
 import { serve } from "../support/hosts/service_hosts.ts";
-import { commandOf } from "../support/programs.ts";
+import { eventually } from "../support/process.ts";
+import { commandOf, PROJECT } from "../support/programs.ts";
 import { BECOME_RED_HAT } from "./red_hat.ts";
 import { assertSetsUp, ROLES, run, SECRETS, startMember } from "./role_runs.ts";
 import { rolesRoot } from "./roles_root.ts";
@@ -39,8 +40,9 @@ for (const [manager, preparation] of Object.entries(MANAGERS)) {
       site: `/${name}`,
     }));
     await assertSetsUp(host, "nginx", [shop, blog]);
-    const get = (name: string) =>
-      host.sh(`curl -fsSL --cacert /ca.crt --connect-to ::127.0.0.1: http://${name}.test/`);
+    const request = (name: string) =>
+      `curl -fsSL --cacert /ca.crt --connect-to ::127.0.0.1: https://${name}.test/`;
+    const get = (name: string) => host.sh(request(name).replace("https:", "http:"));
     assertEquals([await get("shop"), await get("blog")], ["page of shop", "page of blog"]);
 
     const mixed = await run(host, "nginx", [{ ...shop, key: blog.key }, blog]);
@@ -57,6 +59,15 @@ for (const [manager, preparation] of Object.entries(MANAGERS)) {
       /(has its page|serves its files).*403/,
     );
     assertEquals(await get("shop"), "page of shop");
+
+    const recipes = Deno.readTextFileSync(`${PROJECT}docs/guide/recipes.md`);
+    const [purge] = /^nginx site list:\n(?: .*\n)+/m.exec(recipes)!;
+    const include = JSON.stringify({ file: `${ROLES}/nginx.yaml`, with: blog });
+    const args = ["check", "-file=-", "-format=yaml", "-timeout=170s"];
+    const removal = await host.run(commandOf("gcheck", args), `include: ${include}\n${purge}`);
+    assertEquals(removal.code, 0, removal.stdout + removal.stderr);
+    await eventually(async () => assertEquals(await succeeds(host, request("shop")), false));
+    assertEquals(await get("blog"), "page of blog");
   }, BARE);
 
   containerTest(`sshd lets in only its administrators, with ${manager}`, async (host) => {
