@@ -78,6 +78,27 @@ Deno.test("a variable of a shared file is unused only if no schedule uses it", a
   }
 });
 
+Deno.test("plan and deploy name the member on which an acceptance withholds a change", async () => {
+  using lab = await startLab(2);
+  const { files, run } = lab;
+  const role = (text) => ({ conf: managed("/srv/conf", text), motd: managed("/srv/motd", text) });
+  files["app.json"] = role("one");
+  await run("deploy app.json -nodes n*");
+  await run("accept app/conf -nodes n1 -for 8h -comment emergency");
+  files["app.json"] = role("two");
+  const { schedules: [{ steps, silenced }] } = JSON.parse(await run("plan app.json -o json"));
+  const step = steps.find(({ kind }) => kind === "silenced");
+  assertEquals([step.check, step.nodes, "isAccepted" in step, silenced], [
+    "conf",
+    ["n1"],
+    false,
+    [],
+  ]);
+  assertStringIncludes(await run("deploy app.json"), "not changed on n1: app/conf is accepted");
+  assertEquals([lab.texts("/srv/conf"), lab.texts("/srv/motd")], [["two", "one"], ["two", "two"]]);
+  await run("plan app.json -strict");
+});
+
 Deno.test("a failure that the repair of a rollback ends is not reported", async () => {
   using lab = await startLab(1);
   const { files, run, world: { daemons: [member] } } = lab;

@@ -81,6 +81,16 @@ export function endText({ result, plan, schedules }: DeployRecord, options: Text
         `down or silenced: ${listNames(leftOut, options)}; they get the changes when they are back`,
       ]
       : [],
+    ...plan.schedules.flatMap(({ schedule, steps }) =>
+      steps.flatMap(({ kind, check, nodes }) => {
+        const accepted = kind === "silenced" ? nodes.filter((node) => !leftOut.includes(node)) : [];
+        if (result !== "deployed" || accepted.length === 0) return [];
+        return `not changed on ${
+          listNames(accepted, options)
+        }: ${schedule}/${check} is accepted; ` +
+          "it is repaired when the acceptance ends";
+      })
+    ),
     ...result === "deployed" ? [] : list("these schedules stay deployed", select("deployed")),
     ...list("not deployed", select("skipped")),
   ];

@@ -202,7 +202,9 @@ function summarize(
   const select = (matches: (member: MemberInfo) => boolean) =>
     access === "view" ? [] : sortNames(targeted.filter(matches).map(({ name }) => name));
   const blocked = new Set(
-    found.steps.filter(({ kind }) => kind === "silenced").map((it) => it.node),
+    found.steps.filter(({ kind, isAccepted }) => kind === "silenced" && !isAccepted).map((it) =>
+      it.node
+    ),
   );
   const isAsked = runsAtOnce(draft);
   const info = draft && schedules.find(({ name }) => name === schedule);

@@ -18,6 +18,8 @@ import type { AdaptedChecks } from "./dry_run_checks.ts";
 /** What one check would do on one member. */
 export interface PlanStep extends Omit<PlanStepRecord, "nodes"> {
   readonly node: string;
+  /** Set on a `silenced` step if an acceptance blocks it. The member still takes part in the stages. */
+  readonly isAccepted?: true;
 }
 
 /** A dry run of one schedule on one member. */
@@ -79,7 +81,10 @@ export function listUnplannedRepairs(
     .map(({ name }) => name);
 }
 
-/** The steps in the order of the checks. A check that passes has none, and neither has an accepted one. */
+/**
+ * The steps in the order of the checks. A check that passes has no step. An accepted check has one only
+ * if the new version changes it, so that the plan says which change the member will not make.
+ */
 export function listSteps(run: MemberDryRun): PlanStep[] {
   const { node, schedule, checks, adapted, results, silences } = run;
   const refusal = results.get(BATCH_LABEL)?.outcome.reason;
@@ -96,12 +101,16 @@ export function listSteps(run: MemberDryRun): PlanStep[] {
   return checks.flatMap((check): PlanStep[] => {
     const subject = { node, schedule, check: check.name };
     const found = check.skip ? undefined : classify(check, run);
-    if (found === undefined || accepting.some((each) => covers(each, subject))) return [];
+    if (found === undefined) return [];
     const introduced = run.isNew(check.name) || adapted.withNewSecret.has(check.name);
     const services = found.kind === "change" ? listRestarted(checks, check).filter(applies) : [];
     const isBlocked = [check, ...services]
       .some(({ name }) => isSilenced(silences, { ...subject, check: name }));
     const step = { ...found, node, check: check.name, introduced, restarts: [] };
+    if (accepting.some((each) => covers(each, subject))) {
+      const isWithheld = introduced && found.kind === "change";
+      return isWithheld ? [{ ...step, kind: "silenced", isAccepted: true }] : [];
+    }
     if (isBlocked) return check.action === undefined ? [] : [{ ...step, kind: "silenced" }];
     if (found.kind === "impossible" && (run.followsUnplanned || unsure.has(check.name))) {
       return [{ ...step, kind: "unknown" }];
