@@ -81,12 +81,12 @@ Deno.test("apply warns of a user who stays behind, or whom two checks make and r
   await apply("production", n0, { bob });
   await apply("staging", n1, { bob });
   assertStringIncludes(await apply("staging", n1, check("ok")), 'no longer manages user "bob"');
-  assertStringIncludes(await apply("staging", n1, { bob, former }), 'which check "bob" makes');
+  assertStringIncludes(await apply("staging", n1, { bob, former }), 'which check "bob" creates');
   assertNotMatch(await apply("staging", n1, { former }), /bob/);
   assertNotMatch(await apply("staging", n1, check("ok")), /bob/);
   assertStringIncludes(
     await apply("all", "*", { former }),
-    'production/bob makes user "bob" and all/former removes it',
+    'production/bob creates user "bob" and all/former removes it',
   );
   assertNotMatch(await apply("production", n0, check("ok")), /bob/);
 });

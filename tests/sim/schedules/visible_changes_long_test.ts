@@ -279,6 +279,6 @@ Deno.test("-wait ends when a service's change is undone everywhere, and the hist
     assertMatch(stdout, /passes on 0 members, and fails on 3\n$/);
     assertEquals([status, shops.map(({ loaded }) => loaded)], [1, ["two", "two", "two"]], stdout);
   }
-  const shown = (await replaced(n0)).match(/undone(?=:$)|(?<=^ {2}\| )\+\w+/gm);
-  assertEquals(shown.join(" "), "+two undone +dies undone +refused undone +sick");
+  const shown = (await replaced(n0)).match(/rolled back(?=:$)|(?<=^ {2}\| )\+\w+/gm);
+  assertEquals(shown.join(" "), "+two rolled back +dies rolled back +refused rolled back +sick");
 });
