@@ -208,7 +208,7 @@ function wordOf<T extends string>(value: unknown, words: readonly T[]): T {
 }
 
 function textUpTo(value: unknown, maxBytes: number): string {
-  if (typeof value !== "string" || !value.isWellFormed()) throw new UsageError("expected a text");
+  if (typeof value !== "string" || !value.isWellFormed()) throw new UsageError("expected a string");
   const bytes = utf8Length(value);
   if (bytes > 0 && bytes <= maxBytes) return value;
   throw new UsageError(`it is ${bytes} bytes long; expected 1 to ${maxBytes}`);

@@ -208,7 +208,7 @@ Deno.test("the API shows and steers a cluster", (t) =>
         [`POST /batches/${"0".repeat(26)}/cancel`, {}, 404, /does not know batch/],
         [`POST /batches/${batch}/pause`, {}, 400, /pause/],
         [`GET /batches/${batch}?nodes=n09`, undefined, 400, /^parameter nodes: .* not for "n09"/],
-        ["POST /schedules/base/pause", { comment: 1 }, 400, /^field comment: expected a text/],
+        ["POST /schedules/base/pause", { comment: 1 }, 400, /^field comment: expected a string/],
         ["DELETE /silences/0", undefined, 404, /no silence "0"/],
         ["POST /batches", { command: "true" }, 405, /takes GET, not POST/],
         ["GET /run", undefined, 404, /no route "\/api\/v1\/run"/],

@@ -88,7 +88,7 @@ export function HostTable(
       </Card>
       {lacksUpdates && (
         <p class="muted">
-          No schedule has counted pending updates. A check of the type <code>updates</code> does.
+          To see pending updates here, add a check of the type <code>updates</code> to a schedule.
         </p>
       )}
     </>
