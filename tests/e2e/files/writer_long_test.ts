@@ -352,7 +352,7 @@ Deno.test(
           };
           assertMatch(
             await apply(site),
-            /warning: the check b.check keeps .* in the folder of a.check/,
+            /warning: the check b.check manages .* in the folder of a.check/,
           );
           assertNotMatch(await apply({ ...site, exclude: "/conf" }), /warning/);
         },
