@@ -33,7 +33,7 @@ Deno.test("a bad receiver is refused without its secrets", () => {
     [[{ ...HOOK, headers: { "X-Key": "hidden\r\nA: b" } }], "X-Key: expected one line"],
     [[{ ...HOOK, headers: { "X-Key: hidden": "a" } }], "not the name of a header"],
     [[{ ...HOOK, headers: { "Content-Length": 1 } }], "not the name of a header"],
-    [[{ ...HOOK, text_limit: 10 }], "from 500 on"],
+    [[{ ...HOOK, text_limit: 10 }], "at least 500"],
     [[{ name: "a", email: "a@b", from: "c@d" }], "smtp is missing"],
     [[{ name: "a", email: ["a@b", "c"] }], 'bad address "c"'],
   ];
