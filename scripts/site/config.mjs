@@ -141,8 +141,8 @@ const boostDocument = (id) => {
 /** Makes room for examples of 100 columns, and for tables on a phone. */
 const STYLE = `
   .VPDoc.has-aside .content-container { max-width: 880px !important; }
-  .vp-doc code .command { color: var(--vp-c-text-1); font-weight: 600; }
-  .vp-doc code .command .prompt { color: var(--vp-c-text-3); user-select: none; }
+  .vp-doc code .command { color: var(--vp-c-text-1) !important; font-weight: 600; }
+  .vp-doc code .command .prompt { color: var(--vp-c-text-3) !important; user-select: none; }
   :root { --vp-layout-max-width: 1600px !important; }
   @media (max-width: 640px) {
     .vp-doc th, .vp-doc td { padding: 6px 8px !important; }
