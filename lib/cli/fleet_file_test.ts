@@ -108,7 +108,7 @@ Deno.test("every key takes its value as the flag of that name does", async () =>
   }
 });
 
-Deno.test("a slip neither widens a target nor prunes a schedule", async () => {
+Deno.test("a mistake neither widens a target nor prunes a schedule", async () => {
   const web = (keys: string) => `schedules:\n  web:\n    file: a.yaml\n    ${keys}`;
   const cases = {
     "": "ops/fleet.yaml",

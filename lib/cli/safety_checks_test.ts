@@ -30,7 +30,7 @@ Deno.test("a condition that no member can be told by is named with the nearest k
   }
 });
 
-Deno.test("conditions on what some member has, and other values, are no slips", () => {
+Deno.test("conditions on what some member has, and other values, are no mistakes", () => {
   const cases = [
     "role!=db",
     "canary!=yes",
@@ -44,7 +44,7 @@ Deno.test("conditions on what some member has, and other values, are no slips", 
   for (const where of cases) assertEquals(mistypedCondition(where, MEMBERS), undefined, where);
 });
 
-Deno.test("an excluded value that is empty, or more than one value, is a slip", () => {
+Deno.test("an excluded value that is empty, or more than one value, is a mistake", () => {
   const members = [{ tags: { role: "db", os: "Debian Linux" } }];
   assertStringIncludes(mistypedCondition("role!=", members), "write a value after !=");
   const values = ["db*", "db|cache", "db zone!=b", "db cache", "db # old", "=db"];

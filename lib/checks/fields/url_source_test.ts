@@ -10,7 +10,7 @@ Deno.test("a checksum is read as publishers write it", () => {
   }
 });
 
-Deno.test("a slip in a source at a URL gets the right form", () => {
+Deno.test("a mistake in a source at a URL gets the right form", () => {
   for (
     const [value, message] of [
       [url, "needs its checksum; write { url: URL, sha256: CHECKSUM }"],

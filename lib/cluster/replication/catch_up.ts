@@ -28,7 +28,6 @@ export interface Absence {
   end(): void;
 }
 
-/** Options of `CatchUp`. */
 export interface CatchUpOptions {
   /** Default: the node has known no member. */
   readonly absence?: Absence | undefined;

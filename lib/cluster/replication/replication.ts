@@ -47,7 +47,6 @@ interface Comparison {
   readonly room: number;
 }
 
-/** Options of `Replication`. */
 export interface ReplicationOptions {
   /** The name of this node. */
   readonly self: string;

@@ -80,7 +80,6 @@ export interface BulkService {
 /** Uses a stream, which is closed when it ends. It may reject with `StreamError`. */
 export type BulkHandler = (channel: BulkChannel) => Promise<void>;
 
-/** Options of `BulkStreams`. */
 export interface BulkStreamsOptions {
   readonly calls: PeerCalls;
   readonly timers: Timers;

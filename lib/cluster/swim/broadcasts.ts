@@ -144,7 +144,6 @@ export class TransmitQueue {
   }
 }
 
-/** Options of `Broadcasts`. */
 export interface BroadcastsOptions {
   /** What a packet needs for each part in addition to the part's own bytes. */
   readonly overheadBytes: number;

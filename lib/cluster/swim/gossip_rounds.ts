@@ -9,7 +9,6 @@ import type { Address } from "../../runtime/runtime.ts";
 import type { Leaver } from "./leaver.ts";
 import type { LocalNode } from "./local_node.ts";
 
-/** Options of `GossipRounds`. */
 export interface GossipRoundsOptions {
   readonly node: LocalNode;
   readonly answers: Answers;

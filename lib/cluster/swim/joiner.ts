@@ -12,7 +12,6 @@ import type { LocalNode } from "./local_node.ts";
 import { below } from "./members.ts";
 import type { ExchangePurpose } from "./types.ts";
 
-/** Options of `Joiner`. */
 export interface JoinerOptions {
   readonly node: LocalNode;
   /** Opens a push/pull. */

@@ -8,7 +8,6 @@ import type { UserMessage } from "../wire/messages.ts";
 import type { LocalNode } from "./local_node.ts";
 import { inSerfCluster, leaveIntent } from "./serf.ts";
 
-/** Options of `Leaver`. */
 export interface LeaverOptions {
   readonly node: LocalNode;
   /** Runs one round of gossip now. */

@@ -13,7 +13,6 @@ import type { StateMessages } from "./state_messages.ts";
 import { isForThisNode } from "./streams.ts";
 import type { SuspicionTimers } from "./detection/suspicion_timers.ts";
 
-/** Options of `Packets`. */
 export interface PacketsOptions {
   readonly node: LocalNode;
   readonly stateMessages: StateMessages;

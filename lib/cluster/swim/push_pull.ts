@@ -13,7 +13,6 @@ import type { MessageSource } from "./types.ts";
 import { inSerfCluster, lamportTimeOf } from "./serf.ts";
 import { incompatibility } from "./versions.ts";
 
-/** Options of `StateExchange`. */
 export interface StateExchangeOptions {
   readonly node: LocalNode;
   /** Applies the merged state. */

@@ -20,7 +20,6 @@ import type { SuspicionTimers } from "./detection/suspicion_timers.ts";
 import type { Member, MessageSource } from "./types.ts";
 import { plausibleVersions } from "./versions.ts";
 
-/** Options of `StateMessages`. */
 export interface StateMessagesOptions {
   readonly node: LocalNode;
   readonly suspicions: SuspicionTimers;

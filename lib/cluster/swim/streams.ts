@@ -27,7 +27,6 @@ export interface StreamPingContext {
   readonly verified?: (ok: boolean) => void;
 }
 
-/** Options of `Streams`. */
 export interface StreamsOptions {
   readonly node: LocalNode;
   /** Builds and merges full states. */

@@ -44,7 +44,6 @@ const UNANSWERED = { ok: false, failure: "unanswered" } as const;
 const UNSUPPORTED = { ok: false, failure: "unsupported" } as const;
 const NO_BYTES = new Uint8Array(0);
 
-/** Options of `Calls`. */
 export interface CallsOptions extends DeliveryRuntime {
   readonly peers: {
     readonly self: NodeReference;

@@ -90,7 +90,6 @@ export function serveAsDelegate<Request, Response>(
   });
 }
 
-/** Options of `askThroughDelegates`. */
 export interface DelegationOptions<Request, Response> {
   readonly calls: Pick<PeerCalls, "call">;
   readonly method: Method<Request, Response>;

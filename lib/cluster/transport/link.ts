@@ -44,7 +44,6 @@ const INCOMPLETE_TIMEOUT_MS = 800;
 /** A message that can only be sent in packets fails if nothing of it is acknowledged in this time. */
 const PACKETS_ONLY_TIMEOUT_MS = 5_000;
 
-/** Options of `Link`. */
 export interface LinkOptions {
   /** The membership. */
   readonly peers: LinkPeers;

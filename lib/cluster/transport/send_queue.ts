@@ -42,7 +42,6 @@ export interface SendLimits {
   readonly maxQueuedBytes: number;
 }
 
-/** Options of `SendQueue`. */
 export interface SendQueueOptions {
   readonly limits: SendLimits;
   /** The time of `untilMs`. */

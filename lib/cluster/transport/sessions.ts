@@ -34,7 +34,6 @@ export interface Rejection {
   readonly duplicate: boolean;
 }
 
-/** Options of `Sessions`. */
 export interface SessionsOptions {
   /** The membership, which knows the sessions of all members. */
   readonly peers: LinkPeers;

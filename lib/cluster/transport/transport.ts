@@ -51,7 +51,6 @@ export interface TransportMembers {
   streamFailed(name: string): void;
 }
 
-/** Options of `Transport`. */
 export interface TransportOptions
   extends Omit<LinkOptions, "effects">, Pick<LinkEffects, "deliver" | "drop" | "sessionChanged"> {
   readonly settings: SendLimits & { readonly sendTimeoutMs: number };

@@ -33,7 +33,6 @@ const CRC_BYTES = 5;
 /** Bytes of the header of an encrypted stream message: type byte and length. */
 export const STREAM_SEAL_HEAD_BYTES = 5;
 
-/** Options of an `Envelope`. */
 export interface EnvelopeOptions {
   /** Cluster label, at most 255 bytes of UTF-8; empty for none. */
   readonly label: string;

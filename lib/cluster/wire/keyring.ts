@@ -22,7 +22,6 @@ const BLOCK_BYTES = 16;
  */
 export type EncryptionVersion = 0 | 1;
 
-/** Options of `Keyring.seal`. */
 export interface SealOptions {
   /** Decides about padding. */
   readonly version: EncryptionVersion;
@@ -45,7 +44,6 @@ export function sealOverheadBytes(version: EncryptionVersion): number {
   return 1 + GCM_NONCE_BYTES + TAG_BYTES + (version === 0 ? BLOCK_BYTES : 0);
 }
 
-/** Options of a `Keyring`. */
 export interface KeyringOptions {
   /** One or more keys of 16, 24 or 32 bytes, the primary one first; duplicates are dropped. */
   readonly keys: readonly Uint8Array[];

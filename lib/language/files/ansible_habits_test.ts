@@ -13,7 +13,7 @@ async function messagesOf(text, inlineVariables = []) {
 }
 
 Deno.test("the habits of Ansible get the form that they have here", async () => {
-  const slips = {
+  const mistakes = {
     "type: package, name: a, state: present": /"state".*write repair: true/,
     "type: package, name: a, state: absent": /write absent: true, and repair/,
     "type: service, name: a, state: stopped": /write running: false/,
@@ -29,7 +29,7 @@ Deno.test("the habits of Ansible get the form that they have here", async () => 
     "type: package, name: a, only_if: 'key=abc==, b=\"==\", c~a=='": /^$/,
     "type: file_equals, path: /a, content: '{% if a %}'": /Jinja/,
   };
-  for (const [fields, expected] of Object.entries(slips)) {
+  for (const [fields, expected] of Object.entries(mistakes)) {
     assertMatch(await messagesOf(`a: { ${fields} }`), expected);
   }
   assertMatch(await messagesOf("- hosts: all\n  tasks: []"), /^line 1.*playbook.*-target/);
@@ -37,13 +37,13 @@ Deno.test("the habits of Ansible get the form that they have here", async () => 
 
 Deno.test("a typo in a section is named, in defaults and in variables", async () => {
   const check = "a: { type: file_exists, path: '/{{vars.port}}' }";
-  const slips = {
+  const mistakes = {
     "targt role=web: { port: 2 }": /not a section .* write "target role=web"/,
     "membr web-1: { port: 2 }": /not a section .* write "member web-1"/,
     "target role=web: { prot: 2 }": /sets "prot", which no check uses; the nearest is "port"/,
     "target role=web: { port: 2, ports: 3, other: 4 }": /^$/,
   };
-  for (const [section, expected] of Object.entries(slips)) {
+  for (const [section, expected] of Object.entries(mistakes)) {
     assertMatch(await messagesOf(`defaults:\n  port: 1\n  ${section}\n${check}`), expected);
     assertMatch(await messagesOf(check, [`port: 1\n${section}`]), expected);
   }

@@ -25,9 +25,9 @@ Deno.test("services that follow one file are one group, and a pattern passes ove
   ]);
 });
 
-Deno.test("a slip in a service's change is refused with its remedy", () => {
+Deno.test("a mistake in a service's change is refused with its remedy", () => {
   const runs = (more) => service("shop", { reload_after: "conf", ...more });
-  const slips = [
+  const mistakes = [
     [
       { runs: runs({ reload_after: "cnof" }) },
       /names "cnof", but no check has that name; the nearest is "conf"/,
@@ -44,7 +44,7 @@ Deno.test("a slip in a service's change is refused with its remedy", () => {
       last: file("/c", { depends_on: "between" }),
     }, /"between" would have to run both before and after/],
   ];
-  for (const [checks, expected] of slips) {
+  for (const [checks, expected] of mistakes) {
     const { problems } = assertThrows(() => parse({ conf: file("/a"), ...checks }));
     assertMatch(problems.map(formatProblem).join("\n"), expected);
   }

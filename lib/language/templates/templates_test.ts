@@ -160,8 +160,8 @@ Deno.test("the text false switches nothing on", async () => {
   assertEquals(await fillLate(`${text} {{vars.a}}`, "{ a: 'false', b: 'False' }"), "3 false");
 });
 
-Deno.test("a slip in a template or a file of values gets its place and the right form", async () => {
-  const slips = [
+Deno.test("a mistake in a template or a file of values gets its place and the right form", async () => {
+  const mistakes = [
     ["a\n{% if tls %}", "{}", /^a.conf line 2.*Jinja.*\{\{if vars.x\}\}/],
     ["{%- for a in b -%}", "{}", /^a.conf line 1.*\{\{range/],
     ["\n{{if not vars.a}}{{end}}", "a: off", /^a.conf line 2.*"off" as true/],
@@ -178,7 +178,7 @@ Deno.test("a slip in a template or a file of values gets its place and the right
     ["", "a:\n  - x{{ secrets.db }}", /^v.yaml line 2.*\{\{secrets.db\}\} in a value/],
     ['${#a} %{x} {{"{%"}} if %}', "members: { a: 1 }\nmember a, b: { c: no }", /^$/],
   ];
-  for (const [text, values, expected] of slips) {
+  for (const [text, values, expected] of mistakes) {
     const warnings = [];
     const warn = (each) => warnings.push(`${each.file} ${formatProblem(each)}`);
     await load({ "c.yaml": CHECK, "a.conf": text, "v.yaml": values }, { warn });

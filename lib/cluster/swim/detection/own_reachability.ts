@@ -20,7 +20,6 @@ const DOUBT_ROUNDS = 12;
 /** After this many probe intervals without a member, a node no longer counts as unreachable. */
 const ALONE_INTERVALS = 60;
 
-/** Options of `OwnReachability`. */
 export interface OwnReachabilityOptions {
   readonly node: LocalNode;
   /** Opens a push/pull with a member. */

@@ -13,7 +13,6 @@ import type { OwnReachability } from "./own_reachability.ts";
 import type { Reachability } from "./reachability.ts";
 import type { SwimTimer } from "../types.ts";
 
-/** Options of `FailureDetector`. */
 export interface FailureDetectorOptions {
   readonly node: LocalNode;
   readonly reachability: Reachability;

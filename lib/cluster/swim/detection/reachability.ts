@@ -8,7 +8,6 @@ import type { LocalNode } from "../local_node.ts";
 import { below, type TrackedMember } from "../members.ts";
 import type { Member } from "../types.ts";
 
-/** Options of `Reachability`. */
 export interface ReachabilityOptions {
   readonly node: LocalNode;
   /** Pings a member over TCP. */

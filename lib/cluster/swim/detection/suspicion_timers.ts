@@ -15,7 +15,6 @@ import type { TrackedMember } from "../members.ts";
 import { Suspicion } from "./suspicion.ts";
 import type { SwimTimer } from "../types.ts";
 
-/** Options of `SuspicionTimers`. */
 export interface SuspicionTimersOptions {
   readonly node: LocalNode;
   /** Called when a suspicion has timed out and the suspect has not answered the final check. */
