@@ -50,8 +50,9 @@ export const NOTIFY_SETTINGS = {
     value: durationOrNever({ least: 1_000, most: 7 * 24 * 3_600_000 }),
     default: "10m",
     meaning: "Raise an alert if a member that runs schedules stays shut down for this long. " +
-      "`never` turns this alert off. Set this flag on the members that have receivers. The alert " +
-      "is raised after half of -forget-after at the latest.",
+      "`never` turns this alert off. Set this flag on the members that have receivers. If this " +
+      "time is longer than half of -forget-after, half of -forget-after is used instead, so that " +
+      "the alert comes before the member is forgotten.",
     tradeOff: "Choose a time that is longer than a reboot takes.",
   },
   heartbeat: {

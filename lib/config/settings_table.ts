@@ -162,9 +162,10 @@ export const DAEMON_SETTINGS = {
   ephemeral: {
     field: "ephemeral",
     on: true,
-    meaning: "Mark this member as autoscaled. It then does not run batches that were sent before " +
-      "its first start. When it stops, the cluster forgets it without an alert. It is chosen as " +
-      "a voter (arbiter) for a schedule only if no other members are available.",
+    meaning: "Mark this member as autoscaled. An ephemeral member does not run batches that were " +
+      "sent before its first start. When the member stops, the cluster forgets it without an " +
+      "alert. An ephemeral member is chosen as a voter (arbiter) for a schedule only if no other " +
+      "members are available.",
   },
   "advertise-interval": {
     field: "advertiseIntervalMs",
@@ -172,9 +173,10 @@ export const DAEMON_SETTINGS = {
     default: formatDuration(ADVERTISE_INTERVAL_DEFAULT_MS),
     meaning: "How often a member compares its list of batches with the list of another member, " +
       "so that each can fetch the batches that it is missing (anti-entropy).",
-    tradeOff: "This matters only for a member that has missed both a batch and the announcements " +
-      "of that batch during the following ten seconds. With a shorter interval, such a member " +
-      "gets the batch sooner. A longer interval saves a little traffic.",
+    tradeOff: "Normally, a member receives a new batch at once, or learns of it from the " +
+      "announcements that follow for ten seconds. The comparison matters only if a member has " +
+      "missed all of these messages. With a shorter interval, a member gets a missed batch " +
+      "sooner. A longer interval saves a little traffic.",
   },
   encrypt: {
     field: "encryptionKey",
@@ -216,8 +218,9 @@ export const DAEMON_SETTINGS = {
     value: CLUSTER_ID,
     unset: "learned from the other members",
     meaning: "The id of the cluster, which `gcheck init` generates as 16 hexadecimal digits. The " +
-      "member shares its state only with members of that cluster. If it has stored state from " +
-      "another cluster, it archives that state.",
+      "member shares its state only with members of that cluster. If the member's state " +
+      "directory contains state from a different cluster, the member archives the old state (see " +
+      "-restore-cluster).",
   },
   "cluster-name": {
     field: "clusterName",
@@ -260,8 +263,9 @@ export const DAEMON_SETTINGS = {
     unset: `${PARALLEL_PER_CORE} per CPU`,
     meaning: "The maximum number of checks that run at once. Further checks wait in a queue. " +
       "Actions have a separate limit of the same size, so a hanging action does not delay " +
-      "checks. Each schedule may run one check beyond the limit, so that hanging checks cannot " +
-      "starve another schedule. All batches together also get one such extra check.",
+      "checks. Even if hanging checks have used up the limit, each schedule may still run one " +
+      "check, so that no schedule starves. Batches also have one slot beyond the limit, which " +
+      "they all share.",
     tradeOff: "A higher value finishes large batches sooner, but puts more load on this host.",
   },
   "max-store-size": {
@@ -325,10 +329,11 @@ export const DAEMON_SETTINGS = {
     field: "exactCommands",
     on: true,
     meaning: "With -allow-commands or -allow-actions: also restrict the `environment`, " +
-      "`directory` and `user` with which an allowed command runs. A check may then set these " +
-      "fields only to the values that the command's line in the file allows. Without this flag, " +
-      "anyone who can send checks can run other programs through an allowed command, for example " +
-      "by changing its PATH.",
+      "`directory` and `user` with which an allowed command runs. A check that sets any of these " +
+      "fields then needs a line `with:DIGEST COMMAND` in the file, where DIGEST is a checksum of " +
+      "their values. When the member refuses a check, the result shows the digest to use. " +
+      "Without this flag, anyone who can send checks can run other programs through an allowed " +
+      "command, for example by changing its PATH.",
   },
   "action-env": {
     field: "actionVariables",
@@ -342,16 +347,17 @@ export const DAEMON_SETTINGS = {
     value: VARIABLE_NAMES,
     default: "",
     meaning: "Names of the daemon's environment variables that check files may use as " +
-      "`{{env.NAME}}`. Anyone who can send checks can read these variables, except for users " +
-      "whose token has only check permissions.",
+      "`{{env.NAME}}`. Anyone who can send checks can read these variables. The exception is a " +
+      "token with only check permissions, which cannot read them.",
   },
   "secrets-dir": {
     field: "secretsDirectory",
     value: DIRECTORY,
     default: SECRETS_DIRECTORY,
     meaning: "The directory of local secrets, with one file for each. Check files can use the " +
-      "content of the file NAME as `{{secrets.NAME}}`. Results and logs show that placeholder " +
-      "instead of the value. The credentials of the systemd unit are available in the same way.",
+      "content of the file NAME as `{{secrets.NAME}}`. Results and logs show `{{secrets.NAME}}` " +
+      "instead of the value. If there is no file NAME, the daemon looks for a credential with " +
+      "that name in its systemd unit (`LoadCredential=`).",
   },
   checks: {
     field: "checkTypes",

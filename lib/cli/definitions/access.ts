@@ -52,8 +52,9 @@ export const ACCESS_COMMANDS = {
             field: "paths",
             value: TOKEN_PATHS,
             unset: "all files, except for the daemons' own files",
-            meaning: "With `-role check`: restrict the files that checks sent with this token " +
-              "may read. They may then read only these files, and the files in these directories.",
+            meaning: "With `-role check`: limit the token to these paths. A check that is sent " +
+              "with the token may read only the listed files, and the files in the listed " +
+              "directories.",
           },
           expires: {
             ...SHARED_FLAGS.expires,
@@ -87,8 +88,8 @@ export const ACCESS_COMMANDS = {
       "- `install` gives a new key to every member. The members can then decrypt with it.\n" +
       "- `use` makes every member encrypt with the new key.\n" +
       "- `remove` deletes the old key from every member.\n\n" +
-      "Before `use` and `remove`, gcheck verifies that every member can carry out the step, and " +
-      "otherwise changes nothing. `list` shows which member has which keys.\n\n" +
+      "Before `use` and `remove`, gcheck verifies that every member can carry out the step. If a " +
+      "member cannot, nothing is changed. `list` shows which member has which keys.\n\n" +
       "For `use` and `remove`, identify the key either by the fingerprint that `list` shows, or " +
       "with -key-file. The daemon of each member needs a -keyring-file, in which it stores the " +
       "keys.",
@@ -133,8 +134,9 @@ export const ACCESS_COMMANDS = {
       "FILE`.\n\n" +
       "With -sign, the command generates an Ed25519 private key in PEM format, which you can " +
       "pass to the -sign flag of other commands. It also prints the public key, as a line to add " +
-      "to the members' -trusted-keys file. That line goes to stdout if you give -out. Otherwise " +
-      "it goes to stderr, because the private key goes to stdout.\n\n" +
+      "to the members' -trusted-keys file. With -out, the private key goes to the file, and the " +
+      "public key to stdout. Without -out, the private key goes to stdout, and the public key to " +
+      "stderr.\n\n" +
       "No daemon is needed.",
     exitCodes: {
       0: "The key was generated.",

@@ -38,8 +38,8 @@ const SENDING = {
     value: anyText("ID"),
     unset: "all members",
     meaning: "Select only the members that failed in the earlier batch with this id. A member " +
-      "counts as failed if it was unreachable, if it refused the batch, or if a check had a " +
-      "failure, a warning or an error there. Members that have not reported yet are listed, but " +
+      "counts as failed if it was unreachable, if it refused the batch, or if one of its checks " +
+      "had a failure, a warning or an error. Members that have not reported yet are listed, but " +
       "not selected. The daemon through which the earlier batch was sent must be running. You " +
       "can narrow the selection with -target and -nodes.",
   },
@@ -59,8 +59,9 @@ const SENDING = {
     ...SHARED_FLAGS.timeout,
     meaning: "How long to wait for results. The batch continues on the members after gcheck " +
       "stops waiting. If you do not give this flag, gcheck waits as long as members are still " +
-      "running the batch, up to the time limits of the batch itself. It then uses the default " +
-      "only while no member is running the batch.",
+      "running the batch, up to the time limits of the batch itself. When no member is running " +
+      "the batch any more but results are still missing, gcheck waits for the default time, " +
+      "counted from the last response.",
   },
 } as const;
 
@@ -144,7 +145,7 @@ export const BATCH_COMMANDS = {
       "grouped",
     details: "If you give a single argument, the shell runs it. If you give several, they are " +
       "run as a program and its arguments, without shell expansion. Put the flags of gcheck " +
-      "before the command, because everything after that point belongs to the command. With " +
+      "before COMMAND, because all words after COMMAND are passed to it as arguments. With " +
       "-script, all arguments are passed to the script.\n\n" +
       "The command is sent to the members as a batch. If the output of a member differs only " +
       "slightly from the most common output, gcheck shows it as a diff; -v shows it in full. The " +
@@ -301,8 +302,9 @@ export const BATCH_COMMANDS = {
         ...SHARED_FLAGS["kill-after"],
         unset: `${formatDuration(ACTION_TIMEOUT_DEFAULT_MS)} for a file. For a folder, 10m plus ` +
           "2 seconds for every 5 MB of its size",
-        meaning: "Stop the copy on a member if it takes longer than this. If you copy a file and " +
-          "give -timeout without this flag, the copy is stopped shortly before that timeout.",
+        meaning: "Stop the copy on a member if it takes longer than this. For a single file, you " +
+          "can give -timeout instead of this flag: the copy is then stopped shortly before the " +
+          "timeout expires.",
       },
       ...SENDING,
     },
@@ -374,16 +376,18 @@ export const BATCH_COMMANDS = {
   reboot: defineCommand({
     brief: "do a rolling reboot",
     summary: "reboot members one at a time, and wait until each is back",
-    details: "Select the members with -target or -nodes. As a safety check, a command that you " +
-      "type in a terminal must have a selection; to reboot all members, give `-nodes '*'`. The " +
-      "reboot is sent as a batch, and rolled out to one member at a time. Use -batch-size to " +
-      "reboot several members at once.\n\n" +
-      "Before a member reboots, it waits until its other changes have finished and the package " +
-      "manager has released its lock. The reboot is complete when the member's kernel reports a " +
-      "new boot id and the system has finished booting. The report then shows the member as " +
-      "`repaired`. If a member is not back within -boot-timeout, the roll-out stops.\n\n" +
+    details: "Select the members with -target or -nodes. As a safety check, gcheck refuses the " +
+      "command if you type it in a terminal without selecting members. To reboot all members, " +
+      "give `-nodes '*'`. The reboot is sent as a batch, and rolled out to one member at a time. " +
+      "Use -batch-size to reboot several members at once.\n\n" +
+      "Before a member reboots, it waits until any other changes that are running on it have " +
+      "finished, and until the package manager has released its lock. The reboot is complete " +
+      "when the member's kernel reports a new boot id and the system has finished booting. The " +
+      "report then shows the member as `repaired`. If a member is not back within -boot-timeout, " +
+      "the roll-out stops.\n\n" +
       "The member that gcheck is connected to coordinates the roll-out, and so it reboots last. " +
-      "A member that restricts actions must allow the reboot command.",
+      "If a member has an allowlist of actions (-allow-actions), the list must contain the " +
+      "reboot command.",
     exitCodes: BATCH_EXIT_CODES,
     examples: ["reboot -nodes web-2", "reboot -target role=web -if-required"],
     rollout: { reboots: true },
@@ -409,9 +413,10 @@ export const BATCH_COMMANDS = {
   patch: defineCommand({
     brief: "install package updates",
     summary: "install pending package updates, on one member at a time",
-    details: "Select the members with -target or -nodes. As a safety check, a command that you " +
-      "type in a terminal must have a selection; to patch all members, give `-nodes '*'`. The " +
-      "upgrade is sent as a batch, and rolled out to one member at a time.\n\n" +
+    details: "Select the members with -target or -nodes. As a safety check, gcheck refuses the " +
+      "command if you type it in a terminal without selecting members. To patch all members, " +
+      "give `-nodes '*'`. The upgrade is sent as a batch, and rolled out to one member at a " +
+      "time.\n\n" +
       "Each member refreshes its package index, completes any interrupted installation, and " +
       "installs the updates with apt, dnf or zypper. The upgrade asks no questions, and keeps " +
       "configuration files that you have edited. It continues even if the daemon restarts.",
@@ -437,8 +442,8 @@ export const BATCH_COMMANDS = {
         on: true,
         meaning: "After the upgrade, restart the services that still run outdated code. With " +
           "-drain, the member stays out of the load balancer during the restarts. Some services, " +
-          "such as dbus, cannot be restarted. If such a service is outdated and you also give " +
-          "-reboot, the member reboots instead.",
+          "such as dbus, cannot be restarted. If you also give -reboot, a member reboots when it " +
+          "has an outdated service that cannot be restarted.",
       },
       autoremove: {
         field: "autoremoves",
@@ -449,8 +454,8 @@ export const BATCH_COMMANDS = {
       exclude: {
         ...EXCLUDE,
         value: wordList({ placeholder: "PATTERN,…" }),
-        meaning: "Do not upgrade the packages that match these patterns. Their pending updates " +
-          "are still listed. `*` and `?` are wildcards.",
+        meaning: "Do not upgrade the packages that match these patterns. The report still lists " +
+          "the pending updates of these packages. `*` and `?` are wildcards.",
       },
       "skip-unavailable": {
         field: "skipsUnavailable",

@@ -127,8 +127,8 @@ export const CHECK_FILE_COMMANDS = {
     brief: "convert Goss files",
     summary: "convert check files or Goss files to one check file in YAML",
     details: "The command prints the checks to stdout, with all includes expanded. It leaves " +
-      "variables such as `{{vars.x}}` as they are. However, if a Goss file contains template " +
-      "expressions, those are rendered. No daemon is needed.",
+      "variables such as `{{vars.x}}` as they are. However, the template expressions of a Goss " +
+      "file are replaced by their values. No daemon is needed.",
     exitCodes: {
       0: "The checks were printed.",
       2: "The command line or a file is invalid.",

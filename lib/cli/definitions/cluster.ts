@@ -122,9 +122,9 @@ export const CLUSTER_COMMANDS = {
     details: "`set` takes one or more tags as KEY=VALUE, and `unset` takes one or more keys. " +
       "Without -nodes, the command changes the member that gcheck is connected to, which is " +
       "usually this host.\n\n" +
-      "A change persists when the daemon restarts or reloads. It lasts until you change the same " +
-      "tag in the member's configuration. The change is sent as a batch, and members that " +
-      "restrict actions, for example with -no-actions, refuse it.",
+      "A change persists when the daemon restarts or reloads. It overrides the member's " +
+      "configuration file, until you edit that tag in the configuration. The change is sent as a " +
+      "batch, and members that restrict actions, for example with -no-actions, refuse it.",
     exitCodes: BATCH_EXIT_CODES,
     examples: ["tags set role=web -nodes web-1", "tags unset role"],
     argument: "TAG…",

@@ -45,15 +45,17 @@ const PRUNE = {
     field: "prunes",
     on: true,
     meaning: "Also remove the schedules that are not in the fleet file. If the file has a " +
-      "`secrets` section, also remove the secrets that are missing from that section. A secret " +
-      "is removed only if a fleet file had set it, so secrets from `gcheck secret set` stay.",
+      "`secrets` section, also remove the secrets that are missing from that section. This " +
+      "applies only to secrets that came from a fleet file. Secrets that you set with `gcheck " +
+      "secret set` stay.",
   },
 } as const;
 
 const ABOUT_FILE = "FILE is a fleet file or a role. A role becomes one schedule, which is named " +
-  "after the file. If that schedule already exists, it keeps each setting that you do not " +
-  "override with a flag. Its variables are not kept, so give -var and -vars again each time. In " +
-  "a script, you must give -target or -nodes for a new schedule.";
+  "after the file. If that schedule already exists, it keeps its current settings, such as its " +
+  "interval, and the flags that you give override them. Variables are not kept, so give -var and " +
+  "-vars again each time. If the schedule is new and gcheck is not running on a terminal, as in " +
+  "a script, you must select the members with -target or -nodes.";
 
 /** The commands, in the order in which help lists them. */
 export const DEPLOY_COMMANDS = {
@@ -61,8 +63,9 @@ export const DEPLOY_COMMANDS = {
     brief: "preview a deploy",
     summary: "show what deploy would change on the members, without changing anything (a dry run)",
     details: `${ABOUT_FILE}\n\n` +
-      "The plan shows the diffs of files, package changes, service restarts and drift. It also " +
-      "lists what would no longer be managed. To make the plan, the members run the checks, but " +
+      "The plan shows the diffs of files, package changes, service restarts and drift. If you " +
+      "have removed a check, the plan also lists what would stay on the members but no longer be " +
+      "managed, such as a file or a package. To make the plan, the members run the checks, but " +
       "no repairs or actions. If your token has only view permissions, the members run nothing, " +
       "and gcheck only compares FILE with the schedules that are stored in the cluster.",
     exitCodes: {
@@ -90,9 +93,9 @@ export const DEPLOY_COMMANDS = {
     summary: "show the plan, roll it out to a canary and then in stages, and roll back on failure",
     details: `${ABOUT_FILE}\n\n` +
       "The schedules of a fleet file are deployed one after another. A member that is down or " +
-      "silenced is skipped, and gets the change later. A schedule with -job or -cron is only " +
-      "stored, and runs at its scheduled time. If the command is interrupted, run it again to " +
-      "continue.",
+      "silenced is skipped, and gets the change later. A schedule with -job or -cron does not " +
+      "run during the deployment: it is stored in the cluster, and runs at its scheduled time. " +
+      "If the command is interrupted, run it again to continue.",
     exitCodes: {
       0: "Everything is deployed, so a new plan would show no changes.",
       1: "The deployment failed or was refused.",
@@ -123,7 +126,8 @@ export const DEPLOY_COMMANDS = {
         meaning: "Deploy in the following cases, in which gcheck would otherwise stop. A change " +
           "that fails is still rolled back.\n" +
           "- Your change adds a step that the plan marks as `cannot work`.\n" +
-          "- A new target looks mistyped, or no longer selects any member.\n" +
+          "- You have given a schedule a target that looks like a typo, such as `rloe=web`, or " +
+          "that no longer selects any member.\n" +
           "- No member can test the change, for example because all are down. The schedule is " +
           "then stored untested.",
       },
@@ -139,9 +143,9 @@ export const DEPLOY_COMMANDS = {
         ...SHARED_FLAGS["stage-delay"],
         meaning: "How long to monitor the members of a stage for failures before the next stage " +
           "starts. The first stage is monitored even if it is the only stage.",
-        unset: "the value in the fleet file. Without such a value, only the first stage is " +
-          `monitored, for ${formatDuration(CANARY_WATCH_MS)}, and only if it has restarted or ` +
-          "reloaded a service",
+        unset: "the value in the fleet file. If the file sets no delay, the first stage is " +
+          `monitored for ${formatDuration(CANARY_WATCH_MS)} if it has restarted or reloaded a ` +
+          "service. The later stages are then not monitored",
       },
       ...PRUNE,
       ...ROLE_FLAGS,

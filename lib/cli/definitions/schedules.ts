@@ -80,8 +80,8 @@ export const SCHEDULE_FLAGS = {
     ...SHARED_FLAGS["max-failures"],
     value: { ...SHARED_FLAGS["max-failures"].value, placeholder: "N" },
     meaning: "Halt the schedule's repairs on all members as soon as repairs have failed on this " +
-      "many members. With 1, the first failure halts them. Note that -max-failures of a batch " +
-      "counts differently: there, 1 tolerates one failure, and stops at the second.",
+      "many members. With 1, the first failure halts them. The flag counts differently for a " +
+      "batch: a batch with `-max-failures 1` tolerates one failure, and stops at the second.",
     unset: "no limit",
   },
   arbiters: {
@@ -97,16 +97,16 @@ export const SCHEDULE_FLAGS = {
     ...SHARED_FLAGS.drain,
     meaning: "Take a member out of the load balancer, and wait this long before it starts its " +
       "repairs. The member's health endpoints return 503 until it is healthy again. When the " +
-      "member is back in service, the next member waits for the same time again before it " +
-      "starts. If the repairs fail, the member stays out of the load balancer and raises an " +
-      "alert. With this flag, -max-repairing defaults to 1.",
+      "member is back in service, the next member waits for the drain time before it is taken " +
+      "out of the load balancer. If the repairs fail, the member stays out of the load balancer " +
+      "and raises an alert. With this flag, -max-repairing defaults to 1.",
   },
   healthy: {
     ...SHARED_FLAGS.healthy,
     unset: "the schedule itself",
     meaning: "With -drain: the schedules that serve as the health check. A member must pass them " +
-      "after its repairs. The last healthy member of the target is not taken out of the load " +
-      "balancer, unless the target has only that member.",
+      "after its repairs. If the schedule targets several members, the last healthy member is " +
+      "never taken out of the load balancer.",
   },
   "healthy-timeout": {
     ...SHARED_FLAGS["healthy-timeout"],
@@ -116,8 +116,8 @@ export const SCHEDULE_FLAGS = {
   "alert-after": {
     field: "alertAfter",
     value: COUNT,
-    unset: "2. It is 1 for checks of logs, and for schedules whose runs can be more than 10 " +
-      "minutes apart",
+    unset: "2. The default is 1 for checks that search logs, and for schedules whose runs can be " +
+      "more than 10 minutes apart",
     meaning: "Alert when a check has failed in this many consecutive runs.",
   },
   "alert-when": {
@@ -134,7 +134,8 @@ export const SCHEDULE_FLAGS = {
     meaning: "Count a check as failing only if it fails on at least N members, or on at least N " +
       "percent of the targeted members. Unlike -alert-when, this flag affects not only alerts, " +
       "but also the status and the web UI. For example, with `100%`, a check passes as long as " +
-      "it passes on one member. Its failures on the other members are listed as `tolerated`.",
+      "it passes on one member. The members on which the check fails are then listed as " +
+      "`tolerated`.",
   },
   ...STAGES,
 } as const;
@@ -150,8 +151,9 @@ const WAITING = {
     field: "awaitsResults",
     on: true,
     meaning: "Wait until each targeted member has run the checks and their repairs. The exit " +
-      "code is then 1 if a check still fails, and 3 if a member has not reported a result. For a " +
-      "schedule with -cron, gcheck waits only if the next run is due within -timeout.",
+      "code is then 1 if a check still fails, and 3 if a member has not reported a result. The " +
+      "next run of a schedule with -cron may be hours away. If that run is not due within " +
+      "-timeout, gcheck does not wait.",
   },
 } as const;
 const CHANGING = shared("comment", "sign");
@@ -188,10 +190,11 @@ export const SCHEDULE_COMMANDS = {
       "- `list` lists all schedules, and `show NAME` shows one schedule in full.\n" +
       "- `run NAME` runs the schedule now.\n" +
       "- `pause NAME` stops the schedule from running.\n" +
-      "- `resume NAME` lets the schedule run again, and resets the counts of all its repair " +
-      "limits.\n" +
-      "- `rollback NAME` restores the previous version. If a roll-out was interrupted, it rolls " +
-      "back that roll-out instead.\n" +
+      "- `resume NAME` lets the schedule run again, and resets its repair limits, so that " +
+      "earlier repairs and failures no longer count towards them.\n" +
+      "- `rollback NAME` restores the previous version. If the roll-out of a new version was " +
+      "interrupted halfway, `rollback` returns all members to the version from before that " +
+      "roll-out.\n" +
       "- `remove NAME` deletes the schedule.\n" +
       "- `export DIRECTORY` writes all schedules to that directory, as a fleet file with its " +
       "check files.\n\n" +
@@ -201,7 +204,7 @@ export const SCHEDULE_COMMANDS = {
     exitCodes: {
       ...CHANGE_EXIT_CODES,
       1: "A member refused the change, a stage failed, an export does not match the schedules " +
-        "exactly, or you declined to pause.",
+        "exactly, or you answered no when `pause` asked for confirmation.",
       2: "The command line or a file is invalid. Nothing was sent.",
     },
     examples: [
@@ -273,9 +276,9 @@ export const SCHEDULE_COMMANDS = {
         field: "prunes",
         on: true,
         meaning: "Also remove the schedules that are not in the fleet file. If the file has a " +
-          "`secrets` section, also remove the secrets that are missing from that section. A " +
-          "secret is removed only if a fleet file had set it, so secrets from `gcheck secret " +
-          "set` stay.",
+          "`secrets` section, also remove the secrets that are missing from that section. This " +
+          "applies only to secrets that came from a fleet file. Secrets that you set with " +
+          "`gcheck secret set` stay.",
       },
       ...STAGES,
       ...DRY_RUN,

@@ -29,8 +29,8 @@ export const SECRET_COMMANDS = {
       "need it. The cluster must have an encryption key, and changing a secret requires an admin " +
       "token. The subcommands are:\n" +
       "- `set NAME` reads the value from stdin or from -file, and sends it to the members that " +
-      "you select with -target or -nodes. If such a member is down, or joins later, it gets the " +
-      "value from another member that has it.\n" +
+      "you select with -target or -nodes. If a member that matches your selection is down, or " +
+      "joins later, it gets the value from another member that has it.\n" +
       "- `list` shows which members have which version of each secret, and which members are " +
       "missing it.\n" +
       "- `rollback NAME` restores the previous value, which members keep for one day.\n" +

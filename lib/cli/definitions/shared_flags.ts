@@ -130,17 +130,17 @@ export const SHARED_FLAGS = {
     value: durationBetween({ least: 1, most: ACTION_TIMEOUT_MAX_MS }),
     unset: formatDuration(ACTION_TIMEOUT_DEFAULT_MS),
     meaning: "Kill the command and all its child processes if it is still running after this " +
-      "time. The output up to that point is kept. If you give -timeout without this flag, the " +
-      "command is killed shortly before that timeout.",
+      "time. The output up to that point is kept. If you give -timeout but not -kill-after, the " +
+      "command is killed shortly before the timeout expires.",
   },
   server: {
     field: "server",
     value: SERVER_ADDRESS,
     default: `127.0.0.1:${DEFAULT_CLIENT_PORT}`,
     meaning: `Address of the daemon to connect to. The default port is ${DEFAULT_CLIENT_PORT}, ` +
-      "which the daemon sets with -cli-bind. With `tls://`, the default port is " +
-      `${DEFAULT_CLIENT_TLS_PORT}, which the daemon sets with -cli-tls-bind. If the environment ` +
-      "variable GOSSIPCHECK_SERVER is set, it replaces the default address.",
+      `or ${DEFAULT_CLIENT_TLS_PORT} with \`tls://\`. The daemon's flags -cli-bind and ` +
+      "-cli-tls-bind set the ports on which it listens. If the environment variable " +
+      "GOSSIPCHECK_SERVER is set, it replaces the default address.",
     ignoredElsewhere: true,
   },
   cluster: {
@@ -216,8 +216,8 @@ export const SHARED_FLAGS = {
     value: SINCE,
     unset: `the newest ${BATCH_LINES_MAX} batches`,
     meaning: "Show only what happened after this time. Give an age such as `90m` or `7d`, the " +
-      "word `today` or `yesterday`, or a time such as `2025-01-31` or `2025-01-31T14:00`. A time " +
-      "is in the local time zone, unless it ends in `Z` or a UTC offset.",
+      "word `today` or `yesterday`, or a time such as `2025-01-31` or `2025-01-31T14:00`. Times " +
+      "are in the local time zone. For another zone, append `Z` or a UTC offset.",
   },
   "alive-only": {
     field: "aliveOnly",
@@ -225,7 +225,7 @@ export const SHARED_FLAGS = {
     off: false,
     meaning: "Do not wait for the members that appear to be down, that is, whose state is " +
       "`failed` or `suspect`. The report lists them, but does not count them as unreachable. " +
-      "Such a member still runs the batch if it comes back before the batch expires.",
+      "A member that is down still runs the batch if it comes back before the batch expires.",
   },
   "batch-size": {
     field: "batchSize",
@@ -246,9 +246,9 @@ export const SHARED_FLAGS = {
     meaning: "With -batch-size: how many members may fail without stopping the roll-out, as a " +
       "number or a percentage. With 0, the first failure stops the roll-out, and with 1, the " +
       "second failure stops it. A member counts as failed if it is unreachable, if it refuses " +
-      "the batch, or if a check fails or has an error there. Warnings do not count. Note that " +
-      "-max-failures of a schedule counts differently: there, 1 halts repairs at the first " +
-      "failure.",
+      "the batch, or if one of its checks fails or has an error. Warnings do not count. The flag " +
+      "counts differently for a schedule: a schedule with `-max-failures 1` halts its repairs at " +
+      "the first failure.",
   },
   "stage-delay": {
     field: "stageDelayMs",
@@ -261,8 +261,8 @@ export const SHARED_FLAGS = {
     field: "strict",
     on: true,
     off: false,
-    meaning: "Exit with code 1 if a check needed a repair, even if the repair succeeded. A " +
-      "successful repair still does not stop a roll-out.",
+    meaning: "Exit with code 1 if a check needed a repair, even if the repair succeeded. This " +
+      "flag changes only the exit code: a roll-out continues after a successful repair.",
   },
   expires: {
     field: "expiresInMs",
@@ -270,8 +270,8 @@ export const SHARED_FLAGS = {
     unset: `${formatDuration(ROLLOUT_EXPIRES_DEFAULT_MS)} for a roll-out, and otherwise ` +
       `${formatDuration(ACTIONS_EXPIRE_DEFAULT_MS)}`,
     meaning: "How long the batch stays valid after you send it. A member that is down still runs " +
-      "the batch if it comes back within this time, and so does a new member that joins. After " +
-      "this time, no member starts the batch.",
+      "the batch if it comes back within this time. A new member that joins within this time " +
+      "also runs the batch. After this time, no member starts the batch.",
   },
   sign: {
     field: "signKeyFile",
@@ -366,8 +366,8 @@ export const SHARED_FLAGS = {
     meaning: "With -healthy: take each member out of the load balancer, and wait this long " +
       "before changing it. Until the member is healthy again, its health endpoints return 503, " +
       "and its schedules neither alert nor repair. When the member is back in service, the " +
-      "roll-out waits for the same time again before the next stage. If the change fails, the " +
-      "member stays out of the load balancer and raises an alert.",
+      "roll-out waits for the drain time once more before it starts the next stage. If the " +
+      "change fails, the member stays out of the load balancer and raises an alert.",
   },
 } as const satisfies ClientFlagTable;
 

@@ -74,8 +74,9 @@ export const SILENCE_COMMANDS = {
       "repaired. The subcommands are:\n" +
       "- `add` creates a silence, and requires -for. Say what to silence with at least one of " +
       "NAME, -nodes, -target, -schedule and -check. NAME is the name of a schedule or of a " +
-      "check, or has the form SCHEDULE/CHECK. If you give several of these, all of them must " +
-      "match. With -cron, the silence recurs until you remove it.\n" +
+      "check, or has the form SCHEDULE/CHECK. You can combine them: `-nodes db-1 -check disk` " +
+      "silences only the check disk on db-1. With -cron, the silence recurs until you remove " +
+      "it.\n" +
       "- `list` shows all silences that have not ended. This includes the silences that were " +
       "created with `maintenance`, `ack` and `accept`.\n" +
       "- `remove ID` ends a silence. A unique prefix of the id is enough.\n\n" +
@@ -171,9 +172,11 @@ export const SILENCE_COMMANDS = {
     summary: "acknowledge a problem, which stops its reminders until it is resolved",
     details: "NAME is the name of a schedule or of a check, or has the form SCHEDULE/CHECK. If " +
       "you leave out NAME, the command acknowledges all problems of the members that you select " +
-      "with -nodes or -target. This includes the alert that a member is down.\n\n" +
-      "An acknowledgement covers only the problems that exist now. A new problem still raises an " +
-      "alert, and so does the same problem on another member. Repairs continue.\n\n" +
+      "with -nodes or -target. If a selected member is down, that problem is acknowledged " +
+      "too.\n\n" +
+      "An acknowledgement covers only the problems that exist now. You still get an alert if a " +
+      "new problem appears, or if the same problem appears on another member. Repairs " +
+      "continue.\n\n" +
       `${COMPARISON}`,
     exitCodes: {
       ...CHANGE_EXIT_CODES,

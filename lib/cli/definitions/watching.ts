@@ -82,14 +82,16 @@ export const WATCH_COMMANDS = {
       timeline: {
         field: "timeline",
         on: true,
-        meaning: "Add batches, and changes to schedules and silences, to the JSON output. The " +
-          "text output always includes them. Unlike other events, they do not name a check.",
+        meaning: "Add batches, and changes to schedules and silences, to the JSON output. These " +
+          "entries do not name a check, whereas the other events do. The text output includes " +
+          "them even without this flag.",
       },
       diff: {
         field: "showsFiles",
         on: true,
-        meaning: "Also show a diff of each file that a member has replaced, and say whether a " +
-          "new version or drift was the cause. This flag requires an admin token and text output.",
+        meaning: "Also show a diff of each file that a member has replaced, and say why the file " +
+          "was replaced: because a new version was deployed, or to correct drift. This flag " +
+          "requires an admin token and text output.",
       },
       ...shared("nodes", "v"),
       ...ASKING,
