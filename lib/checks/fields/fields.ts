@@ -128,8 +128,8 @@ export const COMMON_FIELDS = {
   depends_on: optional(
     listOf(NAME),
     "Names of checks that must pass or be repaired before this check runs. If one of " +
-      "them does not, this check is skipped. A name may contain the wildcards * and ?, " +
-      "which apply if no check has exactly that name.",
+      "them does not, this check is skipped. A name may contain the wildcards * and ?. If " +
+      "a check has exactly the name that you wrote, only that check is meant.",
   ),
   after: optional(
     listOf(NAME),

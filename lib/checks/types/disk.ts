@@ -46,9 +46,9 @@ const FIELDS = {
   }),
   except: optional(
     listOf(PATH),
-    "With `all`: mount points to leave out. Mounts below them are left out too, except " +
-      "that `/` means only the root file system. A file system that is mounted in several " +
-      "places is still checked until you list all of them.",
+    "With `all`: mount points to leave out. Mounts below a listed path are left out " +
+      "too. However, `/` leaves out only the root file system. To leave out a file system " +
+      "that is mounted in several places, list all its mount points.",
   ),
   free: optional(quantity("percent", "bytes"), 'Free space: ">10%" or ">=5G".'),
   used: optional(quantity("percent", "bytes"), 'Space in use: "<90%".'),

@@ -38,9 +38,10 @@ export const PROCESS_RUNNING: CheckType = defineCheckType({
       PATH_PART,
       "Part of the path of the executable, or of the script that an interpreter runs. If " +
         "you give an absolute path, its symbolic links are resolved. For a kernel thread, " +
-        "the thread's name is compared instead. Only root can read the executable of " +
-        "another user's process. Without root, the outcome is therefore error if such a " +
-        "process has the program's name in its command line.",
+        "the thread's name is compared instead. A check that does not run as root cannot " +
+        "see the executables of other users' processes. If another user's process has the " +
+        "program's name in its command line, the check cannot tell whether it matches, and " +
+        "the outcome is error.",
     ),
     check: optional(
       PART,
@@ -62,8 +63,8 @@ export const PROCESS_RUNNING: CheckType = defineCheckType({
       default: false,
     }),
     scope: withDefault(choice("all", "host"), {
-      summary: "`all` includes the processes in containers. `host` ignores every process in a " +
-        "separate PID namespace, which excludes containers.",
+      summary: "`all` includes the processes in containers. `host` ignores them, and every other " +
+        "process in a separate PID namespace.",
       default: "all",
     }),
   },

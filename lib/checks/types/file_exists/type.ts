@@ -160,8 +160,9 @@ export const FILE_EXISTS: CheckType = defineCheckType({
     }),
     purge: optional(
       PURGE_PATTERNS,
-      'For a directory: a pattern such as "*.conf". Every matching file or link must ' +
-        "belong to a check or a package, and `repair` removes the others.",
+      'For a directory: a pattern such as "*.conf". Every matching file or link must be ' +
+        "managed by a check or belong to a package. `repair` removes all other matching " +
+        "files and links.",
     ),
     absent: withDefault(BOOLEAN, {
       summary: "If true, the check passes if nothing is at the path, not even a symbolic link.",

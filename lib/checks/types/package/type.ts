@@ -89,8 +89,9 @@ export const PACKAGE: CheckType = defineCheckType({
       SOURCE,
       "A .deb or .rpm file to install: either a local path, relative to the check file, " +
         "or a [download](downloads.md). Requires `repair` and an exact `version`. The file " +
-        "must contain the package and the version that the check names. The installed " +
-        "package must also have the file's revision.",
+        "must contain the package and the version that the check names. The check passes " +
+        "only if the installed package also has the same revision as the file, such as the " +
+        "-2 in 2.4.1-2.",
     ),
     content: optional(
       INPUT,

@@ -128,12 +128,12 @@ export const SERVICE: CheckType = defineCheckType({
     }),
     reload_after: optional(
       listOf(NAME),
-      "Names of other checks, which may contain wildcards. When those checks change " +
+      "Names of other checks. A name may contain wildcards. When those checks change " +
         "something, this service is reloaded. Their repairs run first, then `validate` " +
         "runs, and then the service is reloaded once. If one of these steps fails, all the " +
-        "files are rolled back. They are also rolled back if the reload breaks a check that " +
-        "depends on the service, and that check does not recover within `recheck`. Requires " +
-        "`repair`.",
+        "files are rolled back. A health check can list this service check in its " +
+        "`depends_on`. If the reload makes the health check fail, and it does not recover " +
+        "within `recheck`, the files are rolled back too. Requires `repair`.",
     ),
     restart_after: optional(
       listOf(NAME),

@@ -39,9 +39,10 @@ export const UPDATES: CheckType = defineCheckType({
   summary: "Passes if the number of pending package updates is within the given limits. The " +
     "check works with apt, dnf, yum, zypper, apk and pacman. It uses the host's " +
     "existing package index, without network access. If a repository's index is " +
-    "missing, a check that would otherwise pass has the outcome error. If you do not " +
-    "set `pending`, only the indexes of security repositories are needed. The check " +
-    "fails if an installation by apt or dnf was interrupted and has not been completed.",
+    "missing, a check that would otherwise pass has the outcome error. If you set " +
+    "`security` without `pending`, only a missing index of a security repository causes " +
+    "this error. The check fails if an installation by apt or dnf was interrupted and " +
+    "has not been completed.",
   fields: {
     pending: optional(
       quantity("number"),
@@ -59,12 +60,12 @@ export const UPDATES: CheckType = defineCheckType({
     ),
     list_age: optional(
       quantity("ms"),
-      'Time since the package index was refreshed, such as "<1d". The repository with the ' +
-        "oldest index counts; with apk and pacman, the newest index counts. If you do not " +
-        "set this field and an index is more than 7 days old, a check that would otherwise " +
-        "pass has the outcome error. apt does not record the refresh of an unsigned " +
-        "repository, so the check assumes that it was refreshed with the others. It does " +
-        "not assume that for a security repository.",
+      'Time since the package index was refreshed, such as "<1d". With several ' +
+        "repositories, this is the age of the oldest index (with apk and pacman, of the " +
+        "newest). If you do not set this field and an index is more than 7 days old, a " +
+        "check that would otherwise pass has the outcome error. apt does not record when it " +
+        "refreshed an unsigned repository, so the check uses the time of the latest refresh " +
+        "instead. For an unsigned security repository, it uses the age of the index files.",
     ),
     exclude: optional(
       listOf(PACKAGE_PATTERN),
