@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=../docs/checks.schema.json
-# The newest backup is recent and not empty: a warning after one missed night, a failure after two.
+# Checks that the newest backup is recent and not empty. One missed night gives a warning, and two
+# missed nights give a failure.
 backup_is_recent:
   type: file_exists
   path: /var/backups/db

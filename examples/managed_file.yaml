@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../docs/checks.schema.json
-# A file equals the one beside this check file. If not, it is written and nginx is reloaded; if nginx
-# refuses it, the earlier file is put back.
+# Manages a configuration file of nginx. If the file on the host differs from files/hardening.conf,
+# gossipcheck replaces it and reloads nginx. If nginx rejects the new file, the change is rolled
+# back.
 nginx_hardening:
   type: file_equals
   path: /etc/nginx/conf.d/hardening.conf
@@ -14,7 +15,8 @@ nginx_runs:
   repair: true
   reload_after: nginx_hardening
   validate: nginx -t
-# A reload succeeds even if nginx then refuses its settings, so ask for the effect of the file.
+# A reload reports success even if nginx then rejects the new configuration. This check therefore
+# tests that the setting has taken effect.
 nginx_hides_its_version:
   type: http
   url: http://127.0.0.1/

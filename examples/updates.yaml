@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../docs/checks.schema.json
-# Each run renews the lists of packages, and installs the security updates that are pending.
+# Each run refreshes the package index, and installs the pending security updates.
 no_security_update_is_pending:
   type: updates
   security: 0

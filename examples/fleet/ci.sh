@@ -1,7 +1,12 @@
 #!/bin/sh
-# Runs "gcheck plan" or "gcheck deploy", as its first argument says, in a CI job,
-# with the token in $TOKEN and the daemon's certificate in $CA.
-# $SHOP_PEM has the certificate and the key of the shop; a view token needs none.
+# Runs "gcheck plan" or "gcheck deploy" in a CI job.
+#
+# Usage: ci.sh plan|deploy [FLAG...]
+#
+# Environment variables:
+#   TOKEN     the access token
+#   CA        the certificate of the daemon (optional)
+#   SHOP_PEM  the certificate and the private key of the shop (not needed with a "view" token)
 set -eu
 command=$1
 shift

@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=../../docs/fleet.schema.json
-# The schedules of a small company: web servers behind a load balancer. Their keys are the flags of
-# "gcheck schedule add".
+# The schedules of a small company that runs web servers behind a load balancer. The settings of
+# each schedule have the same names as the flags of "gcheck schedule add".
 schedules:
   base:
     file: checks/base.yaml
     vars: values.yaml
     every: 5m
-  # One server at a time leaves the load balancer for a change.
+  # Changes one web server at a time, and first drains that server from the load balancer.
   web:
     file: checks/web.yaml
     vars: values.yaml
@@ -39,6 +39,6 @@ schedules:
     cron: 0 5 * * sun
     target: role=lb
 secrets:
-  # The certificate of the shop and its key, in one file that git ignores. A new web server gets it from
-  # the others.
+  # shop.pem contains the certificate and the private key of the shop, and git ignores it. A new web
+  # server gets the secret from the other web servers.
   tls: { target: role=web, file: shop.pem }

@@ -1,5 +1,5 @@
-# The variables of the check files. Whoever reads the two URLs can post to them: keep the repository
-# private.
+# The variables that the check files use. Keep the repository private: anyone who can read the two
+# URLs below can post messages to them.
 port: 8080
 tls_port: 8443
 pager: https://pager.example.com/hook

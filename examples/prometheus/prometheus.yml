@@ -8,8 +8,8 @@ rule_files:
 
 scrape_configs:
   - job_name: gossipcheck
-    # Each member lists all of them, so one URL is enough. With a second one, discovery goes on while
-    # the first is down; Prometheus merges their equal targets.
+    # Each member lists all members, so one URL is enough. A second URL keeps discovery working
+    # while the first member is down. Prometheus merges the duplicate targets.
     http_sd_configs:
       - url: http://web-1:3507/sd
         refresh_interval: 30s

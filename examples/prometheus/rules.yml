@@ -1,9 +1,10 @@
-# Alert rules for the job of prometheus.yml. They follow the silences of `gcheck silence`.
+# Alert rules for the scrape job in prometheus.yml. They respect the silences that `gcheck silence`
+# creates.
 groups:
   - name: gossipcheck
     rules:
       - alert: GossipcheckCheckFailing
-        # The label severity is that of the check.
+        # The label "severity" contains the severity of the check.
         expr: gcheck_check_failing unless ignoring (severity) gcheck_check_silenced
         for: 1m
         annotations:
@@ -53,7 +54,9 @@ groups:
           description: "`gcheck schedule show {{ $labels.schedule }}` says what to do."
 
       - alert: GossipcheckNodeDown
-        # Other nodes export its silence. If none of them is scraped, its own last value counts.
+        # A node that is down cannot report that it is silenced, so the rule uses the metrics of the
+        # other nodes. If no other node is scraped, it uses the last value that the node itself
+        # exported.
         expr: |
           up{job="gossipcheck"} == 0
             unless on (job, cluster, node) label_replace(

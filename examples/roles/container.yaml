@@ -1,9 +1,16 @@
 # yaml-language-server: $schema=../../docs/checks.schema.json
-# A container of Podman as a service of systemd. Include it once for each container.
-#   name     of the container and its unit
-#   image    with its registry, and with a tag that does not move or a digest
-#   options  of "podman run", such as [--publish=8080:80, --volume=/srv/data:/data]
-#   health   URLs that must answer with 200; an image that does not is rolled back
+# Runs a Podman container as a systemd service. Include this role once for each container.
+#
+# Required parameters:
+#   name       The name of the container and of its systemd unit.
+#   image      The image, including its registry. Use a digest, or a tag that never changes.
+#
+# Optional parameters:
+#   options    A list of options for "podman run", such as [--publish=8080:80,
+#              --volume=/srv/data:/data].
+#   arguments  A list of arguments for the container. They follow the image in "podman run".
+#   health     A list of URLs that must answer with status 200. If a URL fails after a change of the
+#              image, the change is rolled back.
 defaults:
   options: []
   arguments: []
@@ -11,7 +18,7 @@ defaults:
 
 podman is installed: { type: package, name: podman, repair: true }
 
-# The old container serves during the download.
+# The image is pulled first, so that the old container keeps running during the download.
 "image of {{vars.name}}":
   type: command
   command: [podman, image, exists, "{{vars.image}}"]

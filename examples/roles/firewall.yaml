@@ -1,9 +1,17 @@
 # yaml-language-server: $schema=../../docs/checks.schema.json
-# A firewall with nftables on Debian or Ubuntu. It drops all incoming connections but these.
-#   cluster     the networks of the members, which may reach port 3505
-#   tcp, udp    ports that are open to all
-#   restricted  TCP ports with the networks that may reach them, such as { 5432: [10.0.1.0/24] }
-# Rules that cut the member off from its cluster are rolled back. That does not protect port 22.
+# Sets up an nftables firewall on Debian or Ubuntu. The firewall drops all incoming connections that
+# the parameters do not allow.
+#
+# If new rules cut the member off from its cluster, they are rolled back. Rules that only block SSH
+# (port 22) are not rolled back.
+#
+# Required parameters:
+#   cluster     A list of the networks that contain the members. They may connect to port 3505.
+#
+# Optional parameters:
+#   tcp         A list of TCP ports that are open to everyone. Default: [22].
+#   udp         A list of UDP ports that are open to everyone.
+#   restricted  TCP ports that are open only to the given networks, such as { 5432: [10.0.1.0/24] }.
 defaults:
   tcp: [22]
   udp: []
@@ -29,7 +37,8 @@ firewall runs:
   validate: nft -c -f /etc/nftables.conf
   depends_on: nftables is installed
 
-# The unit stays active if somebody flushes the rules.
+# The nftables unit stays active even if somebody flushes the rules, so this check reads the rules
+# that are loaded.
 firewall is in force:
   type: command
   command: [nft, list, chain, inet, firewall, input]

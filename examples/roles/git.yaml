@@ -1,9 +1,15 @@
 # yaml-language-server: $schema=../../docs/checks.schema.json
-# A checkout of a git repository. Edits of tracked files are overwritten, and other files stay.
-#   path      the folder
-#   url       the repository
-#   revision  a commit or a tag. A branch would change on all members at once, without a canary.
-#   owner     the user that owns the folder and fetches
+# Manages a checkout of a git repository. Local edits of tracked files are overwritten. Untracked
+# files are left alone.
+#
+# Required parameters:
+#   path      The directory of the checkout.
+#   url       The URL of the repository.
+#   revision  A commit or a tag. Do not use a branch: it would change on all members at once,
+#             without a canary.
+#
+# Optional parameters:
+#   owner     The user that owns the directory and runs git. Default: root.
 defaults:
   owner: root
 

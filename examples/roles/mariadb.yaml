@@ -1,8 +1,20 @@
 # yaml-language-server: $schema=../../docs/checks.schema.json
-# MariaDB on Debian or Ubuntu, with a database and its login. Include it once for each database.
-#   name      of the database and of its login: letters, digits and underscores
-#   password  of that login, as "{{secrets.NAME}}"
-#   clients   hosts from which it may log in, such as 10.0.1.%, beside the host itself
+# Sets up MariaDB on Debian or Ubuntu, with a database and a login for it. Include this role once
+# for each database.
+#
+# Required parameters:
+#   name                 The name of the database and of its login. Use letters, digits and
+#                        underscores.
+#   password             The password of the login, as "{{secrets.NAME}}".
+#
+# Optional parameters:
+#   clients              A list of other hosts from which the login may connect, such as 10.0.1.%.
+#                        It can always connect from the host itself. If you set clients, also set
+#                        mariadb_listen.
+#
+# Optional parameters for the whole server. Give them the same values in every include:
+#   mariadb_listen       The setting bind_address. Default: 127.0.0.1.
+#   mariadb_connections  The setting max_connections. Default: 150.
 defaults:
   clients: []
   mariadb_listen: 127.0.0.1
@@ -31,7 +43,8 @@ mariadb runs:
   restart_after: mariadb settings
   depends_on: mariadb is installed
 
-# MariaDB starts with another value if one is out of range, or if a later file overrides it.
+# MariaDB starts even if a setting is out of range or a later file overrides it, and then uses a
+# different value. This check compares the values in use with the file.
 mariadb has read its settings:
   type: command
   command: [compare-settings]
@@ -43,7 +56,8 @@ mariadb has read its settings:
   retry: { attempts: 3 }
   depends_on: mariadb runs
 
-# The password reaches MariaDB in hexadecimal digits, so it may have any character.
+# The action passes the password to MariaDB in hexadecimal, so the password may contain any
+# character.
 "{{vars.name}} can log in to mariadb":
   type: command
   command: [mariadb, --no-defaults, "--user={{vars.name}}", -e, SELECT 1, "{{vars.name}}"]
@@ -59,7 +73,8 @@ mariadb has read its settings:
     SQL
   depends_on: mariadb has read its settings
 
-# These logins cannot be tried from here, so they are compared with the local one.
+# A login from another host cannot be tested on the server. This check compares the account of each
+# client with the local account instead.
 "{{vars.name}} can log in to mariadb from {{item}}":
   for: "{{vars.clients}}"
   type: command

@@ -1,11 +1,22 @@
 # yaml-language-server: $schema=../../docs/checks.schema.json
-# One site of nginx with TLS. Include it once for each site.
-#   name         names its files and checks
-#   domain       the name in its certificate
-#   certificate  a local file with the chain in PEM, by its path from this file
-#   key          its private key, as "{{secrets.NAME}}"
-#   site         optional: a local folder with its files. Without it, the page is checked once root has a file.
-#   ca_file      optional: a file on the members with the CA, if they do not trust it
+# Sets up one nginx site with TLS. Include this role once for each site.
+#
+# Required parameters:
+#   name         A name for the site. It is used in the names of its files and checks.
+#   domain       The domain name of the site, as in its certificate.
+#   certificate  A local file with the certificate chain in PEM format. A relative path starts at
+#                the directory of this role.
+#   key          The private key of the certificate, as "{{secrets.NAME}}".
+#
+# Optional parameters:
+#   site         A local directory with the files of the site, which are copied to "root". If you
+#                omit it, "page" is checked only once "root" contains a file.
+#   root         The document root on the members. Default: /var/www/NAME.
+#   page         The path of a page that must answer over HTTPS. Default: /.
+#   http_port    The HTTP port, which redirects to HTTPS. Default: 80.
+#   https_port   The HTTPS port. Default: 443.
+#   ca_file      A file on the members with the certificate of the CA. Set it if the members do not
+#                already trust that CA.
 defaults:
   root: /var/www/{{vars.name}}
   http_port: 80
@@ -81,7 +92,7 @@ nginx has a folder for keys:
   only_if: { type: file_exists, path: "{{vars.root}}", newest: "*" }
   depends_on: nginx runs
 
-# Files without that page are rolled back.
+# If nginx does not serve "page" after the files of "site" have changed, the change is rolled back.
 "{{vars.name}} serves its files": { <<: *page, for: "{{vars.site | omit}}", only_if: true }
 
 "{{vars.name}} answers":

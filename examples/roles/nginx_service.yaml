@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=../../docs/checks.schema.json
-# A part of nginx.yaml: the package, and a reload that fails if nginx refuses its settings.
+# Included by nginx.yaml. Installs and runs nginx, and makes a reload fail if nginx rejects its new
+# configuration. This file has no parameters.
 nginx is installed: { type: package, name: nginx, repair: true }
 
 nginx has a folder for its unit:

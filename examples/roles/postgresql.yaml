@@ -1,13 +1,22 @@
 # yaml-language-server: $schema=../../docs/checks.schema.json
-# PostgreSQL on Debian or Ubuntu, with a database and its login. Include it once for each database.
-#   name      of the database and of its owner
-#   password  of that login, as "{{secrets.NAME}}"
-#   clients   networks from which it may log in, beside the host itself. With clients, also set
-#             postgresql_listen, or else the server accepts no connection from another host.
-# These apply to the whole server, so give every include the same values:
-#   postgresql_listen       its listen_addresses, such as "*" (default: localhost)
-#   postgresql_connections  its max_connections (default: 100)
-#   postgresql_version      its major version (default: that of the distribution)
+# Sets up PostgreSQL on Debian or Ubuntu, with a database and a login that owns it. Include this
+# role once for each database.
+#
+# Required parameters:
+#   name                    The name of the database and of its login.
+#   password                The password of the login, as "{{secrets.NAME}}".
+#
+# Optional parameters:
+#   clients                 A list of networks from which the login may connect. It can always
+#                           connect from the host itself. If you set clients, also set
+#                           postgresql_listen: by default, the server accepts only local
+#                           connections.
+#
+# Optional parameters for the whole server. Give them the same values in every include:
+#   postgresql_listen       The setting listen_addresses, such as "*". Default: localhost.
+#   postgresql_connections  The setting max_connections. Default: 100.
+#   postgresql_version      The major version. Default: the version that the distribution ships.
+#                           Required on a distribution that "defaults" below does not list.
 defaults:
   clients: []
   postgresql_listen: localhost
@@ -57,7 +66,8 @@ postgresql answers:
   retry: { attempts: 5 }
   depends_on: postgresql runs
 
-# A reload succeeds although PostgreSQL ignores a file with an error. It would then not start again.
+# If a configuration file contains an error, PostgreSQL ignores the file, but the reload still
+# reports success. The next start would then fail. This check asks the server for such errors.
 postgresql has accepted its settings:
   type: command
   user: postgres

@@ -1,8 +1,11 @@
 # yaml-language-server: $schema=../../docs/checks.schema.json
-# A further login with the rights of a database's owner, beside an include of postgresql.yaml.
-#   name      of the login
-#   database  the name in that include
-#   password  as "{{secrets.NAME}}"
+# Adds a PostgreSQL login that has the same permissions as the owner of a database. Use this role
+# together with an include of postgresql.yaml, which creates the database.
+#
+# Required parameters:
+#   name      The name of the new login.
+#   database  The name of the database: the parameter "name" of postgresql.yaml.
+#   password  The password of the new login, as "{{secrets.NAME}}".
 "{{vars.name}} can log in":
   type: command
   command:

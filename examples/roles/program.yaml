@@ -1,13 +1,23 @@
 # yaml-language-server: $schema=../../docs/checks.schema.json
-# A program from an archive, as a service with a user of its own. Include it once for each program.
-#   name         names the program, its user and its unit
-#   url, sha256  the archive, and its checksum
-#   ports        where it listens; a version that does not is rolled back
-#   health       URLs that must answer with 200, likewise
-#   extract      the file to take from the archive (default: the one named like the program)
-#   arguments    a list of arguments for the program
-#   variables    environment variables by name: { PGUSER: shop, PGPASSWORD: "{{secrets.db}}" }
-#   environment  further lines NAME=VALUE, or "{{secrets.NAME}}" if a secret contains such lines
+# Installs a program from an archive, and runs it as a systemd service under its own user. Include
+# this role once for each program.
+#
+# Required parameters:
+#   name         The name of the program, of its user and of its systemd unit.
+#   url          The URL of the archive.
+#   sha256       The SHA-256 checksum of the archive.
+#
+# Optional parameters:
+#   extract      The file to extract from the archive. Default: the file that has the name of the
+#                program.
+#   arguments    A list of arguments for the program.
+#   ports        A list of ports on which the program must listen. If a new version does not listen
+#                on them, it is rolled back.
+#   health       A list of URLs that must answer with status 200. If a URL fails with a new version,
+#                that version is rolled back.
+#   variables    Environment variables, such as { PGUSER: shop, PGPASSWORD: "{{secrets.db}}" }.
+#   environment  More environment variables, as lines of the form NAME=VALUE. If a secret contains
+#                such lines, use "{{secrets.NAME}}".
 defaults:
   extract: "**/{{vars.name}}"
   arguments: []

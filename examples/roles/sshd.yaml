@@ -1,9 +1,22 @@
 # yaml-language-server: $schema=../../docs/checks.schema.json
-# An SSH server that lets in only the administrators, and only by their keys. They may use sudo.
-# Its sshd_config must include sshd_config.d, as from Debian 11, Ubuntu 20.04 and Red Hat 9.
-#   administrators  a list of { name, keys }; one who is taken off it can no longer log in or use sudo
-#   former          the names of accounts to remove, with their sessions
-#   ssh_port        optional: the port, in place of 22. ssh.socket then listens there on all addresses.
+# Sets up an SSH server on which only the administrators can log in, and only with their keys. The
+# administrators may use sudo.
+#
+# The sshd_config of the host must include the directory sshd_config.d. It does so by default since
+# Debian 11, Ubuntu 20.04 and Red Hat 9.
+#
+# Required parameters:
+#   administrators  A list of { name, keys }. A user who is removed from the list can no longer log
+#                   in or use sudo.
+#
+# Optional parameters:
+#   former          A list of accounts to remove. Their sessions are ended too.
+#   ssh_port        The port to use instead of 22. If ssh.socket starts sshd, the socket then
+#                   listens on this port on all addresses.
+#   admin_group     The group of the administrators. Default: admins.
+#   ssh_unit        The systemd unit of the server. Default: ssh, or sshd on the Red Hat family.
+#   ssh_client      The package of the SSH client. Default: openssh-client, or openssh-clients on
+#                   the Red Hat family.
 defaults:
   former: []
   admin_group: admins
@@ -48,7 +61,8 @@ administrators may use sudo:
   repair: true
   depends_on: [sshd and sudo are installed, group of administrators]
 
-# sshd -t needs the host keys and the folder in /run that the start of the unit makes.
+# The service is started before its configuration changes. The validation with "sshd -t" needs the
+# host keys and a directory in /run, which the unit creates when it starts.
 sshd runs:
   type: service
   name: "{{vars.ssh_unit}}"
@@ -57,7 +71,8 @@ sshd runs:
   repair: true
   depends_on: sshd and sudo are installed
 
-# The first value of a setting counts, so this file is read first. It waits for the new accounts.
+# sshd uses the first value that it reads for a setting, so the name of this file sorts first. The
+# file is written only after the accounts of the administrators exist.
 sshd is hardened:
   type: file_equals
   path: /etc/ssh/sshd_config.d/00-hardening.conf
@@ -66,7 +81,8 @@ sshd is hardened:
   repair: true
   depends_on: [sshd runs, "administrator *", administrators may use sudo]
 
-# If ssh.socket starts sshd, that unit opens the port, and sshd ignores its own setting.
+# If ssh.socket starts sshd, the socket unit opens the port, and sshd ignores its own Port setting.
+# The next three checks therefore set the port in the socket unit.
 "folder of ssh.socket for port {{item}}":
   for: ["{{vars.ssh_port | omit}}"]
   only_if: { type: service, name: ssh.socket, enabled: true }
@@ -93,7 +109,8 @@ sshd is hardened:
   restart_after: "ssh.socket has port {{item}}"
   depends_on: "folder of ssh.socket for port {{item}}"
 
-# A reload kills an sshd that ssh.socket has started. A restart keeps the open sessions too.
+# This check restarts sshd, because a reload kills an sshd that ssh.socket has started. Open
+# sessions survive the restart.
 sshd has read its settings:
   type: service
   name: "{{vars.ssh_unit}}"
@@ -102,8 +119,9 @@ sshd has read its settings:
   validate: sshd -t && sshd -T | grep -qx 'authenticationmethods publickey'
   depends_on: sshd runs
 
-# From OpenSSH 9.8 on, sshd blocks an address that connects too often without logging in. So this
-# check opens only one connection to each port, and counts "Not allowed at this time" as an answer.
+# Since OpenSSH 9.8, sshd blocks an address that connects too often without logging in. This check
+# therefore opens only one connection to each port, and accepts "Not allowed at this time" as an
+# answer.
 sshd answers:
   type: command
   command: [try-ports]
@@ -117,7 +135,8 @@ sshd answers:
   retry: { attempts: 3 }
   depends_on: sshd has read its settings
 
-# Offers the public key to an sshd on a pipe, which says whether it would accept it. That needs no private key.
+# Starts a separate sshd on a pipe, and offers it the administrator's public key. sshd answers
+# whether it would accept the key, so the test needs no private key.
 "sshd accepts the key of {{item.name}}":
   for: "{{vars.administrators}}"
   type: command

@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=../../../docs/checks.schema.json
-# What no role manages must still be the same on members with the same tag "role".
+# Detects drift in files that no role manages. nginx.conf must be the same on members with the same
+# value of the tag "role", and sshd_config must be the same on all members.
 nginx_conf:
   type: file_exists
   path: /etc/nginx/nginx.conf

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../../docs/checks.schema.json
-# For every member: its disks, and the receivers of alerts.
+# Runs on every member. Checks the disks, and manages the file that defines the receivers of alerts.
 disks: { type: disk, all: true, free: ">5%", inodes_free: ">5%", warn: { free: ">15%" } }
 alerts:
   type: file_equals

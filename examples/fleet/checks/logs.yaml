@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=../../../docs/checks.schema.json
-# A new member has no log until nginx is installed.
+# Checks the error log of nginx for critical messages. The check is skipped while the log does not
+# exist, as on a new member before nginx is installed.
 nginx:
   type: log
   path: /var/log/nginx/error.log

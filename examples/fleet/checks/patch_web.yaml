@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=../../../docs/checks.schema.json
-# The web servers take turns: each leaves the load balancer, upgrades, and reboots if it must.
+# Patches the web servers one at a time. Each server is drained from the load balancer, installs its
+# updates, and reboots if the updates require it.
 updates: { type: updates, pending: 0, autoremove: true, repair: true, timeout: 2m }
 reboot: { type: reboot_required, services: true, action: reboot, depends_on: updates }
 services: { type: restart_required, repair: true, depends_on: [updates, reboot] }

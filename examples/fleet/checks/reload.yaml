@@ -1,5 +1,9 @@
 # yaml-language-server: $schema=../../../docs/checks.schema.json
-# A part of two roles: a reload that fails unless the service has accepted its new settings.
+# Included by web.yaml and lb.yaml. Installs a systemd drop-in that makes a reload fail if the
+# service rejects its new configuration.
+#
+# Parameters: "unit" is the name of the service, "signal" is the signal that reloads it, and "log"
+# is the path of its log file.
 unit folder:
   type: file_exists
   path: /etc/systemd/system/{{vars.unit}}.service.d

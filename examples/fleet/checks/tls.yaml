@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../../docs/checks.schema.json
-# A part of the web role: the site over TLS. The key is the secret "tls" of fleet.yaml, which only the web
-# servers get. It has the certificate too, so the two always change together.
+# Included by web.yaml. Serves the site over TLS. The private key is in the secret "tls" of
+# fleet.yaml, which only the web servers receive. The secret also contains the certificate, so the
+# key and the certificate always change together.
 tls key:
   type: file_equals
   path: /etc/nginx/shop.pem

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../../docs/checks.schema.json
-# Sets up a new member as a web server, watches it, and repairs it.
+# Sets up a new member as a web server, then monitors the server and repairs any drift.
 include:
   - tls.yaml
   - { file: reload.yaml, with: { unit: nginx, signal: HUP, log: /var/log/nginx/error.log } }
@@ -27,7 +27,8 @@ no other conf:
   purge: "*.conf"
   repair: true
   depends_on: nginx
-# The site and the configuration change as one. If a page does not answer afterwards, both are rolled back.
+# The files of the site and the configuration of nginx are changed together. If one of the pages
+# below does not answer after the change, both are rolled back.
 runs:
   type: service
   name: nginx
@@ -41,7 +42,7 @@ page_answers:
   url: http://127.0.0.1:{{vars.port}}/
   retry: { attempts: 3 }
   depends_on: runs
-# The load balancer takes a member out that lacks this page.
+# The load balancer sends no requests to a member that does not serve this page.
 health_answers:
   type: http
   url: http://127.0.0.1:{{vars.port}}/health.txt

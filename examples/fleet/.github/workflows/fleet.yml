@@ -1,15 +1,19 @@
-# Compares the definitions for a pull request and each night. Plans the main branch against the members, and
-# deploys it.
+# For each pull request, and once a night, this workflow compares the definitions in the repository
+# with the definitions in the cluster. For the main branch, it shows what would change on each
+# member, and then deploys the change.
 #
-# The runners must reach a daemon with -cli-tls-cert, and have gcheck installed. The repository has the
-# variables GOSSIPCHECK_SERVER (tls://HOST) and GOSSIPCHECK_CA (the certificate), and the secret TOKEN
-# of the role view. The environment "production" has a TOKEN of the role admin, and SHOP_PEM with the
-# certificate and the key of the shop: limit it to main.
+# It needs:
+#   - runners that have gcheck installed, and can reach a daemon that runs with -cli-tls-cert;
+#   - the repository variables GOSSIPCHECK_SERVER (tls://HOST) and GOSSIPCHECK_CA (the certificate);
+#   - the repository secret TOKEN: a token with the role "view";
+#   - the environment "production", limited to the main branch, with two secrets: TOKEN (a token with
+#     the role "admin") and SHOP_PEM (the certificate and the private key of the shop).
 #
-# A pull request runs its own ci.sh and its own copy of this file. Its code could stay on a runner,
-# and read the admin token of a later job. So the jobs have separate runners, on separate machines. A
-# label alone does not keep them apart, since a pull request can change it: put the runner of "deploy"
-# into the group "fleet-apply", and allow that group only for this workflow at refs/heads/main.
+# A pull request runs its own versions of ci.sh and of this file. Its code could stay on a runner,
+# and read the admin token of a later job. The jobs therefore use separate runners on separate
+# machines. A runner label is not enough to separate them, because a pull request can change the
+# label. Put the runner of the job "deploy" into the runner group "fleet-apply", and allow that
+# group only for this workflow at refs/heads/main.
 name: fleet
 on:
   pull_request:
@@ -38,7 +42,7 @@ jobs:
     concurrency: fleet
     steps:
       - uses: actions/checkout@v7.0.1
-      # It shows the plan first, and stops there if the change cannot work.
+      # "gcheck deploy" shows its plan first, and stops there if the change cannot work.
       - run: ./ci.sh deploy -yes -comment="$(git log -1 --format='%h %an, %s')"
         env:
           TOKEN: ${{ secrets.TOKEN }}
