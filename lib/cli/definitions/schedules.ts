@@ -96,9 +96,9 @@ export const SCHEDULE_FLAGS = {
   drain: {
     ...SHARED_FLAGS.drain,
     meaning: "Take a member out of the load balancer, and wait this long before it starts its " +
-      "repairs. The member's health endpoints return 503 until it is healthy again. When the " +
-      "member is back in service, the next member waits for the drain time before it is taken " +
-      "out of the load balancer. If the repairs fail, the member stays out of the load balancer " +
+      "repairs. The member's health endpoints return 503 until it is healthy again. After the " +
+      "member has returned to service, there is a second wait of the same length before the " +
+      "next member begins. If the repairs fail, the member stays out of the load balancer " +
       "and raises an alert. With this flag, -max-repairing defaults to 1.",
   },
   healthy: {
