@@ -95,9 +95,11 @@ export const ACCESS_COMMANDS = {
       "keys.",
     exitCodes: {
       0: "The step succeeded on every member.",
-      1: "The step failed on a member.",
+      1: "The step failed on a member, or was not sent because a member cannot " +
+        "carry it out. For `list`, a member lacks a key that another member has.",
       2: "The command line is invalid, or the cluster is not encrypted. Nothing was sent.",
-      3: "A member appears to be down, or did not report its result in time.",
+      3: "A member appears to be down, or did not report its result in time. For " +
+        "`use` and `remove`, the code is also 3 if a member is shut down.",
       4: NO_DAEMON,
     },
     examples: [

@@ -57,11 +57,12 @@ const SENDING = {
   ...ASKING,
   timeout: {
     ...SHARED_FLAGS.timeout,
-    meaning: "How long to wait for results. The batch continues on the members after gcheck " +
-      "stops waiting. If you do not give this flag, gcheck waits as long as members are still " +
-      "running the batch, up to the time limits of the batch itself. When no member is running " +
-      "the batch any more but results are still missing, gcheck waits for the default time, " +
-      "counted from the last response.",
+    meaning: "How long to wait for results. The batch continues on the members after " +
+      "gcheck stops waiting. If you do not give this flag, gcheck waits as long as members " +
+      "are still running the batch, up to the time limits of the batch itself. When no " +
+      "member is running the batch any more but results are still missing, gcheck waits " +
+      "for the default time, counted from the last response. With -healthy or " +
+      "-stage-delay, gcheck instead waits for up to 7 days for the roll-out to end.",
   },
 } as const;
 
@@ -106,8 +107,9 @@ export const BATCH_COMMANDS = {
     exitCodes: {
       ...BATCH_EXIT_CODES,
       0: "All checks passed or were repaired on all members.",
-      1: "A check failed or had an error, or the batch was stopped or cancelled before all " +
-        "members had run it.",
+      1: "A check had a failure, a warning or an error, a member refused the batch, " +
+        "or the batch was stopped or cancelled before all members had run it. With -strict, " +
+        "the code is also 1 if a check needed a repair.",
     },
     examples: ["check web.yaml", "check -file web.yaml -target role=web -batch-size 10%"],
     argument: "[FILE]",
@@ -154,8 +156,8 @@ export const BATCH_COMMANDS = {
     exitCodes: {
       ...BATCH_EXIT_CODES,
       0: "The command exited with 0 on all members.",
-      1: "The command failed on a member, or the batch was stopped or cancelled before all " +
-        "members had run it.",
+      1: "The command failed on a member, a member refused to run it, or the batch " +
+        "was stopped or cancelled before all members had run it.",
     },
     examples: ["run uptime", "run -nodes 'web-*' -batch-size 1 systemctl restart nginx"],
     argument: "COMMAND [ARGUMENT…]",
@@ -554,7 +556,7 @@ export const BATCH_COMMANDS = {
       "ended.",
     exitCodes: {
       0: "The cancellation is being sent.",
-      2: "There is no such batch.",
+      2: "The command line is invalid, or there is no such batch.",
       4: NO_DAEMON,
     },
     examples: ["cancel 01JG", "cancel 01JG -cluster production"],
@@ -571,7 +573,8 @@ export const BATCH_COMMANDS = {
       "This command is for batches only. To pause a schedule, use `gcheck schedule pause`.",
     exitCodes: {
       0: "The roll-out is paused.",
-      2: "There is no such roll-out, or it has no stage left to start.",
+      2: "The command line is invalid, there is no such roll-out, or the roll-out " +
+        "has no stage left to start.",
       4: "The daemon is unreachable, or the daemon through which the batch was sent is " +
         "unreachable.",
     },
@@ -587,7 +590,12 @@ export const BATCH_COMMANDS = {
       "already run the batch do not run it again. The failures that stopped the roll-out no " +
       "longer count towards its -max-failures. The command waits for the roll-out to end, and " +
       "then shows the results of all its members.",
-    exitCodes: BATCH_EXIT_CODES,
+    exitCodes: {
+      ...BATCH_EXIT_CODES,
+      0: "The batch succeeded on all members. With -no-wait, the roll-out was resumed.",
+      2: "The command line is invalid, there is no such roll-out, or the roll-out " +
+        "cannot be resumed, for example because it was cancelled.",
+    },
     examples: ["resume 01JG", "resume 01JG -no-wait"],
     argument: "ID",
     completes: "batches",

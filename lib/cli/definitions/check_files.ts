@@ -53,7 +53,7 @@ export const CHECK_FILE_COMMANDS = {
       "them with -file instead.",
     exitCodes: {
       0: "All files are valid.",
-      2: "A file is invalid.",
+      2: "The command line or a file is invalid.",
     },
     examples: ["validate web.yaml", "validate fleet.yaml db.yaml"],
     argument: "[FILE…]",
@@ -69,7 +69,7 @@ export const CHECK_FILE_COMMANDS = {
       "out a check file before you send it to the cluster.",
     exitCodes: {
       0: "All checks passed.",
-      1: "A check failed or had an error.",
+      1: "A check had a failure, a warning or an error.",
       2: "The command line or the file is invalid.",
     },
     examples: ["local-check web.yaml", "local-check web.yaml -retry-timeout 1m -output junit"],

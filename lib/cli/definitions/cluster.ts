@@ -173,7 +173,8 @@ export const CLUSTER_COMMANDS = {
     exitCodes: {
       0: "The service is running.",
       1: "The service did not start. The files that the command wrote were removed again.",
-      2: "The command line is invalid. Nothing was changed.",
+      2: "The command line is invalid, you are not root, the host has no systemd, " +
+        "or the host is already configured differently. Nothing was changed.",
     },
     examples: [
       "init -cluster-name production -tags role=web",
@@ -202,9 +203,11 @@ export const CLUSTER_COMMANDS = {
   }),
   "join-token": defineCommand({
     brief: "print a join token",
-    summary: "print the secret token that gcheck join needs to add a host to this cluster",
-    details: "The token contains the addresses of some members, and the name, label, id and keys " +
-      "of the cluster. Keep it secret, because anyone who has it can run commands on all members.",
+    summary: "print the confidential token that gcheck join needs to add a host to this " +
+      "cluster",
+    details: "The token contains the addresses of some members, and the name, label, id " +
+      "and keys of the cluster. Protect it like a password, because anyone who has it can " +
+      "run commands on all members.",
     exitCodes: {
       0: "The token was printed.",
       2: "The configuration of this host has no cluster key, or cannot be read.",
@@ -229,7 +232,8 @@ export const CLUSTER_COMMANDS = {
     exitCodes: {
       0: "The host has joined.",
       1: "The host has not joined. The files that the command wrote were removed again.",
-      2: "The command line or the token is invalid. Nothing was changed.",
+      2: "The command line or the token is invalid, you are not root, the host has " +
+        "no systemd, or the host is already configured differently. Nothing was changed.",
     },
     examples: ["join -tags role=db < token", "join -node-name worker-7 -ephemeral < token"],
     argumentRefusal: "join takes no argument: it reads the token from stdin",

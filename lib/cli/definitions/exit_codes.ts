@@ -16,17 +16,21 @@ export const NO_DAEMON =
 /** The exit codes of a command that sends a batch or shows its results. */
 export const BATCH_EXIT_CODES = {
   0: "The batch succeeded on all members.",
-  1: "The batch failed on a member, or was stopped or cancelled before all members had run it.",
-  2: "The command line or a file is invalid. Nothing was sent.",
-  3: "A member appears to be down, or did not report its result in time.",
+  1: "The batch failed on a member, a member refused it, or it was stopped or " +
+    "cancelled before all members had run it.",
+  2: "The command line or a file is invalid, or no member matches your " +
+    "selection. Nothing was sent.",
+  3: "A member appears to be down, or did not report its result in time. The " +
+    "code is 3 even if another member has failed.",
   4: NO_DAEMON,
 } as const;
 
 /** The exit codes of a command whose change is stored on all members, such as a silence. */
 export const CHANGE_EXIT_CODES = {
   0: "All members have received the change.",
-  1: "A member refused the change.",
-  2: "The command line is invalid. Nothing was sent.",
+  1: "A member refused the change, or already has a newer change.",
+  2: "The command line is invalid, or names something that does not exist. " +
+    "Nothing was sent.",
   3: "A member is unreachable, or its gossipcheck version is too old for the change.",
   4: NO_DAEMON,
 } as const;

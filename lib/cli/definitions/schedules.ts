@@ -203,9 +203,14 @@ export const SCHEDULE_COMMANDS = {
       "the repairs, use `gcheck silence add -hold repairs` instead.",
     exitCodes: {
       ...CHANGE_EXIT_CODES,
-      1: "A member refused the change, a stage failed, an export does not match the schedules " +
-        "exactly, or you answered no when `pause` asked for confirmation.",
-      2: "The command line or a file is invalid. Nothing was sent.",
+      1: "A member refused the change or already has a newer change, a stage " +
+        "failed, an export does not match the schedules exactly, or you answered no when " +
+        "`pause` asked for confirmation. With -wait, the code is also 1 if a check still " +
+        "fails.",
+      2: "The command line or a file is invalid, or there is no such schedule. " +
+        "Nothing was sent.",
+      3: "A member is unreachable, or its gossipcheck version is too old for the " +
+        "change. With -wait, the code is also 3 if a member has not reported a result.",
     },
     examples: [
       "schedule add web -file web.yaml -every 1m",
@@ -263,9 +268,12 @@ export const SCHEDULE_COMMANDS = {
       "command is interrupted, run it again to continue.",
     exitCodes: {
       ...CHANGE_EXIT_CODES,
-      1: "A member refused the change, or a stage failed. With `-dry-run -strict`, something " +
-        "would change.",
+      1: "A member refused the change or already has a newer change, or a stage " +
+        "failed. With -wait, the code is also 1 if a check still fails. With `-dry-run " +
+        "-strict`, it is 1 if something would change.",
       2: "The command line or a file is invalid. Nothing was sent.",
+      3: "A member is unreachable, or its gossipcheck version is too old for the " +
+        "change. With -wait, the code is also 3 if a member has not reported a result.",
     },
     examples: ["apply fleet.yaml -dry-run", "apply fleet.yaml -prune -batch-size 1,50%"],
     argument: "FILE",

@@ -38,6 +38,7 @@ export const SECRET_COMMANDS = {
     exitCodes: {
       ...CHANGE_EXIT_CODES,
       0: "All targeted members have received the change.",
+      1: "A member refused the change, could not store the value, or already has a newer change.",
     },
     examples: [
       "secret set db -target role=web",

@@ -269,9 +269,10 @@ export const SHARED_FLAGS = {
     value: durationOrNever({ least: 1_000, most: BATCH_EXPIRES_MAX_MS }),
     unset: `${formatDuration(ROLLOUT_EXPIRES_DEFAULT_MS)} for a roll-out, and otherwise ` +
       `${formatDuration(ACTIONS_EXPIRE_DEFAULT_MS)}`,
-    meaning: "How long the batch stays valid after you send it. A member that is down still runs " +
-      "the batch if it comes back within this time. A new member that joins within this time " +
-      "also runs the batch. After this time, no member starts the batch.",
+    meaning: "How long the batch stays valid after you send it. A member that is down " +
+      "still runs the batch if it comes back within this time. A new member that joins " +
+      "within this time also runs the batch, except in a roll-out or with -limit. After " +
+      "this time, no member starts the batch.",
   },
   sign: {
     field: "signKeyFile",
@@ -342,14 +343,15 @@ export const SHARED_FLAGS = {
     field: "healthy",
     value: anyText("SCHEDULE,…"),
     unset: "none",
-    meaning: "Use this schedule as the health check of the roll-out. Without -batch-size, the " +
-      "members are then changed one at a time.\n" +
+    meaning: "Use this schedule as the health check of the roll-out. Without " +
+      "-batch-size, the members are then changed one at a time.\n" +
       "- Members that are already unhealthy are changed first.\n" +
-      "- After its change, a member must pass a new run of the schedule before the next stage " +
-      "starts.\n" +
-      "- The roll-out stops if a changed member becomes unhealthy.\n" +
-      "- The roll-out also stops before a stage that would take the last healthy member out of " +
-      "service. This rule does not apply if you have selected only one member.\n" +
+      "- After its change, a member must pass a new run of the schedule before the next " +
+      "stage starts.\n" +
+      "- A changed member that becomes unhealthy counts as failed, which by default stops " +
+      "the roll-out.\n" +
+      "- The roll-out also stops before a stage that would take the last healthy member " +
+      "out of service. This rule does not apply if you have selected only one member.\n" +
       "- If you name several schedules, each member must pass the schedules that run on it.",
   },
   "healthy-timeout": {

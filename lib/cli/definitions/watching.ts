@@ -29,8 +29,9 @@ export const WATCH_COMMANDS = {
       0: "All checks pass on all members.",
       1: "A check does not pass.",
       2: "The command line is invalid, or there is no schedule or check with that name.",
-      3: "A member's results are missing or out of date, a member is still out of the load " +
-        "balancer after a failed change, or the cluster has no schedules.",
+      3: "A member's results are missing or out of date, a member is still out of " +
+        "the load balancer after a failed change, or no schedule applies to the selected " +
+        "members.",
       4: NO_DAEMON,
     },
     examples: ["status", "status web/nginx", "status web -watch"],
