@@ -57,8 +57,7 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
     }),
     status: optional(
       MATCHER,
-      "Expected exit code. Default: 0. With `plugin`, the plugin's exit codes apply " +
-        "instead.",
+      "Expected exit code. Default: 0. With `plugin`, this field has no default.",
     ),
     stdout: optional(
       LINES_MATCHER,

@@ -105,7 +105,8 @@ export const SERVICE: CheckType = defineCheckType({
     masked: optional(
       BOOLEAN,
       "Whether the service must be masked, so that nothing can start it. A temporary " +
-        "mask, which ends at the next reboot, does not count as masked. Requires systemd.",
+        "mask, which ends at the next reboot, fails the check with both true and false. " +
+        "Requires systemd.",
     ),
     runlevels: optional(
       LIST_MATCHER,
