@@ -4,10 +4,10 @@
  *
  * Invariants:
  * - After startup, a daemon accepts no named token until it has synchronized that map with another member, or
- *   `CATCH_UP_MS` has passed. A daemon without members and peers does not wait.
+ *   `CATCH_UP_MS` has passed. It does not wait if it has no stored tokens, or knows no members and no peers.
  * - Nodes store only the verifier of a named token, never its secret.
- * - When a token is revoked or expires, or its signer is no longer trusted, `Caller.revoked` aborts, which
- *   ends its connections and sessions.
+ * - When a token is revoked or expires, or its signer is no longer trusted, `Caller.revoked` aborts. That
+ *   ends the token's sessions and open requests, except `put_entry`, which may be the revocation itself.
  * - An older daemon never accepts a token whose restrictions it cannot enforce (`token_entry.ts`).
  * @module
  */

@@ -4,7 +4,8 @@
  * Invariants:
  * - No request is read before the handshake is complete. The token itself is never sent.
  * - The number of connections is limited. At the limit, the oldest unauthenticated connection is closed.
- * - Every step has a deadline, so a client that neither sends nor reads occupies a slot only briefly.
+ * - The handshake, the sending of each reply and an idle connection have deadlines. So a client that has no
+ *   open request, or does not read its replies, occupies a slot only briefly.
  * - Requests that wait for results have their own limit, so they cannot block short requests.
  * @module
  */

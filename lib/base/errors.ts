@@ -2,7 +2,8 @@
  * The error classes of the project, and the exit codes that they lead to.
  *
  * Invariants:
- * - Code decides by the class, the `code` or the `kind` of an error, never by its message.
+ * - Code decides by the class, the `code` or the `kind` of an error, not by its message. The exceptions are
+ *   errors that have no usable code: those of Deno, SQLite and older daemons.
  * - A message is one line: what failed, the value, what was expected, what to do.
  * - Scripts rely on the exit codes, so their meanings must not change.
  * @module

@@ -3,8 +3,8 @@
  * ends the command, and a second one ends the program at once with exit code 130.
  *
  * Invariants:
- * - A command is described only by its entry in `definitions/`. Parsing, help, completion, the reference
- *   and the permissions of the process are derived from that entry.
+ * - A command is described by its entry in `definitions/`. Parsing, help, completion, the reference and the
+ *   permissions that the process keeps are derived from that entry.
  * - Commands get the daemon, the terminal, the clock and the user's files through `CommandContext`, so
  *   that tests can replace them. Only `init`, `join`, `join-token` and `leave` also use the host directly.
  * - The process gives up the permissions to write files and start processes as soon as it no longer needs

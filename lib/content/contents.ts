@@ -7,11 +7,13 @@
  * node still knows the content, and pulls and relays it again if the roll-out is resumed.
  *
  * Invariants:
- * - A node stores and serves only pieces of contents that an accepted batch or schedule refers to. It also
- *   stores, for a limited time, the pieces that its own client has uploaded.
+ * - A node stores and serves only pieces of contents that an accepted batch or schedule refers to. For a
+ *   limited time, it also keeps a content that it has just used, and the pieces that its own client has
+ *   uploaded.
  * - A piece is verified against its digest before it is stored.
- * - Three members, the _holders_, each store a complete replica of a schedule's content.
- * - On other members, a full store evicts the least recently used content.
+ * - Up to three members, the _holders_, each store a complete replica of a schedule's content.
+ * - A full store evicts the least recently used content. It never evicts a content for which this node is a
+ *   holder, or that was used within `IN_USE_MS`.
  * - The store stays within its size limit, and leaves a reserve of its file system free.
  * @module
  */

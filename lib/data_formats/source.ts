@@ -6,7 +6,8 @@
  * - Every node has its offset, so an error can give a line and a column in every format.
  * - A number retains its spelling (`written`) if printing its value would give a different string.
  * - Size and nesting depth are limited. A file over a limit raises `CheckFileError`, never a stack overflow.
- * - The encoding is never guessed: a file that is not UTF-8, UTF-16 or UTF-32 is refused.
+ * - A legacy encoding such as Latin-1 is never guessed: a file that is not UTF-8, UTF-16 or UTF-32 is
+ *   refused.
  * @module
  */
 import type { FieldValue } from "../model/check.ts";

@@ -2,7 +2,8 @@
  * Clocks, random numbers and timers on Deno. This folder implements the interfaces of `lib/runtime`.
  *
  * Invariants:
- * - This is the only folder in `lib` that uses the `Deno` global. The lint enforces that.
+ * - Apart from tests and benchmarks, only this folder in `lib` uses the `Deno` global. The lint enforces
+ *   that.
  * - The code works on both Deno 2.6.8 and 2.9.6. A workaround for one version names it in a comment.
  * - Permissions that are needed only during startup are revoked afterwards (`startup/permissions.ts`). Code
  *   that needs the C library or the environment must get it before that.

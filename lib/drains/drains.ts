@@ -6,7 +6,8 @@
  * Invariants:
  * - A member is drained durably before its change starts, so a later session continues the drain.
  * - Only one roll-out or schedule at a time drains a member (`service_guard.ts`).
- * - A member whose change has failed stays drained, and alerts (`states.ts`).
+ * - If a change fails and may have modified the host, the member stays drained, and alerts. If nothing was
+ *   modified, the member returns to its earlier state (`states.ts`).
  * - A drain suppresses alerts only during the change, and only for a time limit that the member states. Each
  *   node measures that time itself, so a member that hangs or dies during its change still raises an alert.
  * @module

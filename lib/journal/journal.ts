@@ -7,8 +7,9 @@
  * - A batch runs at most once. An action starts only after the record of its start is durable, and an
  *   interrupted action is reported, never repeated.
  * - `done` is called asynchronously and in order, and reports success only for a durable record.
- * - Records of how started work has ended are essential: they are written even if the disk is full.
- * - Retention is measured in the node's running time, so a jump of the wall clock deletes nothing.
+ * - Records of how started work has ended are essential: on a full disk, they are written to reserved space.
+ * - Retention is measured in the node's running time, so a jump of the wall clock deletes no results. The age
+ *   of a restored batch does depend on the wall clock, so such a jump can expire it (`restore.ts`).
  * - The state of every earlier release can be opened. A change of layout needs a step in
  *   `migrations/migrate.ts`, and a released step never changes.
  * @module

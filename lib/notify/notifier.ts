@@ -8,9 +8,10 @@
  * - Delivery is at least once: when in doubt, a sender prefers a duplicate to a lost notification.
  * - An incident is closed only when its end is proven (`observe/proofs.ts`), and never because data is
  *   missing.
- * - Each receiver has at most three senders, and other nodes do not read the status for it. A node without
- *   receivers or a heartbeat sets no timer.
- * - Reasons pass through `withoutContent`, so notifications do not quote the content of managed files.
+ * - Each receiver has at most three senders, and other nodes do not read the status for it. During a
+ *   partition, each side may have its own three. A node without receivers or a heartbeat sets no timer.
+ * - Reasons pass through `withoutContent`, which removes what they quote from managed files. An alert may
+ *   still quote one line of a failed service's output (`errorLine`).
  * - The heartbeat is not called while the cluster cannot alert, for example because a receiver is down.
  * @module
  */

@@ -13,11 +13,13 @@
  * Invariants:
  * - An action starts only after its start is in the audit log and durable in the journal, if the run has
  *   them.
- * - An action runs at most once. After a crash it is awaited or reported as interrupted, never restarted.
- * - Only the mode `repair` runs actions and built-in repairs.
+ * - An action runs at most once in a run. After a crash it is awaited or reported as interrupted, and that
+ *   run never restarts it. A later run may run it again.
+ * - Only the mode `repair` runs actions and built-in repairs. A dry run may refresh the package index.
  * - Locks are taken in one fixed order (`claims.ts`).
  * - Every result and audit entry passes the run's redactor before it is stored or leaves the member.
- * - An invalid or forbidden check gets the outcome `error`, and does not abort the run.
+ * - An invalid check, or one whose probe the policy forbids, gets the outcome `error`, and does not abort the
+ *   run. If only the action is forbidden, the probe runs and the action is `refused`.
  * @module
  */
 import { join } from "@std/path";

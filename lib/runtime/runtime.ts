@@ -7,7 +7,7 @@
  *   `tests/support/` in virtual time.
  * - This folder does no I/O of its own.
  * - Timeouts and intervals use `Clock.nowMs`, which is monotonic. `Clock.wallMs` may jump in either
- *   direction.
+ *   direction. It is used for output, calendar times, and limits that must apply across restarts or nodes.
  * - Each method raises or rejects only with the errors that its comment names.
  * @module
  */

@@ -3,7 +3,8 @@
  * (arbiter) for some.
  *
  * Invariants:
- * - A node runs its checks without any other member, even during a partition. Only repairs may have to wait.
+ * - A node runs its checks without any other member, even during a partition. Only repairs, and checks that
+ *   need a secret or an artifact that the node lacks, may have to wait or fail.
  * - Runs may overlap, but each check is repaired by at most one run at a time (`runs.ts`).
  * - With `-max-repairing` or `-max-failures`, a repair starts only under a lease from a majority of the
  *   arbiters, and that lease covers the repair's timeouts (`lease_calls.ts`).

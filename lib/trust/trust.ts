@@ -6,8 +6,8 @@
  * - With trusted keys, a batch is accepted only if one of them has signed it, and the signature is currently
  *   valid. A refused batch is neither run nor forwarded.
  * - If the node keeps an audit log, a batch that cannot be recorded there does not run.
- * - A node that is reachable from the network without a cluster key runs no actions from other nodes, unless
- *   `-insecure` is given.
+ * - A node that is reachable from the network and accepts unencrypted traffic runs no actions from other
+ *   nodes, unless `-insecure` is given.
  * - If the trusted keys cannot be reloaded, the previous keys stay in effect.
  * - Errors about a key or token file name the file, and never quote its content.
  * @module

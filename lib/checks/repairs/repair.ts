@@ -5,8 +5,9 @@
  *
  * Invariants:
  * - `look` changes nothing, and `plan` does no I/O. A dry run and a real run use the same two functions.
- * - A repair that would do harm raises `RepairRefusal` while it is planned, before anything is changed. Only
- *   steps that revoke access still run (`revokeFirst`).
+ * - If the plan shows that a repair would do harm, `RepairRefusal` is raised before any operation runs. Only
+ *   steps that revoke access still run (`revokeFirst`). The package manager's resolver and a file's
+ *   `validate` command can refuse later, while their operation runs.
  * - Scripts are fixed texts. A check's values reach them only as quoted arguments or on stdin.
  * - Operations run in order, and the first failure ends the repair.
  * - `lines` depends only on the check's fields. Policies match these lines, so their form must not change.

@@ -4,9 +4,11 @@
  * Invariants:
  * - A check contains only placeholders on its way through the pipeline, so the policy, the audit log and the
  *   journal never see a value.
- * - Only the probe and the action get the values (`Revealed.real`), and everything that they return is
- *   redacted.
- * - A secret that has changed, or whose file cannot be read any more, is still redacted.
+ * - Only the validation, the probe, the repair and the action get the values (`Revealed.real`), and
+ *   everything that they return is redacted. Very short values are not redacted: see `NAMED_LEAST_LENGTH` and
+ *   `OTHER_LEAST_LENGTH`.
+ * - A secret whose file has become unreadable is still redacted. So are the latest earlier values of a secret
+ *   that has changed (`keepLatestValues`).
  * - A confined check cannot use secrets, and other checks' secrets are not searched for in its results, since
  *   it could guess them from what is redacted.
  * - With secrets, `fingerprint` is a keyed hash or has only placeholders, so it can be stored.

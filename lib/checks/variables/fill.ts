@@ -5,8 +5,9 @@
  * Invariants:
  * - A variable's value is never expanded again: braces in it are escaped before the text is sent to the
  *   nodes.
- * - A value is quoted or encoded for its context (shell, URL, request body), or refused if that is
- *   impossible.
+ * - In a shell command, a value is quoted, or refused if that is impossible. In a URL, it is percent-encoded
+ *   where its position requires that (`url_text.ts`). In a request body, it stays unchanged, and is refused
+ *   if it would break the body (`body_text.ts`).
  * - A secret is always literal in a pattern, a regular expression or a path.
  * - The client does not fill in secrets. It passes on only their names.
  * @module

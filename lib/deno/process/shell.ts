@@ -2,10 +2,12 @@
  * Runs the commands of actions with `/bin/sh`. Needs `--allow-run=/bin/sh`.
  *
  * Invariants:
- * - An action runs in its own session, and every process that it starts has its mark.
- * - A timeout or an abort ends all these processes. Any that survive are named in the result.
+ * - An action runs in its own session, and the processes that it starts inherit its mark.
+ *   `marked_processes.ts` explains how processes are found that have lost the mark, as under `sudo`.
+ * - A timeout or an abort ends all these processes. The result reports any survivor that can be detected.
  * - After a normal exit, background processes keep running, and never get SIGPIPE from their output.
- * - The command appears in no process list.
+ * - The shell's arguments do not contain the command. Process lists still show the arguments of the programs
+ *   that the command starts.
  * - Output is read continuously, so an action never blocks on it, but only a limited amount is kept.
  * @module
  */

@@ -2,7 +2,8 @@
  * Loads a Goss file and the files that it includes, and translates them to checks.
  *
  * Invariants:
- * - A file that Goss refuses is refused here too.
+ * - As in Goss, a file is refused if it has an error in its template or its YAML, an unknown attribute, a
+ *   duplicate resource, or a `gossfile` that matches no file.
  * - A resource that cannot be checked becomes a check of the type `invalid`, so the other resources still
  *   run. With `isStrict`, it is an error of the file instead.
  * - Errors have their positions in the Goss file as it was written, before its template was rendered.

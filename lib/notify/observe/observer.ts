@@ -2,10 +2,12 @@
  * Reads the status for this node's senders, and recomputes the alerts only if the status has changed.
  *
  * Invariants:
- * - `observe` returns the same object while nothing relevant changes. Later steps cache by object identity.
+ * - `observe` returns the same object while nothing relevant changes, for up to `KEPT_MS`. Later steps cache
+ *   by object identity.
  * - If no collector responds, there is no observation, so no incident is opened or closed.
  * - A suppressed incident stays in its alert's `held` list, so suppression never looks like a recovery.
- * - An incident ends only through `Proofs`. A missing result or member proves nothing.
+ * - An incident ends only through `Proofs`. A missing result proves nothing. A missing member ends its
+ *   incidents only if it is known to be forgotten.
  * @module
  */
 import { BoundedMap } from "../../base/bounded_map.ts";

@@ -6,7 +6,8 @@
  * - Every attempt has a deadline, and ends when the node stops.
  * - An HTTP error names the server, but not the path, token or header values, which may be secrets. Redirects
  *   are not followed.
- * - `isUnsent` is set only if the message has certainly not arrived.
+ * - `isUnsent` is set only if the message was not sent completely, or the receiver has rejected it. Every
+ *   HTTP status other than 2xx, 500, 502 and 504 counts as a rejection.
  * @module
  */
 import { endText } from "../../model/check.ts";

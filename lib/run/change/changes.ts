@@ -5,7 +5,8 @@
  * - A service's change is recorded durably before it writes a file or restarts a service.
  * - A service's change that was not verified before a crash is rolled back by the next session.
  * - A rollback outlives its run and the daemon's session. Each step is retried until it succeeds, or until a
- *   newer change of the same files is verified.
+ *   newer change of the same files is verified. If somebody has edited a file since the change, the rollback
+ *   may end without restoring the files (`restoreFiles`).
  * - A rollback continues even if its record cannot be stored, so every step must be safe to repeat.
  * - The saved copies of the old files are deleted only after the end of the change is durable.
  * @module

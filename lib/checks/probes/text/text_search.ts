@@ -2,7 +2,8 @@
  * Searches a file of any size for strings and matching lines.
  *
  * Invariants:
- * - Memory use does not grow with the size of the file. A line that is longer than 4 MiB is an error.
+ * - Memory use does not grow with the size of the file. In a search for lines, a line that is longer than 4
+ *   MiB is an error.
  * - The time is linear in the size of the file, and reading stops as soon as the result is known.
  * - Searching goes through `Host.pace` or `Host.compute`, so it does not block the event loop.
  * @module

@@ -3,9 +3,10 @@
  *
  * Invariants:
  * - It never formats a device.
- * - /etc/fstab is written after the mount or remount has succeeded, so a repair does not add an entry that
- *   `mount` rejects.
- * - It never replaces one mount with another, and never unmounts a system directory.
+ * - If a mount or remount is needed, /etc/fstab is written only after it has succeeded. So a repair does not
+ *   add an entry that `mount` has just rejected.
+ * - It never replaces one mount with another. It unmounts no system directory except /media, /mnt, /srv and
+ *   /opt.
  * @module
  */
 import { resolve } from "@std/path";

@@ -2,7 +2,8 @@
  * The repair of `user`, with the tools of shadow-utils.
  *
  * Invariants:
- * - Steps that revoke access run first, even if the rest of the repair is refused.
+ * - Steps that revoke access run first, even if the rest of the repair is refused. But if one of these steps
+ *   is itself refused, such as locking root, nothing runs.
  * - Root and the daemon's own user are never removed, locked or renumbered.
  * - Only accounts in /etc/passwd are changed, never those of a directory service.
  * - A password hash is passed on stdin, so it appears in no command line and not in the audit log.

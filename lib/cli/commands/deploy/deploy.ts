@@ -3,14 +3,15 @@
  * what fails.
  *
  * Invariants:
- * - No schedule or secret is changed before the plan has been made and, on a terminal, confirmed.
+ * - No schedule or secret is changed before the plan has been made. On a terminal without `-yes`, the user
+ *   must also confirm the plan.
  * - Schedules are deployed in the order of the file. After a failure, no later schedule is sent.
  * - Progress is stored only in the cluster, as the stage in a schedule's entry, so repeating an
  *   interrupted command continues it.
  * - If someone else changes the schedule meanwhile, `deploy` stops without overwriting that change or
  *   rolling it back (`Overtaken`).
- * - A changed secret is only staged at first. It becomes current only if all schedules of the file that
- *   use it stay deployed.
+ * - A secret's new value is only staged at first. It becomes current only if all schedules of the file that
+ *   use it stay deployed. If no member can compare the value with the current one, it is set at once.
  * - After any change, the result is `deployed` only if a new plan finds nothing left to do.
  * @module
  */

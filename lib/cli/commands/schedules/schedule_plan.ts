@@ -4,8 +4,8 @@
  *
  * Invariants:
  * - Making a `Plan` writes nothing, and with `-dry-run`, `writePlan` writes nothing either.
- * - A schedule is one replicated entry, which contains its current version, its previous version and any
- *   stage. Each step of a roll-out is a single write of that entry.
+ * - A schedule is one replicated entry, which contains its current version, any stage, and its previous
+ *   version if that fits. Each step of a roll-out is a single write of that entry.
  * - Sending an identical schedule creates no new version, unless something else in its entry must change,
  *   such as its signature or the versions of its secrets.
  * - Without `-arbiters`, a change keeps the schedule's voters (`schedule_arbiters.ts`).
