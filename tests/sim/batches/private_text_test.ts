@@ -58,7 +58,7 @@ Deno.test("a path that has held a secret shows no text until it is replaced with
   await check(n0, { ...MANAGED, content: "public\n" });
   await check(n0, { ...MANAGED, content: "later\n" });
   const { stdout } = await n0.gcheck("history -diff");
-  assertEquals(stdout.match(/since it is secret/g)?.length, 2);
+  assertEquals(stdout.match(/because it is secret/g)?.length, 2);
   assertStringIncludes(stdout, "-public");
   assert(!(stdout + n0.dumpState()).includes(OLD));
 });

@@ -100,7 +100,7 @@ Deno.test("a cluster can be given the id that it has learned, and no other", asy
   await assertRejects(
     () => start(second, PRODUCTION, [first]),
     UsageError,
-    `of cluster ${clusterId}`,
+    `belongs to cluster ${clusterId}`,
   );
   await start(second, { key, clusterId }, [first]);
   await world.pass(5_000);
