@@ -84,7 +84,7 @@ Deno.test("a schedule is added, repairs, halts, survives restarts, and is remove
 
     await t.step("a member that was down learns of a removal, and keeps the rest", async () => {
       await cluster.node(2).kill();
-      assertStringIncludes(await schedule(cluster.origin, "remove bad", 3), "n02: unreached");
+      assertStringIncludes(await schedule(cluster.origin, "remove bad", 3), "n02: unreachable");
       Deno.removeSync(cluster.path("motd-n02"));
       const node = await cluster.restart(2);
       await logged(node, "schedule_changed", { change: "removed" });
