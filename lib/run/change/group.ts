@@ -219,7 +219,7 @@ class GroupChange {
       }
       refusals.push(findObstacle(task));
       try {
-        services.push(await readService(task, verbs));
+        services.push(await readService(task, verbs, { waitsForStart: true }));
       } catch (error) {
         return withOther(task, `cannot take part: ${messageOf(error)}`);
       }
@@ -315,7 +315,9 @@ class GroupChange {
    * yet, so that this change starts them.
    */
   async #readAgain({ task, verbs }: ChangedService): Promise<ChangedService> {
-    const service = await readService(task, verbs);
+    // The baseline of the verification is already recorded. If the service is starting, its checks have
+    // failed in that baseline, and so could not detect a bad change.
+    const service = await readService(task, verbs, { waitsForStart: false });
     const owed = this.#listUnended().flatMap(({ record }) => record.restarts)
       .flatMap(({ unit, dependents = [] }) => unit === service.unit ? dependents : []);
     return { ...service, dependents: [...new Set([...service.dependents, ...owed])] };

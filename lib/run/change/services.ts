@@ -34,12 +34,13 @@ export function findServiceTraits(check: Check): ServiceTraits | undefined {
 }
 
 /**
- * Reads the state of a service. If the service is starting, waits for that up to the timeout of its
- * check. Rejects with `HostError` if the service cannot take part in a change now.
+ * Reads the state of a service. Rejects with `HostError` if it cannot be a part of a change now, for example
+ * because it is starting. With `waitsForStart`, it first waits for that start, up to the timeout of the check.
  */
 export async function readService(
   task: Task,
   verbs: ChangedService["verbs"],
+  { waitsForStart }: { readonly waitsForStart: boolean },
 ): Promise<ChangedService> {
   const { name } = findServiceTraits(task.revealed.real)!;
   const { clock, timers, units } = task.pipeline;
@@ -47,7 +48,7 @@ export async function readService(
   for (;;) {
     const before = await units.ask((context) => readUnitBefore(name, [...verbs.values()], context));
     if (!before.isStarting) return { ...before, task, verbs, runsOnce: isRunOnce(task, before) };
-    if (task.stopping.aborted || clock.nowMs() >= untilMs) {
+    if (!waitsForStart || task.stopping.aborted || clock.nowMs() >= untilMs) {
       throw new HostError(`${before.unit} is still starting`);
     }
     await pause(START_POLL_MS, timers, task.stopping);

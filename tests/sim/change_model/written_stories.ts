@@ -21,6 +21,13 @@ export const WRITTEN_STORIES: Readonly<Record<string, Partial<Story> & Pick<Stor
       disturbances: [{ kind: "maintenance", at: "validate", forMs: 90_000 }],
     }],
   },
+  "a restart by hand just before a bad change does not hide its failure": {
+    rounds: [{
+      part: "conf",
+      effect: "sick",
+      disturbances: [{ kind: "edit and restart", at: "sent", afterMs: 100 }],
+    }],
+  },
   "a file that validate refuses is rolled back, and its lines stay private": {
     rounds: [{ part: "private", effect: "refused" }],
   },
