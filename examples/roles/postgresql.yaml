@@ -83,13 +83,6 @@ postgresql has accepted its settings:
   retry: { attempts: 3 }
   depends_on: postgresql runs
 
-"postgresql_listen lets {{item}} connect to {{vars.name}}":
-  for: "{{vars.clients}}"
-  type: matching
-  content: "{{vars.postgresql_listen}}"
-  matches: { not: localhost }
-  severity: warning
-
 "{{vars.name}} can log in":
   type: command
   command: [psql, -Xw, --host=127.0.0.1, "--username={{vars.name}}", --command=SELECT 1]

@@ -232,7 +232,5 @@ containerTest("PostgreSQL has two databases with their logins", async (host) => 
   assertEquals(withoutMask.code, 1, withoutMask.printed);
   assertMatch(withoutMask.printed, /pg_hba.conf, line \d+: invalid IP mask/);
   await host.sh("! grep 192.0.2.5 /etc/postgresql/*/main/pg_hba.conf");
-
-  const local = await run(host, "postgresql", [{ ...uses[0], postgresql_listen: "localhost" }]);
-  assertEquals(local.ends.warning, ["postgresql_listen lets 192.0.2.0/24 connect to shop"]);
+  assertEquals(await query("shop", odd, "SHOW listen_addresses"), "*");
 }, BARE);
