@@ -87,7 +87,8 @@ function noticesIn(line: string, sender: string | undefined): Notice[] {
   const state = isOver
     ? "resolved"
     : STATES.find((each) => label.endsWith(each.toUpperCase())) ?? "firing";
-  const nodes = isOver ? [] : namesIn(line);
+  // The reason of a blocked repair lists the arbiters, but the alert is not about them.
+  const nodes = isOver ? [] : namesIn(line.replaceAll(/no majority of the arbiters \([^)]*/g, ""));
   const isEnded = label === "ENDED";
   return [{ atMs: Date.now(), receiver: "mail", sender, kind, about, state, isEnded, nodes }];
 }
