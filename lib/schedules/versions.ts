@@ -19,7 +19,7 @@ import {
   optional,
   row,
 } from "../base/msgpack_codec.ts";
-import { MEMBER } from "../model/schedule_codec.ts";
+import { MEMBER, TOKEN } from "../model/schedule_codec.ts";
 import { withStagedSettings } from "../model/schedule_settings.ts";
 import {
   decodeDefinition,
@@ -34,6 +34,8 @@ import {
 export interface StagedVersion {
   readonly definition: Definition;
   readonly nodes: readonly string[];
+  /** The id of the deployment that the stage belongs to. Its members can then undo their changes. */
+  readonly deployment?: string | undefined;
 }
 
 /** The value of an entry in `DEFINITIONS`. It has `present`, `stage` or both. */
@@ -68,6 +70,7 @@ const EXTENSION = optional(row<Extension>({
   stage: optional(row<StagedVersion>({
     definition: mapped(ENCODED, { read: decodeDefinition, write: encodeDefinition }),
     nodes: list(MEMBER),
+    deployment: optional(TOKEN),
   })),
   isRollback: optional(boolean),
   isFirst: optional(boolean),

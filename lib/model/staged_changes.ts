@@ -1,0 +1,36 @@
+/**
+ * What a member reports of the changes that it has made under the staged version of a schedule.
+ * @module
+ */
+
+/** A remark on one check, or on the whole schedule. */
+export interface CheckRemark {
+  readonly check?: string | undefined;
+  readonly reason: string;
+}
+
+/** A member's rollback of a staged version. */
+export interface StageRollback {
+  /** After `failed`, the member keeps the saved files and tries again. */
+  readonly state: "pending" | "done" | "failed";
+  /** The paths that have their old content or attributes again. */
+  readonly restored: readonly string[];
+  /** The paths that the staged version had added. */
+  readonly removed: readonly string[];
+  /** The changes that stay, such as a package or the effect of an action. */
+  readonly lasting: readonly CheckRemark[];
+  /** What could not be restored so far. */
+  readonly failures: readonly CheckRemark[];
+}
+
+/** The changes of one member under one staged schedule. */
+export interface StagedChanges {
+  /** The id of the deployment. */
+  readonly deployment: string;
+  /** The checks whose repairs or actions have started. */
+  readonly checks: readonly string[];
+  /** The units that the member has started, restarted or reloaded. */
+  readonly units: readonly string[];
+  /** Present once the stage has been withdrawn. */
+  readonly rollback?: StageRollback | undefined;
+}
