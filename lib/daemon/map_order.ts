@@ -29,6 +29,9 @@ export const MAP_ORDER: readonly string[] = [
   "schedule_ranked_controls",
   "schedule_controls",
   "schedule_marks",
+  // An abort comes before the stage that it withdraws, and a deployment before the versions that it orders.
+  "deployments",
+  "deployment_notes",
   "schedules",
   // This comes last. A node then has every schedule before it is asked to run one, and has all other entries
   // of a peer before it stops waiting for a forgotten member.

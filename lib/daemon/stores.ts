@@ -8,6 +8,7 @@ import { matchesTarget } from "../model/target.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
 import { Boot } from "../schedules/boot.ts";
 import { Catalog } from "../schedules/catalog.ts";
+import { DeploymentStore } from "../deployments/store.ts";
 import { Drains } from "../drains/drains.ts";
 import { Silences } from "../silences/silences.ts";
 import { authorRecord } from "../status/author.ts";
@@ -25,6 +26,7 @@ export class Stores {
   readonly drains: Drains;
   readonly tokens: Tokens;
   readonly secrets: DaemonSecrets;
+  readonly deployments: DeploymentStore;
   /** The definitions and controls of the schedules. */
   readonly catalog: Catalog;
   /** Whether the machine has finished booting. */
@@ -41,7 +43,8 @@ export class Stores {
     this.drains.onChange((member) => member === name && events.publish({ type: "holds_changed" }));
     this.tokens = openTokens(core);
     this.secrets = openSecrets(core);
-    this.catalog = new Catalog({ ...common, self: name });
+    this.deployments = new DeploymentStore(common);
+    this.catalog = new Catalog({ ...common, self: name, aborts: this.deployments });
     const timers = this.#bootTimers = new TimerSet(common.timers);
     this.boot = new Boot(
       { ...common, timers, host: runtime.host, bootId: runtime.machine?.bootId },

@@ -3,11 +3,13 @@
  * @module
  */
 import type { RunState } from "../status/fleet_model.ts";
-import type { ScheduleInfo } from "../status/schedule_model.ts";
+import { isStagedVersion, type ScheduleInfo } from "../status/schedule_model.ts";
 
 /** Whether a run is from before the rollback that restored the current version of its schedule. */
 export function isWithdrawn({ version }: RunState, info: ScheduleInfo | undefined): boolean {
-  return info?.isRollback === true && version.counter < info.version.counter;
+  return info?.isRollback === true &&
+    (version.counter < info.version.counter ||
+      version.counter === info.version.counter && isStagedVersion(version));
 }
 
 /**

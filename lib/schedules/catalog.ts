@@ -36,6 +36,7 @@ import {
   definitionForMember,
   type DefinitionVersions,
   sharedDefinition,
+  withoutStage,
 } from "./versions.ts";
 
 /** The newest version of a schedule with its state. Each change makes a new object. */
@@ -43,6 +44,7 @@ export interface Schedule {
   readonly name: string;
   /** The replicated entry of the definition. */
   readonly entry: Entry;
+  /** The versions in effect, without a stage that was withdrawn. */
   readonly versions: DefinitionVersions;
   /** The definition that this node runs if the schedule targets it. */
   readonly definition: Definition;
@@ -52,6 +54,8 @@ export interface Schedule {
   readonly sentRelease: string;
   /** Whether `definition` is the version that is being rolled out. */
   readonly isStaged: boolean;
+  /** Whether the entry has a stage that an abort has withdrawn. */
+  readonly isWithdrawn: boolean;
   /** The version that this node reports with its runs. */
   readonly version: ScheduleVersion;
   readonly timetable: Timetable;
@@ -74,6 +78,19 @@ export interface CatalogChange {
   readonly after: Schedule | undefined;
 }
 
+/** The aborts of deployments. An abort withdraws a stage without a new entry, which a daemon could not sign. */
+export interface StageAborts {
+  isRolledBack(deployment: string, schedule: string): boolean;
+  onChange(listener: () => void): void;
+}
+
+/** The stage of a deployment in a schedule's entry. */
+export interface DeploymentStage {
+  readonly deployment: string;
+  readonly nodes: readonly string[];
+  readonly isWithdrawn: boolean;
+}
+
 /** The schedules of one node. */
 export class Catalog {
   readonly #definitions: ReplicatedMap;
@@ -84,12 +101,20 @@ export class Catalog {
   readonly #log: Log;
   readonly #self: string;
   readonly #schedules = new Map<string, Schedule>();
+  readonly #aborts: StageAborts | undefined;
+  readonly #stages = new Map<string, DeploymentStage>();
   readonly #listeners: ((change: CatalogChange) => void)[] = [];
 
   /** Opens the maps. Raises `StoreError` and `WireError`. */
   constructor(
-    { replication, log, self }: { replication: Pick<Replication, "map">; log: Log; self: string },
+    { replication, log, self, aborts }: {
+      replication: Pick<Replication, "map">;
+      log: Log;
+      self: string;
+      aborts?: StageAborts;
+    },
   ) {
+    this.#aborts = aborts;
     this.#log = log;
     this.#self = self;
     const rules = (name: string, read: (value: Uint8Array) => unknown) => ({
@@ -124,6 +149,21 @@ export class Catalog {
     for (const map of [this.#halts, this.#controls, this.#renewals, this.#definitions]) {
       map.onChange(changed);
     }
+    aborts?.onChange(() => {
+      for (const name of [...this.#stages.keys()]) {
+        if (this.#hasNewAbort(name)) changed(this.entry(name)!, false);
+      }
+    });
+  }
+
+  /** Whether an abort has withdrawn a deployment's version of a schedule. */
+  isRolledBack(deployment: string, name: string): boolean {
+    return this.#aborts?.isRolledBack(deployment, name) ?? false;
+  }
+
+  /** The stage that a deployment has written into the entry of a schedule, even if it is withdrawn. */
+  findStage(name: string): DeploymentStage | undefined {
+    return this.#stages.get(name);
   }
 
   /** Calls back with each new entry of the maps, except for run requests. */
@@ -182,9 +222,12 @@ export class Catalog {
     const before = this.get(name);
     this.#schedules.delete(name);
     const value = entry?.value;
+    const isSame = before && before.entry.hash === entry?.hash && !this.#hasNewAbort(name);
+    if (!isSame) this.#stages.delete(name);
     if (entry === undefined || value === undefined) return;
     const problem = catchMessage(() => {
-      const own = before?.entry === entry ? before : this.#localView(entry, readVersions(value));
+      const own = isSame ? before : this.#localView(entry, readVersions(value));
+      if (own === undefined) return;
       const written = this.#controls.get(name);
       const control = currentControl(entry, written);
       const isForThisDefinition = written?.value &&
@@ -197,24 +240,45 @@ export class Catalog {
       const renewed = findRenewedMark(this.#renewals.get(name)?.value, own.definition.checks);
       const sentRelease = findSentRelease([own.definition.mark, renewed], this.#self);
       const state = { control, controlEntry, epoch, haltedBy, sentRelease };
-      this.#schedules.set(name, { ...own, name, entry, ...state });
+      this.#schedules.set(name, { ...own, name, ...state });
     });
     if (problem === undefined) return;
     const message = `cannot run a stored schedule: ${problem}`;
     this.#log.write("error", "schedule_unreadable", message, { schedule: name });
   }
 
+  /** Whether a stage was withdrawn since the schedule was built, or a commit has overruled that. */
+  #hasNewAbort(name: string): boolean {
+    const stage = this.#stages.get(name);
+    return stage !== undefined && stage.isWithdrawn !== this.isRolledBack(stage.deployment, name);
+  }
+
+  /** Undefined if the entry has only a withdrawn stage. */
   #localView(
-    { counter, hash }: Entry,
-    versions: DefinitionVersions,
-  ): Pick<Schedule, "versions" | "definition" | "isStaged" | "version" | "timetable"> {
+    entry: Entry,
+    stored: DefinitionVersions,
+  ):
+    | Pick<
+      Schedule,
+      "entry" | "versions" | "definition" | "isStaged" | "isWithdrawn" | "version" | "timetable"
+    >
+    | undefined {
+    const { key: name, counter, hash } = entry;
+    const { deployment, nodes = [] } = stored.stage ?? {};
+    const isWithdrawn = deployment !== undefined && this.isRolledBack(deployment, name);
+    if (deployment !== undefined) this.#stages.set(name, { deployment, nodes, isWithdrawn });
+    if (isWithdrawn && stored.present === undefined) return undefined;
+    const versions = isWithdrawn ? withoutStage(stored) : stored;
     const definition = definitionForMember(versions, this.#self) ?? sharedDefinition(versions);
     const isStaged = versions.stage?.nodes.includes(this.#self) ?? false;
     const version = isStaged ? stagedVersion({ counter, hash }) : { counter, hash };
     return {
+      // Runs compare entries by identity, so a copy ends the runs of the withdrawn version.
+      entry: isWithdrawn ? { ...entry } : entry,
       versions,
       definition,
       isStaged,
+      isWithdrawn,
       version,
       timetable: makeTimetable(definition.timing),
     };

@@ -142,6 +142,13 @@ export function definitionForMember(
   };
 }
 
+/** The versions after the rollback of a stage. */
+export function withoutStage(
+  { present, previous, previousNumber }: DefinitionVersions,
+): DefinitionVersions {
+  return { present, previous, previousNumber, isRollback: true };
+}
+
 /** Encodes the versions, and drops `previous` if it does not fit. Raises `UsageError`. */
 export function encodeVersions(versions: DefinitionVersions): Uint8Array {
   const encoded = encodeMessage(VERSIONS, versions);

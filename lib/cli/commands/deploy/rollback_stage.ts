@@ -19,7 +19,7 @@ import type { AddedFile, MemberGroup } from "./added_files.ts";
 import { type Backup, onlyOn, withState } from "./backups.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { listManagers } from "./reverting_checks.ts";
-import { hasRestartAction } from "./steps.ts";
+import { hasRestartAction } from "../../../checks/repairs/restarts.ts";
 
 /** The first step of a group's rollback. */
 export interface RollbackStage {

@@ -38,7 +38,8 @@ import { awaitConfirmed, type AwaitedVersion, Overtaken, requestRun } from "./me
 import { linesText, listNames } from "./plan_output.ts";
 import { runsAtOnce, type SchedulePreview } from "./preview.ts";
 import { groupByOldVersion, planRollbackStage, type RollbackStage } from "./rollback_stage.ts";
-import { hasRestartAction, isChange, isSilenced, listRestarted } from "./steps.ts";
+import { hasRestartAction, listRestarted } from "../../../checks/repairs/restarts.ts";
+import { isChange, isSilenced } from "./steps.ts";
 import { watchMembers } from "./watch.ts";
 
 /** Whether a change has a definition that no member has passed yet. */

@@ -3,9 +3,9 @@
  * @module
  */
 import { hiddenCheck } from "../../../checks/fields/private_fields.ts";
-import { checkType } from "../../../checks/registry.ts";
-import { actionText, followingAction } from "../../../checks/repairs/traits.ts";
-import { findChangeGroups, findWaiting } from "../../../model/change_groups.ts";
+import { findServiceTraits, listRestarted } from "../../../checks/repairs/restarts.ts";
+import { actionText } from "../../../checks/repairs/traits.ts";
+import { findWaiting } from "../../../model/change_groups.ts";
 import { type Check, type CheckResult, isSettled } from "../../../model/check.ts";
 import { withoutMemberValues } from "../../../model/member_values.ts";
 import { findCode } from "../../../model/reason_patterns.ts";
@@ -52,26 +52,6 @@ export function isSilenced(
     .some((each) => !effectsOf(each).includes("accept") && covers(each, subject));
 }
 
-/** The checks of the services that start, restart or reload when a check is repaired. */
-export function listRestarted(checks: readonly Check[], { name }: Pick<Check, "name">): Check[] {
-  const services = findChangeGroups(checks).flatMap((group) => [...group.services])
-    .filter(([, verbs]) => verbs.has(name)).map(([service]) => service);
-  return checks.filter((each) =>
-    services.includes(each.name) || each.name === name && wantsRunningService(each)
-  );
-}
-
-/** Whether a check demands that a service runs. */
-export function wantsRunningService({ type, fields }: Check): boolean {
-  const { enabled, masked, absent, running = (enabled ?? masked ?? absent) === undefined } = fields;
-  return running === true && "restart_after" in (checkType(type)?.fields ?? {});
-}
-
-/** Whether the shell action of a check appears to restart or reload something. */
-export function hasRestartAction(check: Check): boolean {
-  return /\b(?:restart|reload)\b/.test(followingAction(check) ?? "");
-}
-
 /** The checks that are not planned although they have a repair or an action. */
 export function listUnplannedRepairs(
   checks: readonly Check[],
@@ -116,7 +96,7 @@ export function listSteps(run: MemberDryRun): PlanStep[] {
       return [{ ...step, kind: "unknown" }];
     }
     if (found.kind !== "change") return [step];
-    const restarts = services.map(({ fields }) => withoutMemberValues(String(fields.name)));
+    const restarts = services.map((each) => withoutMemberValues(findServiceTraits(each)!.name));
     return [{ ...step, kind: introduced ? "change" : "drift", restarts }];
   });
 }

@@ -11,7 +11,8 @@ import type { Signer } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";
 import { dryRunOn } from "./ask_members.ts";
 import { type AwaitedVersion, checkNow, readStatus, showProgress } from "./member_results.ts";
-import { isSilenced, wantsRunningService } from "./steps.ts";
+import { wantsRunningService } from "../../../checks/repairs/restarts.ts";
+import { isSilenced } from "./steps.ts";
 
 /** The pause between two runs of the checks. */
 const INTERVAL_MS = 10_000;

@@ -32,6 +32,7 @@ import {
   type DefinitionVersions,
   encodeVersions,
   sharedDefinition,
+  withoutStage,
 } from "../../../schedules/versions.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import { needsArbiters } from "../../../model/schedule_codec.ts";
@@ -282,7 +283,7 @@ export function findPresentNumber({ current, versions }: Omit<Stored, "name">): 
 
 /** The change that rolls the members of a stage back to the current version. */
 export function planToEndStage(context: CommandContext, { name, current, versions }: Stored): Plan {
-  const { present, previous, previousNumber, stage } = versions;
+  const { present, stage } = versions;
   const change = {
     schedule: name,
     version: current.entry!.counter + 1,
@@ -290,8 +291,7 @@ export function planToEndStage(context: CommandContext, { name, current, version
     differences: present ? diffDefinitions(stage!.definition, present) : [],
     restores: versions.presentNumber,
   } as const;
-  const next = { present, previous, previousNumber, isRollback: true };
-  return { context, name, current, versions, change, next };
+  return { context, name, current, versions, change, next: withoutStage(versions) };
 }
 
 /** An unchanged schedule gets a new version if the key of `-sign` has not signed it. */

@@ -1,0 +1,33 @@
+/**
+ * Which services a repair starts, restarts or reloads.
+ * @module
+ */
+import { findChangeGroups } from "../../model/change_groups.ts";
+import type { Check } from "../../model/check.ts";
+import { checkType } from "../registry.ts";
+import type { ServiceTraits } from "./repair.ts";
+import { followingAction } from "./traits.ts";
+
+/** The service that a check is about, with or without a repair. */
+export function findServiceTraits({ type, fields }: Check): ServiceTraits | undefined {
+  return checkType(type)?.repair?.service?.(fields);
+}
+
+/** The checks of the services that start, restart or reload when a check is repaired. */
+export function listRestarted(checks: readonly Check[], { name }: Pick<Check, "name">): Check[] {
+  const services = findChangeGroups(checks).flatMap((group) => [...group.services])
+    .filter(([, verbs]) => verbs.has(name)).map(([service]) => service);
+  return checks.filter((each) =>
+    services.includes(each.name) || each.name === name && wantsRunningService(each)
+  );
+}
+
+/** Whether a check demands that a service runs. */
+export function wantsRunningService(check: Check): boolean {
+  return findServiceTraits(check)?.mustRun === true;
+}
+
+/** Whether the shell action of a check appears to restart or reload something. */
+export function hasRestartAction(check: Check): boolean {
+  return /\b(?:restart|reload)\b/.test(followingAction(check) ?? "");
+}

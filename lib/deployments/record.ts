@@ -1,0 +1,152 @@
+/**
+ * The replicated record of a deployment, which `gcheck` writes and signs.
+ *
+ * The record does not contain the stages. They are in the entries of the schedules, and name the deployment
+ * (`lib/schedules/versions.ts`). A schedule stays staged until the whole deployment has ended.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { CHECK_NAME_MAX_BYTES, PATH_MAX_BYTES } from "../base/limits.ts";
+import {
+  boolean,
+  type Codec,
+  count,
+  list,
+  oneOf,
+  optional,
+  record,
+  row,
+  text,
+} from "../base/msgpack_codec.ts";
+import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
+import { NAMED_VERSIONS, type NamedVersion } from "../model/secret_versions.ts";
+import { AUTHOR, type Author } from "../model/sender.ts";
+import type { Definition } from "../schedules/definition.ts";
+import { digestChecks } from "../schedules/release_marks.ts";
+
+/** The collection of the records, by id. */
+export const DEPLOYMENTS = "deployments";
+/** A deployment is abandoned if its client has not renewed the lease for this long. */
+export const DEPLOYMENT_LEASE_MS = 15_000;
+/** Maximum size of a cause. */
+export const CAUSE_MAX_BYTES = 1_024;
+
+/** One schedule of the deployed file. */
+export interface DeploymentStep {
+  readonly schedule: string;
+  /** The counter of its entry when the deployment began; 0 without an entry. */
+  readonly counter: number;
+  /** The `digestVersion` before the deployment; absent for a new schedule. */
+  readonly from?: string | undefined;
+  /** The `digestVersion` after it; absent if the schedule is removed. */
+  readonly to?: string | undefined;
+  /** Whether the deployment writes a new version, or a removal. */
+  readonly isChanged: boolean;
+  /** The staged secrets that it uses. */
+  readonly secrets: readonly string[];
+}
+
+/** The members that run a schedule's checks of other hosts for a deployment, even if it does not change them. */
+export interface Observers {
+  readonly schedule: string;
+  readonly nodes: readonly string[];
+}
+
+/** One run of `gcheck deploy`. */
+export interface Deployment {
+  readonly id: string;
+  /** Orders deployments without a clock: one more than the highest number that its client has seen. */
+  readonly number: number;
+  readonly author: Author;
+  /** The deployed file. */
+  readonly source: string;
+  /** In the order of the file. */
+  readonly steps: readonly DeploymentStep[];
+  /** The staged versions of secrets. */
+  readonly secrets: readonly NamedVersion[];
+  readonly observers: readonly Observers[];
+  /** The values of `-ignore`. */
+  readonly ignored: readonly string[];
+  /** Whether failures in schedules outside the file count. */
+  readonly judgesAll: boolean;
+  /** The abandoned deployments whose stages and baselines it has taken over. */
+  readonly continues: readonly string[];
+  /** The index of the first step that has not passed yet. */
+  readonly turn: number;
+  /** `continued`: a later deployment has taken over all its stages. */
+  readonly state: "running" | "committed" | "aborted" | "continued";
+  /** Why it was aborted. It names checks and members, and never quotes their output. */
+  readonly cause?: string | undefined;
+  /** The schedules that the abort has withdrawn, or has kept from being sent. */
+  readonly rolledBack: readonly string[];
+}
+
+/** A deployment in an entry and in replies. A map, so that fields can be added. */
+export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
+  id: TOKEN,
+  number: count(),
+  author: AUTHOR,
+  source: text({ max: PATH_MAX_BYTES }),
+  steps: list(row<DeploymentStep>({
+    schedule: SCHEDULE_NAME,
+    counter: count(),
+    from: optional(TOKEN),
+    to: optional(TOKEN),
+    isChanged: boolean,
+    secrets: list(TOKEN),
+  })),
+  secrets: NAMED_VERSIONS,
+  observers: list(row<Observers>({ schedule: SCHEDULE_NAME, nodes: list(MEMBER) })),
+  ignored: list(text({ max: 2 * CHECK_NAME_MAX_BYTES })),
+  judgesAll: boolean,
+  continues: list(TOKEN),
+  turn: count(),
+  state: oneOf(["running", "committed", "aborted", "continued"]),
+  cause: optional(text({ max: CAUSE_MAX_BYTES })),
+  rolledBack: list(SCHEDULE_NAME),
+});
+
+const DIGESTS = new WeakMap<Definition, string>();
+
+/** Identifies what a version does to a host: its checks, and the versions of its secrets. */
+export function digestVersion(definition: Definition): string {
+  const digest = DIGESTS.get(definition) ??
+    createHash("sha256").update(digestChecks(definition.checks))
+      .update((definition.secrets ?? []).map(({ name, version }) => `${name} ${version}`).join())
+      .digest("hex").slice(0, 24);
+  DIGESTS.set(definition, digest);
+  return digest;
+}
+
+/** The index of a schedule's step; -1 for a schedule outside the file. */
+export function findStepIndex({ steps }: Pick<Deployment, "steps">, schedule: string): number {
+  return steps.findIndex((step) => step.schedule === schedule);
+}
+
+/** Whether `-ignore` excuses a check. */
+export function isIgnored({ ignored }: Deployment, schedule: string, check: string): boolean {
+  return ignored.includes(schedule) || ignored.includes(`${schedule}/${check}`);
+}
+
+/**
+ * The schedules that an abort from the step `from` on rolls back, in the order of the file. They include all
+ * that have not passed, and all that share a new secret with one of them: a database and its clients must end
+ * with the same password.
+ */
+export function listRolledBack({ steps, turn, rolledBack }: Deployment, from: number): string[] {
+  const undone = new Set(
+    steps.filter(({ schedule }, at) => at >= Math.min(from, turn) || rolledBack.includes(schedule)),
+  );
+  // The loop also visits the steps that it adds.
+  for (const { secrets } of undone) {
+    for (const step of steps) if (step.secrets.some((it) => secrets.includes(it))) undone.add(step);
+  }
+  return steps.filter((step) => undone.has(step)).map(({ schedule }) => schedule);
+}
+
+/** Whether the staged value of a secret becomes current when a deployment has ended. */
+export function keepsSecret({ state, steps, rolledBack }: Deployment, secret: string): boolean {
+  const users = steps.filter(({ secrets }) => secrets.includes(secret));
+  return state === "committed" ||
+    users.length > 0 && !users.some(({ schedule }) => rolledBack.includes(schedule));
+}

@@ -1,0 +1,195 @@
+/**
+ * The deployments that a node stores: their signed records, and the notes that daemons add to them.
+ *
+ * A _note_ is a renewal of the client's lease, or a member's abort. Notes are not signed, so they have only
+ * one power: to withdraw the stages of a deployment whose record still says `running`. A commit therefore
+ * wins against an abort that it races with.
+ * @module
+ */
+import {
+  boolean,
+  count,
+  encodeMessage,
+  list,
+  optional,
+  row,
+  text,
+  tryDecode,
+} from "../base/msgpack_codec.ts";
+import type { Entry } from "../cluster/replication/entry.ts";
+import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_map.ts";
+import type { Replication } from "../cluster/replication/replication.ts";
+import { SCHEDULE_NAME } from "../model/schedule_codec.ts";
+import type { Clock } from "../runtime/runtime.ts";
+import {
+  CAUSE_MAX_BYTES,
+  DEPLOYMENT,
+  type Deployment,
+  DEPLOYMENT_LEASE_MS,
+  DEPLOYMENTS,
+  findStepIndex,
+} from "./record.ts";
+
+/** The collection of the notes. A lease has the key `ID`, and an abort `ID/FIRST_SCHEDULE`. */
+const NOTES = "deployment_notes";
+/** This many of the newest records are always stored. */
+const RECENT = 100;
+/** A note may arrive before its record, so it is stored for this long without one. */
+const ORPHAN_MS = 3_600_000;
+/** A renewal that seems younger than this by the wall clock is timed from its arrival. */
+const SKEW_MS = 5 * 60_000;
+
+interface DeploymentNote {
+  /** A Unix time, by the writer's clock. */
+  readonly atMs: number;
+  /** In a lease: whether the client has ended. */
+  readonly isReleased?: boolean | undefined;
+  readonly cause?: string | undefined;
+  readonly rolledBack?: readonly string[] | undefined;
+}
+
+const NOTE = row<DeploymentNote>({
+  atMs: count(),
+  isReleased: optional(boolean),
+  cause: optional(text({ max: CAUSE_MAX_BYTES })),
+  rolledBack: optional(list(SCHEDULE_NAME)),
+});
+
+/** The deployments of one node. */
+export class DeploymentStore {
+  readonly #clock: Clock;
+  readonly #records: ReplicatedMap;
+  readonly #notes: ReplicatedMap;
+  /** By id: the record, with the aborts of members applied. */
+  readonly #deployments = new Map<string, Deployment>();
+  /** By id: when the lease was last renewed, by the monotonic clock, and the counter of the next renewal. */
+  readonly #leases = new Map<string, { readonly renewedAtMs: number; readonly next: number }>();
+  readonly #listeners: ((deployment: Deployment) => void)[] = [];
+
+  /** Opens the maps. Raises `StoreError` and `WireError`. */
+  constructor({ replication, clock }: { replication: Pick<Replication, "map">; clock: Clock }) {
+    this.#clock = clock;
+    this.#notes = replication.map({
+      name: NOTES,
+      maxKeys: KEYS_MAX,
+      refusal: (entry) => readNote(entry) ? undefined : "it is not the note of a deployment",
+      isObsolete: (entry) =>
+        !this.get(readId(entry)) && clock.wallMs() - (readNote(entry)?.atMs ?? 0) > ORPHAN_MS,
+    });
+    this.#records = replication.map({
+      name: DEPLOYMENTS,
+      maxKeys: KEYS_MAX,
+      byOperators: true,
+      refusal: (entry) =>
+        readDeployment(entry)?.id === entry.key ? undefined : "it is not a deployment",
+      isObsolete: (entry) => this.#isObsolete(this.get(entry.key) ?? readDeployment(entry)),
+    });
+    for (const entry of this.#records.entries()) this.#update(entry);
+    for (const map of [this.#notes, this.#records]) map.onChange((entry) => this.#update(entry));
+  }
+
+  /** Calls back when a record has changed or was aborted, and when its lease was renewed. */
+  onChange(listener: (deployment: Deployment) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** A deployment by its id. */
+  get(id: string): Deployment | undefined {
+    if (this.#records.get(id) === undefined) this.#deployments.delete(id);
+    return this.#deployments.get(id);
+  }
+
+  /** All deployments, the newest first. */
+  all(): Deployment[] {
+    return [...this.#deployments.keys()].flatMap((id) => this.get(id) ?? [])
+      .sort((a, b) => b.number - a.number || (a.id < b.id ? 1 : -1));
+  }
+
+  /** Whether an abort has withdrawn a deployment's version of a schedule. */
+  isRolledBack(id: string, schedule: string): boolean {
+    return this.get(id)?.rolledBack.includes(schedule) ?? false;
+  }
+
+  /** Whether no client has ended a deployment. A member may have aborted it. */
+  isOpen(id: string): boolean {
+    return readDeployment(this.#records.get(id))?.state === "running";
+  }
+
+  /** The time since the client of a deployment has last renewed or released its lease. */
+  silentForMs(id: string): number {
+    return this.#clock.nowMs() - (this.#leases.get(id)?.renewedAtMs ?? -Infinity);
+  }
+
+  /** Whether the client of a deployment holds its lease. */
+  isLive(id: string): boolean {
+    return this.silentForMs(id) < DEPLOYMENT_LEASE_MS && !readNote(this.#notes.get(id))?.isReleased;
+  }
+
+  /** Renews or releases the lease of a client. */
+  renew(id: string, { isReleased }: { readonly isReleased: boolean }): Promise<void> {
+    return this.#announce(id, { isReleased });
+  }
+
+  /** Withdraws the stages of these schedules on all members. */
+  abort(id: string, abort: Pick<Deployment, "cause" | "rolledBack">): Promise<void> {
+    return this.#announce(`${id}/${abort.rolledBack[0]}`, abort);
+  }
+
+  async #announce(key: string, note: Omit<DeploymentNote, "atMs">): Promise<void> {
+    const value = encodeMessage(NOTE, { ...note, atMs: Math.floor(this.#clock.wallMs()) });
+    // The note takes effect even if the disk refuses it, and the map tries the disk again.
+    await this.#notes.announce(key, value).catch(() => {});
+  }
+
+  #update(changed: Entry): void {
+    const id = readId(changed);
+    const signed = readDeployment(this.#records.get(id));
+    if (signed === undefined) return;
+    if (!this.#leases.has(id) || changed === this.#notes.get(id)) {
+      const ageMs = this.#clock.wallMs() - (readNote(this.#notes.get(id)) ?? signed.author).atMs;
+      // Only a series of renewals proves that a client is there, whatever its daemon's clock says.
+      const isOld = ageMs > SKEW_MS &&
+        (this.#notes.get(id)?.counter ?? 0) !== this.#leases.get(id)?.next;
+      const next = (this.#notes.get(id)?.counter ?? 0) + 1;
+      this.#leases.set(id, { renewedAtMs: this.#clock.nowMs() - (isOld ? ageMs : 0), next });
+    }
+    const deployment = this.#withAborts(signed);
+    this.#deployments.set(id, deployment);
+    for (const known of this.#leases.keys()) {
+      if (this.get(known) === undefined) this.#leases.delete(known);
+    }
+    for (const listener of this.#listeners) listener(deployment);
+  }
+
+  #withAborts(signed: Deployment): Deployment {
+    if (signed.state !== "running") return signed;
+    const names = signed.steps.map(({ schedule }) => schedule);
+    const aborts = names.flatMap((name) => readNote(this.#notes.get(`${signed.id}/${name}`)) ?? []);
+    if (aborts.length === 0) return signed;
+    const rolledBack = names.filter((name) => aborts.some((it) => it.rolledBack?.includes(name)));
+    return { ...signed, state: "aborted", cause: aborts.at(-1)!.cause, rolledBack };
+  }
+
+  /** An old record is still needed if it is the last of a schedule: it orders the work of a new member. */
+  #isObsolete(deployment: Deployment | undefined): boolean {
+    if (deployment === undefined || this.#deployments.size < RECENT) return false;
+    const newer = [...this.#deployments.values()].filter((it) => it.number > deployment.number);
+    return newer.length >= KEYS_MAX / 3 || newer.length >= RECENT &&
+        deployment.steps.every(({ schedule, to }) =>
+          to === undefined ||
+          newer.some((it) => it.state === "committed" && findStepIndex(it, schedule) >= 0)
+        );
+  }
+}
+
+function readId({ key }: Entry): string {
+  return key.split("/")[0]!;
+}
+
+function readNote(entry: Entry | undefined): DeploymentNote | undefined {
+  return entry?.value && tryDecode(NOTE, entry.value);
+}
+
+function readDeployment(entry: Entry | undefined): Deployment | undefined {
+  return entry?.value && tryDecode(DEPLOYMENT, entry.value);
+}
