@@ -7,6 +7,7 @@ import { quote } from "../../base/quote.ts";
 import type { FieldValue } from "../../model/check.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { comparisonSteps } from "../matching/comparison.ts";
+import type { Matcher } from "../matching/matcher.ts";
 import { type Kind, MATCHER } from "../fields/kinds.ts";
 import { compareVersions, type InstalledPackage, VERSION_PATTERN } from "./package_managers.ts";
 import { MATCH_VERSIONS, versionMatcher } from "./package_versions.ts";
@@ -53,13 +54,14 @@ export const VERSION: Kind<WantedVersion> = {
   },
 };
 
-/** Selects the packages that have the version. */
+/** Selects the packages that have the version. `gcheck add` gives its observer as the version. */
 export async function withVersion(
   packages: readonly InstalledPackage[],
-  version: WantedVersion,
+  version: WantedVersion | Matcher,
   manager: string,
   context: ProbeContext,
 ): Promise<readonly InstalledPackage[]> {
+  if ("matches" in version) return packages.filter((each) => version.matches(each.version));
   if ("notation" in version) {
     const { notation } = version;
     const versions = [...new Set(packages.map((each) => each.version))];
