@@ -9,17 +9,17 @@
  * or `depends_on` then stay skipped until the schedule is sent again.
  *
  * To correct a type, set `correctedIn` on the outcome, but only if the earlier release had a different
- * verdict. To correct a fact, add a row to `FACT_CORRECTIONS` in `lib/model/facts.ts`.
+ * verdict. To correct a fact, add a row to `FACT_CORRECTIONS` in `probes/facts.ts`.
  * @module
  */
 import { isOlder, type Release } from "../base/features.ts";
 import { type Check, isFailure, type Outcome } from "../model/check.ts";
 import { readTemplateText } from "../model/content.ts";
-import { FACT_CORRECTIONS } from "../model/facts.ts";
+import type { FactCorrection } from "../model/facts.ts";
 import { matchesTarget, type Target, type TargetedMember } from "../model/target.ts";
-import { listNamedFacts, listTargetFacts } from "./named_facts.ts";
+import { listNamedFacts } from "./named_facts.ts";
 
-/** Marks a check with the release that sent its schedule, and with any corrected fact that the check uses. */
+/** Marks a check with the release that sent its schedule, and with any corrected fact that changes it on this member. */
 export function withSentRelease(
   check: Check,
   { release, target, member }: {
@@ -29,16 +29,29 @@ export function withSentRelease(
     readonly member: TargetedMember;
   },
 ): Check {
-  // The text of a large template is not available here, so assume that it uses every fact.
-  const usesFact = (fact: string) =>
-    readTemplateText(check.fields.content) !== undefined ||
-    [...listTargetFacts(target), ...listNamedFacts(check)].some((each) => each === fact);
   const corrected = check.action === undefined
     ? undefined
-    : FACT_CORRECTIONS.find((each) =>
-      isOlder(release, each.since) && matchesTarget(each.target, member) && usesFact(each.fact)
+    : member.facts?.corrections?.find((each) =>
+      isOlder(release, each.since) && isChangedBy(each, check, target, member)
     );
   return { ...check, sentWith: { release, ...corrected && { correctedFact: corrected } } };
+}
+
+/** Whether a check did not apply to the member with the earlier value of a fact, or uses that value. */
+function isChangedBy(
+  { fact, before }: FactCorrection,
+  check: Check,
+  target: Target,
+  member: TargetedMember,
+): boolean {
+  const earlier = { ...member, facts: new Map(member.facts).set(fact, before) };
+  const { onlyIf, ...unconditional } = check;
+  const hasTarget = onlyIf?.type === "target";
+  if (!matchesTarget(target, earlier)) return true;
+  if (hasTarget && !matchesTarget(onlyIf.target, earlier)) return true;
+  // The text of a large template is not available here, so assume that it uses every fact.
+  return readTemplateText(check.fields.content) !== undefined ||
+    listNamedFacts(hasTarget ? unconditional : check).includes(fact);
 }
 
 /**

@@ -166,7 +166,7 @@ export interface Check {
   readonly sentWith?: {
     /** The release whose meaning the check has. */
     readonly release: string;
-    /** A fact that the check uses, and whose value may have changed since that release. */
+    /** A fact that the check uses, and whose value on this host has changed since that release. */
     readonly correctedFact?: FactCorrection;
     /**
      * Set if the content is the template as release 0.5.0 rendered it, because the file still has that

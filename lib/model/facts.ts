@@ -55,18 +55,9 @@ export const FACT_RELEASES: Readonly<Record<FactName, Release>> = {
 export interface FactCorrection {
   readonly fact: FactName;
   readonly since: Release;
-  /** The members on which the value may differ. */
-  readonly target: { readonly where?: string };
+  /** The value that earlier releases detect on this host. */
+  readonly before: string;
 }
-
-/** The corrected facts; see `lib/checks/corrections.ts`. */
-export const FACT_CORRECTIONS: readonly FactCorrection[] = [
-  {
-    fact: "memory",
-    since: "0.7.0",
-    target: { where: "facts.virtualization~lxc|docker|podman|container" },
-  },
-];
 
 /** The names of all facts. */
 export const FACT_NAMES = Object.keys(FACTS) as readonly FactName[];
@@ -85,7 +76,10 @@ export function findFact(name: string): FactName | undefined {
 }
 
 /** The facts of one node, by name. What a node cannot find out is absent. */
-export type Facts = ReadonlyMap<string, string>;
+export interface Facts extends ReadonlyMap<string, string> {
+  /** The facts whose values a release has changed on this host. Only the node itself knows them. */
+  readonly corrections?: readonly FactCorrection[];
+}
 
 /** Whether a string is a valid value of a fact: one word of ASCII. */
 export function isFactValue(text: string): boolean {

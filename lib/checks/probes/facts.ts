@@ -3,7 +3,13 @@
  * @module
  */
 import { bytesText } from "../../base/byte_size.ts";
-import { FACT_NAMES, type FactName, type Facts, isFactValue } from "../../model/facts.ts";
+import {
+  FACT_NAMES,
+  type FactCorrection,
+  type FactName,
+  type Facts,
+  isFactValue,
+} from "../../model/facts.ts";
 import type { Host, HostCall } from "../../runtime/host.ts";
 import { FIND_MANAGER } from "./package_managers.ts";
 
@@ -76,8 +82,11 @@ const FAMILIES = Object.entries({
   arch: ["arch"],
 });
 
-/** The values of facts that the script prints in another form; `lines` has what it prints, by name. */
-const DERIVED: Partial<Record<FactName, (lines: ReadonlyMap<string, string>) => string>> = {
+/** Computes a fact from what the script prints, by name. */
+type Derive = (lines: ReadonlyMap<string, string>) => string;
+
+/** The values of facts that the script prints in another form. */
+const DERIVED: Partial<Record<FactName, Derive>> = {
   os_family: (lines) => {
     const ids = [lines.get("os") ?? "", ...(lines.get("os_like") ?? "").split(" ")];
     return FAMILIES.find(([, names]) => names.some((name) => ids.includes(name)))?.[0] ?? ids[0]!;
@@ -99,15 +108,30 @@ const DERIVED: Partial<Record<FactName, (lines: ReadonlyMap<string, string>) => 
    * would have 3.8G. MemTotal is used only if the kernel has no blocks, or if LXCFS has mounted a container's
    * limit on /proc/meminfo.
    */
-  memory: (lines) => {
-    const blocksBytes = Number(lines.get("blocks")) * parseInt(lines.get("block_size") ?? "", 16);
-    const kibibytes = /^MemTotal: +(\d+) kB$/.exec(lines.get("memory") ?? "")?.[1];
-    const totalBytes = 1024 * Number(kibibytes);
-    const isLimited = lines.has("memory_is_own") && totalBytes < 0.9 * blocksBytes;
-    const bytes = isLimited ? totalBytes : blocksBytes || totalBytes;
-    return bytes > 0 ? bytesText(bytes) : "";
-  },
+  memory: (lines) => deriveMemory(lines, { mayBeLimited: lines.has("memory_is_own") }),
 };
+
+/** How the releases before `since` derived a fact; see `lib/checks/corrections.ts`. */
+const FACT_CORRECTIONS: readonly (Omit<FactCorrection, "before"> & { readonly derive: Derive })[] =
+  [
+    {
+      fact: "memory",
+      since: "0.7.0",
+      derive: (lines) => deriveMemory(lines, { mayBeLimited: false }),
+    },
+  ];
+
+function deriveMemory(
+  lines: ReadonlyMap<string, string>,
+  { mayBeLimited }: { readonly mayBeLimited: boolean },
+): string {
+  const blocksBytes = Number(lines.get("blocks")) * parseInt(lines.get("block_size") ?? "", 16);
+  const kibibytes = /^MemTotal: +(\d+) kB$/.exec(lines.get("memory") ?? "")?.[1];
+  const totalBytes = 1024 * Number(kibibytes);
+  const isLimited = mayBeLimited && totalBytes < 0.9 * blocksBytes;
+  const bytes = isLimited ? totalBytes : blocksBytes || totalBytes;
+  return bytes > 0 ? bytesText(bytes) : "";
+}
 
 /**
  * The facts of this host; what it cannot find out is absent. Takes about as long as it takes to start
@@ -123,5 +147,8 @@ export async function gatherFacts(host: Pick<Host, "inspect">, call?: HostCall):
     const value = DERIVED[name]?.(lines) ?? lines.get(name) ?? "";
     if (isFactValue(value)) facts.set(name, value);
   }
-  return facts;
+  const corrections = FACT_CORRECTIONS
+    .map(({ derive, ...correction }) => ({ ...correction, before: derive(lines) }))
+    .filter(({ fact, before }) => before !== (facts.get(fact) ?? ""));
+  return corrections.length === 0 ? facts : Object.assign(facts, { corrections });
 }

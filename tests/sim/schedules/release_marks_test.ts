@@ -25,14 +25,17 @@ async function rewrite(world, change = {}) {
   await world.until(write(), 60_000);
 }
 
-/** Members in LXC, where release 0.7.0 has corrected the fact `memory`. */
-async function containers(size) {
+/** Members in LXC with 1G on a host with 4G. With LXCFS, release 0.7.0 has corrected the fact `memory`. */
+async function containers(size, { hasLxcfs = true } = {}) {
+  const output =
+    "virtualization=lxc\nblocks=32\nblock_size=8000000\nmemory=MemTotal: 1048576 kB\n" +
+    (hasLxcfs ? "memory_is_own=1\n" : "");
   const world = await DaemonWorld.of(size);
   for (const each of world.daemons) {
     const inspect = each.machine.inspect.bind(each.machine);
     each.machine.inspect = (script, call) =>
       script.includes("virtualization=")
-        ? Promise.resolve({ code: 0, output: "virtualization=lxc\nmemory=MemTotal: 1048576 kB\n" })
+        ? Promise.resolve({ code: 0, output })
         : inspect(script, call);
     await each.start();
   }
@@ -82,6 +85,29 @@ Deno.test("a repair that only a correction wants waits until the schedule is sen
   await n1.start();
   await world.pass(60_000);
   assertEquals(listRepairs(world), ["n1 plain", "n1 small"]);
+});
+
+Deno.test("a corrected fact postpones only the repairs whose result it changes on the member", async () => {
+  const file = {
+    ...repaired("either", { only_if: "memory<8G" }),
+    ...repaired("value", {
+      only_if: { type: "file_exists", path: "/{{facts.memory}}", absent: true },
+    }),
+  };
+  for (
+    const [hasLxcfs, target, repairs] of [
+      [false, "memory<8G", ["n0 either", "n0 value"]],
+      [true, "memory<8G", ["n0 either"]],
+      [true, "memory<2G", []],
+    ]
+  ) {
+    using world = await containers(1, { hasLxcfs });
+    await apply(world, file, { every: "10s", target });
+    await rewrite(world);
+    world.daemons[0].break("either", "value");
+    await world.pass(30_000);
+    assertEquals(listRepairs(world), repairs);
+  }
 });
 
 Deno.test("a check that passes only by a correction starts no repair that has it as a condition", async () => {
