@@ -36,6 +36,25 @@ const TASK_FIELDS: Readonly<Record<string, string>> = {
   dest: "write path",
 };
 
+/** Maps the sections of an Ansible play to advice on what to write instead. */
+const PLAY_SECTIONS: Readonly<Record<string, string>> = {
+  vars: 'write the variables of a role under "defaults"',
+  variables: 'write the variables of a role under "defaults"',
+  vars_files: "give a file of variables with -vars",
+  tasks: "write each task as a check at the top level of the file",
+  handlers: "write reload_after or restart_after in the check of the service",
+  roles: 'list other roles under "include"',
+  hosts: "select the members with -target or -nodes",
+};
+
+const COMMAND_AS_REPAIR = 'write the command that fixes the problem as "action"';
+
+/** For a type without a repair: the type that enforces the same state. */
+const REPAIRING_TYPES: Readonly<Record<string, string>> = {
+  file_contains: "to enforce a line, use the type file_lines",
+  process_running: "to keep a service running, use the type service",
+};
+
 /** Maps the values of Ansible's `state` to the equivalent field and value. */
 const STATES: Readonly<Record<string, readonly [field: string, value: string]>> = {
   absent: ["absent", "true"],
@@ -72,8 +91,9 @@ export function warnOfOperator(where: string): string | undefined {
 export function adviseOnField(
   field: string,
   value: FieldValue | undefined,
-  { fields }: CheckType,
+  { name: type, fields }: CheckType,
 ): string | undefined {
+  if (field === "repair") return adviseOnRepair(type, value);
   if (field !== "state") return Object.hasOwn(TASK_FIELDS, field) ? TASK_FIELDS[field] : undefined;
   if (value === "restarted" || value === "reloaded") {
     return "write that command as the action of the check that manages the configuration file";
@@ -86,12 +106,25 @@ export function adviseOnField(
   return forms.length === 0 ? undefined : `in its place write ${forms.join(", and ")}`;
 }
 
-/** Returns advice for a list in a field that takes only a single value. */
-export function adviseOnList(
+function adviseOnRepair(type: string, value: FieldValue | undefined): string {
+  if (typeof value === "string") return COMMAND_AS_REPAIR;
+  return REPAIRING_TYPES[type] ?? `this type has no built-in repair, so ${COMMAND_AS_REPAIR}`;
+}
+
+/** Returns advice for a section of a playbook, which would be read as a check of that name. */
+export function adviseOnSection(name: string): string | undefined {
+  return Object.hasOwn(PLAY_SECTIONS, name) ? PLAY_SECTIONS[name] : undefined;
+}
+
+/** Returns advice for a command in `repair`, or for a list in a field that takes only a single value. */
+export function adviseOnValue(
   field: string,
   value: FieldValue | undefined,
   { fields }: CheckType,
 ): string | undefined {
+  if (field === "repair" && typeof value === "string" && /[ /]/.test(value)) {
+    return COMMAND_AS_REPAIR;
+  }
   const isList = Array.isArray(value) && value.length > 0 &&
     value.every((each) => valueProblem(fields[field]!.kind, each) === undefined);
   return isList ? `for several, put the list into "for" and write "{{item}}" here` : undefined;

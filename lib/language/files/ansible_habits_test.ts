@@ -21,6 +21,10 @@ Deno.test("the habits of Ansible get the form that they have here", async () => 
     "type: service, name: [a, b]": /into "for"/,
     "type: package, name: a, state: latest": /write latest: true, and repair/,
     "type: package, name: a, install_recommends: false": /write recommends/,
+    "type: file_contains, path: /a, check: b, repair: true": /use the type file_lines$/,
+    "type: command, command: a, repair: touch /a": /as "action"$/,
+    "type: file_exists, path: /a, repair: touch /a": /true or false.*as "action"$/,
+    "type: port, port: 1, repair: true": /no built-in repair/,
     "type: package, name: a, when: x": /write only_if/,
     "type: package, name: a, notify: x": /reload_after.*as action/,
     "type: package, name: a, only_if: role==web": /"only_if": has ==.*write =,/,
@@ -32,6 +36,10 @@ Deno.test("the habits of Ansible get the form that they have here", async () => 
   for (const [fields, expected] of Object.entries(mistakes)) {
     assertMatch(await messagesOf(`a: { ${fields} }`), expected);
   }
+  const used = "a: { type: port, port: '{{vars.port}}' }";
+  assertMatch(await messagesOf(`vars: { port: 80 }\n${used}`), /under "defaults"/);
+  assertMatch(await messagesOf("hosts: all\ntasks: []"), /-target.*\n.*each task as a check/);
+  assertMatch(await messagesOf("vars: { type: port, port: 1 }"), /^$/);
   assertMatch(await messagesOf("- hosts: all\n  tasks: []"), /^line 1.*playbook.*-target/);
 });
 
