@@ -14,6 +14,7 @@ import type { ClientSettings } from "../../client_flags.ts";
 import { readCaller, readIdentity } from "../../clusters/identity.ts";
 import { ROLE_EVERY_MS, ROLE_FLAGS } from "../../definitions/deploy.ts";
 import { checkScheduleFlags } from "../../definitions/schedules.ts";
+import { readChecks } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { deriveContext } from "../derived_context.ts";
@@ -53,13 +54,16 @@ export async function readWanted(
   if (await isMissing(context, path)) {
     throw new UsageError(`cannot read ${JSON.stringify(path)}: no such file`);
   }
-  if (prunes) throw new UsageError("flag -prune needs a fleet file: leave it out for a role");
+  if (prunes) {
+    return await refuseRole(context, "flag -prune needs a fleet file: leave it out for a role");
+  }
   const name = chooseName(context.settings, path);
   const state = await readState(context, [name]);
   const { present, stage } = (await readStored(context, name, state.cluster)).versions;
   const existing = present ?? stage?.definition;
   if (existing === undefined && !hasTarget(context.settings) && !context.interactive) {
-    throw new UsageError(
+    return await refuseRole(
+      context,
       `the new schedule ${name} needs a target: give -target CONDITIONS, or -nodes '*' for all members`,
     );
   }
@@ -69,6 +73,20 @@ export async function readWanted(
   const draft = await draftOf(own, name);
   const wanted = draft && [{ context: own, place: shownPath(path), draft }];
   return wanted && { file: { wanted, listsAllSchedules: false }, ...state };
+}
+
+/**
+ * Raises `UsageError` about the flags of a role. If the file has errors, prints those instead: it may be a
+ * broken fleet file, for which the flags are right.
+ */
+async function refuseRole(context: CommandContext, message: string): Promise<undefined> {
+  const settings = {
+    ...context.settings,
+    command: "validate",
+    files: [context.settings.argument!],
+  };
+  if (await readChecks(deriveContext(context, { settings }))) throw new UsageError(message);
+  return undefined;
 }
 
 /** Whether nothing has this path. The loader of check files reports every other error. */
