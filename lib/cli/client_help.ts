@@ -8,7 +8,6 @@ import {
   definitionList,
   flagEntries,
   type HelpEntry,
-  programHelp,
   toPlainText,
   withArgument,
   wrap,
@@ -26,6 +25,14 @@ const ABOUT = "Configuration management and monitoring for Linux servers";
 const FIRST_COMMANDS = ["init", "run", "plan", "deploy", "status"];
 /** The commands that the overview names only in its last line. */
 const IN_USAGE = ["help", "version"];
+/** The flags that `gcheck -help` shows. */
+const BASIC_FLAGS = {
+  file: "the check file, in YAML, JSON or TOML",
+  server: "the daemon to connect to",
+  target: "select members by tags or facts, such as role=web",
+  nodes: "select members by name",
+  output: "text, json or another format",
+};
 const NAME_WIDTH = 14;
 const CELL_WIDTH = 40;
 
@@ -89,7 +96,7 @@ export function overviewHelp(): string {
   return [...groups, `Usage: ${USAGE}; ${more}`, ""].join("\n");
 }
 
-/** All flags, for `gcheck -help` and the manual page. Each has a note on the commands in which it differs. */
+/** All flags, for `gcheck help flags` and the manual page. Each has a note on the commands in which it differs. */
 export function referenceFlags(): FlagTable {
   return Object.fromEntries(
     Object.entries<Flag>(CLIENT_FLAGS).map((
@@ -115,13 +122,24 @@ function exceptionsText(name: string, usual: Flag): string {
   }).join("");
 }
 
-/** `gcheck -help`: all commands and all flags. */
-export function fullHelp(): string {
-  return programHelp(referenceFlags(), {
-    summary: `${ABOUT}.`,
-    usage: USAGE,
-    commands: COMMANDS,
-  });
+/** `gcheck -help`: one line for each command, and for each basic flag. */
+export function usageHelp(): string {
+  const flags: FlagTable = CLIENT_FLAGS;
+  return [
+    `${ABOUT}.`,
+    "",
+    `Usage: ${USAGE}`,
+    "",
+    "Commands:",
+    ...definitionList(Object.entries(COMMANDS).map(([head, { brief }]) => ({ head, body: brief }))),
+    "",
+    "Basic flags (-name and --name mean the same):",
+    ...Object.entries(BASIC_FLAGS).map(([name, brief]) => briefFlagLine(name, flags[name]!, brief)),
+    "",
+    '"gcheck help COMMAND" shows the examples and flags of a command.',
+    '"gcheck help flags" lists all flags, and "gcheck help topics" the other topics.',
+    "",
+  ].join("\n");
 }
 
 /**

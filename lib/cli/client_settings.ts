@@ -19,7 +19,7 @@ import {
   findCommandOfLine,
   flagsFor,
 } from "./client_flags.ts";
-import { commandHelp, fullHelp, overviewHelp } from "./client_help.ts";
+import { commandHelp, overviewHelp, usageHelp } from "./client_help.ts";
 import {
   COMMANDS,
   commandsWithStep,
@@ -193,7 +193,7 @@ function mayBeTopic(word: string | undefined): boolean {
 }
 
 function helpOn([command, step]: readonly string[], { isFull = false } = {}): HelpRequest {
-  if (command === undefined) return { help: isFull ? fullHelp() : overviewHelp() };
+  if (command === undefined) return { help: isFull ? usageHelp() : overviewHelp() };
   return { help: commandHelp(readCommand(command), step, { isFull }) };
 }
 

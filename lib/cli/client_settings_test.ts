@@ -411,8 +411,8 @@ const REFUSED: readonly [string[], string][] = [
   [["convert", "a.yaml"], "after convert: a check file needs the flag -file"],
   [["ls", "web-1"], "after list-members: names of members need the flag -nodes"],
   [["apply", "-file", "f"], 'does not apply to apply: write "gcheck apply FILE"'],
-  [["status", "-schedule", "web"], 'write "gcheck status [SCHEDULE[/CHECK]]"'],
-  [["ls", "--json"], "unknown flag -json: write -o json"],
+  [["status", "-schedule", "web"], 'write "gcheck status [SCHEDULE[/CHECK]|MEMBER]"'],
+  [["ls", "--jsonl"], "unknown flag -jsonl: write -o jsonl"],
   [["ls", "-ojson"], "unknown flag -ojson: write -o json"],
   [["check"], "command check needs checks: give -file FILE"],
   [["fetch", "/a", "b", "-max-size=0"], 'flag -max-size: bad value "0": expected a size'],
@@ -511,4 +511,13 @@ Deno.test("an error in gcheck's command line is one line that names the flag, wi
     assertEquals(error.message.split("\n").length, 1);
     assertEquals(error.exitStatus, 2);
   }
+});
+
+Deno.test("-y and --json are short forms, but not as a value or within a command", () => {
+  const parse = (line) => parseClientArguments(line.split(" "));
+  assertEquals(parse("deploy -y a --json"), parse("deploy -yes a -output json"));
+  assertEquals(parse("--json ls"), parse("ls -o json"));
+  assertEquals(parse("run apt -y --json").words, ["apt", "-y", "--json"]);
+  assertEquals(parse("deploy a -comment -y"), parse("deploy a -comment=-y"));
+  assertThrows(() => parse("deploy a -y=false"), Error, "use -yes");
 });

@@ -3,6 +3,7 @@ import { VERSION } from "../base/version.ts";
 import { CLIENT_FLAGS } from "./client_flags.ts";
 import { parseClientArguments } from "./client_settings.ts";
 import { introHelp } from "./client_help.ts";
+import { topicHelp } from "./help_topics.ts";
 import { COMMANDS } from "./definitions/groups.ts";
 import { DAEMON_SETTINGS } from "../config/settings_table.ts";
 import { parseDaemonArguments } from "../../tests/support/daemon_arguments.ts";
@@ -18,14 +19,21 @@ Deno.test("every usual spelling of the help and version flags works", () => {
       assertStringIncludes(asked.help, `  -${name}`);
     }
     assert(asked.help.split("\n").every((line) => line.length <= 80), "wider than 80 columns");
+    assertEquals(asked.help.split("\n\n")[2].match(/(?<=^ {2}-)\S+/gm), [
+      "bind",
+      "peers",
+      "cli-bind",
+      "no-cli",
+      "gossip-group",
+    ]);
   }
   for (const args of [["-help"], ["--help"]]) {
     const asked = parseClientArguments(args);
     assert("help" in asked);
-    for (const name of Object.keys(CLIENT_FLAGS)) {
-      assertStringIncludes(asked.help, `  -${name}`);
+    for (const name of [...Object.keys(COMMANDS), "-file", "-server"]) {
+      assertStringIncludes(asked.help, `\n  ${name} `);
     }
-    assertStringIncludes(asked.help, "\n  list-members ");
+    assert(asked.help.split("\n").length < 70, "too long");
   }
   for (const args of [["help", "results"], ["results", "-h"], ["-help", "results"]]) {
     const asked = parseClientArguments(args);
@@ -179,7 +187,10 @@ Deno.test("a flag is described as it applies to the command, and the reference h
     /-max-failures \S+ With -batch-size([^.]*\. ){5}Default: 0\. -/,
   );
   assertStringIncludes(textOf("ls", "-help"), "Format: text, json or jsonl.");
-  assertStringIncludes(textOf("-help"), "For token: How long the token is valid. Default: never.");
+  assertStringIncludes(
+    topicHelp("flags").replace(/\s+/g, " "),
+    "For token: How long the token is valid. Default: never.",
+  );
 });
 
 Deno.test("flags of the same name fill the same field, which other commands get with its default", () => {

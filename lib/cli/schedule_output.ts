@@ -89,7 +89,7 @@ export function listOutput(schedules: readonly ScheduleInfo[], nowMs?: number): 
     },
   ]);
   const heads = ["NAME", "VERSION", "STATE", "RUNS", "CHECKS", "TARGET"];
-  const none = 'no schedules: add one with "gcheck schedule add NAME -file FILE -every 1m"\n';
+  const none = 'no schedules: add one with "gcheck deploy FILE"\n';
   const notes = ({ terminal }: TextOptions) =>
     [
       ...terminal && nowMs !== undefined ? describeNextRuns(schedules, nowMs) : [],

@@ -63,6 +63,11 @@ export const COMMAND_ADVICE: Readonly<Record<string, string>> = {
   destroy: REMOVAL_ADVICE,
   remove: REMOVAL_ADVICE,
   rm: REMOVAL_ADVICE,
+  undeploy: 'use "gcheck schedule rollback NAME" for the previous version, or ' +
+    '"gcheck schedule remove NAME" to stop enforcing a role; its files and packages stay',
+  uninstall: REMOVAL_ADVICE,
+  doctor: 'use "gcheck status" for failing checks, "gcheck list-members" for the cluster, and ' +
+    '"gossipcheckd -check-config" for the settings of this member',
   role: ROLE_ADVICE,
   roles: ROLE_ADVICE,
   galaxy: ROLE_ADVICE,

@@ -57,6 +57,8 @@ Deno.test("a guess gets a suggestion that is valid for its command, and no chang
       ["apply -f a", 'write "gcheck apply FILE"'],
       ["web.yaml", '"gcheck plan web.yaml" to preview the file, and "gcheck deploy web.yaml"'],
       ["playbook site.yml", 'use "gcheck deploy"'],
+      ["doctor", '"gossipcheckd -check-config"'],
+      ["undeploy web", '"gcheck schedule remove NAME"'],
       ["vault", 'use "gcheck secret set"'],
       ["role", '"gcheck help roles"'],
       ["rollout status", '"gcheck deploy FILE"'],

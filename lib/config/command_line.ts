@@ -148,7 +148,10 @@ function* partsOf(
       throw new UsageError(`bad flag ${JSON.stringify(argument)}: expected -name or -name=value`);
     }
     if (!isKnown(name, flags)) {
-      throw new UnknownFlagError(name, findNearFlag(name, flags) ?? "-help shows all");
+      const long = value === undefined ? expandShorthand(name, flags) : undefined;
+      if (!long) throw new UnknownFlagError(name, findNearFlag(name, flags) ?? "-help shows all");
+      yield long;
+      continue;
     }
     const flag = Object.hasOwn(flags, name) ? flags[name] : undefined;
     if (value !== undefined) yield { flag: name, text: value };
@@ -165,6 +168,13 @@ function* partsOf(
   }
 }
 
+function expandShorthand(name: string, flags: FlagTable): Part | undefined {
+  for (const [flag, { shorthand }] of Object.entries(flags)) {
+    if (shorthand?.name === name) return { flag, text: shorthand.text };
+  }
+  return undefined;
+}
+
 /** The flag name in an argument such as `--name=value`; empty if the argument is not a flag. */
 function nameIn(argument: string): string {
   return /^--?([^=]+)/s.exec(argument)?.[1] ?? "";
@@ -176,7 +186,7 @@ function isKnown(name: string, flags: FlagTable): boolean {
 
 /** A hint for an unknown flag; undefined if none of `flags` is similar to it. */
 export function findNearFlag(name: string, flags: FlagTable): string | undefined {
-  // The user may have typed a value instead of its flag (`-json`), or joined to its flag (`-ojson`).
+  // The user may have typed a value instead of its flag (`-csv`), or joined to its flag (`-ojson`).
   for (const [known, flag] of Object.entries(flags).reverse()) {
     const choices = "value" in flag ? flag.value.choices : undefined;
     const value = choices?.find((choice) => name === choice || name === known + choice);

@@ -71,5 +71,12 @@ export function daemonHelp(): string {
   return programHelp(DAEMON_SETTINGS, {
     summary: "The daemon that runs on every server of a cluster, and runs checks and repairs.",
     usage: "gossipcheckd [flags]",
+    basicFlags: {
+      "bind": "address for other members",
+      "peers": "members to contact in order to join their cluster",
+      "cli-bind": "address for gcheck",
+      "no-cli": "do not listen for gcheck",
+      "gossip-group": "number of peers to forward a batch to",
+    },
   });
 }

@@ -59,6 +59,8 @@ export interface FlagText {
   readonly field: string;
   /** What the flag does, without its default, in the markup of `help.ts`. */
   readonly meaning: string;
+  /** Another name on the command line, which stands for this flag with a fixed value. */
+  readonly shorthand?: { readonly name: string; readonly text: string };
   /** What a higher and a lower value cost. */
   readonly tradeOff?: string;
   /** Sentences that follow the default in help, each after a space. */

@@ -28,8 +28,8 @@ export interface ProgramText {
   readonly summary: string;
   /** Its command line, such as `gcheck [flags] COMMAND`. */
   readonly usage: string;
-  /** Its commands by name, if it has any. */
-  readonly commands?: Readonly<Record<string, CommandText>>;
+  /** The flags that a new user needs, each with a brief description. They are listed first. */
+  readonly basicFlags?: Readonly<Record<string, string>>;
 }
 
 const WIDTH = 80;
@@ -38,15 +38,13 @@ const HEAD_MAX = 23;
 
 /** The help text of a program, which `-help` prints. */
 export function programHelp(flags: FlagTable, text: ProgramText): string {
-  const commands = Object.entries(text.commands ?? {}).map(([name, command]) => ({
-    head: withArgument(name, command),
-    body: command.summary,
-  }));
+  const basic = Object.entries(text.basicFlags ?? {})
+    .map(([name, brief]) => briefFlagLine(name, flags[name]!, brief));
   const lines = [
     text.summary,
     "",
     `Usage: ${text.usage}`,
-    ...(commands.length === 0 ? [] : ["", "Commands:", ...definitionList(commands)]),
+    ...(basic.length === 0 ? [] : ["", "Basic flags:", ...basic]),
     "",
     "Flags (-name X, -name=X, --name X and --name=X mean the same):",
     ...definitionList(flagEntries(flags)),
@@ -138,9 +136,12 @@ function describeFlag(flag: Flag, shownDefault: string): string {
   const repeats = "value" in flag && flag.value.join !== undefined
     ? flag.value.repeated ?? "You can repeat this flag to add more values."
     : undefined;
-  const rest = [flag.tradeOff, range, repeats, `Default: ${shownDefault}.`].filter(Boolean).join(
-    " ",
-  );
+  const short = flag.shorthand &&
+    `Short form${"value" in flag ? ` for ${flag.shorthand.text}` : ""}: -${flag.shorthand.name}.`;
+  const rest = [flag.tradeOff, short, range, repeats, `Default: ${shownDefault}.`].filter(Boolean)
+    .join(
+      " ",
+    );
   const separator = flag.meaning.includes("\n") ? "\n" : " ";
   return `${flag.meaning}${separator}${rest}${flag.note ?? ""}`;
 }

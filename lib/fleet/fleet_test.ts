@@ -235,7 +235,7 @@ Deno.test("a node without schedules sends nothing, and its status is incomplete"
   await world.pass(10 * MINUTE_MS);
   assertEquals(called.flat().filter((method) => method.startsWith("fleet.")), []);
   const { stdout, status } = await world.daemons[0].gcheck("status");
-  assert(stdout.startsWith("there is no schedule"));
+  assert(stdout.startsWith('there is no schedule: "gcheck deploy FILE"'));
   assertEquals(status, 3);
 });
 

@@ -173,7 +173,11 @@ export async function helpOf(
 ): Promise<Help> {
   const { stdout } = await runCommand(programs.command(program, args));
   const section = stdout.match(/^Commands:\n((?: .*\n)+)/m)?.[1] ?? "";
-  const flags = stdout.matchAll(/^ {2}(-[a-z][a-z-]*)( \S)?/gm);
+  // Up to 0.7.0, `gcheck -help` lists all flags itself.
+  const all = section !== "" && stdout.includes("gcheck help flags")
+    ? await mustRun(programs.command(program, ["help", "flags"]))
+    : stdout;
+  const flags = all.matchAll(/^ {2}(-[a-z][a-z-]*)( \S)?/gm);
   return {
     commands: Array.from(section.matchAll(/^ {2}([a-z][a-z-]*)/gm), ([, name]) => name!),
     flags: new Map(Array.from(flags, ([, name, value]) => [name!, value !== undefined])),

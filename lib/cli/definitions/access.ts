@@ -191,7 +191,7 @@ export const ACCESS_COMMANDS = {
       "- `gcheck help COMMAND` shows examples, and one line for each flag. Adding -h to the " +
       "command does the same.\n" +
       "- Adding -help to a command explains each of its flags in full.\n" +
-      "- `gcheck -help` shows all commands and all flags.",
+      "- `gcheck help flags` explains the flags of all commands.",
     examples: ["help check", "help schedule add", "help disk", "help targets"],
     argument: "[COMMAND|TYPE|TOPIC]",
     flags: {},

@@ -119,6 +119,7 @@ export const DEPLOY_COMMANDS = {
     flags: {
       yes: {
         field: "isConfirmed",
+        shorthand: { name: "y", text: "true" },
         on: true,
         meaning: "Do not ask for confirmation on a terminal.",
       },

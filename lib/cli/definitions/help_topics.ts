@@ -14,6 +14,7 @@ export const HELP_TOPICS = [
   "fleet",
   "alerts",
   "silences",
+  "flags",
   "topics",
 ] as const;
 

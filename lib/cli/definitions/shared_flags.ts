@@ -308,6 +308,7 @@ export const SHARED_FLAGS = {
     field: "output",
     value: FORMAT,
     default: "text",
+    shorthand: { name: "json", text: "json" },
     meaning: "The format of the output. Commands that report on checks support all of these " +
       "formats. Most other commands support only text, json and jsonl.\n" +
       REPORT_FORMATS.map(({ name, summary }) => `- \`${name}\`: ${summary}`).join("\n"),

@@ -17,8 +17,9 @@ export const WATCH_COMMANDS = {
     brief: "show failing checks",
     summary: "show the scheduled checks that are failing: where, since when and why",
     details: "Any daemon can report the status of the whole cluster. If you name a SCHEDULE or a " +
-      "SCHEDULE/CHECK, the output and the exit code cover only that schedule or check. -v also " +
-      "shows the checks that pass.\n\n" +
+      "SCHEDULE/CHECK, the output and the exit code cover only that schedule or check. " +
+      "The name of a MEMBER is short for -nodes MEMBER, unless a schedule has that name or you " +
+      "select several clusters. -v also shows the checks that pass.\n\n" +
       "On a terminal, the output starts with a summary line, and shows how long each check has " +
       "been failing. A schedule with many failures, such as a security audit, is shortened to " +
       "one line on a terminal. To see all its failures, give the name of that schedule.\n\n" +
@@ -28,14 +29,14 @@ export const WATCH_COMMANDS = {
     exitCodes: {
       0: "All checks pass on all members.",
       1: "A check does not pass.",
-      2: "The command line is invalid, or there is no schedule or check with that name.",
+      2: "The command line is invalid, or there is no schedule, check or member with that name.",
       3: "A member's results are missing or out of date, a member is still out of " +
         "the load balancer after a failed change, or no schedule applies to the selected " +
         "members.",
       4: NO_DAEMON,
     },
     examples: ["status", "status web/nginx", "status web -watch"],
-    argument: "[SCHEDULE[/CHECK]]",
+    argument: "[SCHEDULE[/CHECK]|MEMBER]",
     completes: "schedules and checks",
     onClusters: "question",
     flags: {

@@ -94,7 +94,11 @@ export function fleetReport(status: FleetStatus, time: NoteTimes = DATES): Batch
   const problems = problemsOf(status);
   const report = builder.report();
   const verdict = gaps.size + problems.length > 0 ? "incomplete" : report.verdict;
-  const notes = [...notesOf(status, time), ...describeJobs(status, time.future), ...problems].map(
+  const notes = [
+    ...notesOf(status, time),
+    ...describeJobs(status, time.future),
+    ...problems.map((each) => each === NO_SCHEDULE.problem ? NO_SCHEDULE.note : each),
+  ].map(
     printable,
   );
   return {
@@ -280,11 +284,17 @@ function sum(runs: readonly RunState[], status: keyof RunState["counts"]): numbe
   return runs.reduce((total, { counts }) => total + counts[status], 0);
 }
 
+/** Scripts may compare the `problem` in JSON, so it keeps its words. People read the `note`. */
+const NO_SCHEDULE = {
+  problem: 'there is no schedule: "gcheck schedule add" makes one',
+  note: 'there is no schedule: "gcheck deploy FILE" makes one',
+};
+
 /** Why the status as a whole is incomplete. */
 function problemsOf(status: FleetStatus): string[] {
   const { members, schedules, unjoinedPeers, secretGaps = [] } = status;
   const nothing = schedules.length === 0
-    ? 'there is no schedule: "gcheck schedule add" makes one'
+    ? NO_SCHEDULE.problem
     : members.length === 0
     ? "no member is selected"
     : "no schedule applies to these members";

@@ -18,6 +18,9 @@ import { isTargeted } from "../../../status/member_selection.ts";
 /** If `-nodes` selects at most this many members, they are asked for all their checks. */
 const DETAILS_MAX_MEMBERS = 10;
 
+/** The argument of `status` names a member, and no schedule. */
+export class MemberNameError extends UsageError {}
+
 /** The status that the flags and the argument select. Raises `UsageError` for an unknown name. */
 export async function readStatus(context: CommandContext): Promise<FleetStatus> {
   const { argument: name, output, target, verbose } = context.settings;
@@ -28,7 +31,7 @@ export async function readStatus(context: CommandContext): Promise<FleetStatus> 
   if (name === undefined) return whole;
   const isKnown = whole.schedules.some((schedule) => schedule.name === name.split("/", 1)[0]);
   const hint = isKnown ? undefined : await suggestNodesFlag(context, name);
-  if (hint) throw new UsageError(`there is no schedule ${JSON.stringify(name)}: ${hint}`);
+  if (hint) throw new MemberNameError(`there is no schedule ${JSON.stringify(name)}: ${hint}`);
   return statusOfName(whole, name);
 }
 

@@ -25,9 +25,10 @@ import { periodOf } from "../../../status/since.ts";
 import { mistypedCondition, warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
+import { deriveContext } from "../derived_context.ts";
 import { requireKnownNames } from "../members/list_members.ts";
 import { sendAhead } from "../send_ahead.ts";
-import { readStatus, suggestNodesFlag } from "./read_status.ts";
+import { MemberNameError, readStatus, suggestNodesFlag } from "./read_status.ts";
 import { readReplacedFiles } from "./replaced_files.ts";
 
 /** The pause between two requests of `-watch`. */
@@ -54,21 +55,26 @@ export interface StatusScreen {
 
 /** Shows the status, once or until Control-C. Returns the exit code. */
 export async function status(context: CommandContext): Promise<number> {
-  const checked = checkTarget(context);
-  return await showStatus(context, async () => {
-    const screen = fetchScreen(context);
-    // If both fail, report the error in the target.
-    await Promise.all([checked, screen.catch(() => {})]);
-    return await screen;
-  });
+  const [checked, first] = await Promise.allSettled([checkTarget(context), fetchScreen(context)]);
+  // If both fail, report the error in the target.
+  if (checked.status === "rejected") throw checked.reason;
+  if (first.status === "fulfilled") {
+    return await showStatus(context, () => fetchScreen(context), first.value);
+  }
+  const { argument, target, ...others } = context.settings;
+  if (!(first.reason instanceof MemberNameError) || target.nodes !== undefined) throw first.reason;
+  const settings = { ...others, target: { ...target, nodes: [argument!] } };
+  const ofMember = deriveContext(context, { settings });
+  return await showStatus(ofMember, () => fetchScreen(ofMember));
 }
 
 /** Prints the status that `fetch` gives, as `-watch` and `-quiet` say. Returns the exit code. */
 export async function showStatus(
   context: CommandContext,
   fetch: () => Promise<StatusScreen>,
+  first?: StatusScreen,
 ): Promise<number> {
-  const screen = await fetch();
+  const screen = first ?? await fetch();
   if (context.settings.watch) return await watch(context, screen, fetch);
   if (!context.settings.quiet || screen.exitStatus !== EXIT_STATUS.ok) context.print(screen.text);
   return screen.exitStatus;

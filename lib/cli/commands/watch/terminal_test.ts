@@ -133,8 +133,18 @@ Deno.test("a terminal says how a drain is ended", async () => {
   assertNotMatch((await gcheck("status", drained)).stdout, /maintenance end/);
 });
 
+Deno.test("status takes the name of a member", async () => {
+  for (const flags of ["", " -quiet"]) {
+    const [short, long] = [
+      await gcheck(`status web-2${flags}`, TALL),
+      await gcheck(`status -nodes web-2${flags}`, TALL),
+    ];
+    assertEquals([short.status, short.stdout, short.stderr], [long.status, long.stdout, ""]);
+  }
+});
+
 Deno.test("the name of a member in place of a schedule suggests -nodes", async () => {
-  for (const command of ["status", "history"]) {
+  for (const command of ["status -nodes web-*", "history"]) {
     assertMatch((await gcheck(`${command} web-2`, TALL)).stderr, /"web-2": .* use -nodes web-2\n/);
     assertNotMatch((await gcheck(`${command} web-3`, TALL)).stderr, /-nodes/);
   }
