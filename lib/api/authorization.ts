@@ -15,6 +15,7 @@ import { effectOf } from "../access/read_only.ts";
 import { TOKENS } from "../access/token_entry.ts";
 import { WireError } from "../base/errors.ts";
 import { firstReleaseWith } from "../base/features.ts";
+import { DEPLOYMENTS } from "../deployments/record.ts";
 import { type Batch, type BatchContent, decodeBatchContent } from "../model/batch.ts";
 import { readBody } from "../model/body.ts";
 import type { BatchId } from "../model/id.ts";
@@ -67,7 +68,7 @@ export function denial(
 function neededRole(request: Request): NeededRole {
   if (request.type === "pause") return PAUSING;
   const isReserved = request.type === "entry"
-    ? request.collection === TOKENS
+    ? [TOKENS, DEPLOYMENTS].includes(request.collection)
     : request.type === "put_entry" && !OPERATED.includes(request.entry.collection);
   return isReserved ? "admin" : REQUESTS[request.type].role;
 }

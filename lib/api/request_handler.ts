@@ -17,6 +17,7 @@ import type { Tokens } from "../access/tokens.ts";
 import type { BatchId } from "../model/id.ts";
 import type { Dissemination } from "../batches/dissemination.ts";
 import type { GossipEvent } from "../batches/types.ts";
+import type { Deployments } from "../deployments/deployments.ts";
 import { briefStatus } from "../fleet/brief_status.ts";
 import type { ReceiverTest } from "../notify/notifier.ts";
 import { chooseCollection, SILENCES } from "../silences/entry.ts";
@@ -93,6 +94,7 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
   readonly contents?: ContentService;
   readonly replacedFiles: (query: HistoryQuery, signal: AbortSignal) => Promise<GatheredFiles>;
   readonly secrets: SecretService;
+  readonly deployments: Pick<Deployments, "list" | "find" | "renew" | "ask">;
 }
 
 /** Handles one type of request. It returns a single reply, a list of replies, or a stream of replies. */
@@ -221,6 +223,24 @@ export class RequestHandler implements ClientService {
     compare_secret: async ({ comparison }) => (
       { type: "secret_compared", isSame: await this.#options.secrets.survey.compare(comparison) }
     ),
+    open_deployments: async () => {
+      await this.#options.entries.replication.refresh();
+      const views = this.#options.deployments.list();
+      return [...views.map((view) => ({ type: "deployment" as const, view })), SETTLED];
+    },
+    renew_deployment: async ({ id, isReleased }) => {
+      await this.#options.deployments.renew(id, { isReleased });
+      return { type: "done" };
+    },
+    deployment_reports: async ({ nodes, query }) => {
+      const answers = await this.#options.deployments.ask(nodes, query);
+      const view = this.#options.deployments.find(query.id);
+      if (view === undefined) {
+        return { type: "error", code: "busy", message: `this daemon lacks deployment ${query.id}` };
+      }
+      const reports = answers.map((answer) => ({ type: "deployment_report" as const, answer }));
+      return [...reports, { type: "deployment", view }];
+    },
     tokens: () => ({ type: "tokens", tokens: this.#options.tokens.list() }),
     identity: (_request, _signal, { token, role }) => {
       const { members, peers } = this.#options;

@@ -17,6 +17,7 @@ import {
   text,
 } from "../base/msgpack_codec.ts";
 import { ENTRY, ENTRY_NAME } from "../cluster/replication/entry.ts";
+import { DEPLOYMENT_VIEW, MEMBER_ANSWER, REPORT_QUERY } from "../deployments/report.ts";
 import {
   AVAILABILITY_ROW,
   EVENT,
@@ -449,6 +450,32 @@ export const REQUESTS = {
     },
     last: "secret_compared",
   }),
+  /** Lists the deployments that have a client or a stage, and the newest one. */
+  open_deployments: request({
+    role: "admin",
+    fields: { "0.8.0": {} },
+    replies: ["deployment"],
+    last: "settled",
+  }),
+  /** Renews the lease by which the members know that the client of a deployment is there. */
+  renew_deployment: request({
+    role: "admin",
+    fields: {
+      "0.8.0": {
+        id: ENTRY_NAME,
+        /** Whether the client ends, so that another one need not wait for the lease to lapse. */
+        isReleased: boolean,
+      },
+    },
+    last: "done",
+  }),
+  /** Asks members how far they are with a deployment, and which checks it has broken. */
+  deployment_reports: request({
+    role: "admin",
+    fields: { "0.8.0": { nodes: list(NODE_NAME), query: REPORT_QUERY } },
+    replies: ["deployment_report"],
+    last: "deployment",
+  }),
   /** Lists the named tokens. */
   tokens: request({ role: "admin", fields: { "0.2.0": {} }, last: "tokens" }),
   /** Asks for a login link for the web UI, with the role of the client's token. */
@@ -630,6 +657,10 @@ export const REPLIES = {
     /** Absent if no member has compared the value. */
     isSame: optional(boolean),
   },
+  /** A deployment, with its lease and the current entries of its schedules. */
+  deployment: { view: DEPLOYMENT_VIEW },
+  /** The report of one member. */
+  deployment_report: { answer: MEMBER_ANSWER },
   /** The tokens that are not revoked, in the order of their names. */
   tokens: { tokens: list(TOKEN_INFO) },
   /** A link that logs in once. */

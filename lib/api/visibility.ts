@@ -81,6 +81,8 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   "entry_put reply": { parts: { receipts: "Receipt" } },
   "hidden_differences reply": { parts: { fields: "FieldName" } },
   "secret reply": { parts: { secret: "Secret" } },
+  "deployment reply": { admin: { view: "all" } },
+  "deployment_report reply": { admin: { answer: "all" } },
   "secret_compared reply": { admin: { isSame: "all" } },
   "tokens reply": { admin: { tokens: "all" } },
   "login_link reply": { open: "url expiresAtMs" },

@@ -17,6 +17,7 @@ import { formatPeer } from "../base/peers.ts";
 import { CHECK_TYPES } from "../checks/registry.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import type { Deployments } from "../deployments/deployments.ts";
 import type { Fleet } from "../fleet/fleet.ts";
 import { openState } from "../journal/node_state.ts";
 import type { ClusterIdentity } from "../members/cluster_identity.ts";
@@ -58,6 +59,7 @@ export class Daemon {
   readonly #stores: Stores;
   readonly #runner: Runner;
   readonly #contents: Contents | undefined;
+  readonly #deployments: Deployments;
   readonly #ackReviews: AckReviews;
   readonly #batches: Batches;
   readonly #guarded: GuardedRuns;
@@ -169,7 +171,8 @@ export class Daemon {
       isDrained,
       isInMaintenance: (member) => silences.isInMaintenance(member),
     });
-    const { schedules, fleet } = startWatching(core, stores, running, service);
+    const { schedules, fleet, deployments } = startWatching(core, stores, running, service);
+    this.#deployments = deployments;
     this.schedules = schedules;
     this.fleet = fleet;
     const ackReviews = this.#ackReviews = new AckReviews({
@@ -226,6 +229,7 @@ export class Daemon {
       contents,
       replaced: running.replaced,
       secrets: stores.secrets,
+      deployments,
     });
     facts.onChange((changed) => {
       node.updateFacts(changed);
@@ -280,6 +284,7 @@ export class Daemon {
       running: runs.running,
     });
     await Promise.all([runs.drain(graceMs), this.schedules.stop(graceMs)]);
+    this.#deployments.close();
     this.fleet.close();
     await runs.reportsSettled(REPORT_GRACE_MS);
     requests.close();

@@ -7,6 +7,7 @@ import { Followers } from "../api/followed_lines.ts";
 import { RequestHandler } from "../api/request_handler.ts";
 import { ClientServer } from "../api/server.ts";
 import { Steering } from "../api/steering.ts";
+import type { Deployments } from "../deployments/deployments.ts";
 import type { Fleet } from "../fleet/fleet.ts";
 import { type HostFiguresReader, serveHostFigures } from "../fleet/host_figures.ts";
 import { judgedView } from "../fleet/judged_view.ts";
@@ -38,6 +39,7 @@ export interface Served {
   readonly contents: ContentService;
   readonly replaced: Pick<ReplacedFiles, "list">;
   readonly secrets: SecretService;
+  readonly deployments: Deployments;
 }
 
 /** Answers `gcheck` and HTTP. */
@@ -79,6 +81,7 @@ export class Serving {
         listOwn: (before) => served.replaced.list(before),
       }),
       secrets: served.secrets,
+      deployments: served.deployments,
       alerts: {
         silences,
         test: (name) => served.notifier.test(name),

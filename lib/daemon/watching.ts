@@ -4,6 +4,8 @@
  */
 import { formatPeer } from "../base/peers.ts";
 import { fillChecks } from "../checks/variables/node.ts";
+import { Deployments } from "../deployments/deployments.ts";
+import type { Check } from "../model/check.ts";
 import { Fleet } from "../fleet/fleet.ts";
 import type { ServiceLock } from "../drains/service_guard.ts";
 import { Rechecks } from "../silences/rechecks.ts";
@@ -14,11 +16,10 @@ import { logRepairs } from "./events.ts";
 import type { Running } from "./running.ts";
 import type { Stores } from "./stores.ts";
 
+const RUN_EVENTS = ["schedule_ran", "repair_started", "repair_ended"] as const;
 /** The events that change the status of this node. */
 const STATUS_EVENTS = [
-  "schedule_ran",
-  "repair_started",
-  "repair_ended",
+  ...RUN_EVENTS,
   "edit_lost",
   "schedules_changed",
 ] as const;
@@ -26,11 +27,14 @@ const STATUS_EVENTS = [
 /** Starts the schedules and the fleet. Raises `StoreError` and `WireError`. */
 export function startWatching(
   { node, events, common, forgotten, resources: { name, runtime, trust } }: Core,
-  { silences, drains, catalog, boot, secrets }: Stores,
+  { silences, drains, catalog, boot, secrets, deployments: store }: Stores,
   { runner, memories, detached, values }: Running,
   service: ServiceLock,
-): { readonly schedules: Schedules; readonly fleet: Fleet } {
+): { readonly schedules: Schedules; readonly fleet: Fleet; readonly deployments: Deployments } {
   logRepairs(events, common.log);
+  const fill = (checks: readonly Check[]) => fillChecks(checks, values());
+  const isAccepted = (schedule: string, check: string) =>
+    silences.matches({ node: name, schedule, check }, "accept");
   const schedules = new Schedules({
     ...common,
     catalog,
@@ -39,11 +43,11 @@ export function startWatching(
     trust,
     runner,
     detached,
-    fill: (checks) => fillChecks(checks, values()),
+    fill,
     secretVersions: (named) => secrets.keeper.versions(named),
     findAwaitedSecrets: (user) => secrets.keeper.findAwaited(user),
     isRepairSilenced: (schedule, check) => silences.matches({ node: name, schedule, check }),
-    isAccepted: (schedule, check) => silences.matches({ node: name, schedule, check }, "accept"),
+    isAccepted,
     publish: (event) => events.publish(event),
     endActions: runtime.endActions,
     hasFailedMember: (schedule) => drains.hasFailed(schedule),
@@ -89,5 +93,15 @@ export function startWatching(
   events.on("tags_changed", () => schedules.refresh());
   secrets.keeper.onChange((secret) => schedules.secretChanged(secret));
   events.on("holds_changed", () => schedules.holdsChanged());
-  return { schedules, fleet };
+  const deployments = new Deployments({
+    ...common,
+    store,
+    catalog,
+    schedules,
+    runner,
+    fill,
+    isAccepted,
+  });
+  for (const type of RUN_EVENTS) events.on(type, (event) => deployments.notice(event));
+  return { schedules, fleet, deployments };
 }

@@ -26,12 +26,12 @@ export class CheckMemories {
   }
 
   /** The memory of a check; `schedule` is absent in a batch. */
-  forCheck(schedule: string | undefined, check: string): CheckMemory {
+  forCheck(schedule: string | undefined, check: string, isReadOnly = false): CheckMemory {
     return {
       own: (role) =>
         schedule === undefined
           ? undefined
-          : this.#remembered(OWN.from + [schedule, check, role].join(SEPARATOR)),
+          : this.#remembered(OWN.from + [schedule, check, role].join(SEPARATOR), isReadOnly),
       shared: <T>(subject: string): Remembered<T> => {
         const { read, write } = this.#remembered<T>(SHARED.from + subject);
         const hasRoom = () =>
@@ -52,7 +52,7 @@ export class CheckMemories {
     }
   }
 
-  #remembered<T>(key: string): Remembered<T> {
+  #remembered<T>(key: string, isReadOnly = false): Remembered<T> {
     const stored = () => {
       const bytes = readRecord(this.#records, key);
       return bytes && new TextDecoder().decode(bytes);
@@ -65,7 +65,7 @@ export class CheckMemories {
       },
       write: async (value) => {
         const text = JSON.stringify(value);
-        if (!this.#unwritten.has(key) && text === stored()) return;
+        if (isReadOnly || !this.#unwritten.has(key) && text === stored()) return;
         this.#unwritten.set(key, text);
         const error = await this.#records.put(key, encodeUtf8(text), { lazy: true });
         if (error === undefined && this.#unwritten.get(key) === text) this.#unwritten.delete(key);

@@ -255,7 +255,7 @@ export class Runs {
     // The results of a node that stops are incomplete.
     if (!isPublished || active(name) === undefined) return;
     const whole = last.takeResults();
-    const { unrepaired: _, queued, ...joint } = whole;
+    const { unrepaired, queued, ...joint } = whole;
     const lacking = this.#lastSecrets!.listWaiting(whole.results);
     this.#secretWait.update(this.#lastSecrets!, lacking);
     serving.ran(schedule, whole, lacking);
@@ -272,6 +272,12 @@ export class Runs {
     if (due && due.size + pending.size === 0) this.#host.jobs.close(name);
     const provisional = isEarly && repairsInStage(schedule) ||
       pending.size > 0 && schedule.definition.timing.type === "every";
+    const awaitsRepair = results.some(({ check, outcome, action }, index) =>
+      unrepaired.has(check) && isFailure(outcome) && action === undefined &&
+      schedule.definition.checks[index]!.action !== undefined && !held.some((it) =>
+        it.check === check
+      )
+    );
     const ran = {
       type: "schedule_ran",
       schedule: name,
@@ -281,6 +287,7 @@ export class Runs {
       ...joint,
       ...(uncounted.size > 0 && { uncounted }),
       ...(provisional && { provisional }),
+      ...(awaitsRepair && { awaitsRepair }),
     } as const;
     publish(ran);
     boot.recordRun(name);

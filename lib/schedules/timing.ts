@@ -113,3 +113,10 @@ export function changeMs(checks: readonly Check[]): number {
 export function guardMs(guard: Guard | undefined): number {
   return guard === undefined ? 0 : 2 * (guard.drainMs ?? 0) + guard.timeoutMs;
 }
+
+/** Whether a schedule repairs as soon as it is sent, unlike a job or a cron schedule. */
+export function runsAtOnce(
+  schedule: { readonly timing: Timing; readonly job?: boolean | undefined } | undefined,
+): boolean {
+  return schedule?.timing.type === "every" && !schedule.job;
+}

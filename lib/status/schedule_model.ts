@@ -237,6 +237,8 @@ export interface ScheduleRan {
    * results outdated.
    */
   readonly provisional?: boolean;
+  /** Set if a failing check has run without its repair, which another run is going to make. */
+  readonly awaitsRepair?: boolean;
 }
 
 /**

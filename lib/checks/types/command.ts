@@ -38,6 +38,7 @@ import { findErrorLine } from "../../base/error_line.ts";
 /** The definition of `command`. */
 export const COMMAND_TYPE: CheckType = defineCheckType({
   name: "command",
+  seesOtherHosts: true,
   since: "0.1.0",
   summary: "Passes if a command exits with code 0, or with the expected code and output. The " +
     "command may run several times, even in a dry run, so it should not change " +

@@ -2,6 +2,7 @@
  * Samples of every message of the client protocol. A variant without a sample does not compile.
  * @module
  */
+import { DEPLOYMENT_SAMPLES } from "./deployment_samples.ts";
 import { EVENT_SAMPLES, MEMBER_SAMPLE, QUERY_SAMPLE, RUN_SAMPLE } from "./fleet_samples.ts";
 import { encodeContent, entryOf } from "../../../lib/cluster/replication/entry.ts";
 import type { Amount } from "../../../lib/model/amount.ts";
@@ -109,6 +110,13 @@ export const REQUESTS: {
     entry: ENTRY,
     value: { salt: NONCE, value: "hunter2" },
     waitMs: 5,
+  }],
+  open_deployments: [{ type: "open_deployments" }],
+  renew_deployment: [{ type: "renew_deployment", id: "d1", isReleased: false }],
+  deployment_reports: [{
+    type: "deployment_reports",
+    nodes: ["a"],
+    query: DEPLOYMENT_SAMPLES.query,
   }],
   compare_secret: [{ type: "compare_secret", comparison: { content: NONCE, signature: NONCE } }],
   compare_hidden: [{ type: "compare_hidden", schedule: "web", checks: BODIES.checks[0]!.checks }],
@@ -309,6 +317,8 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
       ],
     },
   }],
+  deployment: [{ type: "deployment", view: DEPLOYMENT_SAMPLES.view }],
+  deployment_report: [{ type: "deployment_report", answer: DEPLOYMENT_SAMPLES.answer }],
   secret_compared: [{ type: "secret_compared" }, { type: "secret_compared", isSame: true }],
   settled: [{ type: "settled" }],
   precedence: [{

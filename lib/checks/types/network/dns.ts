@@ -63,6 +63,7 @@ const ANSWERS: Kind<Matcher & { readonly ofNames?: Matcher }> = {
 /** The definition of `dns`. */
 export const DNS: CheckType = defineCheckType({
   name: "dns",
+  seesOtherHosts: true,
   since: "0.1.0",
   summary: "Passes if a DNS record exists and has the expected values. If you give `server`, " +
     "the check asks that server, and fails if it does not respond in time. Without " +

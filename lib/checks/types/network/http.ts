@@ -33,6 +33,7 @@ const SAFE_METHODS: readonly unknown[] = ["GET", "HEAD", "OPTIONS"];
 /** The definition of `http`. */
 export const HTTP: CheckType = defineCheckType({
   name: "http",
+  seesOtherHosts: true,
   since: "0.1.0",
   summary: "Passes if a URL returns the expected response in time. The check fails if the " +
     "server is unreachable or its certificate is invalid. The outcome is error if no " +

@@ -36,6 +36,7 @@ const SENT = /packets transmitted/;
 /** The definition of `ping`. */
 export const PING: CheckType = defineCheckType({
   name: "ping",
+  seesOtherHosts: true,
   since: "0.1.0",
   summary: "Passes if a host answers an ICMP echo request in time. The outcome is error if the " +
     "member that runs the check has no `ping` program, or is not permitted to use it.",

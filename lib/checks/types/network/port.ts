@@ -31,6 +31,7 @@ const BANNER_MAX_BYTES = 1_024;
 /** The definition of `port`. */
 export const PORT: CheckType = defineCheckType({
   name: "port",
+  seesOtherHosts: true,
   since: "0.1.0",
   summary: "Passes if the member can open a TCP connection to the port. The check fails if the " +
     "connection is refused, nothing answers in time, or the host name does not exist. " +

@@ -31,6 +31,7 @@ const HTTPS_PORT = 443;
 /** The definition of `tls`. */
 export const TLS: CheckType = defineCheckType({
   name: "tls",
+  seesOtherHosts: true,
   since: "0.1.0",
   summary: "Passes if a server presents a valid certificate for its name, issued by a trusted " +
     "CA. The check fails if the server cannot be reached in time. The outcome is error " +

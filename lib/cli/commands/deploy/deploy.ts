@@ -20,6 +20,7 @@ import { EXIT_STATUS, UnreachableError, UsageError } from "../../../base/errors.
 import { printable } from "../../../base/printable.ts";
 import { mayUseSecret } from "../../../checks/secrets/named.ts";
 import { SCHEDULE_MAX_BYTES } from "../../../schedules/definition.ts";
+import { runsAtOnce } from "../../../schedules/timing.ts";
 import type { DeployedScheduleRecord, DeployRecord } from "../../../status/records/plan_records.ts";
 import { printOutput } from "../../output.ts";
 import { invalidChecks } from "../check_file.ts";
@@ -34,12 +35,7 @@ import { describeResult, endText, failureText } from "./deploy_output.ts";
 import { Overtaken } from "./member_results.ts";
 import { compareFile, type FileComparison, previewFile } from "./file_comparison.ts";
 import { planRecord, planText } from "./plan_output.ts";
-import {
-  previewSchedules,
-  runsAtOnce,
-  type ScheduleEdit,
-  type SchedulePreview,
-} from "./preview.ts";
+import { previewSchedules, type ScheduleEdit, type SchedulePreview } from "./preview.ts";
 import { findRefusal } from "./refusals.ts";
 import { hasNewDefinition, printProgress, ScheduleDeployment } from "./schedule_deployment.ts";
 import { isChange } from "./steps.ts";

@@ -2,12 +2,13 @@
  * What `deploy` prints about its results.
  * @module
  */
+import { runsAtOnce } from "../../../schedules/timing.ts";
 import type { DeployedScheduleRecord, DeployRecord } from "../../../status/records/plan_records.ts";
 import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
 import { plural } from "../../../status/text/counts.ts";
 import { paint, type TextOptions } from "../../../status/text/table.ts";
 import { describeState, linesText, listNames } from "./plan_output.ts";
-import { runsAtOnce, type SchedulePreview } from "./preview.ts";
+import type { SchedulePreview } from "./preview.ts";
 
 /** The line for a schedule that has not failed; undefined if it is unchanged. */
 export function describeResult(

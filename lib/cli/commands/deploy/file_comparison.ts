@@ -3,6 +3,7 @@
  * @module
  */
 import type { Caller } from "../../../access/caller.ts";
+import { runsAtOnce } from "../../../schedules/timing.ts";
 import { warn } from "../../safety_checks.ts";
 import { warnOfSkippedChecks } from "../batches/skipped_checks.ts";
 import type { CommandContext } from "../context.ts";
@@ -12,7 +13,6 @@ import { listPlaceholders } from "./moved_files.ts";
 import {
   type PreviewFacts,
   previewSchedules,
-  runsAtOnce,
   type ScheduleEdit,
   type SchedulePreview,
 } from "./preview.ts";

@@ -3,6 +3,7 @@
  * @module
  */
 import { printable } from "../../../base/printable.ts";
+import { runsAtOnce } from "../../../schedules/timing.ts";
 import { describeNames, sortNames } from "../../../status/name_list.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import type {
@@ -18,7 +19,7 @@ import { differenceText } from "../../schedule_output.ts";
 import { secretChangeRecord } from "../secrets/secret_output.ts";
 import { listPurgedByOthers, listUnmanaged } from "./dropped_subjects.ts";
 import type { FileComparison } from "./file_comparison.ts";
-import { runsAtOnce, type SchedulePreview } from "./preview.ts";
+import type { SchedulePreview } from "./preview.ts";
 import { isChange, type PlanStep } from "./steps.ts";
 
 /** The sign of a step, what follows the name of its check, and its color. */

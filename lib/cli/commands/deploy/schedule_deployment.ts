@@ -13,6 +13,7 @@ import { findVersion, type NamedVersion } from "../../../model/secret_versions.t
 import { DEFINITIONS } from "../../../schedules/definition.ts";
 import { diffDefinitions } from "../../../schedules/difference.ts";
 import { encodeVersions } from "../../../schedules/versions.ts";
+import { runsAtOnce } from "../../../schedules/timing.ts";
 import { sortNames } from "../../../status/name_list.ts";
 import { isUp } from "../../../status/read_model.ts";
 import type { DeployedScheduleRecord } from "../../../status/records/plan_records.ts";
@@ -36,7 +37,7 @@ import { findOldFailures, orderMembers } from "./canary.ts";
 import { listLastingChanges } from "./lasting_changes.ts";
 import { awaitConfirmed, type AwaitedVersion, Overtaken, requestRun } from "./member_results.ts";
 import { linesText, listNames } from "./plan_output.ts";
-import { runsAtOnce, type SchedulePreview } from "./preview.ts";
+import type { SchedulePreview } from "./preview.ts";
 import { groupByOldVersion, planRollbackStage, type RollbackStage } from "./rollback_stage.ts";
 import { hasRestartAction, listRestarted } from "../../../checks/repairs/restarts.ts";
 import { isChange, isSilenced } from "./steps.ts";

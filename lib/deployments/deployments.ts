@@ -1,0 +1,174 @@
+/**
+ * The deployments of one node: it reports its own part, asks other members for a client, and judges
+ * deployments whose client is gone.
+ *
+ * Invariants:
+ * - A daemon never gives a version to a member. It can only withdraw the stages of a deployment that no client
+ *   has ended (`store.ts`).
+ * - An abort writes no schedule and no secret, so it cannot override `apply` or `secret set`.
+ * - Only the members of a stage run a version before its deployment has ended.
+ * - The client and the members decide by the same function (`next.ts`), from facts that members report.
+ * @module
+ */
+import { within } from "../runtime/on_abort.ts";
+import { TimerSet } from "../runtime/timer_set.ts";
+import type { RepairEvent, ScheduleRan } from "../status/schedule_model.ts";
+import { UNATTENDED_MS, UnattendedGuard } from "./member/guard.ts";
+import type { DeploymentHost } from "./member/host.ts";
+import { BASELINE_RECORDS } from "./member/inspector.ts";
+import { StepOrder } from "./member/order.ts";
+import { RecentRuns } from "./member/recent_runs.ts";
+import { Reporter } from "./member/reporter.ts";
+import { type Deployment, DEPLOYMENTS } from "./record.ts";
+import {
+  ASK_REPORT,
+  type DeploymentReport,
+  type DeploymentView,
+  type MemberAnswer,
+  type ReportQuery,
+} from "./report.ts";
+
+/** Members that are asked at once. */
+const PARALLEL_CALLS = 64;
+/** A member delays its answer this long for an inspection, which saves the caller a poll. */
+const ANSWER_WAIT_MS = 1_000;
+
+/** The deployments of one node, from its construction to `close`. */
+export class Deployments {
+  readonly #host: DeploymentHost;
+  readonly #timers: TimerSet;
+  readonly #runs: RecentRuns;
+  readonly #order: StepOrder;
+  readonly #reporters = new Map<string, Reporter>();
+  readonly #guards = new Map<string, UnattendedGuard>();
+
+  /** Raises `StoreError`. */
+  constructor(given: DeploymentHost) {
+    const timers = this.#timers = new TimerSet(given.timers);
+    const host = this.#host = { ...given, timers };
+    this.#runs = new RecentRuns(host);
+    this.#order = new StepOrder(host, this.#runs, (nodes, query) => this.ask(nodes, query));
+    host.schedules.blockBy((schedule) => this.#order.findBlock(schedule));
+    host.calls.serve(
+      ASK_REPORT,
+      async (query, from) => ({ report: await this.#report(query, from) }),
+    );
+    host.store.onChange((deployment) => this.#update(deployment));
+    for (const deployment of host.store.all()) this.#guard(deployment);
+  }
+
+  /** To be called with each run and repair of this node. */
+  notice(event: ScheduleRan | RepairEvent): void {
+    if (event.type === "schedule_ran") {
+      const { store } = this.#host;
+      const isDeploying = () =>
+        store.all().some(({ id, state }) =>
+          store.isLive(id) || state !== "committed" && store.silentForMs(id) < UNATTENDED_MS
+        );
+      this.#runs.noteRun(event, isDeploying);
+      return this.#order.noteRun(event.schedule);
+    }
+    this.#runs.noteRepair(event);
+    for (const reporter of this.#reporters.values()) reporter.noteRepair(event);
+  }
+
+  /** The deployments that have a client or a stage, and the newest one. The newest comes first. */
+  list(): DeploymentView[] {
+    return this.#host.store.all().map((each) => this.#view(each))
+      .filter((view, index) => index === 0 || isUnfinished(view));
+  }
+
+  /** A deployment by its id. */
+  find(id: string): DeploymentView | undefined {
+    const deployment = this.#host.store.get(id);
+    return deployment && this.#view(deployment);
+  }
+
+  /** Renews or releases the lease of a client. */
+  renew(id: string, options: { readonly isReleased: boolean }): Promise<void> {
+    return this.#host.store.renew(id, options);
+  }
+
+  /** Asks members for their reports. */
+  async ask(nodes: readonly string[], query: ReportQuery): Promise<MemberAnswer[]> {
+    const { calls, members } = this.#host;
+    const answers: MemberAnswer[] = [];
+    const queue = nodes.entries();
+    await Promise.all(Array.from({ length: Math.min(PARALLEL_CALLS, nodes.length) }, async () => {
+      for (const [index, node] of queue) {
+        const isUp = node === members.self || members.isUp(node);
+        const result = isUp ? await calls.call(node, ASK_REPORT, query) : undefined;
+        answers[index] = { node, isUp, ...result?.ok && result.response };
+      }
+    }));
+    return answers;
+  }
+
+  /** Ends the timers. */
+  close(): void {
+    this.#timers.close();
+  }
+
+  async #report(query: ReportQuery, from: string): Promise<DeploymentReport | undefined> {
+    const { store, replication, members } = this.#host;
+    if (store.get(query.id) === undefined && from !== members.self) {
+      await replication.pull(from, { name: DEPLOYMENTS, key: query.id });
+    }
+    const deployment = store.get(query.id);
+    if (deployment === undefined) return undefined;
+    const reporter = this.#reporter(deployment);
+    await within(reporter.inspect(query), ANSWER_WAIT_MS, this.#timers);
+    const report = await reporter.report(query);
+    // A daemon that stops skips its checks, and would report its schedules as absent.
+    return this.#host.schedules.isStopping ? undefined : report;
+  }
+
+  #reporter(deployment: Deployment): Reporter {
+    const reporter = this.#reporters.get(deployment.id) ??
+      new Reporter(deployment, this.#host, this.#runs);
+    this.#reporters.set(deployment.id, reporter);
+    return reporter;
+  }
+
+  #update(deployment: Deployment): void {
+    this.#guard(deployment);
+    if (this.#host.store.isLive(deployment.id)) return;
+    const needed = new Set(
+      this.list().filter(isUnfinished).flatMap(({ deployment: it }) => [it.id, ...it.continues]),
+    );
+    for (const id of this.#reporters.keys()) if (!needed.has(id)) this.#reporters.delete(id);
+    const baselines = this.#host.records(BASELINE_RECORDS);
+    for (const [id] of baselines.list()) {
+      if (!needed.has(id)) void baselines.put(id, undefined, { lazy: true });
+    }
+  }
+
+  #guard(deployment: Deployment): void {
+    const { id } = deployment;
+    const guard = this.#guards.get(id) ?? new UnattendedGuard(id, this.#host, {
+      reporter: () => this.#reporter(deployment),
+      ask: (nodes, query) => this.ask(nodes, query),
+    });
+    guard.update();
+    if (this.#host.store.isOpen(id)) this.#guards.set(id, guard);
+    else this.#guards.delete(id);
+  }
+
+  #view(deployment: Deployment): DeploymentView {
+    const { store, catalog } = this.#host;
+    return {
+      deployment,
+      isLive: store.isLive(deployment.id),
+      entries: deployment.steps.map(({ schedule }) => ({
+        schedule,
+        hash: catalog.entry(schedule)?.hash,
+        hasStage: catalog.findStage(schedule)?.deployment === deployment.id,
+        isPaused: catalog.get(schedule)?.control.paused ?? false,
+      })),
+    };
+  }
+}
+
+function isUnfinished({ isLive, entries }: DeploymentView): boolean {
+  return isLive || entries.some(({ hasStage }) => hasStage);
+}

@@ -1,0 +1,174 @@
+/**
+ * Keeps the order of a deployment's file where no client enforces it, by blocking the repairs of a schedule:
+ * - A member that was down or is new gets all versions at once. It applies each after the earlier ones.
+ * - An abort withdraws all stages at once. A rollback waits for the rollbacks of the earlier schedules, also
+ *   on other members, so that a database has its old password before its clients restart.
+ * - A schedule that the deployment is going to remove must not revert what its successor writes.
+ * @module
+ */
+import { encodeUtf8 } from "../../base/utf8.ts";
+import { findWaiting } from "../../model/change_groups.ts";
+import { isAtMostWarning } from "../../model/check.ts";
+import type { Records } from "../../runtime/records.ts";
+import type { Schedule } from "../../schedules/catalog.ts";
+import type { RepairBlock } from "../../schedules/repair_log.ts";
+import { runsAtOnce } from "../../schedules/timing.ts";
+import type { ScheduleRan } from "../../status/schedule_model.ts";
+import { type Deployment, type DeploymentStep, digestVersion, findStepIndex } from "../record.ts";
+import type { GuardParts } from "./guard.ts";
+import type { DeploymentHost } from "./host.ts";
+import type { RecentRuns } from "./recent_runs.ts";
+
+/** The longest wait of a rollback for the earlier ones. One of them may itself need this one. */
+const ROLLBACK_WAIT_MS = 30_000;
+const POLL_MS = 500;
+/** The most members of each earlier stage that a rollback asks. */
+const ASKED_MAX = 3;
+
+/** The order of the schedules on one member. */
+export class StepOrder {
+  readonly #host: DeploymentHost;
+  readonly #runs: RecentRuns;
+  readonly #ask: GuardParts["ask"];
+  readonly #records: Records;
+  /** By schedule: the `digestVersion` of the last version that has had its turn on this member. */
+  readonly #applied: Map<string, string>;
+  /** By schedule: the deployment whose rollback of it has waited, and whether it still does. */
+  readonly #rollbacks = new Map<string, { readonly id: string; isWaiting: boolean }>();
+  readonly #blocked = new Set<string>();
+
+  /** Raises `StoreError`. */
+  constructor(host: DeploymentHost, runs: RecentRuns, ask: GuardParts["ask"]) {
+    this.#host = host;
+    this.#runs = runs;
+    this.#ask = ask;
+    this.#records = host.records("deployments.applied");
+    const decoder = new TextDecoder();
+    this.#applied = new Map(this.#records.list().map(([name, it]) => [name, decoder.decode(it)]));
+    host.catalog.onChange(({ entry: { key }, after }) => {
+      if (after === undefined && this.#applied.delete(key)) void this.#records.put(key, undefined);
+      this.#release();
+    });
+  }
+
+  /** Why the repairs of a schedule must wait, if they must. */
+  findBlock(schedule: Schedule): RepairBlock | undefined {
+    const reason = this.#findReason(schedule);
+    if (reason === undefined) return undefined;
+    this.#blocked.add(schedule.name);
+    return { why: "not_synced", reason, isQueued: true };
+  }
+
+  /** To be called after each run. */
+  noteRun(name: string): void {
+    const schedule = this.#host.schedules.findActive(name);
+    const digest = schedule && digestVersion(schedule.definition);
+    if (digest && this.#applied.get(name) !== digest) {
+      const state = this.#runs.readPhase(schedule);
+      if (state.phase === "finished" && !state.ran.held.some(({ why }) => why === "silence")) {
+        this.#applied.set(name, digest);
+        void this.#records.put(name, encodeUtf8(digest), { lazy: true });
+      }
+    }
+    this.#release();
+  }
+
+  #release(): void {
+    for (const name of this.#blocked) {
+      const schedule = this.#host.schedules.findActive(name);
+      if (schedule && this.#findReason(schedule) !== undefined) continue;
+      this.#blocked.delete(name);
+      this.#host.schedules.runSoon(name);
+    }
+  }
+
+  #findReason(schedule: Schedule): string | undefined {
+    const { name, definition, isStaged, entry } = schedule;
+    if (isStaged) return undefined;
+    if (this.#awaitsRollbacks(name)) return "it waits for the rollback of the earlier schedules";
+    const listing = this.#host.store.all().flatMap((deployment) => {
+      const index = findStepIndex(deployment, name);
+      const isSent = index >= 0 && !deployment.rolledBack.includes(name);
+      return isSent ? { deployment, index, step: deployment.steps[index]! } : [];
+    });
+    const isReplaced = listing.some(({ deployment, step }) =>
+      step.to === undefined && step.counter === entry.counter && this.#isStagedHere(deployment)
+    );
+    if (isReplaced) return "an unfinished deployment is going to remove the schedule";
+    const digest = digestVersion(definition);
+    if (this.#applied.get(name) === digest || !runsAtOnce(definition)) return undefined;
+    const { deployment, index } =
+      listing.find(({ deployment: { state }, step }) =>
+        step.to === digest && (state === "committed" || state === "aborted")
+      ) ?? {};
+    const awaited = deployment?.steps.slice(0, index).find((it) => this.#isDue(deployment, it));
+    return awaited && `it waits for schedule ${awaited.schedule}, which was deployed before it`;
+  }
+
+  #isStagedHere({ id, steps }: Deployment): boolean {
+    return steps.some(({ schedule }) => {
+      const { isStaged, versions } = this.#host.catalog.get(schedule) ?? {};
+      return isStaged && versions!.stage!.deployment === id;
+    });
+  }
+
+  /** Whether this member has yet to do the work of an earlier step. */
+  #isDue({ id, rolledBack }: Deployment, step: DeploymentStep): boolean {
+    const { catalog, schedules, isAccepted } = this.#host;
+    const { schedule: name, counter, isChanged, to } = step;
+    if (to === undefined || rolledBack.includes(name)) return false;
+    const schedule = schedules.findActive(name);
+    const isInTransit = (catalog.entry(name)?.counter ?? 0) < counter + Number(isChanged) ||
+      catalog.findStage(name)?.deployment === id && !schedule?.isStaged;
+    if (isInTransit) return true;
+    if (!schedule || !runsAtOnce(schedule.definition) || schedule.control.paused) return false;
+    const state = this.#runs.readPhase(schedule);
+    if (state.phase !== "finished") return true;
+    // A repair that has failed all along must not keep the member from its other schedules.
+    const { checks } = schedule.definition;
+    const { repairs } = this.#runs.of(name);
+    const prompted = findWaiting(checks, repairs.keys().filter((it) => !fails(state.ran, it)));
+    return checks.some(({ name: check, action }) =>
+      action !== undefined && fails(state.ran, check) && !isAccepted(name, check) &&
+      (schedules.isNew(schedule, check) && (isChanged || repairs.has(check)) || prompted.has(check))
+    );
+  }
+
+  #awaitsRollbacks(name: string): boolean {
+    const { catalog, store, members } = this.#host;
+    const { deployment: id = "", isWithdrawn, nodes } = catalog.findStage(name) ?? {};
+    if (!isWithdrawn || !nodes!.includes(members.self)) return false;
+    if (this.#rollbacks.get(name)?.id !== id) {
+      const { rolledBack = [] } = store.get(id) ?? {};
+      const earlier = rolledBack.slice(0, rolledBack.indexOf(name))
+        .filter((other) => catalog.findStage(other)?.deployment === id);
+      const wait = { id, isWaiting: earlier.length > 0 };
+      this.#rollbacks.set(name, wait);
+      if (wait.isWaiting) {
+        void this.#pollRollbacks(id, earlier).then(() => {
+          wait.isWaiting = false;
+          this.#release();
+        });
+      }
+    }
+    return this.#rollbacks.get(name)!.isWaiting;
+  }
+
+  async #pollRollbacks(id: string, earlier: readonly string[]): Promise<void> {
+    const { catalog, clock, timers, members } = this.#host;
+    const others = earlier.flatMap((name) => catalog.findStage(name)!.nodes.slice(0, ASKED_MAX));
+    const nodes = [...new Set([members.self, ...others])];
+    for (const deadlineMs = clock.nowMs() + ROLLBACK_WAIT_MS; clock.nowMs() < deadlineMs;) {
+      const answers = await this.#ask(nodes, { id, isChanged: true });
+      const isOpen = answers.flatMap(({ report }) => report?.schedules ?? []).some((each) =>
+        earlier.includes(each.schedule) && (each.isStaged || each.rollback?.state === "pending")
+      );
+      if (!isOpen) return;
+      await new Promise<void>((resolve) => timers.after(POLL_MS, resolve));
+    }
+  }
+}
+
+function fails({ results }: ScheduleRan, name: string): boolean {
+  return results.some(({ check, outcome }) => check === name && !isAtMostWarning(outcome));
+}

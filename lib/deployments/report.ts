@@ -1,0 +1,189 @@
+/**
+ * What a member reports of its part in a deployment, and the call that asks for it. Reasons may quote the
+ * output of programs, so only the role `admin` gets reports.
+ * @module
+ */
+import {
+  boolean,
+  type Codec,
+  count,
+  list,
+  oneOf,
+  optional,
+  record,
+  text,
+} from "../base/msgpack_codec.ts";
+import type { Method } from "../cluster/transport/peer_calls.ts";
+import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
+import type { CheckRemark, StageRollback } from "../model/staged_changes.ts";
+import { DEPLOYMENT, type Deployment } from "./record.ts";
+
+/** A question to a member. The member answers at once, so the caller repeats it until the answer is final. */
+export interface ReportQuery {
+  readonly id: string;
+  /** Whether the deployment changes this member, or is about to. It then runs all its schedules for it. */
+  readonly isChanged: boolean;
+  /** A schedule to report on, beside those that the deployment has staged on the member. */
+  readonly schedule?: string | undefined;
+  /** A new number starts a new inspection. */
+  readonly round?: number | undefined;
+  /** Whether that inspection only takes the baseline, if there is none yet, and stores it. */
+  readonly prepares?: boolean | undefined;
+}
+
+/** A check that does not pass, and that the baseline does not excuse. */
+export interface Regression {
+  readonly schedule: string;
+  readonly check: string;
+  readonly reason: string;
+  /** Whether it is new, or is changed and has failed before. `-fail-when` applies only to such a check. */
+  readonly isNew?: boolean | undefined;
+  /** Whether it has also failed in the hour before the deployment. */
+  readonly isFlaky?: boolean | undefined;
+}
+
+/** How far a member is with its version of one schedule. */
+export interface ScheduleProgress {
+  readonly schedule: string;
+  /** The hash of the schedule's entry on the member. */
+  readonly entry?: string | undefined;
+  readonly isStaged: boolean;
+  /**
+   * - `running`: checks, repairs, a drain or a rollback are under way.
+   * - `waiting`: a repair waits for its turn, a secret or another schedule.
+   * - `blocked`: a silence blocks a repair, or the member cannot write its state.
+   * - `absent`: the schedule does not target the member.
+   */
+  readonly phase: "running" | "waiting" | "blocked" | "finished" | "absent";
+  /** What it does or waits for, for people. */
+  readonly activity?: string | undefined;
+  /** The number of results that the member has published for the schedule since its start. */
+  readonly runs: number;
+  /** The number of checks that it has begun to repair for the deployment. */
+  readonly repairs: number;
+  readonly isRepairing: boolean;
+  /** Whether it has started, restarted or reloaded a service. */
+  readonly hasRestarted: boolean;
+  /** The failures that no further run can end, such as a repair that has failed or was refused. */
+  readonly failures: readonly Regression[];
+  readonly rollback?: StageRollback | undefined;
+}
+
+/** The answer to a `ReportQuery`. */
+export interface DeploymentReport {
+  /** The steps that the member knows to be rolled back. */
+  readonly rolledBack: number;
+  /** Whether the member sees the client's lease. */
+  readonly isLive: boolean;
+  readonly schedules: readonly ScheduleProgress[];
+  /** The last inspection that has ended, and what it has found. */
+  readonly round?: number | undefined;
+  readonly regressions: readonly Regression[];
+  /** Why the member cannot write its state. */
+  readonly storeError?: string | undefined;
+}
+
+/** One member, as the daemon that has asked it sees it. */
+export interface MemberAnswer {
+  readonly node: string;
+  readonly isUp: boolean;
+  /** Absent if the member has not answered, or does not know the deployment yet. */
+  readonly report?: DeploymentReport | undefined;
+}
+
+/** The entry of one of a deployment's schedules, as it is now. */
+export interface StepEntry {
+  readonly schedule: string;
+  readonly hash?: string | undefined;
+  /** Whether it has a stage of this deployment, which may be withdrawn. */
+  readonly hasStage: boolean;
+  readonly isPaused: boolean;
+}
+
+/** A deployment with its current circumstances. */
+export interface DeploymentView {
+  readonly deployment: Deployment;
+  /** Whether its client holds the lease. */
+  readonly isLive: boolean;
+  readonly entries: readonly StepEntry[];
+}
+
+const TEXT = text({ max: 64 * 1024 });
+const REMARKS = list(record<CheckRemark>({ check: optional(TEXT), reason: TEXT }));
+const REGRESSIONS = list(record<Regression>({
+  schedule: SCHEDULE_NAME,
+  check: TEXT,
+  reason: TEXT,
+  isNew: optional(boolean),
+  isFlaky: optional(boolean),
+}));
+
+const REPORT = record<DeploymentReport>({
+  rolledBack: count(),
+  isLive: boolean,
+  schedules: list(record<ScheduleProgress>({
+    schedule: SCHEDULE_NAME,
+    entry: optional(TOKEN),
+    isStaged: boolean,
+    phase: oneOf(["running", "waiting", "blocked", "finished", "absent"]),
+    activity: optional(TEXT),
+    runs: count(),
+    repairs: count(),
+    isRepairing: boolean,
+    hasRestarted: boolean,
+    failures: REGRESSIONS,
+    rollback: optional(record<StageRollback>({
+      state: oneOf(["pending", "done", "failed"]),
+      restored: list(TEXT),
+      removed: list(TEXT),
+      lasting: REMARKS,
+      failures: REMARKS,
+    })),
+  })),
+  round: optional(count()),
+  regressions: REGRESSIONS,
+  storeError: optional(TEXT),
+});
+
+/** A query in a request and in a call. */
+export const REPORT_QUERY: Codec<ReportQuery> = record<ReportQuery>({
+  id: TOKEN,
+  isChanged: boolean,
+  schedule: optional(SCHEDULE_NAME),
+  round: optional(count()),
+  prepares: optional(boolean),
+});
+
+/** An answer in a reply. */
+export const MEMBER_ANSWER: Codec<MemberAnswer> = record<MemberAnswer>({
+  node: MEMBER,
+  isUp: boolean,
+  report: optional(REPORT),
+});
+
+/** A view in a reply. */
+export const DEPLOYMENT_VIEW: Codec<DeploymentView> = record<DeploymentView>({
+  deployment: DEPLOYMENT,
+  isLive: boolean,
+  entries: list(record<StepEntry>({
+    schedule: SCHEDULE_NAME,
+    hash: optional(TOKEN),
+    hasStage: boolean,
+    isPaused: boolean,
+  })),
+});
+
+/** Asks a member for its report. */
+export const ASK_REPORT: Method<ReportQuery, Pick<MemberAnswer, "report">> = {
+  name: "deployment.report",
+  request: REPORT_QUERY,
+  response: record<Pick<MemberAnswer, "report">>({ report: optional(REPORT) }),
+};
+
+/** A member's progress with a schedule, if it has reported that. */
+export function findProgress(
+  { report }: Pick<MemberAnswer, "report">,
+  schedule: string | undefined,
+): ScheduleProgress | undefined {
+  return report?.schedules.find((each) => each.schedule === schedule);
+}

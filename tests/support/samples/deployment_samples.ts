@@ -1,0 +1,74 @@
+/**
+ * Samples of the messages about deployments, with every field.
+ * @module
+ */
+import type { DeploymentView, MemberAnswer, ReportQuery } from "../../../lib/deployments/report.ts";
+
+const FAILURES = [{ schedule: "app", check: "answers", reason: "no", isNew: false, isFlaky: true }];
+const REMARKS = [{ check: "conf", reason: "the disk is full" }];
+
+/** One sample of each. */
+export const DEPLOYMENT_SAMPLES: {
+  query: ReportQuery;
+  view: DeploymentView;
+  answer: MemberAnswer;
+} = {
+  query: { id: "d1", isChanged: true, schedule: "app", round: 2, prepares: false },
+  view: {
+    deployment: {
+      id: "d1",
+      number: 1,
+      author: { user: "root", atMs: 1 },
+      source: "fleet.yaml",
+      steps: [{
+        schedule: "app",
+        counter: 3,
+        from: "a",
+        to: "b",
+        isChanged: true,
+        secrets: ["db"],
+      }],
+      secrets: [{ name: "db", version: 2 }],
+      observers: [{ schedule: "app", nodes: ["b"] }],
+      ignored: ["app/disk"],
+      judgesAll: false,
+      continues: ["d0"],
+      turn: 0,
+      state: "aborted",
+      cause: "app/answers failed on a",
+      rolledBack: ["app"],
+    },
+    isLive: true,
+    entries: [{ schedule: "app", hash: "ab", hasStage: true, isPaused: false }],
+  },
+  answer: {
+    node: "a",
+    isUp: true,
+    report: {
+      rolledBack: 1,
+      isLive: true,
+      round: 2,
+      regressions: FAILURES,
+      storeError: "the disk is full",
+      schedules: [{
+        schedule: "app",
+        entry: "ab",
+        isStaged: false,
+        phase: "running",
+        activity: "it repairs check conf",
+        runs: 2,
+        repairs: 1,
+        isRepairing: true,
+        hasRestarted: true,
+        failures: FAILURES,
+        rollback: {
+          state: "failed",
+          restored: ["/a"],
+          removed: ["/b"],
+          lasting: REMARKS,
+          failures: REMARKS,
+        },
+      }],
+    },
+  },
+};
