@@ -124,7 +124,11 @@ export function findStepIndex({ steps }: Pick<Deployment, "steps">, schedule: st
 }
 
 /** Whether `-ignore` excuses a check. */
-export function isIgnored({ ignored }: Deployment, schedule: string, check: string): boolean {
+export function isIgnored(
+  { ignored = [] }: Partial<Pick<Deployment, "ignored">>,
+  schedule: string,
+  check: string,
+): boolean {
   return ignored.includes(schedule) || ignored.includes(`${schedule}/${check}`);
 }
 

@@ -9,6 +9,7 @@ import { defineCommand } from "./command.ts";
 import { NO_DAEMON } from "./exit_codes.ts";
 import { SCHEDULE_FLAGS } from "./schedules.ts";
 import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
+import type { ValueKind } from "../../config/flag_table.ts";
 
 /** The interval of a role that becomes a new schedule. */
 export const ROLE_EVERY_MS = 300_000;
@@ -39,6 +40,12 @@ export const ROLE_FLAGS = {
       "schedule",
   },
 } as const;
+
+const IGNORED: ValueKind<readonly string[]> = {
+  placeholder: "SCHEDULE[/CHECK]",
+  parse: (text) => [text],
+  join: (lists) => lists.flat(),
+};
 
 const PRUNE = {
   prune: {
@@ -133,6 +140,19 @@ export const DEPLOY_COMMANDS = {
           "that no longer selects any member.\n" +
           "- No member can test the change, for example because all are down. The schedule is " +
           "then stored untested.",
+      },
+      ignore: {
+        field: "ignored",
+        value: IGNORED,
+        unset: "none",
+        meaning: "Do not count the failures of this schedule or check, because your change is " +
+          "meant to cause them.",
+      },
+      "judge-all": {
+        field: "judgesAll",
+        on: true,
+        meaning: "Also roll back if a check begins to fail in a schedule that is not in FILE. " +
+          "Without this flag, gcheck asks on a terminal, and warns otherwise.",
       },
       "batch-size": {
         ...SHARED_FLAGS["batch-size"],

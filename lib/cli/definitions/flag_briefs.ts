@@ -114,6 +114,8 @@ const OF_COMMAND: Readonly<Record<string, string>> = {
   "apply strict": "with -dry-run: exit with 1 if anything differs",
   "deploy batch-size": "members in each stage, instead of 1,25%",
   "deploy force": "deploy even if a new step cannot work",
+  "deploy ignore": "excuse a failure that is intended",
+  "deploy judge-all": "count failures of other schedules too",
   "deploy max-failures": "halt all repairs when this many members fail",
   "deploy name": "name of the schedule of a role",
   "deploy stage-delay": "how long to monitor a stage",

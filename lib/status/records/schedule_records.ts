@@ -162,6 +162,8 @@ export interface FirstResultsRecord {
 /** One failure on one member, found during a stage of a roll-out or with `-wait`. */
 export interface StageFailureRecord {
   readonly node: string;
+  /** Present if the check belongs to another schedule than the one that was being deployed. */
+  readonly schedule?: string;
   /** Absent if the member has no results. */
   readonly check?: string;
   readonly reason: string;

@@ -9,6 +9,8 @@ import { plural } from "../../../status/text/counts.ts";
 import { paint, type TextOptions } from "../../../status/text/table.ts";
 import { describeState, linesText, listNames } from "./plan_output.ts";
 import type { SchedulePreview } from "./preview.ts";
+import { RedrawnLines } from "../../redrawn_lines.ts";
+import type { CommandContext } from "../context.ts";
 
 /** The line for a schedule that has not failed; undefined if it is unchanged. */
 export function describeResult(
@@ -36,7 +38,8 @@ export function failureText(
 ): string {
   const byText = Map.groupBy(
     failures,
-    ({ check, reason }) => check === undefined ? reason : `check ${check}: ${reason}`,
+    ({ schedule, check, reason }) =>
+      check === undefined ? reason : `check ${schedule ? `${schedule}/` : ""}${check}: ${reason}`,
   );
   return Array.from(byText, ([text, same]) => {
     const line = `${head} on ${listNames(same.map(({ node }) => node), options)}: ${text}`;
@@ -102,4 +105,31 @@ export function endText({ result, plan, schedules }: DeployRecord, options: Text
     : ["Deploy incomplete.", "yellow"] as const;
   return rollbacks.join("") + linesText(notes, options) +
     `${paint(summary, { style, color: options.color })}\n`;
+}
+
+/** Prints a line of progress, if the format is text. */
+export function printProgress(context: CommandContext, line: string): void {
+  if (context.settings.output === "text") context.print(linesText([line], context));
+}
+
+/** Prints failures as `failureText` does, if the format is text. */
+export function printFailures(
+  context: CommandContext,
+  head: string,
+  failures: readonly StageFailureRecord[],
+): void {
+  if (context.settings.output === "text") context.print(failureText(head, failures, context));
+}
+
+/** Shows a line with the elapsed time on a terminal, until it is disposed. */
+export function showProgress(
+  context: CommandContext,
+  describe: () => string,
+): Disposable & Pick<RedrawnLines, "above"> {
+  const { clock, live, timers, columns, printError: write } = context;
+  const startMs = clock.nowMs();
+  const lines = () => [`  ${Math.floor((clock.nowMs() - startMs) / 1_000)}s  ${describe()}`];
+  const line = new RedrawnLines({ live, timers, columns, write, lines });
+  line.start();
+  return { above: (print) => line.above(print), [Symbol.dispose]: () => line.stop() };
 }

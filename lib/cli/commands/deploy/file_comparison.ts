@@ -7,7 +7,7 @@ import { runsAtOnce } from "../../../schedules/timing.ts";
 import { warn } from "../../safety_checks.ts";
 import { warnOfSkippedChecks } from "../batches/skipped_checks.ts";
 import type { CommandContext } from "../context.ts";
-import { compareFleet, type FleetChange } from "../schedules/apply.ts";
+import { compareFleet, type FleetChange, type FleetFile } from "../schedules/apply.ts";
 import { uploadContents } from "../upload.ts";
 import { listPlaceholders } from "./moved_files.ts";
 import {
@@ -16,12 +16,14 @@ import {
   type ScheduleEdit,
   type SchedulePreview,
 } from "./preview.ts";
-import { readWanted } from "./role_file.ts";
+import { type DeployInput, readState, readWanted } from "./role_file.ts";
+import { apiOf } from "../daemon_replies.ts";
 
 /** A file, compared with the definitions of a cluster. */
 export interface FileComparison extends Pick<FleetChange, "secrets" | "signer" | "unlisted"> {
   /** In the order in which they are sent. */
   readonly edits: readonly ScheduleEdit[];
+  readonly file: FleetFile;
   readonly caller: Caller;
   readonly facts: PreviewFacts;
 }
@@ -32,15 +34,29 @@ export interface FileComparison extends Pick<FleetChange, "secrets" | "signer" |
  */
 export async function compareFile(context: CommandContext): Promise<FileComparison | undefined> {
   const read = await readWanted(context);
-  if (read === undefined) return undefined;
-  const { file, cluster, caller, silences } = read;
+  return read && await compare(context, read);
+}
+
+/** Compares the same file with the cluster as it is now. Raises `UsageError`. */
+export async function compareAgain(
+  context: CommandContext,
+  { file }: FileComparison,
+): Promise<FileComparison> {
+  const names = file.wanted.map(({ draft }) => draft.name);
+  return await compare(context, { file, ...await readState(context, names) });
+}
+
+async function compare(
+  context: CommandContext,
+  { file, cluster, caller, silences }: DeployInput,
+): Promise<FileComparison> {
   const { steps, secrets, signer, unlisted } = await compareFleet(context, file, cluster, {
     isDeployed: true,
   });
   const drafts = new Map(file.wanted.map(({ draft }) => [draft.name, draft]));
   const access = caller.role === "admin" || caller.role === "check" ? caller.role : "view";
   return {
-    ...{ secrets, signer, unlisted, caller },
+    ...{ file, secrets, signer, unlisted, caller },
     edits: steps.map(({ name, plan }, index) => ({
       plan,
       draft: drafts.get(name),
@@ -70,4 +86,20 @@ export async function previewFile(
     if (warning !== undefined) warn(context, `schedule ${plan.name}: ${warning}`);
   }
   return previews;
+}
+
+/** Plans schedules again. `hasSecrets`: whether all members use the new values of the secrets. */
+export async function previewAgain(
+  context: CommandContext,
+  { edits, facts }: FileComparison,
+  { hasSecrets }: { readonly hasSecrets: boolean },
+): Promise<SchedulePreview[]> {
+  const api = apiOf(context);
+  const [members, schedules, silences] = await Promise.all([
+    api.members(),
+    api.schedules(),
+    api.silences(),
+  ]);
+  const now = { ...facts, members, schedules, silences, ...hasSecrets && { secrets: [] } };
+  return await previewSchedules(context, edits, now);
 }

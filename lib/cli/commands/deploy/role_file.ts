@@ -95,7 +95,7 @@ async function isMissing({ checkFile }: CommandContext, path: string): Promise<b
 }
 
 /** Reads the cluster, the token's permissions and the silences in one round trip. */
-async function readState(
+export async function readState(
   context: CommandContext,
   names: readonly string[],
 ): Promise<Omit<DeployInput, "file">> {

@@ -1,9 +1,9 @@
 /**
- * The command `schedule rollback`: ends an unfinished roll-out, or else restores the previous version.
+ * The command `schedule rollback`: ends an unfinished roll-out or deployment, or else restores the previous version.
  * With `-batch-size`, it restores that version in stages.
  * @module
  */
-import { UsageError } from "../../../base/errors.ts";
+import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import { supports } from "../../../base/features.ts";
 import { findVersion } from "../../../model/secret_versions.ts";
 import { decodeDefinition, hasNamedArbiters } from "../../../schedules/definition.ts";
@@ -25,6 +25,8 @@ import {
 import { carryOut, stagedMembers } from "./schedule_rollout.ts";
 import { diffDefinitions } from "../../../schedules/difference.ts";
 import { warn } from "../../safety_checks.ts";
+import { endUnfinished } from "../deploy/other_deployments.ts";
+import { readOpenDeployments } from "../deploy/session.ts";
 
 /** Rolls the schedule `name` back. Returns the exit code. */
 export async function rollBack(context: CommandContext, name: string): Promise<number> {
@@ -42,6 +44,17 @@ export async function rollBack(context: CommandContext, name: string): Promise<n
   const members = stagedMembers(plan, facts);
   // A staged roll-out prints this warning itself.
   if (members.length === 0 || context.settings.dryRun) warnOfForeignVersion(plan, signer);
+  const id = endsStage && !context.settings.dryRun ? facts.versions.stage!.deployment : undefined;
+  const view = id && (await readOpenDeployments(context)).find((it) => it.deployment.id === id);
+  if (view) {
+    const ended = await endUnfinished(context, view.deployment, { withdrawn: [name], signer });
+    const status = printChange(context, {
+      ...plan.change,
+      receipts: ended.written.get(name)?.receipts ?? [],
+    });
+    const isIncomplete = ended.recoveries.values().some(({ failures }) => failures.length > 0);
+    return status || (isIncomplete ? EXIT_STATUS.failed : EXIT_STATUS.ok);
+  }
   await warnOfChangedSecrets(plan, facts);
   const change = await carryOut(plan, { members, signer });
   if (change.failures) {

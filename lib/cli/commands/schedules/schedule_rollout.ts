@@ -7,11 +7,13 @@
 import { UsageError } from "../../../base/errors.ts";
 import { firstReleaseWith, supports } from "../../../base/features.ts";
 import { rendezvous } from "../../../base/rendezvous.ts";
-import { resolveRollout, sizeOfStage } from "../../../model/stage_sizes.ts";
 import { pause } from "../../../runtime/on_abort.ts";
-import { DEFINITIONS } from "../../../schedules/definition.ts";
 import { diffDefinitions } from "../../../schedules/difference.ts";
-import { encodeVersions, type StagedVersion } from "../../../schedules/versions.ts";
+import {
+  type DefinitionVersions,
+  encodeVersions,
+  type StagedVersion,
+} from "../../../schedules/versions.ts";
 import { listAwaited } from "../../../status/fleet/awaited_runs.ts";
 import type { MemberStatus } from "../../../status/fleet_model.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
@@ -24,7 +26,6 @@ import { printDifference, printLine, type ScheduleChange } from "../../schedule_
 import type { Signer } from "../../signed_submission.ts";
 import { warn } from "../../safety_checks.ts";
 import { apiOf } from "../daemon_replies.ts";
-import { writerOf } from "../entries.ts";
 import { ifInterrupted } from "../interrupted.ts";
 import {
   type ClusterFacts,
@@ -36,6 +37,9 @@ import {
   writePlan,
 } from "./schedule_plan.ts";
 import { judgeStage, pollMs, stopsRollout } from "./stage_verdict.ts";
+import type { MemberReceipt } from "../../../api/message_parts.ts";
+import { writeVersions } from "./schedule_entry.ts";
+import { type MemberStage, runStages } from "./stage_loop.ts";
 
 /** The width of a list of members in a line. */
 const NAMES = { maxColumns: 60 };
@@ -125,11 +129,21 @@ async function awaitPresentVersion(
   }
 }
 
+/** The versions for one stage of a change. */
+export function withStage(plan: Plan, stage: StagedVersion): DefinitionVersions {
+  const { present, previous, previousNumber } = plan.versions;
+  return { present, previous, previousNumber, presentNumber: findPresentNumber(plan), stage };
+}
+
 /** The entry for one stage of a change. Raises `UsageError`. */
 export function encodeStage(plan: Plan, stage: StagedVersion): Uint8Array {
-  const { present, previous, previousNumber } = plan.versions;
-  const presentNumber = findPresentNumber(plan);
-  return encodeVersions({ present, previous, previousNumber, presentNumber, stage });
+  return encodeVersions(withStage(plan, stage));
+}
+
+/** The members that refuse a version. */
+export function listRefusals(receipts: readonly MemberReceipt[]): StageFailureRecord[] {
+  return receipts.filter(({ state }) => state === "refused")
+    .map(({ node, reason }) => ({ node, reason: `it refuses the version: ${reason}` }));
 }
 
 async function rollOut(
@@ -139,7 +153,7 @@ async function rollOut(
 ): Promise<ScheduleChange> {
   const { context, name, versions: { stage: earlier } } = plan;
   const definition = plan.next.present!;
-  const rollout = resolveRollout(context.settings.rollout!, members.length);
+  const rollout = context.settings.rollout!;
   const failedBefore = await failuresBefore(plan);
   const changed = new Set(plan.change.differences?.map(({ check }) => check));
   const isKnownFailure = (node: string, check: string) =>
@@ -154,16 +168,17 @@ async function rollOut(
   printDifference(context, plan.change);
   let stored: Pick<Plan, "name" | "current" | "versions"> = plan;
   let failures: StageFailureRecord[] = [];
-  let nodes: readonly string[] = [];
-  for (let number = 1, size = 0; size < order.length && failures.length === 0; number++) {
-    size += sizeOfStage(rollout, number);
-    if (isResumed && size < Math.min(reached.size, order.length)) continue;
-    const added = order.slice(nodes.length, size);
-    // A member of the interrupted stage that has gone down since counts against the version.
-    nodes = [...new Set([...isResumed ? reached : [], ...order.slice(0, size)])];
-    const value = encodeStage(plan, { definition, nodes });
-    const { entry, receipts } = await writerOf(context, signer)
-      .write(stored.current, { collection: DEFINITIONS, key: name, value });
+  const resumed = isResumed ? earlier.nodes : [];
+  // A member of the interrupted stage that has gone down since counts against the version.
+  let nodes = resumed;
+  const run = async ({ number, added, isLast }: MemberStage) => {
+    nodes = [...new Set([...nodes, ...added])];
+    const { entry, receipts } = await writeVersions(
+      context,
+      stored,
+      withStage(plan, { definition, nodes }),
+      signer,
+    );
     printLine(
       context,
       `stage ${number} of ${name}: ${
@@ -179,10 +194,9 @@ async function rollOut(
         members,
         isKnownFailure,
       });
-    failures = receipts.filter(({ state }) => state === "refused")
-      .map(({ node, reason }) => ({ node, reason: `it refuses the version: ${reason}` }));
+    failures = listRefusals(receipts);
     if (failures.length === 0) failures = await judge();
-    if (failures.length === 0 && rollout.delayMs && size < order.length) {
+    if (failures.length === 0 && rollout.delayMs && !isLast) {
       await pause(rollout.delayMs, context.timers, context.interrupted);
       failures = await judge();
     }
@@ -193,7 +207,9 @@ async function rollOut(
           `roll-out, which has stopped: see "gcheck history ${name}"`,
       );
     }
-  }
+    return failures.length > 0 ? "failed" : "passed";
+  };
+  await runStages({ order, sizes: rollout, resumed, run });
   const last = { ...plan, ...failures.length > 0 ? planToEndStage(context, stored) : stored };
   const version = stored.current.entry!.counter + 1;
   const { change, receipts } = await writePlan(last, signer);

@@ -40,6 +40,7 @@ import { askSecrets } from "./secret_requests.ts";
 import { withPlannedSecrets } from "./secret_versions.ts";
 import type { Companions, WantedSecret } from "./value_sender.ts";
 import { warnOfLackingFacts } from "../older_members.ts";
+import type { NamedVersion } from "../../../model/secret_versions.ts";
 
 /** A secret of a fleet file, with its value. */
 export type FleetSecret = WantedSecret & Pick<ListedSecret, "place">;
@@ -66,6 +67,14 @@ export class FleetSecrets {
   /** The changes before they are sent: those of the file, and then the removals. */
   get planned(): readonly SecretChange[] {
     return [...this.#writes, ...this.#removals];
+  }
+
+  /** The versions that `set` is going to stage. */
+  get toStage(): NamedVersion[] {
+    return this.#writes.filter(({ promote }) => promote).map(({ secret: { name }, version }) => ({
+      name,
+      version,
+    }));
   }
 
   /** What has been done to each secret. */

@@ -181,6 +181,12 @@ export function planSecretRollback(
 ): SecretPlan {
   const { name: key } = secret;
   requireVersions(`secret ${key}: a rollback`, members.filter(({ self }) => self));
+  if (secret.stagedVersion !== undefined) {
+    throw new UsageError(
+      `secret ${key} still has its old value, and an unfinished deploy has staged a new one: repeat that ` +
+        'deploy, or end it with "gcheck schedule rollback SCHEDULE"',
+    );
+  }
   const { target, commitment, fleetFile, previous } = readSecretDefinition(current.entry) ?? {};
   if (!target || !previous || !secret.hasPrevious) {
     throw new UsageError(

@@ -24,6 +24,7 @@ import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { authorOf, writerOf } from "../entries.ts";
 import { askSecrets, putSecret } from "./secret_requests.ts";
+import type { NamedVersion } from "../../../model/secret_versions.ts";
 
 /** A secret as it should be. */
 export interface WantedSecret {
@@ -129,4 +130,26 @@ export class ValueSender {
     const entry = entryOf(content, await this.#facts.signer?.key.sign(content));
     return await putSecret(this.#context, entry, this.#salted);
   }
+}
+
+/**
+ * Promotes or drops a version that another client has staged. Resolves with false if it is no longer staged,
+ * as after `secret set`.
+ */
+export async function endStagedSecret(
+  context: CommandContext,
+  { name: key, version }: NamedVersion,
+  { isKept, signer }: { readonly isKept: boolean; readonly signer: Signer | undefined },
+): Promise<boolean> {
+  const current = await apiOf(context).entry(SECRETS, key);
+  const stored = readSecretDefinition(current.entry);
+  if (stored?.staged === undefined || current.entry!.counter !== version) return false;
+  const { target, fleetFile, staged: commitment, commitment: previous } = stored;
+  const value = encodeSecretDefinition(
+    isKept
+      ? { target, fleetFile, commitment, previous, version }
+      : { ...stored, staged: undefined },
+  );
+  await writerOf(context, signer).write(current, { collection: SECRETS, key, value });
+  return true;
 }

@@ -2,17 +2,18 @@
  * Watches members after their change, since a release may die some time after its start.
  * @module
  */
-import { findWaiting } from "../../../model/change_groups.ts";
-import type { Check } from "../../../model/check.ts";
-import { pause } from "../../../runtime/on_abort.ts";
-import type { Repair } from "../../../status/fleet_model.ts";
-import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
-import type { Signer } from "../../signed_submission.ts";
-import type { CommandContext } from "../context.ts";
-import { dryRunOn } from "./ask_members.ts";
-import { type AwaitedVersion, checkNow, readStatus, showProgress } from "./member_results.ts";
-import { wantsRunningService } from "../../../checks/repairs/restarts.ts";
-import { isSilenced } from "./steps.ts";
+import { findWaiting } from "../../../../model/change_groups.ts";
+import type { Check } from "../../../../model/check.ts";
+import { pause } from "../../../../runtime/on_abort.ts";
+import type { Repair } from "../../../../status/fleet_model.ts";
+import type { StageFailureRecord } from "../../../../status/records/schedule_records.ts";
+import type { Signer } from "../../../signed_submission.ts";
+import type { CommandContext } from "../../context.ts";
+import { dryRunOn } from "../ask_members.ts";
+import { type AwaitedVersion, checkNow, readStatus } from "./member_results.ts";
+import { wantsRunningService } from "../../../../checks/repairs/restarts.ts";
+import { isSilenced } from "../steps.ts";
+import { showProgress } from "../deploy_output.ts";
 
 /** The pause between two runs of the checks. */
 const INTERVAL_MS = 10_000;

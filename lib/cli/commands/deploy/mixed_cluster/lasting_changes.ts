@@ -7,22 +7,22 @@ import {
   followingAction,
   keepsAbsent,
   listSubjects,
-} from "../../../checks/repairs/traits.ts";
-import { findChangeGroups } from "../../../model/change_groups.ts";
-import { type Check, type CheckResult, isSuccess } from "../../../model/check.ts";
-import { withoutMemberValues } from "../../../model/member_values.ts";
-import { isTargeted } from "../../../status/member_selection.ts";
-import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
-import { purges } from "../../left_behind.ts";
-import type { Signer } from "../../signed_submission.ts";
-import { apiOf } from "../daemon_replies.ts";
+} from "../../../../checks/repairs/traits.ts";
+import { findChangeGroups } from "../../../../model/change_groups.ts";
+import { type Check, type CheckResult, isSuccess } from "../../../../model/check.ts";
+import { withoutMemberValues } from "../../../../model/member_values.ts";
+import { isTargeted } from "../../../../status/member_selection.ts";
+import type { StageFailureRecord } from "../../../../status/records/schedule_records.ts";
+import { purges } from "../../../left_behind.ts";
+import type { Signer } from "../../../signed_submission.ts";
+import { apiOf } from "../../daemon_replies.ts";
 import { makeAbsence } from "./added_files.ts";
-import { dryRunOn } from "./ask_members.ts";
+import { dryRunOn } from "../ask_members.ts";
 import type { Backup } from "./backups.ts";
-import type { SchedulePreview } from "./preview.ts";
+import type { SchedulePreview } from "../preview.ts";
 import { listManagers, reverts } from "./reverting_checks.ts";
 import { listMissedRestarts, type RollbackStage } from "./rollback_stage.ts";
-import type { PlanStep } from "./steps.ts";
+import type { PlanStep } from "../steps.ts";
 
 /** How far the clock of a member may be behind, when its repairs are read from its history. */
 const CLOCK_MARGIN_MS = 60_000;

@@ -3,15 +3,15 @@
  * must remove them, or the service would go on reading them.
  * @module
  */
-import { findKeptPath } from "../../../checks/repairs/traits.ts";
-import type { Check } from "../../../model/check.ts";
-import { joinEntryPath, readContentName } from "../../../model/content.ts";
-import type { Definition } from "../../../schedules/definition.ts";
-import type { Signer } from "../../signed_submission.ts";
-import type { CommandContext } from "../context.ts";
-import { readList } from "../schedules/folder_differences.ts";
-import { dryRunOn } from "./ask_members.ts";
-import type { SchedulePreview } from "./preview.ts";
+import { findKeptPath } from "../../../../checks/repairs/traits.ts";
+import type { Check } from "../../../../model/check.ts";
+import { joinEntryPath, readContentName } from "../../../../model/content.ts";
+import type { Definition } from "../../../../schedules/definition.ts";
+import type { Signer } from "../../../signed_submission.ts";
+import type { CommandContext } from "../../context.ts";
+import { readList } from "../../schedules/folder_differences.ts";
+import { dryRunOn } from "../ask_members.ts";
+import type { SchedulePreview } from "../preview.ts";
 
 /** The most files of folders that one rollback removes: each is a check of its version. */
 export const FOLDER_FILES_MAX = 200;

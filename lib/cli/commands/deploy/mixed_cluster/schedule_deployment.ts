@@ -5,53 +5,46 @@
  * unchanged, the schedule is only run on the members that have drifted.
  * @module
  */
-import { formatDuration } from "../../../base/duration.ts";
-import { supports } from "../../../base/features.ts";
-import type { MemberReceipt } from "../../../api/message_parts.ts";
-import { resolveRollout, sizeOfStage } from "../../../model/stage_sizes.ts";
-import { findVersion, type NamedVersion } from "../../../model/secret_versions.ts";
-import { DEFINITIONS } from "../../../schedules/definition.ts";
-import { diffDefinitions } from "../../../schedules/difference.ts";
-import { encodeVersions } from "../../../schedules/versions.ts";
-import { runsAtOnce } from "../../../schedules/timing.ts";
-import { sortNames } from "../../../status/name_list.ts";
-import { isUp } from "../../../status/read_model.ts";
-import type { DeployedScheduleRecord } from "../../../status/records/plan_records.ts";
-import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
-import { CANARY_WATCH_MS, DEPLOY_STAGES } from "../../definitions/deploy.ts";
-import type { Signer } from "../../signed_submission.ts";
-import type { CommandContext } from "../context.ts";
-import { apiOf } from "../daemon_replies.ts";
-import { writerOf } from "../entries.ts";
-import { awaitCopies } from "../schedules/content_copies.ts";
+import { formatDuration } from "../../../../base/duration.ts";
+import { supports } from "../../../../base/features.ts";
+import type { MemberReceipt } from "../../../../api/message_parts.ts";
+import { resolveRollout, sizeOfStage } from "../../../../model/stage_sizes.ts";
+import { findVersion, type NamedVersion } from "../../../../model/secret_versions.ts";
+import { DEFINITIONS } from "../../../../schedules/definition.ts";
+import { diffDefinitions } from "../../../../schedules/difference.ts";
+import { encodeVersions } from "../../../../schedules/versions.ts";
+import { runsAtOnce } from "../../../../schedules/timing.ts";
+import { sortNames } from "../../../../status/name_list.ts";
+import { isUp } from "../../../../status/read_model.ts";
+import type { DeployedScheduleRecord } from "../../../../status/records/plan_records.ts";
+import type { StageFailureRecord } from "../../../../status/records/schedule_records.ts";
+import { CANARY_WATCH_MS, DEPLOY_STAGES } from "../../../definitions/deploy.ts";
+import type { Signer } from "../../../signed_submission.ts";
+import type { CommandContext } from "../../context.ts";
+import { apiOf } from "../../daemon_replies.ts";
+import { writerOf } from "../../entries.ts";
+import { awaitCopies } from "../../schedules/content_copies.ts";
 import {
   type Plan,
   readStored,
   warnOfForeignVersion,
   writePlan,
-} from "../schedules/schedule_plan.ts";
-import { encodeStage, failuresBefore } from "../schedules/schedule_rollout.ts";
+} from "../../schedules/schedule_plan.ts";
+import { encodeStage, failuresBefore, listRefusals } from "../../schedules/schedule_rollout.ts";
 import { type AddedFile, findAddedFiles, type MemberGroup } from "./added_files.ts";
 import { Backups } from "./backups.ts";
-import { findOldFailures, orderMembers } from "./canary.ts";
+import { findOldFailures, orderMembers } from "../canary.ts";
 import { listLastingChanges } from "./lasting_changes.ts";
-import { awaitConfirmed, type AwaitedVersion, Overtaken, requestRun } from "./member_results.ts";
-import { linesText, listNames } from "./plan_output.ts";
-import type { SchedulePreview } from "./preview.ts";
+import { awaitConfirmed, type AwaitedVersion, requestRun } from "./member_results.ts";
+import { listNames } from "../plan_output.ts";
+import type { SchedulePreview } from "../preview.ts";
 import { groupByOldVersion, planRollbackStage, type RollbackStage } from "./rollback_stage.ts";
-import { hasRestartAction, listRestarted } from "../../../checks/repairs/restarts.ts";
-import { isChange, isSilenced } from "./steps.ts";
+import { hasRestartAction, listRestarted } from "../../../../checks/repairs/restarts.ts";
+import { isChange, isSilenced } from "../steps.ts";
 import { watchMembers } from "./watch.ts";
-
-/** Whether a change has a definition that no member has passed yet. */
-export function hasNewDefinition({ versions, next }: Plan): boolean {
-  return next.present !== undefined && next.present !== versions.present;
-}
-
-/** Prints a line of progress, if the format is text. */
-export function printProgress(context: CommandContext, line: string): void {
-  if (context.settings.output === "text") context.print(linesText([line], context));
-}
+import { printProgress } from "../deploy_output.ts";
+import { hasNewDefinition, withPlaceholders, withStagedMark } from "../planned_versions.ts";
+import { Overtaken } from "../session.ts";
 
 /** The deployment of one schedule. */
 export class ScheduleDeployment {
@@ -362,7 +355,7 @@ export class ScheduleDeployment {
     const { name } = this.#plan;
     const { current } = await readStored(this.#context, name);
     if (current.entry?.hash === this.#current.entry?.hash) return current;
-    throw new Overtaken(`schedule ${name} was changed meanwhile: see "gcheck history ${name}"`);
+    throw new Overtaken(name);
   }
 
   #awaited(nodes: readonly string[], { isStaged }: { readonly isStaged: boolean }): AwaitedVersion {
@@ -377,34 +370,4 @@ export class ScheduleDeployment {
       isKnownFailure: (node, check) => this.#excused.get(node)?.has(check) === true,
     };
   }
-}
-
-/**
- * Turns the renewal of a release mark into a new version. A newer mark allows repairs that an upgrade has
- * blocked. A plain renewal would allow them on all members at once, whereas a new version has stages.
- */
-function withStagedMark(plan: Plan): Plan {
-  const { change, versions: { present }, wantedMark, corrected } = plan;
-  if (change.change !== "unchanged" || wantedMark === undefined) return plan;
-  return {
-    ...plan,
-    change: { ...change, change: "replaced", version: change.version + 1 },
-    next: {
-      ...plan.next,
-      present: corrected ?? { ...present!, mark: wantedMark.mark },
-      isRollback: false,
-    },
-  };
-}
-
-function withPlaceholders(plan: Plan, { placeholders }: SchedulePreview): Plan {
-  if (placeholders.length === 0) return plan;
-  const wanted = plan.next.present!;
-  const present = { ...wanted, checks: [...wanted.checks, ...placeholders] };
-  return { ...plan, next: { ...plan.next, present } };
-}
-
-function listRefusals(receipts: readonly MemberReceipt[]): StageFailureRecord[] {
-  return receipts.filter(({ state }) => state === "refused")
-    .map(({ node, reason }) => ({ node, reason: `it refuses the version: ${reason}` }));
 }

@@ -3,20 +3,20 @@
  * that would restore these files, so a rollback restores them from the backups on the members.
  * @module
  */
-import { supports } from "../../../base/features.ts";
-import { RECHECK_DEFAULT_MS } from "../../../base/limits.ts";
-import { sha256Of } from "../../../checks/probes/command_input.ts";
-import { NO_COMMAND } from "../../../checks/repairs/repair.ts";
-import { findKeptPath } from "../../../checks/repairs/traits.ts";
-import { type Check, type CheckResult, isSettled } from "../../../model/check.ts";
-import { joinEntryPath } from "../../../model/content.ts";
-import { BATCH_LABEL } from "../../../status/node_results.ts";
-import type { Signer } from "../../signed_submission.ts";
-import { apiOf } from "../daemon_replies.ts";
-import { findPresentNumber } from "../schedules/schedule_plan.ts";
+import { supports } from "../../../../base/features.ts";
+import { RECHECK_DEFAULT_MS } from "../../../../base/limits.ts";
+import { sha256Of } from "../../../../checks/probes/command_input.ts";
+import { NO_COMMAND } from "../../../../checks/repairs/repair.ts";
+import { findKeptPath } from "../../../../checks/repairs/traits.ts";
+import { type Check, type CheckResult, isSettled } from "../../../../model/check.ts";
+import { joinEntryPath } from "../../../../model/content.ts";
+import { BATCH_LABEL } from "../../../../status/node_results.ts";
+import type { Signer } from "../../../signed_submission.ts";
+import { apiOf } from "../../daemon_replies.ts";
+import { findPresentNumber } from "../../schedules/schedule_plan.ts";
 import { FOLDER_FILES_MAX, listAddedEntries } from "./added_files.ts";
-import { dryRunOn, runOn } from "./ask_members.ts";
-import type { SchedulePreview } from "./preview.ts";
+import { dryRunOn, runOn } from "../ask_members.ts";
+import type { SchedulePreview } from "../preview.ts";
 import { listManagers, reverts, revertsContent } from "./reverting_checks.ts";
 
 const COPY_TIMEOUT_MS = 120_000;

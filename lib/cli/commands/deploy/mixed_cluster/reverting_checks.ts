@@ -2,9 +2,9 @@
  * Decides whether a check of the old version reverts what a check of the new version has changed.
  * @module
  */
-import { isObject } from "../../../data_formats/json_values.ts";
-import { findKeptPath } from "../../../checks/repairs/traits.ts";
-import type { Check } from "../../../model/check.ts";
+import { isObject } from "../../../../data_formats/json_values.ts";
+import { findKeptPath } from "../../../../checks/repairs/traits.ts";
+import type { Check } from "../../../../model/check.ts";
 
 /** For each attribute of a file, the fields that set it. */
 const ATTRIBUTES = [["mode"], ["owner", "uid"], ["group", "gid"], ["linked_to"], ["recursive"]];

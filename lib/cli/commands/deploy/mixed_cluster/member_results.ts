@@ -2,29 +2,30 @@
  * Waits for the results of members during a deployment or its rollback.
  * @module
  */
-import { formatDuration } from "../../../base/duration.ts";
-import { UnreachableError } from "../../../base/errors.ts";
-import { printable } from "../../../base/printable.ts";
-import { isDetached } from "../../../checks/repairs/traits.ts";
-import { pause } from "../../../runtime/on_abort.ts";
-import { changeMs, guardMs, runMs } from "../../../schedules/timing.ts";
-import type { FleetStatus, MemberStatus } from "../../../status/fleet_model.ts";
-import { foldNames } from "../../../status/name_list.ts";
-import { isUp } from "../../../status/read_model.ts";
-import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
-import { type ScheduleVersion, stagedVersion } from "../../../status/schedule_model.ts";
-import { RedrawnLines } from "../../redrawn_lines.ts";
-import type { Signer } from "../../signed_submission.ts";
-import type { CommandContext } from "../context.ts";
-import { apiOf } from "../daemon_replies.ts";
-import { writerOf } from "../entries.ts";
+import { formatDuration } from "../../../../base/duration.ts";
+import { UnreachableError } from "../../../../base/errors.ts";
+import { printable } from "../../../../base/printable.ts";
+import { isDetached } from "../../../../checks/repairs/traits.ts";
+import { pause } from "../../../../runtime/on_abort.ts";
+import { changeMs, guardMs, runMs } from "../../../../schedules/timing.ts";
+import type { FleetStatus, MemberStatus } from "../../../../status/fleet_model.ts";
+import { foldNames } from "../../../../status/name_list.ts";
+import { isUp } from "../../../../status/read_model.ts";
+import type { StageFailureRecord } from "../../../../status/records/schedule_records.ts";
+import { type ScheduleVersion, stagedVersion } from "../../../../status/schedule_model.ts";
+import type { Signer } from "../../../signed_submission.ts";
+import type { CommandContext } from "../../context.ts";
+import { apiOf } from "../../daemon_replies.ts";
+import { writerOf } from "../../entries.ts";
 import {
   countingFailures,
   judgeMember,
   pollMs,
   type WrittenVersion,
-} from "../schedules/stage_verdict.ts";
-import { isSilenced } from "./steps.ts";
+} from "../../schedules/stage_verdict.ts";
+import { isSilenced } from "../steps.ts";
+import { showProgress } from "../deploy_output.ts";
+import { Overtaken, untilAnswered } from "../session.ts";
 
 /** The pause before a daemon or a member is asked again. */
 const RETRY_MS = 1_000;
@@ -35,9 +36,6 @@ const EXPLAIN_AFTER_MS = 15_000;
  * with the end of a repair.
  */
 const CONFIRMATIONS = 2;
-
-/** Someone else has changed or paused the schedule, so its deployment neither continues nor rolls back. */
-export class Overtaken extends Error {}
 
 /** A version, and the members that are to run it now. */
 export interface AwaitedVersion extends Omit<WrittenVersion, "hash"> {
@@ -181,27 +179,13 @@ export async function readStatus(
   name: string,
   version: ScheduleVersion,
 ): Promise<FleetStatus> {
-  const status = await awaitStatus(context);
+  const status = await untilAnswered(context, () => apiOf(context).status());
   const info = status.schedules.find((each) => each.name === name);
   if (info?.version.hash !== version.hash) {
-    throw new Overtaken(`schedule ${name} was changed meanwhile: see "gcheck history ${name}"`);
+    throw new Overtaken(name);
   }
   if (!info.paused) return status;
-  throw new Overtaken(`schedule ${name} was paused meanwhile: resume it, and repeat the command`);
-}
-
-/** Reads the status, and tries again for `-timeout`: the change may restart the daemon that is asked. */
-async function awaitStatus(context: CommandContext): Promise<FleetStatus> {
-  const { clock, timers, interrupted, settings } = context;
-  for (const deadlineMs = clock.nowMs() + settings.timeoutMs;;) {
-    try {
-      return await apiOf(context).status();
-    } catch (error) {
-      const isLost = error instanceof UnreachableError && error.reason !== "unauthorised";
-      if (!isLost || clock.nowMs() >= deadlineMs) throw error;
-    }
-    await pause(RETRY_MS, timers, interrupted);
-  }
+  throw new Overtaken(name, { isPaused: true });
 }
 
 /** Asks members to run the schedule now. Resolves with the `notBeforeMs` that excludes their earlier runs. */
@@ -227,17 +211,4 @@ export async function requestRun(
     const last = member.runs.find(({ schedule }) => schedule === name);
     return [member.name, (last?.atMs ?? 0) + 1];
   }));
-}
-
-/** Shows a line with the elapsed time on a terminal, until it is disposed. */
-export function showProgress(
-  context: CommandContext,
-  describe: () => string,
-): Disposable & Pick<RedrawnLines, "above"> {
-  const { clock, live, timers, columns, printError: write } = context;
-  const startMs = clock.nowMs();
-  const lines = () => [`  ${Math.floor((clock.nowMs() - startMs) / 1_000)}s  ${describe()}`];
-  const line = new RedrawnLines({ live, timers, columns, write, lines });
-  line.start();
-  return { above: (print) => line.above(print), [Symbol.dispose]: () => line.stop() };
 }

@@ -4,22 +4,22 @@
  * its whole old configuration in one change.
  * @module
  */
-import { markFollowed } from "../../../language/files/followed.ts";
-import { NO_COMMAND } from "../../../checks/repairs/repair.ts";
+import { markFollowed } from "../../../../language/files/followed.ts";
+import { NO_COMMAND } from "../../../../checks/repairs/repair.ts";
 import {
   findChangeGroups,
   findGroupCycle,
   listPatterns,
   type Verb,
   VERBS,
-} from "../../../model/change_groups.ts";
-import type { Check } from "../../../model/check.ts";
-import type { Definition } from "../../../schedules/definition.ts";
+} from "../../../../model/change_groups.ts";
+import type { Check } from "../../../../model/check.ts";
+import type { Definition } from "../../../../schedules/definition.ts";
 import type { AddedFile, MemberGroup } from "./added_files.ts";
 import { type Backup, onlyOn, withState } from "./backups.ts";
-import type { SchedulePreview } from "./preview.ts";
+import type { SchedulePreview } from "../preview.ts";
 import { listManagers } from "./reverting_checks.ts";
-import { hasRestartAction } from "../../../checks/repairs/restarts.ts";
+import { hasRestartAction } from "../../../../checks/repairs/restarts.ts";
 
 /** The first step of a group's rollback. */
 export interface RollbackStage {

@@ -1,0 +1,168 @@
+/**
+ * Ends a deployment. A failure, `schedule rollback` and a deploy of the old files all abort it here, with
+ * nothing but its record and the stored entries. The members then undo their own changes.
+ * @module
+ */
+import { UsageError } from "../../../base/errors.ts";
+import type { Participant } from "../../../deployments/next.ts";
+import { keepsSecret, listRolledBack } from "../../../deployments/record.ts";
+import { findProgress } from "../../../deployments/report.ts";
+import { encodeDefinition } from "../../../schedules/definition.ts";
+import { runsAtOnce } from "../../../schedules/timing.ts";
+import { type DefinitionVersions, withoutStage } from "../../../schedules/versions.ts";
+import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
+import type { WrittenEntry } from "../../../api/entry_changes.ts";
+import { writeVersions } from "../schedules/schedule_entry.ts";
+import { readStored, type Stored } from "../schedules/schedule_plan.ts";
+import { endStagedSecret } from "../secrets/value_sender.ts";
+import { printProgress } from "./deploy_output.ts";
+import { assignPart, awaitEach } from "./member_poll.ts";
+import type { DeploymentSession } from "./session.ts";
+
+/** The most paths in one line. */
+const PATHS_MAX = 10;
+
+/** How the rollback of one schedule has ended. */
+export interface Recovery {
+  /** The members that are not back in the old state. */
+  readonly failures: StageFailureRecord[];
+  /** The changes that could not be reverted. */
+  readonly lasting: readonly StageFailureRecord[];
+}
+
+/**
+ * Withdraws the stages from the step `from` on, and waits for their members. Resolves with the result for
+ * each schedule that had a stage, except for those in `known`.
+ */
+export async function abortDeployment(
+  session: DeploymentSession,
+  { from, cause }: { readonly from: number; readonly cause: string },
+  known: ReadonlyMap<string, Recovery> = new Map(),
+): Promise<Map<string, Recovery>> {
+  const { deployment } = await session.read();
+  const rolledBack = listRolledBack(deployment, from);
+  const staged = await readStaged(session, rolledBack.filter((name) => !known.has(name)));
+  await session.write({ state: "aborted", cause: deployment.cause ?? cause, rolledBack });
+  const recoveries = new Map(known);
+  for (const stored of staged) recoveries.set(stored.name, await awaitRollback(session, stored));
+  return recoveries;
+}
+
+/**
+ * Writes what the record of an ended deployment says into the entries that still have its stages. Resolves
+ * with those entries, by schedule.
+ */
+export async function closeStages(session: DeploymentSession): Promise<Map<string, WrittenEntry>> {
+  const { context, signer, deployment: { steps, rolledBack } } = session;
+  const written = new Map<string, WrittenEntry>();
+  for (const stored of await readStaged(session, steps.map(({ schedule }) => schedule))) {
+    const { name, versions } = stored;
+    const next = rolledBack.includes(name) ? withoutStage(versions) : withStageAsPresent(versions);
+    try {
+      written.set(name, await writeVersions(context, stored, next, signer));
+    } catch (error) {
+      // Another client may be ending the same deployment.
+      const isClosed = error instanceof UsageError && !(await readStaged(session, [name])).length;
+      if (!isClosed) throw error;
+    }
+  }
+  return written;
+}
+
+/** Promotes or drops the staged secrets of an ended deployment, without their values. */
+export async function closeSecrets(
+  { context, signer, deployment }: DeploymentSession,
+): Promise<void> {
+  for (const secret of deployment.secrets) {
+    const isKept = keepsSecret(deployment, secret.name);
+    if (!await endStagedSecret(context, secret, { isKept, signer })) continue;
+    printProgress(
+      context,
+      `secret ${secret.name} ${isKept ? "has its new" : "keeps its old"} value`,
+    );
+  }
+}
+
+/** Waits until members have run the current entry of a schedule, so that `status` is complete afterwards. */
+export async function awaitFinalRun(
+  session: DeploymentSession,
+  schedule: string,
+  nodes: Iterable<string>,
+): Promise<void> {
+  const { current, versions: { present: definition } } = await readStored(
+    session.context,
+    schedule,
+  );
+  if (!runsAtOnce(definition)) return;
+  const { clock, settings } = session.context;
+  const deadlineMs = clock.nowMs() + settings.timeoutMs;
+  const order = { parts: assignPart(nodes, "changed"), query: { schedule }, definition };
+  await awaitEach(session, order, (member) => {
+    const { entry, phase, isRepairing, activity } = findProgress(member, schedule)!;
+    const isOpen = entry !== current.entry!.hash || phase === "running" || phase === "waiting";
+    const isAwaited = isOpen && (isRepairing || clock.nowMs() < deadlineMs);
+    return isAwaited ? activity ?? "it runs the checks" : undefined;
+  });
+}
+
+/** The entries of those schedules that have a stage of the deployment. */
+async function readStaged(session: DeploymentSession, names: readonly string[]): Promise<Stored[]> {
+  const { deployment: { id }, entries } = await session.read();
+  const staged: Stored[] = [];
+  for (const { schedule, hasStage } of entries) {
+    if (hasStage && names.includes(schedule)) {
+      staged.push(await readStored(session.context, schedule));
+    }
+  }
+  return staged.filter(({ versions }) => versions.stage?.deployment === id);
+}
+
+function withStageAsPresent(
+  { present, presentNumber, stage }: DefinitionVersions,
+): DefinitionVersions {
+  const previous = present && encodeDefinition(present);
+  return { present: stage!.definition, previous, previousNumber: presentNumber };
+}
+
+async function awaitRollback(
+  session: DeploymentSession,
+  { name: schedule, versions: { present, stage } }: Stored,
+): Promise<Recovery> {
+  const { context } = session;
+  printProgress(context, `rolling back schedule ${schedule}`);
+  const parts = assignPart(stage!.nodes, "stage");
+  const order = { parts, query: { schedule }, definition: present ?? stage!.definition };
+  const members = await awaitEach(session, order, (member) => {
+    const { isStaged, phase, rollback, activity } = findProgress(member, schedule)!;
+    if (isStaged) return "it has not received the abort";
+    const isOpen = rollback?.state === "pending" ||
+      runsAtOnce(present) && rollback?.state !== "failed";
+    const isBusy = isOpen && (phase === "running" || phase === "waiting");
+    return isBusy ? activity ?? "it runs the old version" : undefined;
+  });
+  for (const verb of ["restored", "removed"] as const) {
+    const all = members.flatMap((each) => findProgress(each, schedule)?.rollback?.[verb] ?? []);
+    const paths = [...new Set(all)];
+    const more = paths.length > PATHS_MAX ? " and more" : "";
+    if (all.length > 0) {
+      printProgress(context, `  ${verb} ${paths.slice(0, PATHS_MAX).join(", ")}${more}`);
+    }
+  }
+  return {
+    failures: members.flatMap((member) => listUnrecovered(member, schedule)),
+    lasting: members.flatMap((member) =>
+      findProgress(member, schedule)?.rollback?.lasting.map((it) => ({
+        node: member.node,
+        ...it,
+      })) ?? []
+    ),
+  };
+}
+
+function listUnrecovered(member: Participant, schedule: string): StageFailureRecord[] {
+  const { node, lost } = member;
+  if (lost !== undefined) return [{ node, reason: `${lost}; it rolls back as soon as it can` }];
+  const { rollback, failures, repairs } = findProgress(member, schedule)!;
+  const found = rollback?.failures.length ? rollback.failures : repairs > 0 ? failures : [];
+  return found.map(({ check, reason }) => ({ node, ...check && { check }, reason }));
+}

@@ -1,0 +1,89 @@
+/**
+ * Makes the record of a new deployment from its plan.
+ * @module
+ */
+import { UsageError } from "../../../base/errors.ts";
+import { rendezvous } from "../../../base/rendezvous.ts";
+import { checkType } from "../../../checks/registry.ts";
+import { mayUseSecret } from "../../../checks/secrets/named.ts";
+import { type Deployment, digestVersion, type Observers } from "../../../deployments/record.ts";
+import type { DeploymentView } from "../../../deployments/report.ts";
+import { newBatchId } from "../../../model/id.ts";
+import { runsAtOnce } from "../../../schedules/timing.ts";
+import { isUp } from "../../../status/read_model.ts";
+import type { CommandContext } from "../context.ts";
+import { authorOf } from "../entries.ts";
+import type { Plan } from "../schedules/schedule_plan.ts";
+import { selectMembers } from "../secrets/secret_plan.ts";
+import type { FileComparison } from "./file_comparison.ts";
+import { isSilenced } from "./steps.ts";
+
+/** The most unchanged members that run the checks of one schedule for the judge. */
+const OBSERVERS_MAX = 3;
+
+/** Raises `UsageError` if a value of `-ignore` names nothing, since it would then excuse nothing. */
+export function checkIgnored({ settings }: CommandContext, { edits, facts }: FileComparison): void {
+  const schedules = [...edits.flatMap(({ draft }) => draft ?? []), ...facts.schedules];
+  const unknown = settings.ignored?.find((value) =>
+    !schedules.some(({ name, checks }) =>
+      value === name || checks.some((check) => value === `${name}/${check.name}`)
+    )
+  );
+  if (unknown === undefined) return;
+  throw new UsageError(
+    `flag -ignore: ${
+      JSON.stringify(unknown)
+    } is neither a schedule nor SCHEDULE/CHECK of the file or ` +
+      'the cluster: see "gcheck schedule list"; nothing was sent',
+  );
+}
+
+/** The record for `plans`, which will change the members `changing`. `known` are the open deployments. */
+export function makeDeployment(
+  context: CommandContext,
+  compared: FileComparison,
+  { plans, changing, known }: {
+    readonly plans: readonly Plan[];
+    readonly changing: ReadonlySet<string>;
+    readonly known: readonly DeploymentView[];
+  },
+): Deployment {
+  const { random, settings: { argument = "", ignored = [], judgesAll = false } } = context;
+  const [author, secrets] = [authorOf(context), compared.secrets?.toStage ?? []];
+  const continued = known.map(({ deployment }) => deployment)
+    .filter(({ id }) => plans.some(({ versions }) => versions.stage?.deployment === id));
+  return {
+    id: newBatchId({ wallMs: author.atMs, random }),
+    number: (known[0]?.deployment.number ?? 0) + 1,
+    author: { ...author, token: compared.caller.token },
+    source: argument,
+    steps: plans.map(({ name, current, versions: { present: old }, next: { present } }) => ({
+      schedule: name,
+      counter: current.entry?.counter ?? 0,
+      from: old && digestVersion(old),
+      to: present && digestVersion(present),
+      isChanged: present !== old,
+      secrets: secrets.map((it) => it.name).filter((it) => present && mayUseSecret(present, it)),
+    })),
+    secrets,
+    observers: chooseObservers(compared, changing),
+    ignored,
+    judgesAll,
+    continues: continued.flatMap(({ id, continues }) => [...continues, id]),
+    turn: 0,
+    state: "running",
+    rolledBack: [],
+  };
+}
+
+function chooseObservers({ facts }: FileComparison, changing: ReadonlySet<string>): Observers[] {
+  return facts.schedules.filter((each) =>
+    runsAtOnce(each) && !each.paused && each.checks.some((it) => checkType(it.type)?.seesOtherHosts)
+  ).map(({ name: schedule, target }) => {
+    const up = selectMembers(facts.members, target).filter(isUp).map(({ name }) => name);
+    const rank = (node: string) =>
+      2 * Number(isSilenced(facts.silences, { node, schedule })) + Number(changing.has(node));
+    const nodes = rendezvous(schedule, up).sort((a, b) => rank(a) - rank(b));
+    return { schedule, nodes: nodes.slice(0, OBSERVERS_MAX) };
+  });
+}

@@ -1,0 +1,88 @@
+/**
+ * How a command meets the deployments of other clients: it waits for one that is running, and ends or takes
+ * over one whose client is gone.
+ * @module
+ */
+import type { WrittenEntry } from "../../../api/entry_changes.ts";
+import { printable } from "../../../base/printable.ts";
+import { type Deployment, findStepIndex } from "../../../deployments/record.ts";
+import type { DeploymentView } from "../../../deployments/report.ts";
+import { pause } from "../../../runtime/on_abort.ts";
+import type { Signer } from "../../signed_submission.ts";
+import type { CommandContext } from "../context.ts";
+import { failureText } from "./deploy_output.ts";
+import { abortDeployment, closeSecrets, closeStages, type Recovery } from "./ending.ts";
+import { DeploymentSession, readOpenDeployments, untilAnswered } from "./session.ts";
+
+const POLL_MS = 1_000;
+
+/** What the end of an unfinished deployment has done, by schedule. */
+export interface EndedDeployment {
+  readonly recoveries: ReadonlyMap<string, Recovery>;
+  readonly written: ReadonlyMap<string, WrittenEntry>;
+}
+
+/** The running deployment of one of these schedules, other than `own`. */
+export function findRunning(
+  views: readonly DeploymentView[],
+  names: readonly string[],
+  own?: string,
+): Deployment | undefined {
+  return views.find(({ deployment: { id, steps }, isLive }) =>
+    isLive && id !== own && steps.some(({ schedule }) => names.includes(schedule))
+  )?.deployment;
+}
+
+/**
+ * Waits until no other client deploys one of these schedules. That client's own waits are bounded, and its
+ * lease lapses if it dies. Resolves with whether there was one.
+ */
+export async function awaitOtherClients(
+  context: CommandContext,
+  names: readonly string[],
+): Promise<boolean> {
+  for (let named: string | undefined;;) {
+    const other = findRunning(
+      await untilAnswered(context, () => readOpenDeployments(context)),
+      names,
+    );
+    if (other === undefined) return named !== undefined;
+    const { id, source, author: { user = "another operator", token, comment } } = other;
+    const who = `${user}${token ? ` with token ${token}` : ""}${comment ? ` (${comment})` : ""}`;
+    if (id !== named) {
+      context.printError(`${printable(`waiting for the deploy of ${source} by ${who}`)}\n`);
+    }
+    named = id;
+    await pause(POLL_MS * (1 + context.random.next()), context.timers, context.interrupted);
+  }
+}
+
+/**
+ * Ends a deployment that still has stages. It rolls back the `withdrawn` schedules, and all that an abort of
+ * them takes along. The schedules that had passed before them become the current versions.
+ */
+export async function endUnfinished(
+  context: CommandContext,
+  deployment: Deployment,
+  { withdrawn, signer }: {
+    readonly withdrawn: readonly string[];
+    readonly signer: Signer | undefined;
+  },
+): Promise<EndedDeployment> {
+  await using session = new DeploymentSession(context, signer, deployment);
+  const from = Math.min(...withdrawn.map((name) => findStepIndex(deployment, name)));
+  const cause = `${context.user() ?? "an operator"} has rolled it back`;
+  const recoveries = deployment.state === "committed" && withdrawn.length === 0
+    ? new Map<string, Recovery>()
+    : await abortDeployment(session, { from, cause });
+  const written = await closeStages(session);
+  await closeSecrets(session);
+  const print = context.settings.output === "text" ? context.print : context.printError;
+  for (const { failures, lasting } of recoveries.values()) {
+    print(
+      failureText("not recovered", failures, context) +
+        failureText("not rolled back", lasting, context),
+    );
+  }
+  return { recoveries, written };
+}

@@ -1,0 +1,145 @@
+/**
+ * The client's hold on one deployment: it writes the record, renews the lease, and asks the members.
+ * @module
+ */
+import { UnreachableError } from "../../../base/errors.ts";
+import { encodeMessage } from "../../../base/msgpack_codec.ts";
+import {
+  DEPLOYMENT,
+  type Deployment,
+  DEPLOYMENT_LEASE_MS,
+  DEPLOYMENTS,
+} from "../../../deployments/record.ts";
+import type { DeploymentView, MemberAnswer, ReportQuery } from "../../../deployments/report.ts";
+import { pause } from "../../../runtime/on_abort.ts";
+import type { Signer } from "../../signed_submission.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { deriveContext } from "../derived_context.ts";
+import { writerOf } from "../entries.ts";
+
+const RENEW_MS = DEPLOYMENT_LEASE_MS / 5;
+/** The pause before a daemon is asked again. */
+const RETRY_MS = 1_000;
+/** How long a client that ends waits for the release of its lease. */
+const RELEASE_MS = 2_000;
+
+/** Someone else has changed or paused a schedule, so its deployment neither continues nor rolls it back. */
+export class Overtaken extends Error {
+  readonly schedule: string;
+  readonly isPaused: boolean;
+
+  constructor(schedule: string, { isPaused = false } = {}) {
+    super(
+      isPaused
+        ? `schedule ${schedule} was paused meanwhile: resume it, and repeat the command`
+        : `schedule ${schedule} was changed meanwhile: see "gcheck history ${schedule}"`,
+    );
+    this.schedule = schedule;
+    this.isPaused = isPaused;
+  }
+}
+
+/** A member or another operator has ended the deployment. */
+export class EndedElsewhere extends Error {
+  constructor({ cause = "another deploy has taken it over" }: Deployment) {
+    super(`the deployment was ended meanwhile: ${cause}`);
+  }
+}
+
+/** The deployments that have a client or a stage, and the newest one, which comes first. */
+export async function readOpenDeployments(context: CommandContext): Promise<DeploymentView[]> {
+  const replies = await apiOf(context).replies({ type: "open_deployments" });
+  return replies.flatMap((reply) => reply.type === "deployment" ? [reply.view] : []);
+}
+
+/** Repeats a request that only reads for `-timeout`: the change may restart the daemon that is asked. */
+export async function untilAnswered<T>(context: CommandContext, ask: () => Promise<T>): Promise<T> {
+  const { clock, timers, interrupted, settings } = context;
+  for (const deadlineMs = clock.nowMs() + settings.timeoutMs;;) {
+    try {
+      return await ask();
+    } catch (error) {
+      const isLost = error instanceof UnreachableError && error.reason !== "unauthorised";
+      if (!isLost || clock.nowMs() >= deadlineMs) throw error;
+    }
+    await pause(RETRY_MS, timers, interrupted);
+  }
+}
+
+/** One deployment, for as long as this client holds its lease. The methods raise as `repliesTo` does. */
+export class DeploymentSession implements AsyncDisposable {
+  #deployment: Deployment;
+  #cancelRenewal = () => {};
+
+  readonly context: CommandContext;
+  readonly signer: Signer | undefined;
+
+  /** Begins to renew the lease. A new deployment must then be stored with `write`. */
+  constructor(context: CommandContext, signer: Signer | undefined, deployment: Deployment) {
+    this.context = context;
+    this.signer = signer;
+    this.#deployment = deployment;
+    this.#planRenewal();
+  }
+
+  /** The record as it was last read or written. */
+  get deployment(): Deployment {
+    return this.#deployment;
+  }
+
+  /** Changes and stores the record. Resolves when the members that are up have it. */
+  async write(change: Partial<Deployment> = {}): Promise<void> {
+    const deployment = { ...this.#deployment, ...change };
+    const [key, value] = [deployment.id, encodeMessage(DEPLOYMENT, deployment)];
+    const current = await apiOf(this.context).entry(DEPLOYMENTS, key);
+    await writerOf(this.context, this.signer).write(current, {
+      collection: DEPLOYMENTS,
+      key,
+      value,
+    });
+    this.#deployment = deployment;
+  }
+
+  /** Reads the deployment as it is now. */
+  async read(): Promise<DeploymentView> {
+    return (await this.ask([], { isChanged: false })).view;
+  }
+
+  /** Asks members for their reports. */
+  async ask(
+    nodes: readonly string[],
+    asked: Omit<ReportQuery, "id">,
+  ): Promise<{ view: DeploymentView; answers: MemberAnswer[] }> {
+    const query = { ...asked, id: this.#deployment.id };
+    const replies = await untilAnswered(
+      this.context,
+      () => apiOf(this.context).replies({ type: "deployment_reports", nodes, query }),
+    );
+    const { view } = replies.find((reply) => reply.type === "deployment")!;
+    this.#deployment = view.deployment;
+    const answers = replies.flatMap((it) => it.type === "deployment_report" ? [it.answer] : []);
+    return { view, answers };
+  }
+
+  /** Releases the lease, also after Control-C. If that fails, the lease lapses. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#cancelRenewal();
+    const settings = { ...this.context.settings, timeoutMs: RELEASE_MS };
+    const interrupted = new AbortController().signal;
+    await this.#renew(deriveContext(this.context, { settings, interrupted }), true);
+  }
+
+  #planRenewal(): void {
+    this.#cancelRenewal = this.context.timers.after(RENEW_MS, () => {
+      this.#planRenewal();
+      void this.#renew(this.context, false);
+    });
+  }
+
+  /** The other requests of the command report a daemon that does not answer. */
+  async #renew(context: CommandContext, isReleased: boolean): Promise<void> {
+    const { id } = this.#deployment;
+    await apiOf(context).ask({ type: "renew_deployment", id, isReleased }).catch(() => {});
+  }
+}

@@ -1,0 +1,350 @@
+/**
+ * Deploys the schedules and secrets of a file as one transaction of the cluster (`lib/deployments`).
+ *
+ * Invariants:
+ * - The record is stored, and the members have their baselines, before any schedule or secret changes.
+ * - Schedules get their stages in the order of the file. After a failure, no later schedule is sent.
+ * - The record says how the deployment ends before any stage is closed, so any client can finish the job.
+ * - A secret's new value becomes current only if all schedules of the file that use it stay deployed. If no
+ *   member can compare the value with the current one, it is set at once.
+ * - If someone else changes a schedule meanwhile, that change is neither overwritten nor rolled back.
+ * - After any change, the result is `deployed` only if a new plan finds nothing left to do.
+ * @module
+ */
+import { printable } from "../../../base/printable.ts";
+import { type DeployFailure, describeCause } from "../../../deployments/next.ts";
+import { keepsSecret } from "../../../deployments/record.ts";
+import { pause } from "../../../runtime/on_abort.ts";
+import { runsAtOnce } from "../../../schedules/timing.ts";
+import type { DeployedScheduleRecord, DeployRecord } from "../../../status/records/plan_records.ts";
+import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
+import type { CommandContext } from "../context.ts";
+import { printNextRuns } from "../schedules/schedule_add.ts";
+import { describeResult, printFailures, printProgress } from "./deploy_output.ts";
+import { abortDeployment, awaitFinalRun, closeStages, type Recovery } from "./ending.ts";
+import { type FileComparison, previewAgain } from "./file_comparison.ts";
+import { findResult, hasFilesToPurge, withFinalPlan } from "./final_plan.ts";
+import { DeploymentFailed, DeploymentJudge } from "./judge.ts";
+import { makeDeployment } from "./new_record.ts";
+import { findRunning } from "./other_deployments.ts";
+import { hasNewDefinition } from "./planned_versions.ts";
+import type { SchedulePreview } from "./preview.ts";
+import { type RunningDeployment, ScheduleStep } from "./schedule_step.ts";
+import { DeploymentSession, EndedElsewhere, Overtaken, readOpenDeployments } from "./session.ts";
+
+/** How long the system has to recover after a rollback, for example until a load balancer has noticed. */
+const RECOVERY_MS = 15_000;
+
+type Result = DeployRecord["result"];
+
+/** Another client has begun to deploy the same schedules at the same time. Nothing was changed. */
+export class DeploymentCollision extends Error {}
+
+/** The deployment of one file. */
+export class DeployTransaction {
+  readonly #context: CommandContext;
+  readonly #compared: FileComparison;
+  readonly #steps: readonly ScheduleStep[];
+  /** The index of the step in progress. */
+  #turn = 0;
+  #finalRecords: DeployedScheduleRecord[] | undefined;
+
+  constructor(
+    context: CommandContext,
+    compared: FileComparison,
+    previews: readonly SchedulePreview[],
+  ) {
+    this.#context = context;
+    this.#compared = compared;
+    this.#steps = previews.map((preview, index) =>
+      new ScheduleStep(index, preview, compared.signer)
+    );
+  }
+
+  /** What has happened to each schedule. */
+  get records(): DeployedScheduleRecord[] {
+    return this.#finalRecords ?? this.#steps.map(({ record }) => record);
+  }
+
+  /** The last schedule that has a stage. */
+  get unfinished(): string | undefined {
+    return this.#steps.findLast(({ state }) => state === "staged")?.plan.name;
+  }
+
+  /** `isStale`: whether time has passed since the plan. Rejects with `DeploymentCollision` and `Overtaken`. */
+  async run({ isStale }: { readonly isStale: boolean }): Promise<Result> {
+    const [context, steps, { signer, secrets }] = [this.#context, this.#steps, this.#compared];
+    if (!steps.some(hasWork) && secrets?.isUnchanged !== false) return await this.#resend();
+    const changing = new Set(steps.flatMap(({ order }) => order));
+    const [plans, known] = [steps.map(({ plan }) => plan), await readOpenDeployments(context)];
+    const deployment = makeDeployment(context, this.#compared, { plans, changing, known });
+    await using session = new DeploymentSession(context, signer, deployment);
+    const running = { session, judge: new DeploymentJudge(session) };
+    await this.#begin(session);
+    try {
+      await this.#takeOver(running);
+      await running.judge.prepare([...changing], { withObservers: changing.size > 0 });
+      await secrets?.set();
+      if (!await this.#runSteps(running, isStale)) {
+        await this.#abort(running, { from: this.#turn, cause: "no member could test a schedule" });
+        return "incomplete";
+      }
+      running.judge.requireOwn(await session.read());
+      await session.write({ state: "committed", turn: steps.length });
+    } catch (error) {
+      await this.#fail(running, error);
+      return "failed";
+    }
+    return await this.#commit(running).catch((error) => this.#report(error));
+  }
+
+  /** Without any work there is no deployment. Sending the schedules again finds the members that lack them. */
+  async #resend(): Promise<Result> {
+    await this.#compared.secrets?.set();
+    try {
+      for (const [index, step] of this.#steps.entries()) {
+        this.#turn = index;
+        await step.store();
+        this.#pass(step);
+      }
+    } catch (error) {
+      return this.#report(error);
+    }
+    return this.#conclude(this.#steps.map(({ preview }) => preview));
+  }
+
+  /** Of two clients that begin at once, at least one sees the record of the other. */
+  async #begin(session: DeploymentSession): Promise<void> {
+    await session.write();
+    const names = this.#steps.map(({ plan }) => plan.name);
+    const views = await readOpenDeployments(this.#context);
+    if (!findRunning(views, names, session.deployment.id)) return;
+    await session.write({
+      state: "aborted",
+      cause: "another deploy came first",
+      rolledBack: names,
+    });
+    throw new DeploymentCollision();
+  }
+
+  async #takeOver(running: RunningDeployment): Promise<void> {
+    const { context, signer, deployment: { continues } } = running.session;
+    if (continues.length === 0) return;
+    const earlier = await readOpenDeployments(context);
+    for (const step of this.#steps) await step.adopt(running);
+    for (const { deployment, entries } of earlier) {
+      const isTaken = continues.includes(deployment.id) &&
+        entries.every(({ schedule, hasStage }) =>
+          !hasStage || this.#steps.some(({ plan }) => plan.name === schedule)
+        );
+      if (!isTaken) continue;
+      await using session = new DeploymentSession(context, signer, deployment);
+      await session.write({ state: "continued" });
+    }
+  }
+
+  /** Resolves with false if it has stopped at a new version that no member could test. */
+  async #runSteps(running: RunningDeployment, isStale: boolean): Promise<boolean> {
+    const [context, steps, { session, judge }] = [this.#context, this.#steps, running];
+    let hasChanged = isStale || this.#compared.secrets?.isUnchanged === false;
+    for (const [index, step] of steps.entries()) {
+      this.#turn = index;
+      // Earlier changes, or the time since the plan, may affect what this step changes.
+      if (hasChanged && hasWork(step) && step.preview.results.size > 0) {
+        const [edits, hasSecrets] = [[this.#compared.edits[index]!], false];
+        step.preview =
+          (await previewAgain(context, { ...this.#compared, edits }, { hasSecrets }))[0]!;
+      }
+      if (hasWork(step) && session.deployment.turn < index) {
+        judge.requireOwn(await session.read());
+        await session.write({ turn: index });
+      }
+      const hasPassed = await step.run(running);
+      const { draft, targeted } = step.preview;
+      const needsTest = hasNewDefinition(step.plan) && runsAtOnce(draft) && targeted.length > 0;
+      if (needsTest && !hasPassed && !context.settings.forces) {
+        printProgress(context, describeResult(step.record, step.preview)!);
+        return false;
+      }
+      // A removal, and a version that names a staged secret, wait for the commit unless a later step needs them.
+      const isDeferred = draft
+        ? session.deployment.steps[index]!.secrets.length > 0
+        : steps.slice(index).every(({ preview }) => !preview.draft);
+      if (step.state === "unsent" && !isDeferred) {
+        await step.store();
+        judge.entries.delete(step.plan.name);
+      }
+      if (step.state !== "unsent") this.#pass(step);
+      hasChanged ||= step.outcome.result !== "unchanged";
+    }
+    if (judge.isInTransition) {
+      this.#turn = Math.max(0, steps.findLastIndex(({ record }) => record.reached.length > 0));
+      await judge.inspect({ step: this.#turn, nodes: [], ends: "deployment" });
+    }
+    return true;
+  }
+
+  #pass(step: ScheduleStep): void {
+    const { plan: { change, next }, record: { reached } } = step;
+    const isIdle = change.change === "unchanged" && reached.length === 0;
+    step.outcome = {
+      result: !next.present ? "removed" : isIdle ? "unchanged" : "deployed",
+      failures: [],
+    };
+    const line = describeResult(step.record, step.preview);
+    if (line !== undefined) printProgress(this.#context, line);
+  }
+
+  async #commit(running: RunningDeployment): Promise<Result> {
+    const [context, steps, { secrets }] = [this.#context, this.#steps, this.#compared];
+    running.judge.entries.clear();
+    await this.#store(steps);
+    await secrets?.promote();
+    await secrets?.prune();
+    await this.#awaitFinalRuns(running.session);
+    await printNextRuns(context, steps.map(({ plan }) => plan.change));
+    const planAgain = () => previewAgain(context, this.#compared, { hasSecrets: true });
+    const previews = await planAgain();
+    if (!previews.some(hasFilesToPurge)) return this.#conclude(previews);
+    // Only now does no schedule manage these files any more.
+    for (const [index, step] of steps.entries()) {
+      if (!hasFilesToPurge(previews[index]!)) continue;
+      this.#turn = index;
+      step.preview = { ...step.preview, steps: previews[index]!.steps };
+      await step.run(running);
+      this.#pass(step);
+    }
+    return this.#conclude(await planAgain());
+  }
+
+  async #store(steps: readonly ScheduleStep[]): Promise<void> {
+    for (const step of steps.filter(({ state }) => state !== "stored")) {
+      this.#turn = this.#steps.indexOf(step);
+      await step.store();
+      if (step.outcome.result === "skipped") this.#pass(step);
+    }
+  }
+
+  async #awaitFinalRuns(session: DeploymentSession): Promise<void> {
+    for (const { hasWritten, preview: { targeted, state }, record } of this.#steps) {
+      const nodes = targeted.filter((node) => !record.left_out.includes(node));
+      if (hasWritten && !state) await awaitFinalRun(session, record.schedule, nodes);
+    }
+  }
+
+  #conclude(previews: readonly SchedulePreview[]): Result {
+    this.#finalRecords = this.#steps.map((step, at) => withFinalPlan(step, previews[at]!));
+    return findResult(this.#finalRecords, this.#compared);
+  }
+
+  /** Records and prints the failures of the step in progress. Raises any other error. */
+  #report(error: unknown): "failed" {
+    if (!(error instanceof DeploymentFailed)) throw error;
+    const step = this.#steps[this.#turn]!;
+    step.outcome = { result: "failed", failures: toRecords(error.failures, step.plan.name) };
+    printFailures(this.#context, "failed", step.outcome.failures);
+    return "failed";
+  }
+
+  async #fail(running: RunningDeployment, error: unknown): Promise<void> {
+    if (error instanceof DeploymentFailed) {
+      this.#report(error);
+      return await this.#abort(running, { ...error, cause: describeCause(error.failures) });
+    }
+    if (!(error instanceof EndedElsewhere || error instanceof Overtaken && !error.isPaused)) {
+      throw error;
+    }
+    this.#context.printError(`gcheck: ${printable(error.message)}\n`);
+    if (running.session.deployment.state === "continued") return;
+    await this.#abort(running, { from: this.#turn, cause: error.message });
+  }
+
+  async #abort(
+    running: RunningDeployment,
+    { failures = [], ...abort }: {
+      from: number;
+      cause: string;
+      failures?: readonly DeployFailure[];
+    },
+  ): Promise<void> {
+    const [{ session }, { secrets }] = [running, this.#compared];
+    const isUndone = (name = "") => session.deployment.rolledBack.includes(name);
+    let recoveries = await abortDeployment(session, abort);
+    let lasting = await this.#findUnrecovered(running, recoveries);
+    // If the rollback has not ended the failure of another schedule, an earlier step has caused it.
+    const isEarlier = lasting.some(({ schedule }) =>
+      !recoveries.has(schedule!) && failures.some((each) => each.schedule === schedule)
+    );
+    if (
+      isEarlier && this.#steps.some(({ state, plan }) => state === "staged" && !isUndone(plan.name))
+    ) {
+      recoveries = await abortDeployment(session, { ...abort, from: 0 }, recoveries);
+      lasting = await this.#findUnrecovered(running, recoveries);
+    }
+    for (const failure of lasting) {
+      const name = recoveries.has(failure.schedule!)
+        ? failure.schedule!
+        : [...recoveries.keys()][0]!;
+      recoveries.get(name)!.failures.push(...toRecords([failure], name));
+    }
+    await closeStages(session);
+    for (const step of this.#steps) {
+      const { plan, state, outcome } = step;
+      if (!isUndone(plan.name) || !hasNewDefinition(plan)) continue;
+      const recovery = state === "stored" && await step.restore()
+        ? { failures: [], lasting: [] }
+        : recoveries.get(plan.name);
+      step.outcome = recovery
+        ? {
+          ...outcome,
+          result: "rolled_back",
+          rollback_failures: recovery.failures,
+          not_rolled_back: recovery.lasting,
+        }
+        : { ...outcome, result: outcome.result === "failed" ? "failed" : "skipped" };
+    }
+    await this.#store(
+      this.#steps.filter(({ state, plan }) => state === "unsent" && !isUndone(plan.name)),
+    );
+    const staged = session.deployment.secrets.map(({ name }) => name);
+    await secrets?.drop(staged.filter((name) => !keepsSecret(session.deployment, name)));
+    await secrets?.promote();
+    await this.#awaitFinalRuns(session);
+  }
+
+  /** The checks that passed in the baseline, and still fail although all members have rolled back. */
+  async #findUnrecovered(
+    { judge }: RunningDeployment,
+    recoveries: ReadonlyMap<string, Recovery>,
+  ): Promise<readonly DeployFailure[]> {
+    if (recoveries.size === 0 || recoveries.values().some((it) => it.failures.length > 0)) {
+      return [];
+    }
+    const { clock, timers, interrupted } = this.#context;
+    for (const node of this.#steps.flatMap(({ record }) => record.reached)) judge.changed.add(node);
+    for (const deadlineMs = clock.nowMs() + RECOVERY_MS;; await pause(1_000, timers, interrupted)) {
+      try {
+        await judge.inspect({ step: this.#turn, nodes: [], ends: "abandoned" });
+        return [];
+      } catch (error) {
+        if (!(error instanceof DeploymentFailed)) throw error;
+        if (clock.nowMs() >= deadlineMs) return error.failures;
+        const [{ node, schedule, check }] = error.failures as [DeployFailure];
+        this.#context.printError(
+          `${printable(`  waiting for ${node}: ${schedule}/${check} still fails`)}\n`,
+        );
+      }
+    }
+  }
+}
+
+function hasWork({ plan, preview }: ScheduleStep): boolean {
+  return plan.change.change !== "unchanged" || preview.steps.length > 0;
+}
+
+/** A failure names its schedule if that is not `own`. */
+function toRecords(failures: readonly DeployFailure[], own: string): StageFailureRecord[] {
+  return failures.map(({ node, schedule = own, check, reason }) => (
+    { node, ...schedule !== own && { schedule }, ...check !== undefined && { check }, reason }
+  ));
+}

@@ -1,0 +1,45 @@
+/**
+ * The loop over the stages of a schedule, for `deploy` and for `-batch-size`.
+ * @module
+ */
+import type { RolloutOptions } from "../../../model/progress.ts";
+import { resolveRollout, sizeOfStage } from "../../../model/stage_sizes.ts";
+
+/** One stage of a schedule's roll-out. */
+export interface MemberStage {
+  readonly number: number;
+  /** The members that get the version now. */
+  readonly added: readonly string[];
+  /** Whether no member has passed the version yet. */
+  readonly isFirst: boolean;
+  readonly isLast: boolean;
+}
+
+/** The members of a roll-out, and what to do with each stage. */
+export interface StageLoop {
+  readonly order: readonly string[];
+  readonly sizes: RolloutOptions;
+  /** The members that have the version from an interrupted roll-out. They are the first stage. */
+  readonly resumed: readonly string[];
+  /** Those of the remaining members that can still take part. By default, all can. */
+  select?(queue: readonly string[]): Promise<readonly string[]>;
+  /** `untried`: no member could try the version, so the next stage has the same size. */
+  run(stage: MemberStage): Promise<"passed" | "untried" | "failed">;
+}
+
+/** Runs the stages, up to the first that fails. */
+export async function runStages({ order, sizes, resumed, select, run }: StageLoop): Promise<void> {
+  const rollout = resolveRollout(sizes, order.length);
+  let [queue, passed] = [order, 0];
+  while (queue.length > 0 && (queue = await select?.(queue) ?? queue).length > 0) {
+    const earlier = queue.filter((node) => resumed.includes(node));
+    let number = passed + 1;
+    let size = sizeOfStage(rollout, number);
+    while (size < earlier.length) size += sizeOfStage(rollout, ++number);
+    const added = earlier.length > 0 ? earlier : queue.slice(0, size);
+    queue = [...new Set(queue).difference(new Set(added))];
+    const end = await run({ number, added, isFirst: passed === 0, isLast: queue.length === 0 });
+    if (end === "failed") return;
+    if (end === "passed") passed = number;
+  }
+}
