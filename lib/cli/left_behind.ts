@@ -84,8 +84,3 @@ export function describeLeftBehind(
       "have created stays on the members: remove it with a check, or by hand";
   });
 }
-
-/** Whether a check removes the unmanaged files of a directory. */
-export function isPurging({ fields }: Check): boolean {
-  return "purge" in fields;
-}

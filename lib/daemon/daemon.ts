@@ -283,8 +283,8 @@ export class Daemon {
     log.write("info", "daemon_stopping", "waiting for running actions, then leaving the cluster", {
       running: runs.running,
     });
-    await Promise.all([runs.drain(graceMs), this.schedules.stop(graceMs)]);
     this.#deployments.close();
+    await Promise.all([runs.drain(graceMs), this.schedules.stop(graceMs)]);
     this.fleet.close();
     await runs.reportsSettled(REPORT_GRACE_MS);
     requests.close();

@@ -27,6 +27,7 @@ import {
   type MemberAnswer,
   type ReportQuery,
 } from "./report.ts";
+import { StageUndo } from "./undo/stage_undo.ts";
 
 /** Members that are asked at once. */
 const PARALLEL_CALLS = 64;
@@ -39,6 +40,7 @@ export class Deployments {
   readonly #timers: TimerSet;
   readonly #runs: RecentRuns;
   readonly #order: StepOrder;
+  readonly #undo: StageUndo;
   readonly #reporters = new Map<string, Reporter>();
   readonly #guards = new Map<string, UnattendedGuard>();
 
@@ -48,7 +50,16 @@ export class Deployments {
     const host = this.#host = { ...given, timers };
     this.#runs = new RecentRuns(host);
     this.#order = new StepOrder(host, this.#runs, (nodes, query) => this.ask(nodes, query));
-    host.schedules.blockBy((schedule) => this.#order.findBlock(schedule));
+    this.#undo = new StageUndo(
+      host,
+      this.#runs,
+      (id, name) => this.#order.awaitEarlierRollbacks(id, name),
+    );
+    host.schedules.attach({
+      findBlock: (schedule) => this.#order.findBlock(schedule),
+      findGate: (name) => this.#undo.findGate(name),
+      retain: (schedule, repair) => this.#undo.retain(schedule, repair),
+    });
     host.calls.serve(
       ASK_REPORT,
       async (query, from) => ({ report: await this.#report(query, from) }),
@@ -104,9 +115,10 @@ export class Deployments {
     return answers;
   }
 
-  /** Ends the timers. */
+  /** Ends the timers. To be called after the runner is closed, and before the schedules stop. */
   close(): void {
     this.#timers.close();
+    this.#undo.close();
   }
 
   async #report(query: ReportQuery, from: string): Promise<DeploymentReport | undefined> {
@@ -125,7 +137,7 @@ export class Deployments {
 
   #reporter(deployment: Deployment): Reporter {
     const reporter = this.#reporters.get(deployment.id) ??
-      new Reporter(deployment, this.#host, this.#runs);
+      new Reporter(deployment, this.#host, this.#runs, this.#undo);
     this.#reporters.set(deployment.id, reporter);
     return reporter;
   }

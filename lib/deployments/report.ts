@@ -15,7 +15,7 @@ import {
 } from "../base/msgpack_codec.ts";
 import type { Method } from "../cluster/transport/peer_calls.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
-import type { CheckRemark, StageRollback } from "../model/staged_changes.ts";
+import type { CheckRemark, StageRollback } from "./undo/staged_changes.ts";
 import { DEPLOYMENT, type Deployment } from "./record.ts";
 
 /** A question to a member. The member answers at once, so the caller repeats it until the answer is final. */
@@ -71,8 +71,6 @@ export interface ScheduleProgress {
 
 /** The answer to a `ReportQuery`. */
 export interface DeploymentReport {
-  /** The steps that the member knows to be rolled back. */
-  readonly rolledBack: number;
   /** Whether the member sees the client's lease. */
   readonly isLive: boolean;
   readonly schedules: readonly ScheduleProgress[];
@@ -119,7 +117,6 @@ const REGRESSIONS = list(record<Regression>({
 }));
 
 const REPORT = record<DeploymentReport>({
-  rolledBack: count(),
   isLive: boolean,
   schedules: list(record<ScheduleProgress>({
     schedule: SCHEDULE_NAME,

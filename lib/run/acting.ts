@@ -40,6 +40,7 @@ import { commandResult, prepareCommand } from "./detached_command.ts";
 import { type EndedAction, hasSucceeded, resultOfAction } from "./ended_action.ts";
 import { withForcedReboot } from "./reboots.ts";
 import type { FailedResult, RunnerParts, Task } from "./task.ts";
+import { announceRepair } from "./change/retained.ts";
 
 /** The result of an action that was still running when its node went down. */
 export const INTERRUPTED: ActionResult = {
@@ -165,6 +166,7 @@ export function auditStart({ run, check, revealed }: Task, plan: RepairPlan | un
 async function recordStart(task: Task, { found, plan }: Intent): Promise<void> {
   auditStart(task, plan);
   await task.run.journal?.actionStarting(task.check, found);
+  await announceRepair(task, plan?.operations ?? []);
   await task.pipeline.owed.starting(task.check);
 }
 
@@ -182,7 +184,7 @@ export function makeCall(
   const real = withActionUser(revealed.real);
   if (plan === undefined) return { shell: withForcedReboot(check, real.action!) };
   const [after, undoes] = [followingAction(real), findRepair(check)?.undoes];
-  return planCall(plan, { after, undoes, hasRun, sentAtMs });
+  return planCall(plan, { after, undoes, hasRun, sentAtMs, retainAs: task.retainAs });
 }
 
 async function runDetached(task: Task, { options }: Probe, { found, plan, environment }: Start) {

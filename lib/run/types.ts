@@ -6,6 +6,7 @@
 import type { Check, CheckResult } from "../model/check.ts";
 import type { OriginView } from "../checks/check_type.ts";
 import type { NamedVersion } from "../model/secret_versions.ts";
+import type { RecordedService } from "./change/states.ts";
 
 /** What the audit log records of one check of a run. */
 export type RunAuditEntry =
@@ -198,6 +199,17 @@ export interface ChangeBrakes {
   ): Promise<void>;
 }
 
+/** A repair that is about to start. Its strings are redacted. */
+export interface StartingRepair {
+  readonly check: Check;
+  /** Its operations on files, and those that cannot be rolled back, in words. */
+  readonly writes: readonly string[];
+  readonly lasting: readonly string[];
+  readonly changesUnits: boolean;
+  /** The services that subscribe to the check, as they are before the change. */
+  readonly services: readonly RecordedService[];
+}
+
 /** Checks to run together. */
 export interface Run extends RunContext {
   readonly checks: readonly Check[];
@@ -216,6 +228,11 @@ export interface Run extends RunContext {
   /** Called if a repair does not start because its artifact cannot be fetched. */
   onUnfetched?(check: Check): void;
   readonly brakes?: ChangeBrakes;
+  /**
+   * Called just before each repair. Resolves with the id under which its old files are retained, if they are.
+   * If it rejects, the repair does not start.
+   */
+  readonly retain?: ((repair: StartingRepair) => Promise<string | undefined>) | undefined;
   /**
    * Called just before an action starts, or before a `copy` changes a file. If it resolves with a reason, the
    * action is `refused` with that reason, and is not audited. Must not reject.

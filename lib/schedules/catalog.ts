@@ -285,6 +285,11 @@ export class Catalog {
   }
 }
 
+/** The id of the deployment whose version of a schedule this node runs. */
+export function findDeployment({ isStaged, versions }: Schedule): string | undefined {
+  return isStaged ? versions.stage!.deployment : undefined;
+}
+
 /**
  * Whether a repair that was planned under `before` may still start: the schedule has not been changed, paused
  * or resumed since.

@@ -22,7 +22,7 @@ import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { ResumedCheck } from "../run/detached.ts";
 import type { Clock } from "../runtime/runtime.ts";
 import type { HeldRepair } from "../status/schedule_model.ts";
-import type { Schedule } from "./catalog.ts";
+import { findDeployment, type Schedule } from "./catalog.ts";
 import { checkValues } from "./difference.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
 
@@ -74,6 +74,8 @@ interface History {
   readonly filled?: string | undefined;
   /** Whether the last repair was interrupted by the end of a session. */
   readonly wasInterrupted?: boolean | undefined;
+  /** What has asked for the last repair, as `findRequest` names it. */
+  readonly request?: string | undefined;
 }
 
 const HISTORY = row<History>({
@@ -99,6 +101,7 @@ const HISTORY = row<History>({
   triedWarning: optional(boolean),
   filled: optional(TOKEN),
   wasInterrupted: optional(boolean),
+  request: optional(TOKEN),
 });
 
 const checkHashes = new WeakMap<Check, string>();
@@ -114,6 +117,18 @@ export function hashCheck(check: Check): string {
 /** Counts the repairs for the back-off, which starts over when a warning becomes a failure. */
 function countTries({ tries, triedWarning }: History, isWarning: boolean): number {
   return triedWarning && !isWarning ? 0 : tries;
+}
+
+/**
+ * Names the deployment, or the rollback of one, that this node is carrying out. The first repair of each check
+ * is then work that an operator has asked for, so no limit blocks or counts it.
+ */
+function findRequest(schedule: Schedule): string | undefined {
+  return schedule.isWithdrawn ? schedule.entry.hash : findDeployment(schedule);
+}
+
+function isRequested(schedule: Schedule, { request }: History): boolean {
+  return (findRequest(schedule) ?? request) !== request;
 }
 
 /** Builds the block for a schedule that is halted because repairs have failed on these members. */
@@ -157,6 +172,7 @@ export class RepairLog {
    */
   findBlock(schedule: Schedule, check: string, isWarning = false): RepairBlock | undefined {
     const history = this.#current(schedule, check);
+    if (isRequested(schedule, history)) return undefined;
     const { startsMs, forWarning = [], endMs } = history;
     const uncounted = isWarning ? 0 : forWarning.filter(Boolean).length;
     const tries = countTries(history, isWarning);
@@ -177,6 +193,11 @@ export class RepairLog {
       ? "the last repair was interrupted; backing off"
       : "the last repair did not help; backing off";
     return { why: "back_off", reason };
+  }
+
+  /** Whether a repair of a schedule has started and not ended. */
+  isRunning(name: string): boolean {
+    return this.#histories.values().some(({ schedule, running }) => schedule === name && running);
   }
 
   /** Whether a repair of the check has ended, and the check has not passed since. */
@@ -216,8 +237,10 @@ export class RepairLog {
     const isWarning = repair.found.outcome.status === "warning";
     return this.#store({
       ...history,
-      startsMs: [...history.startsMs, nowMs],
-      forWarning: [isWarning, ...history.forWarning ?? []],
+      ...isRequested(schedule, history) ? { request: findRequest(schedule) } : {
+        startsMs: [...history.startsMs, nowMs],
+        forWarning: [isWarning, ...history.forWarning ?? []],
+      },
       tries: countTries(history, isWarning) + 1,
       triedWarning: isWarning && (history.tries === 0 || history.triedWarning),
       endMs: nowMs,
@@ -266,7 +289,10 @@ export class RepairLog {
       const history = schedule && this.#current(schedule, check);
       const outcome = results.find((result) => result.check === check)?.outcome;
       const tries = outcome === undefined || isSettled(outcome) ? 0 : history?.tries ?? 0;
-      if (history !== undefined && (tries > 0 || history.startsMs.length > 0)) {
+      if (
+        history !== undefined &&
+        (tries > 0 || history.startsMs.length > 0 || findRequest(schedule!))
+      ) {
         void this.#store({ ...history, tries }, { lazy: true });
       } else {
         this.#histories.delete(key);
@@ -303,6 +329,7 @@ export class RepairLog {
       forWarning: history.forWarning?.slice(0, startsMs.length),
       triedWarning: history.triedWarning,
       filled: history.filled,
+      request: history.request,
       wasInterrupted: history.wasInterrupted,
       tries: history.version === entry.hash ? history.tries : 0,
       endMs: history.endMs,

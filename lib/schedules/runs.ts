@@ -182,6 +182,8 @@ export class Runs {
   ): Promise<void> {
     const { boot, catalog, clock, repairs, signal, timers } = this.#host;
     const { looksOnly } = options;
+    const gate = this.#host.deployments()?.findGate(this.#name);
+    if (gate) await gate;
     const isBooting = await boot.isBooting();
     const [atMs, startMs] = [Math.floor(clock.wallMs()), clock.nowMs()];
     const secrets = this.#lastSecrets = new RunSecrets(this.#host, schedule, looksOnly);

@@ -20,6 +20,7 @@ import { describeContent, describeOld } from "./entry_states.ts";
 import { type Leftovers, LIST_SUFFIX, nameKeptFolder, removeWithFiles } from "./leftovers.ts";
 import { changing, readChunks, stageFile, stageLink } from "./staging.ts";
 import { deviceOf, type OrderContext } from "./order_context.ts";
+import type { ChangedPaths } from "../runtime/writer.ts";
 
 /** Where the list of a change is stored if the daemon has no state directory. */
 const FALLBACK_DIRECTORY = "/var/tmp";
@@ -27,6 +28,8 @@ const FALLBACK_DIRECTORY = "/var/tmp";
  * With more saved files than this, the whole file system is synced, which is faster than syncing each file.
  */
 const SYNCED_SINGLY_MAX = 32;
+/** The most paths in each list of `findChanged`. */
+const CHANGED_MAX = 20;
 
 /** A path without links that is about to change. */
 export interface PathChange {
@@ -67,6 +70,8 @@ interface KeptEntry extends PathChange {
    * take the file.
    */
   readonly kept?: { readonly name: string; readonly folders: readonly string[] };
+  /** With `kept`: the old owner. */
+  readonly owner?: { readonly userId: number; readonly groupId: number };
   /** Marks a later entry that only records that the path was restored, so that a retry skips the path. */
   readonly isRestored?: true;
 }
@@ -95,16 +100,21 @@ interface WalkedFolder {
 export class KeptEntries {
   readonly #host: OrderContext;
   readonly #leftovers: Leftovers;
+  readonly #change: string | undefined;
+  readonly #isRetained: boolean;
   /** The name of the hidden directories. */
   readonly #hidden: string;
   readonly #entries: KeptEntry[] = [];
   #list: OpenEntry | undefined;
   #last: WalkedFolder | undefined;
 
-  constructor(host: OrderContext, leftovers: Leftovers) {
+  /** With `retainAs`, the entries belong to that id, and not to the change of the order. */
+  constructor(host: OrderContext, leftovers: Leftovers, retainAs?: string) {
+    this.#change = retainAs ?? host.order.change;
+    this.#isRetained = retainAs !== undefined;
     this.#host = host;
     this.#leftovers = leftovers;
-    this.#hidden = nameKeptFolder(host.order.change ?? host.system.token);
+    this.#hidden = nameKeptFolder(this.#change ?? host.system.token);
   }
 
   /**
@@ -127,9 +137,17 @@ export class KeptEntries {
       if (change.wanted === undefined || type === "directory") {
         return { ...found, status: { type, mode, userId, groupId } };
       }
-      const folders = [...new Set([state, top, folder])].filter((each) => each !== undefined);
+      // Retained files stay for long, so the top of their file system is better than a managed directory.
+      const outside = this.#isRetained ? mount : undefined;
+      const folders = [...new Set([state, outside, top, folder])].filter((each) =>
+        each !== undefined
+      );
       const number = this.#entries.length + index;
-      return { ...found, kept: { name: `${this.#host.system.token}.${number}`, folders } };
+      return {
+        ...found,
+        owner: { userId, groupId },
+        kept: { name: `${this.#host.system.token}.${number}`, folders },
+      };
     });
     await this.#record(entries, state);
     const used = new Map<string, OpenEntry>();
@@ -157,6 +175,23 @@ export class KeptEntries {
           describeOld(present) !== entry.old;
       })
     ).map(({ path }) => path);
+  }
+
+  /** Lists the paths that a restore would change. Rejects with `HostError`. */
+  async findChanged(): Promise<ChangedPaths> {
+    const changed = (await this.#listChanged()).filter(({ path, old, status, owner }) =>
+      changing(path, () => {
+        using present = this.#openEntry(path);
+        const { type, mode, userId, groupId } = present?.status ?? {};
+        const before = status ?? owner;
+        if (before && (userId !== before.userId || groupId !== before.groupId)) return true;
+        return status ? type !== status.type || mode !== status.mode : describeOld(present) !== old;
+      })
+    ).sort((a, b) => a.path.length - b.path.length);
+    const list = (existed: boolean) =>
+      changed.filter(({ status, kept }) => !!(status ?? kept) === existed).slice(0, CHANGED_MAX)
+        .map(({ path }) => path);
+    return { replaced: list(true), added: list(false) };
   }
 
   /**
@@ -226,8 +261,8 @@ export class KeptEntries {
 
   /** Returns the directory of the list. It is created only for an order that is part of a change. */
   async #findState(): Promise<string | undefined> {
-    const { change, records = FALLBACK_DIRECTORY } = this.#host.order;
-    if (change === undefined) return this.#leftovers.directory?.path;
+    const { records = FALLBACK_DIRECTORY } = this.#host.order;
+    if (this.#change === undefined) return this.#leftovers.directory?.path;
     const state = await this.#host.openDirectory(records, { creates: true });
     if (state === undefined) throw new HostError(`the directory ${records} does not exist`);
     return state.path;
@@ -235,7 +270,7 @@ export class KeptEntries {
 
   async #record(entries: readonly KeptEntry[], state: string | undefined): Promise<void> {
     for (const entry of entries) this.#entries.push(entry);
-    if (this.#host.order.change === undefined) {
+    if (this.#change === undefined) {
       const folders = entries.flatMap(({ kept }) => kept?.folders ?? []);
       return await this.#leftovers.add(folders.map((each) => `${each}/${this.#hidden}`));
     }
@@ -252,7 +287,7 @@ export class KeptEntries {
   }
 
   async #recordRestored(entries: readonly KeptEntry[]): Promise<void> {
-    if (this.#host.order.change === undefined) return;
+    if (this.#change === undefined) return;
     try {
       // Do not mark a new directory that could not be removed. It may be empty at a retry.
       const restored = entries.filter(({ path, status, kept }) => {
@@ -279,7 +314,7 @@ export class KeptEntries {
   }
 
   async #read(): Promise<readonly KeptEntry[]> {
-    if (this.#host.order.change === undefined) return this.#entries;
+    if (this.#change === undefined) return this.#entries;
     using hidden = this.#openHidden((await this.#findState())!);
     return (hidden ? listNames(hidden) : []).flatMap((name) => {
       using list = hidden!.open(name)!;

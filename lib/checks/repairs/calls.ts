@@ -41,10 +41,11 @@ export interface PlanCallOptions {
   readonly sentAtMs?: number | undefined;
   /** As in `WriterOrder`. */
   readonly change?: string;
+  readonly retainAs?: string | undefined;
 }
 
 /** How an order has ended. */
-export interface OrderEnd extends Pick<WriterAnswer, "edited" | "lost"> {
+export interface OrderEnd extends Pick<WriterAnswer, "edited" | "changed" | "lost"> {
   /** Why it has failed, in one line. */
   readonly problem?: string;
 }
@@ -56,7 +57,7 @@ type ShellStep = Extract<OrderStep, { readonly kind: "print" | "shell" }>;
  * Builds the call that runs a plan and then the check's action. On success, its last line says what was done.
  */
 export function planCall({ operations }: RepairPlan, options: PlanCallOptions): RepairCall {
-  const { after, hasRun = false, sentAtMs, change } = options;
+  const { after, hasRun = false, sentAtMs, change, retainAs } = options;
   const steps = operations.flatMap((operation): OrderStep[] => [
     ...hasRun ? [] : [toStep(operation)],
     ...operation.done === undefined ? [] : [{ kind: "print", line: operation.done } as const],
@@ -74,7 +75,7 @@ export function planCall({ operations }: RepairPlan, options: PlanCallOptions): 
     steps.push({ kind: "print", line });
   }
   return steps.some(needsWriter)
-    ? { order: { steps, sentAtMs, change } }
+    ? { order: { steps, sentAtMs, change, ...retainAs && { retainAs } } }
     : { shell: (steps as ShellStep[]).map(toShellLine).join("\n") };
 }
 
@@ -98,8 +99,8 @@ export async function runOrder(
   try {
     const options = { id, timeoutMs, environment: {}, outputLimitBytes: ACTION_OUTPUT_MAX_BYTES };
     const { end, output, answer } = await runCall(where, { order }, options);
-    const { status, error, edited, lost } = answer ?? {};
-    if (status === 0) return { ...edited && { edited } };
+    const { status, error, edited, changed, lost } = answer ?? {};
+    if (status === 0) return { ...edited && { edited }, ...changed && { changed } };
     return { problem: error ?? (failureLine(output) || endText(end)), ...lost && { lost } };
   } catch (error) {
     return { problem: errorText(error) };

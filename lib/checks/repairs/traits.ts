@@ -162,3 +162,8 @@ export function leavesRestarts(check: Check, checks: readonly Check[]): boolean 
   return installsUpdates(check) &&
     checks.some((each) => findRepair(each)?.upgradeStep === "restart" && "except" in each.fields);
 }
+
+/** Whether a check removes the unmanaged files of a directory. */
+export function isPurging({ fields }: Check): boolean {
+  return "purge" in fields;
+}

@@ -13,21 +13,22 @@ import type { SchedulerMembership, Schedules } from "../../schedules/schedules.t
 import type { DeploymentStore } from "../store.ts";
 
 /** The dependencies of `Deployments` and its parts. */
-export interface DeploymentHost extends Pick<Runtime, "clock" | "timers" | "log"> {
+export interface DeploymentHost extends Pick<Runtime, "clock" | "timers" | "random" | "log"> {
   readonly store: DeploymentStore;
   readonly catalog: Catalog;
   readonly schedules: Pick<
     Schedules,
     | "findActive"
-    | "findStagedChanges"
+    | "isRepairing"
+    | "createRunContext"
     | "probe"
     | "runSoon"
     | "isDraining"
     | "isNew"
-    | "blockBy"
+    | "attach"
     | "isStopping"
   >;
-  readonly runner: Pick<Runner, "readUnit">;
+  readonly runner: Pick<Runner, "run" | "readUnit" | "retained">;
   readonly members: Pick<SchedulerMembership, "self" | "isUp" | "asTarget" | "scheduling">;
   readonly replication: Pick<Replication, "refresh" | "pull">;
   readonly calls: PeerCalls;
@@ -36,4 +37,9 @@ export interface DeploymentHost extends Pick<Runtime, "clock" | "timers" | "log"
   readonly fill: (checks: readonly Check[]) => readonly Check[];
   /** Whether an operator has accepted the failure of a check on this node. */
   readonly isAccepted: (schedule: string, check: string) => boolean;
+}
+
+/** Resolves after a delay, or never if the daemon stops first. */
+export function sleep({ timers }: Pick<DeploymentHost, "timers">, delayMs: number): Promise<void> {
+  return new Promise((resolve) => timers.after(delayMs, resolve));
 }

@@ -1,5 +1,5 @@
 /**
- * Keeps the order of a deployment's file where no client enforces it, by blocking the repairs of a schedule:
+ * Keeps the order of a deployment's file where no client enforces it:
  * - A member that was down or is new gets all versions at once. It applies each after the earlier ones.
  * - An abort withdraws all stages at once. A rollback waits for the rollbacks of the earlier schedules, also
  *   on other members, so that a database has its old password before its clients restart.
@@ -16,11 +16,13 @@ import { runsAtOnce } from "../../schedules/timing.ts";
 import type { ScheduleRan } from "../../status/schedule_model.ts";
 import { type Deployment, type DeploymentStep, digestVersion, findStepIndex } from "../record.ts";
 import type { GuardParts } from "./guard.ts";
-import type { DeploymentHost } from "./host.ts";
+import { type DeploymentHost, sleep } from "./host.ts";
 import type { RecentRuns } from "./recent_runs.ts";
 
 /** The longest wait of a rollback for the earlier ones. One of them may itself need this one. */
 const ROLLBACK_WAIT_MS = 30_000;
+/** The entries of a commit are written in order, but may arrive in another order within this time. */
+const TRANSIT_MS = 60_000;
 const POLL_MS = 500;
 /** The most members of each earlier stage that a rollback asks. */
 const ASKED_MAX = 3;
@@ -33,8 +35,6 @@ export class StepOrder {
   readonly #records: Records;
   /** By schedule: the `digestVersion` of the last version that has had its turn on this member. */
   readonly #applied: Map<string, string>;
-  /** By schedule: the deployment whose rollback of it has waited, and whether it still does. */
-  readonly #rollbacks = new Map<string, { readonly id: string; isWaiting: boolean }>();
   readonly #blocked = new Set<string>();
 
   /** Raises `StoreError`. */
@@ -85,7 +85,6 @@ export class StepOrder {
   #findReason(schedule: Schedule): string | undefined {
     const { name, definition, isStaged, entry } = schedule;
     if (isStaged) return undefined;
-    if (this.#awaitsRollbacks(name)) return "it waits for the rollback of the earlier schedules";
     const listing = this.#host.store.all().flatMap((deployment) => {
       const index = findStepIndex(deployment, name);
       const isSent = index >= 0 && !deployment.rolledBack.includes(name);
@@ -120,7 +119,7 @@ export class StepOrder {
     const schedule = schedules.findActive(name);
     const isInTransit = (catalog.entry(name)?.counter ?? 0) < counter + Number(isChanged) ||
       catalog.findStage(name)?.deployment === id && !schedule?.isStaged;
-    if (isInTransit) return true;
+    if (isInTransit) return this.#host.store.silentForMs(id) < TRANSIT_MS;
     if (!schedule || !runsAtOnce(schedule.definition) || schedule.control.paused) return false;
     const state = this.#runs.readPhase(schedule);
     if (state.phase !== "finished") return true;
@@ -134,29 +133,15 @@ export class StepOrder {
     );
   }
 
-  #awaitsRollbacks(name: string): boolean {
-    const { catalog, store, members } = this.#host;
-    const { deployment: id = "", isWithdrawn, nodes } = catalog.findStage(name) ?? {};
-    if (!isWithdrawn || !nodes!.includes(members.self)) return false;
-    if (this.#rollbacks.get(name)?.id !== id) {
-      const { rolledBack = [] } = store.get(id) ?? {};
-      const earlier = rolledBack.slice(0, rolledBack.indexOf(name))
-        .filter((other) => catalog.findStage(other)?.deployment === id);
-      const wait = { id, isWaiting: earlier.length > 0 };
-      this.#rollbacks.set(name, wait);
-      if (wait.isWaiting) {
-        void this.#pollRollbacks(id, earlier).then(() => {
-          wait.isWaiting = false;
-          this.#release();
-        });
-      }
-    }
-    return this.#rollbacks.get(name)!.isWaiting;
-  }
-
-  async #pollRollbacks(id: string, earlier: readonly string[]): Promise<void> {
-    const { catalog, clock, timers, members } = this.#host;
-    const others = earlier.flatMap((name) => catalog.findStage(name)!.nodes.slice(0, ASKED_MAX));
+  /** Resolves when the schedules before this one are rolled back, or have had their time. */
+  async awaitEarlierRollbacks(id: string, name: string): Promise<void> {
+    const { catalog, store, clock, members } = this.#host;
+    const { rolledBack = [] } = store.get(id) ?? {};
+    const earlier = rolledBack.slice(0, Math.max(0, rolledBack.indexOf(name)));
+    if (earlier.length === 0) return;
+    const others = earlier.flatMap((other) =>
+      catalog.findStage(other)?.nodes.slice(0, ASKED_MAX) ?? []
+    );
     const nodes = [...new Set([members.self, ...others])];
     for (const deadlineMs = clock.nowMs() + ROLLBACK_WAIT_MS; clock.nowMs() < deadlineMs;) {
       const answers = await this.#ask(nodes, { id, isChanged: true });
@@ -164,7 +149,7 @@ export class StepOrder {
         earlier.includes(each.schedule) && (each.isStaged || each.rollback?.state === "pending")
       );
       if (!isOpen) return;
-      await new Promise<void>((resolve) => timers.after(POLL_MS, resolve));
+      await sleep(this.#host, POLL_MS);
     }
   }
 }

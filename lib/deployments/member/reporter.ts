@@ -10,7 +10,7 @@ import {
 } from "../../checks/repairs/restarts.ts";
 import { findWaiting } from "../../model/change_groups.ts";
 import type { Check } from "../../model/check.ts";
-import type { StagedChanges } from "../../model/staged_changes.ts";
+import type { StagedChanges } from "../undo/staged_changes.ts";
 import type { Schedule } from "../../schedules/catalog.ts";
 import { countsLines, type RepairEvent, type ScheduleRan } from "../../status/schedule_model.ts";
 import { describeStageFailure } from "../../status/stage_failure.ts";
@@ -20,6 +20,7 @@ import type { DeploymentHost } from "./host.ts";
 import { Inspector } from "./inspector.ts";
 import type { RecentRuns } from "./recent_runs.ts";
 import { ServiceWatch } from "./service_watch.ts";
+import type { StageUndo } from "../undo/stage_undo.ts";
 
 type Outcome = Pick<ScheduleProgress, "phase" | "activity" | "failures">;
 
@@ -28,6 +29,7 @@ export class Reporter {
   readonly #id: string;
   readonly #host: DeploymentHost;
   readonly #runs: RecentRuns;
+  readonly #undo: StageUndo;
   readonly #inspector: Inspector;
   /** By schedule whose repairs have succeeded: the version, and the watch over its services. */
   readonly #passed = new Map<string, { readonly digest: string; readonly watch: ServiceWatch }>();
@@ -35,7 +37,8 @@ export class Reporter {
   #inspecting: Promise<void> | undefined;
 
   /** Raises `StoreError`. */
-  constructor(deployment: Deployment, host: DeploymentHost, runs: RecentRuns) {
+  constructor(deployment: Deployment, host: DeploymentHost, runs: RecentRuns, undo: StageUndo) {
+    this.#undo = undo;
     this.#id = deployment.id;
     this.#host = host;
     this.#runs = runs;
@@ -56,13 +59,13 @@ export class Reporter {
   /** The report as it is now. */
   async report(query: Pick<ReportQuery, "schedule">): Promise<DeploymentReport> {
     const { store, catalog, members } = this.#host;
-    const { steps = [], rolledBack = [] } = store.get(this.#id) ?? {};
+    const { steps = [] } = store.get(this.#id) ?? {};
     const names = steps.map(({ schedule }) => schedule).filter((name) => {
       const { deployment, nodes } = catalog.findStage(name) ?? {};
-      return name === query.schedule || deployment === this.#id && nodes!.includes(members.self);
+      return name === query.schedule || this.#findChanges(name)?.rollback?.state === "pending" ||
+        deployment === this.#id && nodes!.includes(members.self);
     });
     return {
-      rolledBack: rolledBack.length,
       isLive: store.isLive(this.#id),
       ...this.#inspected,
       schedules: await Promise.all(names.map((name) => this.#readProgress(name))),
@@ -81,7 +84,7 @@ export class Reporter {
     const { catalog, schedules } = this.#host;
     const schedule = schedules.findActive(name);
     const { count: runs, repairs, repairing } = this.#runs.of(name);
-    const { checks: saved = [], units = [], rollback } = this.#findChanges(name) ?? {};
+    const { checks: saved = [], rollback } = this.#findChanges(name) ?? {};
     const repaired = new Set([...saved, ...repairs.keys()]);
     const checks = schedule?.definition.checks ?? [];
     const changed = checks.filter((check) => repaired.has(check.name));
@@ -95,12 +98,12 @@ export class Reporter {
       entry: catalog.entry(name)?.hash,
       isStaged: schedule !== undefined && this.#inspector.isStaged(schedule),
       ...outcome,
-      ...rollback?.state === "pending" && !["waiting", "blocked"].includes(outcome.phase) &&
+      ...rollback?.state === "pending" && outcome.phase !== "waiting" &&
         { phase: "running", activity: outcome.activity ?? "it restores the old files" },
       runs,
       repairs: repaired.size,
       isRepairing: repairing.size > 0,
-      hasRestarted: units.length + services.length > 0 || changed.some(hasRestartAction),
+      hasRestarted: services.length > 0 || changed.some(hasRestartAction),
       rollback,
     };
     if (progress.failures.length === 0 || repaired.size > 0) return progress;
@@ -109,7 +112,7 @@ export class Reporter {
   }
 
   #findChanges(name: string): StagedChanges | undefined {
-    const changes = this.#host.schedules.findStagedChanges(name);
+    const changes = this.#undo.findChanges(name);
     return changes?.deployment === this.#id ? changes : undefined;
   }
 

@@ -9,7 +9,7 @@ import { type RepairCall, runCall } from "../../checks/repairs/calls.ts";
 import { endText } from "../../model/check.ts";
 import { hasSucceeded, resultOfAction } from "../ended_action.ts";
 import { makeProbe, type Task } from "../task.ts";
-import { findServiceTraits } from "./services.ts";
+import { findServiceTraits } from "../../checks/repairs/restarts.ts";
 
 /** The steps of a change, in their order. */
 export type ChangeStep = "repair" | "validate" | "restart" | "verify";

@@ -11,10 +11,10 @@ import { findRefusal } from "../deciding.ts";
 import type { Task } from "../task.ts";
 import { areValid } from "./commands.ts";
 import type { EditReview } from "./rollback.ts";
-import { findServiceTraits } from "./services.ts";
 import { hasCrashedSince } from "./states.ts";
 import { SETTLE_MS } from "./units.ts";
 import type { Verification } from "./verification.ts";
+import { findServiceTraits } from "../../checks/repairs/restarts.ts";
 
 /** Creates the `EditReview` for a group. `members` are the tasks of the group in the current run. */
 export function makeEditReview(

@@ -9,8 +9,8 @@ import { withShortReason } from "../../checks/outcomes.ts";
 import { findChangeGroups } from "../../model/change_groups.ts";
 import type { Check, CheckResult } from "../../model/check.ts";
 import { reasonWithCodes } from "../../model/outcome_code.ts";
-import { findServiceTraits } from "./services.ts";
 import type { ChangeFailure, ChangeResult } from "./steps.ts";
+import { findServiceTraits } from "../../checks/repairs/restarts.ts";
 
 /** Maximum number of checks, and of steps, that a reason names. */
 const NAMED_MAX = 5;

@@ -6,9 +6,9 @@
 import { pause } from "../../runtime/on_abort.ts";
 import type { Task } from "../task.ts";
 import type { BlockRetry } from "../types.ts";
-import { findServiceTraits } from "./services.ts";
 import { SETTLE_MS } from "./units.ts";
 import type { Verification } from "./verification.ts";
+import { findServiceTraits } from "../../checks/repairs/restarts.ts";
 
 /**
  * Runs that check with the old files, and resolves with whether to retry. `members` are the tasks of the

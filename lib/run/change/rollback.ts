@@ -98,7 +98,7 @@ export async function restoreFiles(
  * change gets one attempt, and may fail.
  */
 export async function restartServices(
-  record: ChangeRecord,
+  record: Pick<ChangeRecord, "id" | "timeoutMs" | "restarts">,
   parts: RollbackParts,
 ): Promise<ChangeEvent> {
   const { units, timers, closing } = parts;
@@ -127,8 +127,8 @@ function throwIfFailed(end: OrderEnd): OrderEnd {
 }
 
 /** Runs a program. Its output is left out of the error, because it may quote a confidential file. */
-async function runProgram(
-  { id, timeoutMs }: ChangeRecord,
+export async function runProgram(
+  { id, timeoutMs }: Pick<ChangeRecord, "id" | "timeoutMs">,
   { host }: RollbackParts,
   program: ProgramOperation,
   name: string,

@@ -4,14 +4,12 @@
  */
 import { HostError } from "../../base/errors.ts";
 import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
-import type { ServiceTraits } from "../../checks/repairs/repair.ts";
-import { findRepair } from "../../checks/repairs/traits.ts";
 import { readUnitBefore, type UnitBefore, type UnitState } from "../../checks/repairs/units.ts";
 import type { Verb } from "../../model/change_groups.ts";
-import type { Check } from "../../model/check.ts";
 import { pause } from "../../runtime/on_abort.ts";
 import type { Task } from "../task.ts";
 import { isWorking, type RecordedService } from "./states.ts";
+import { findServiceTraits } from "../../checks/repairs/restarts.ts";
 
 /** A service counts as stable if it has not crashed for this time. */
 export const STABLE_MS: number = 5 * 60_000;
@@ -26,11 +24,6 @@ export interface ChangedService extends UnitBefore {
   readonly verbs: ReadonlyMap<string, Verb>;
   /** Whether the service is a oneshot unit that runs after each change, and is inactive in between. */
   readonly runsOnce: boolean;
-}
-
-/** Returns the service traits of a check; undefined if the check manages no service, or is invalid. */
-export function findServiceTraits(check: Check): ServiceTraits | undefined {
-  return findRepair(check)?.service?.(check.fields);
 }
 
 /**

@@ -87,7 +87,8 @@ export type ChangeEvent =
   | { readonly type: "verified" | "kept" | "restarted" | "superseded" };
 
 const [UNIT, ID] = [text({ max: 1024 }), text({ max: 64 })];
-const SERVICES = list(row<RecordedService>({
+/** The encoding of recorded services. */
+export const RECORDED_SERVICES: Codec<readonly RecordedService[]> = list(row<RecordedService>({
   unit: UNIT,
   verb: oneOf(VERBS),
   wasDown: optional(boolean),
@@ -101,8 +102,8 @@ const SERVICES = list(row<RecordedService>({
 export const CHANGE_RECORD: Codec<ChangeRecord> = row<ChangeRecord>({
   id: ID,
   state: oneOf(["open", "restoring", "restarting", "ended"]),
-  services: SERVICES,
-  restarts: SERVICES,
+  services: RECORDED_SERVICES,
+  restarts: RECORDED_SERVICES,
   changesUnits: boolean,
   timeoutMs: count(ACTION_TIMEOUT_MAX_MS),
   boot: optional(text({ max: 256 })),

@@ -8,7 +8,7 @@ import { quote } from "../../base/quote.ts";
 import { messageOf } from "../../checks/outcomes.ts";
 import { planCall, type RepairCall } from "../../checks/repairs/calls.ts";
 import { programShell } from "../../checks/repairs/plan_text.ts";
-import { isProgram, type Operation } from "../../checks/repairs/repair.ts";
+import type { Operation } from "../../checks/repairs/repair.ts";
 import { actionText, findRepair, followingAction } from "../../checks/repairs/traits.ts";
 import { changesUnits, RELOAD_UNITS } from "../../checks/repairs/unit_reload.ts";
 import { unitProgram, type UnitState } from "../../checks/repairs/units.ts";
@@ -27,16 +27,12 @@ import { type ChangeStep, runCommand, StepError, validateService } from "./comma
 import { planAgain } from "./preparing.ts";
 import type { EditReview } from "./rollback.ts";
 import { readServiceLog } from "./service_log.ts";
-import {
-  type ChangedService,
-  chooseVerb,
-  findServiceTraits,
-  isRunOnce,
-  recordService,
-} from "./services.ts";
+import { type ChangedService, chooseVerb, isRunOnce, recordService } from "./services.ts";
 import { type ChangeRecord, hasCrashedSince, type RecordedService } from "./states.ts";
 import { type RunUnitCommand, SETTLE_MS, sortForRestart } from "./units.ts";
 import type { Verification } from "./verification.ts";
+import { announceRepair, isLasting } from "./retained.ts";
+import { findServiceTraits } from "../../checks/repairs/restarts.ts";
 
 /** Maximum attempts of the verification, which starts over if somebody else restarts a service. */
 const VERIFICATIONS_MAX = 3;
@@ -371,6 +367,9 @@ export class ChangeSteps {
       this.#changed.set(task.check.name, { found, output: "" });
       await task.pipeline.replaced?.keep(task, plan, this.#id);
       auditStart(task, plan);
+      const subscribers = this.#order.services.filter(({ verbs }) => verbs.has(task.check.name))
+        .map((service) => recordService(service, service.verbs.get(task.check.name)!));
+      await announceRepair(task, plan?.operations ?? [], subscribers);
       return plan?.operations ?? [];
     }
     if (isSettled(result.outcome)) return undefined;
@@ -380,8 +379,13 @@ export class ChangeSteps {
 
   async #carryOut(task: Task, operations: readonly Operation[]): Promise<void> {
     if (operations.length === 0) return;
-    const { run: { sentAtMs }, check, revealed } = task;
-    const call = planCall({ operations }, { after: undefined, sentAtMs, change: this.#id });
+    const { run: { sentAtMs }, check, revealed, retainAs } = task;
+    const call = planCall({ operations }, {
+      after: undefined,
+      sentAtMs,
+      change: this.#id,
+      retainAs,
+    });
     const words = (operation: Operation) => revealed.reason(operation.words ?? "") || [];
     this.#lasting.push(...operations.filter(isLasting).flatMap(words));
     await this.#run(task, call, `the repair of ${quote(check.name)}`);
@@ -475,12 +479,4 @@ export class ChangeSteps {
   #listAffected(): ChangedService[] {
     return this.#order.services.filter((each) => chooseVerb(each, this.#changed.keys()));
   }
-}
-
-/**
- * Whether an operation cannot be rolled back: a program, or a recursive change of attributes, for which the
- * writer saves nothing.
- */
-function isLasting(operation: Operation): boolean {
-  return isProgram(operation) || operation.kind === "attributes" && !!operation.isRecursive;
 }

@@ -2,7 +2,16 @@
 import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
 import { check } from "../simulator/daemons.ts";
 import { shopRole } from "../simulator/service.ts";
-import { fleetOf, managed, OLD, shop, startHosts, states, withSecret } from "./deploy_lab.ts";
+import {
+  fleetOf,
+  listRetained,
+  managed,
+  OLD,
+  shop,
+  startHosts,
+  states,
+  withSecret,
+} from "./deploy_lab.ts";
 
 const bytes = (text) => new TextEncoder().encode(text);
 const exists = (path, fields) => ({ type: "file_exists", path, repair: true, ...fields });
@@ -57,7 +66,7 @@ for (const [name, [old, failed]] of Object.entries(CHANGES)) {
     files["app.json"] = { it: failed, ...check("late", { after: "it" }) };
     const text = await run("deploy app.json", 1);
     assertMatch(text, /failed on n0: check late.*\n.*\n +restored \S+\nschedule app rolled back\n/);
-    assertEquals([describe(member), member.machine.folders.describe("/backups")], [before, []]);
+    assertEquals([describe(member), listRetained(member)], [before, []]);
   });
 }
 
@@ -93,7 +102,7 @@ Deno.test("a service that dies late gets its own file back, also after an interr
   assertNotMatch(await run("deploy fleet.json", 1), /not (rolled )?back|removed/);
   assertEquals(states(lab), ["one one own/one one own"]);
   await run("deploy fleet.json -stage-delay 0s");
-  assertEquals([states(lab), folders.describe("/backups")], [["one one new/one one new"], []]);
+  assertEquals([states(lab), listRetained(service.member)], [["one one new/one one new"], []]);
 });
 
 Deno.test("a change that its member has rolled back is not restored, or restarted, once more", async () => {
@@ -103,18 +112,6 @@ Deno.test("a change that its member has rolled back is not restored, or restarte
   files["shop.json"] = shopRole({ ...OLD, c: "sick" });
   await run("deploy fleet.json", 1);
   assertEquals(service.starts, ["one one sick", "one one own"]);
-});
-
-Deno.test("a backup that fails stops nothing, and the rollback names its file", async () => {
-  using lab = await startWithFiles();
-  const { files, run, world: { daemons: [{ machine }] } } = lab;
-  machine.folders.put("/backups", "in the way");
-  files["app.json"] = { it: { ...OWN, content: "new" }, ...check("late", { after: "it" }) };
-  assertMatch(
-    await run("deploy app.json -nodes n0", 1),
-    /not rolled back on n0: check it: write \S+; it has no backup: \/backups is not a directory.*history -diff/,
-  );
-  assertEquals(lab.texts("/srv/app/own"), ["new"]);
 });
 
 Deno.test("a finished schedule that rolls back with its secret restores its files too", async () => {

@@ -132,3 +132,7 @@ export async function startHosts(size) {
   }
   return lab;
 }
+
+/** The folders in which a member has saved old files. */
+export const listRetained = ({ machine: { folders } }) =>
+  [...folders.entries.keys()].filter((path) => path.includes(".gcheck-staged.kept."));

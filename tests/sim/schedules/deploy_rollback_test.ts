@@ -34,7 +34,7 @@ for (
   });
 }
 
-Deno.test("a rollback names a service that it cannot restart, and an action that it cannot revert", async () => {
+Deno.test("a rollback restarts a service whatever its old dependencies, and names an action that it cannot revert", async () => {
   using lab = await startHosts(1);
   const { files, run } = lab;
   const b = { type: "file_exists", path: "/srv/shop/b", mode: "0644", repair: true };
@@ -51,7 +51,7 @@ Deno.test("a rollback names a service that it cannot restart, and an action that
     ...check("late", { after: ["runs", "b"] }),
   };
   const text = await run("deploy shop.json", 1);
-  assertStringIncludes(text, "restored, but shop may still use the failed version: restart it");
+  assertEquals(lab.services[0].starts, ["two one", "one one"]);
   assertStringIncludes(text, "check b: the file is restored, but not the effect of its action");
   assertStringIncludes(text, "schedule shop rolled back, except for the changes named above");
 });

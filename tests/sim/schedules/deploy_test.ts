@@ -56,7 +56,7 @@ Deno.test("deploy says once why it waits for a drained canary", async () => {
   for (const member of world.daemons) member.break("answers");
   const text = await run("deploy fleet.json", 1);
   const waits =
-    /^n\d stays drained for up to 1m \(-healthy-timeout\) while check answers fails: /gm;
+    /^ {2}waiting for n\d: it stays drained for up to 1m \(-healthy-timeout\) while check answers fails: /gm;
   assertEquals(text.match(waits)?.length, 1, text);
 });
 

@@ -45,7 +45,6 @@ export const DEPLOYMENT_SAMPLES: {
     node: "a",
     isUp: true,
     report: {
-      rolledBack: 1,
       isLive: true,
       round: 2,
       regressions: FAILURES,

@@ -5,7 +5,7 @@
 import { EXIT_STATUS } from "../../../base/errors.ts";
 import { isIgnored } from "../../../deployments/record.ts";
 import type { DeployedScheduleRecord, DeployRecord } from "../../../status/records/plan_records.ts";
-import { isPurging } from "../../left_behind.ts";
+import { isPurging } from "../../../checks/repairs/traits.ts";
 import { printFailures } from "./deploy_output.ts";
 import type { FileComparison } from "./file_comparison.ts";
 import type { SchedulePreview } from "./preview.ts";

@@ -29,8 +29,6 @@ export interface StagedChanges {
   readonly deployment: string;
   /** The checks whose repairs or actions have started. */
   readonly checks: readonly string[];
-  /** The units that the member has started, restarted or reloaded. */
-  readonly units: readonly string[];
   /** Present once the stage has been withdrawn. */
   readonly rollback?: StageRollback | undefined;
 }
