@@ -102,6 +102,7 @@ Deno.test("a service that dies late gets its own file back, also after an interr
   assertNotMatch(await run("deploy fleet.json", 1), /not (rolled )?back|removed/);
   assertEquals(states(lab), ["one one own/one one own"]);
   await run("deploy fleet.json -stage-delay 0s");
+  await world.pass(5_000);
   assertEquals([states(lab), listRetained(service.member)], [["one one new/one one new"], []]);
 });
 

@@ -53,6 +53,21 @@ export async function readOpenDeployments(context: CommandContext): Promise<Depl
   return replies.flatMap((reply) => reply.type === "deployment" ? [reply.view] : []);
 }
 
+/** Stores the record of a deployment. Resolves when the members that are up have it. */
+export async function writeDeployment(
+  context: CommandContext,
+  deployment: Deployment,
+  signer: Signer | undefined,
+): Promise<void> {
+  const [key, value] = [deployment.id, encodeMessage(DEPLOYMENT, deployment)];
+  const current = await apiOf(context).entry(DEPLOYMENTS, key);
+  await writerOf(context, signer).write(current, {
+    collection: DEPLOYMENTS,
+    key,
+    value,
+  });
+}
+
 /** Repeats a request that only reads for `-timeout`: the change may restart the daemon that is asked. */
 export async function untilAnswered<T>(context: CommandContext, ask: () => Promise<T>): Promise<T> {
   const { clock, timers, interrupted, settings } = context;
@@ -88,16 +103,10 @@ export class DeploymentSession implements AsyncDisposable {
     return this.#deployment;
   }
 
-  /** Changes and stores the record. Resolves when the members that are up have it. */
+  /** Changes and stores the record. */
   async write(change: Partial<Deployment> = {}): Promise<void> {
     const deployment = { ...this.#deployment, ...change };
-    const [key, value] = [deployment.id, encodeMessage(DEPLOYMENT, deployment)];
-    const current = await apiOf(this.context).entry(DEPLOYMENTS, key);
-    await writerOf(this.context, this.signer).write(current, {
-      collection: DEPLOYMENTS,
-      key,
-      value,
-    });
+    await writeDeployment(this.context, deployment, this.signer);
     this.#deployment = deployment;
   }
 

@@ -30,7 +30,13 @@ import { findRunning } from "./other_deployments.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { type RunningDeployment, ScheduleStep } from "./schedule_step.ts";
-import { DeploymentSession, EndedElsewhere, Overtaken, readOpenDeployments } from "./session.ts";
+import {
+  DeploymentSession,
+  EndedElsewhere,
+  Overtaken,
+  readOpenDeployments,
+  writeDeployment,
+} from "./session.ts";
 
 /** How long the system has to recover after a rollback, for example until a load balancer has noticed. */
 const RECOVERY_MS = 15_000;
@@ -138,8 +144,7 @@ export class DeployTransaction {
           !hasStage || this.#steps.some(({ plan }) => plan.name === schedule)
         );
       if (!isTaken) continue;
-      await using session = new DeploymentSession(context, signer, deployment);
-      await session.write({ state: "continued" });
+      await writeDeployment(context, { ...deployment, state: "continued" }, signer);
     }
   }
 
