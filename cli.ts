@@ -7,14 +7,16 @@ import { introHelp } from "./lib/cli/client_help.ts";
 import { parseClientArguments } from "./lib/cli/client_settings.ts";
 import { formatError, formatFailure } from "./lib/cli/output.ts";
 import { messageColumns, printMessage, printOut } from "./lib/deno/write_all.ts";
-import { errorText, EXIT_STATUS, GossipcheckError } from "./lib/base/errors.ts";
+import { errorText, EXIT_STATUS, explainPermission, GossipcheckError } from "./lib/base/errors.ts";
 import { withoutTokens } from "./lib/base/secret_paths.ts";
+import "./lib/workers/threads.ts";
 
 /**
  * Prints an error as one line, wrapped on a terminal, and exits with its status, or as the format of `-output` demands. An
  * unknown error is an internal error.
  */
-function fail(error: unknown, output: string): never {
+function fail(thrown: unknown, output: string): never {
+  const error = explainPermission(thrown);
   const known = error instanceof GossipcheckError;
   const message = `${known ? "" : "internal error: "}${withoutTokens(errorText(error))}`;
   printMessage(formatError(message, messageColumns()));

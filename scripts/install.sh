@@ -1,10 +1,10 @@
 #!/bin/sh
 # Installs or upgrades gossipcheckd and gcheck, from a web server or from a git repository:
 #
-#   curl -fsSL "$URL/install.sh" | GOSSIPCHECK_BASE_URL="$URL" sh
+#   curl -fsSL "$URL/install.sh" | sh
 #   GOSSIPCHECK_GIT_URL="$URL" sh install.sh
 #
-#   GOSSIPCHECK_BASE_URL     URL of the files of a release, such as https://host/path
+#   GOSSIPCHECK_BASE_URL     URL of the files of a release; default: the URL that it was built for
 #   GOSSIPCHECK_SUMS         the release's SHA256SUMS as a local file, in place of that of the server
 #   GOSSIPCHECK_GIT_URL      repository to clone and build; needs git, and Deno or npx
 #   GOSSIPCHECK_GIT_REF      its branch or tag; default: the default branch
@@ -21,6 +21,8 @@ set -eu
 
 # The version of Deno that builds the executable: the one that CI builds and tests it with.
 DENO_VERSION=2.6.8
+# The tasks that build a release fill this in.
+RELEASE_URL=
 
 fail() {
   printf 'install.sh: %s\n' "$1" >&2
@@ -289,6 +291,13 @@ remove_bundles() {
   done
 }
 
+# The secure_path of sudo lacks /usr/local/bin on Red Hat and SUSE. /usr may be read-only.
+link_for_sudo() {
+  for name in gossipcheckd gcheck; do
+    [ -e "/usr/bin/$name" ] || ln -s "$directory/$name" "/usr/bin/$name" 2>/dev/null || true
+  done
+}
+
 # Installs the download or the build in $directory.
 install_programs() {
   mkdir -p "$directory" || fail "cannot create $directory: set GOSSIPCHECK_INSTALL_DIR to a writable directory"
@@ -305,11 +314,15 @@ install_programs() {
   replace gossipcheck gossipcheckd gcheck
   installed=$bundle bundle=
   if [ -d "$bundles" ]; then remove_bundles "$installed"; fi
+  if [ "$directory" = /usr/local/bin ]; then link_for_sudo; fi
 
   printf 'installed %s and %s\n' "$directory/gossipcheckd" "$directory/gcheck"
   case :${PATH:-}: in
     *":$directory:"*) ;;
-    *) printf '%s is not on PATH: add it to your profile\n' "$directory" ;;
+    *)
+      [ "$(readlink /usr/bin/gcheck 2>/dev/null)" = "$directory/gcheck" ] ||
+        printf '%s is not on PATH: add it to your profile\n' "$directory"
+      ;;
   esac
 }
 
@@ -320,6 +333,7 @@ main() {
   if [ -n "${GOSSIPCHECK_BUILD:-}" ]; then
     source=build
   elif [ -z "${GOSSIPCHECK_GIT_URL:-}" ]; then
+    base=${base:-$RELEASE_URL}
     [ -n "$base" ] ||
       fail "GOSSIPCHECK_BASE_URL is not set: set it to the URL of a release, or set GOSSIPCHECK_GIT_URL"
     source=web

@@ -319,3 +319,13 @@ export async function ignoreHostError<T>(answer: Promise<T>): Promise<T | undefi
     throw error;
   }
 }
+
+/** Turns Deno's refusal of an access into an error that names the flag. Returns other errors unchanged. */
+export function explainPermission(error: unknown): unknown {
+  for (let cause = error; cause instanceof Error; cause = cause.cause) {
+    if (cause.name !== "NotCapable") continue;
+    const [, access, flag] = /^Requires (.*), [^,]*(--allow-\w+)/.exec(cause.message) ?? [];
+    if (flag !== undefined) return new UsageError(`Deno refuses ${access}: grant ${flag}`);
+  }
+  return error;
+}

@@ -3,7 +3,7 @@
  * @module
  */
 import type { ActionResult, Outcome } from "../model/check.ts";
-import { GossipcheckError, HostError, TransientError } from "../base/errors.ts";
+import { explainPermission, GossipcheckError, HostError, TransientError } from "../base/errors.ts";
 import { REASON_MAX_BYTES } from "../base/limits.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 
@@ -26,7 +26,9 @@ export function plannedAction(command: string, words?: string): ActionResult {
 
 /** The outcome of a check that could not be decided. */
 export function errorOutcome(error: unknown): Outcome {
-  const reason = error instanceof HostError ? error.message : `internal error: ${messageOf(error)}`;
+  const explained = error instanceof HostError ? error : explainPermission(error);
+  const isKnown = error instanceof HostError || explained !== error;
+  const reason = `${isKnown ? "" : "internal error: "}${messageOf(explained)}`;
   return error instanceof TransientError ? transientOutcome(reason) : { status: "error", reason };
 }
 

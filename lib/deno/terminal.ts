@@ -5,6 +5,7 @@
 import process from "node:process";
 import { EXIT_STATUS } from "../base/errors.ts";
 import { onAbort } from "../runtime/on_abort.ts";
+import { readVariable } from "./startup/own_process.ts";
 
 /** The width of a terminal that reports none, such as a serial line. */
 const DEFAULT_COLUMNS = 80;
@@ -32,7 +33,7 @@ export interface Terminal {
 
 /** Inspects the standard streams and `TERM`. */
 export function describeTerminal(): Terminal {
-  const isDumb = Deno.env.get("TERM") === "dumb";
+  const isDumb = readVariable("TERM") === "dumb";
   const stdout = Deno.stdout.isTerminal();
   return {
     stdout,
@@ -74,9 +75,4 @@ export function interruptSignal(): AbortSignal {
     first.abort();
   });
   return first.signal;
-}
-
-/** All environment variables of this process. */
-export function readEnvironment(): Readonly<Record<string, string>> {
-  return Deno.env.toObject();
 }

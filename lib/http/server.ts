@@ -118,7 +118,9 @@ function mountPage(app: App, { page, log }: HttpContext): void {
   page.catch((error) => log.write("error", "page_failed", errorText(error)));
   for (const [name, type] of Object.entries(PAGE_TYPES)) {
     app.get(name === "index.html" ? "/" : `/assets/${name}`, async (c) => {
-      const gzipped = (await page).get(name)!;
+      const gzipped = (await page.catch((error) => {
+        throw new HttpError("not_found", errorText(error));
+      })).get(name)!;
       const headers = { "content-type": type, vary: "accept-encoding" };
       if (!acceptsGzip(c)) return c.body(new Uint8Array(gunzipSync(gzipped)), 200, headers);
       return c.body(gzipped, 200, { ...headers, "content-encoding": "gzip" });

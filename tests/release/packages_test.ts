@@ -44,8 +44,8 @@ testRelease("the notices name what the executable contains, and nothing else", a
   for (const owner of ["the Deno authors", "V8", "Vitaly Puzrin", "Fabio Spampinato", "preact"]) {
     assertStringIncludes(licences, owner);
   }
-  // Only tests use the first two; the bundler leaves out the others.
-  assertNotMatch(licences, /^(ajv|playwright-core|argparse|@opentelemetry\/api) \d/m);
+  // Only tests use the first two; the bundler leaves out the third.
+  assertNotMatch(licences, /^(ajv|playwright-core|argparse) \d/m);
 });
 
 testRelease("the .rpm, the tarball and install.sh each end with a service", async (test) => {
@@ -119,6 +119,8 @@ testRelease("the .rpm, the tarball and install.sh each end with a service", asyn
 
   await test.step("after install.sh, init installs the unit", async () => {
     assertStringIncludes(await runsBatch(), "installed /etc/systemd/system/gossipcheck.service");
+    // The secure_path of Red Hat.
+    await host.sh("env PATH=/sbin:/bin:/usr/sbin:/usr/bin gcheck list-members");
   });
 
   await test.step("the steps for a node that only checks work with secrets in its files", async () => {

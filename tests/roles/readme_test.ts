@@ -10,7 +10,9 @@ import { TerminalSession } from "../support/terminal.ts";
 import { rolesRoot } from "./roles_root.ts";
 
 const README = Deno.readTextFileSync(`${PROJECT}README.md`);
-const ROLE = stepsOf(README).find((step) => step.type === "file")!;
+const ROLE = stepsOf(README).filter((step) => step.type === "file").find(({ name }) =>
+  name === "web.yaml"
+)!;
 const TYPED = Array.from(README.matchAll(/readme_test\.ts types it -->\s*(```console[^`]*```)/g))
   .flatMap(([, block]) => stepsOf(block!)).filter((step) => step.type === "command");
 

@@ -2,13 +2,14 @@
  * The name of the user who runs this program.
  * @module
  */
+import { readUserId } from "../startup/own_process.ts";
 
 /**
  * The user who called sudo, or else the name of this process's user: from /etc/passwd, from the
  * environment for users of a directory service, or as a number.
  */
 export function localUser(environment: Readonly<Record<string, string>>): string {
-  const uid = Deno.uid();
+  const uid = readUserId();
   const { SUDO_USER, LOGNAME, USER } = environment;
   const names = [uid === 0 ? SUDO_USER : undefined, passwdName(uid), LOGNAME, USER];
   return names.find((name) => /^.{1,32}$/u.test(name ?? "")) ?? `uid ${uid}`;

@@ -4,6 +4,7 @@
  * @module
  */
 import { openCLibrary } from "../startup/c_library.ts";
+import { readVariable } from "../startup/own_process.ts";
 
 const SYMBOLS = {
   socket: { parameters: ["i32", "i32", "i32"], result: "i32" },
@@ -32,10 +33,10 @@ export interface ServiceManager {
  * before the permissions for the environment and the C library are revoked.
  */
 export function openServiceManager(): ServiceManager | undefined {
-  const path = Deno.env.get("NOTIFY_SOCKET");
+  const path = readVariable("NOTIFY_SOCKET");
   const calls = path ? openCLibrary(SYMBOLS) : undefined;
   if (path === undefined || calls === undefined) return undefined;
-  const watchdogMs = Number(Deno.env.get("WATCHDOG_USEC")) / 1_000;
+  const watchdogMs = Number(readVariable("WATCHDOG_USEC")) / 1_000;
   const encoder = new TextEncoder();
   // A `sockaddr_un`, little-endian. "@" begins a name in the abstract namespace.
   const address = Uint8Array.of(AF_UNIX, 0, ...encoder.encode(path.replace(/^@/, "\0")));

@@ -3,10 +3,11 @@
  * @module
  */
 import { errorText, HostError } from "../../base/errors.ts";
+import { readUserId } from "../startup/own_process.ts";
 
 /** The methods that change files raise `HostError`. */
 export const SETUP_MACHINE = {
-  isRoot: (): boolean => Deno.uid() === 0,
+  isRoot: (): boolean => readUserId() === 0,
   readsTerminal: (): boolean => Deno.stdin.isTerminal(),
   /** Whether a folder exists, can be read and is not empty. */
   hasFiles: (path: string): boolean => {

@@ -21,6 +21,7 @@ import type {
 } from "../../runtime/runtime.ts";
 import { startTimer } from "../runtime.ts";
 import { sendAll } from "./service_socket.ts";
+import { type InterfaceAddress, readInterfaces } from "../startup/own_process.ts";
 
 /** How an IPv6 socket names an IPv4 peer (RFC 4291, section 2.5.5.2). */
 const MAPPED_PREFIX = "::ffff:";
@@ -37,7 +38,7 @@ const LOOKUPS = { active: 8, total: 8 };
 /** The network of the host that this program runs on. */
 export class DenoNetwork implements Network {
   readonly #lookups = new KeyedLimiter(LOOKUPS);
-  #interfaces: readonly Deno.NetworkInterfaceInfo[] | undefined;
+  #interfaces: readonly InterfaceAddress[] | undefined;
 
   /** Binds a UDP socket; port 0 binds a free port. Raises `AddressError`. */
   listenDatagrams(local: Address): DatagramSocket {
@@ -157,9 +158,9 @@ export class DenoNetwork implements Network {
   /**
    * Lists the interfaces. If that fails, for example without a free descriptor, returns the previous result.
    */
-  #readInterfaces(): readonly Deno.NetworkInterfaceInfo[] {
+  #readInterfaces(): readonly InterfaceAddress[] {
     try {
-      return this.#interfaces = Deno.networkInterfaces();
+      return this.#interfaces = readInterfaces();
     } catch (error) {
       if (this.#interfaces === undefined) throw error;
       return this.#interfaces;
@@ -167,11 +168,11 @@ export class DenoNetwork implements Network {
   }
 }
 
-function isBridge({ name }: Deno.NetworkInterfaceInfo): boolean {
+function isBridge({ name }: InterfaceAddress): boolean {
   return BRIDGES.test(name);
 }
 
-function addressIn({ address }: Deno.NetworkInterfaceInfo): string {
+function addressIn({ address }: InterfaceAddress): string {
   return address.split("%", 1)[0] ?? address;
 }
 

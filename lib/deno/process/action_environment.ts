@@ -1,10 +1,10 @@
 /**
  * The environment of actions. They get only a few of the daemon's variables, so that an action behaves the
- * same on every node, regardless of who started the daemon. Needs `--allow-env` during startup.
+ * same on every node, regardless of who started the daemon.
  * @module
  */
-import { errorText, UsageError } from "../../base/errors.ts";
 import { VERSION } from "../../base/version.ts";
+import { readEnvironment, readVariable } from "../startup/own_process.ts";
 
 /** Passed on if they are set. */
 const PASSED = ["PATH", "HOME", "LANG"];
@@ -32,26 +32,17 @@ export function passedVariables(
 
 /** Reads the environment of this program. `names` are passed on too. Raises `UsageError`. */
 export function readActionEnvironment(names: readonly string[]): ActionEnvironment {
-  try {
-    const own = Deno.env.toObject();
-    return {
-      variables: { ...passedVariables(own, names), GOSSIPCHECK_VERSION: VERSION },
-      ofLinker: Object.keys(own).filter((name) => OF_LINKER.test(name)).sort(),
-    };
-  } catch (cause) {
-    throw new UsageError(
-      `the environment cannot be read (${errorText(cause)}): grant --allow-env`,
-      {
-        cause,
-      },
-    );
-  }
+  const own = readEnvironment();
+  return {
+    variables: { ...passedVariables(own, names), GOSSIPCHECK_VERSION: VERSION },
+    ofLinker: Object.keys(own).filter((name) => OF_LINKER.test(name)).sort(),
+  };
 }
 
 /** The variables of this program's environment with these names, as far as they are set. */
 export function readVariables(names: readonly string[]): ReadonlyMap<string, string> {
   return new Map(names.flatMap((name) => {
-    const value = Deno.env.get(name);
+    const value = readVariable(name);
     return value === undefined ? [] : [[name, value]];
   }));
 }

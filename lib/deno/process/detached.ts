@@ -19,6 +19,7 @@ import { isShellOf, runHelper, spawnSession } from "../host/helper.ts";
 import { endMarked, markOf, markScript } from "./marked_processes.ts";
 import { ACTION_NAME } from "./action_shells.ts";
 import { startTimer } from "../runtime.ts";
+import { readUptime, readUserId } from "../startup/own_process.ts";
 
 /** The interval at which the record of an action is polled. */
 const POLL_MS = 250;
@@ -262,7 +263,7 @@ function endAsked(
 
 /** How long ago a process of this boot started. The wall clock may have been set meanwhile. */
 function ranForMs({ start }: RecordedProcess): number {
-  return Math.max(0, (Deno.osUptime() - Number(start) / TICKS_PER_SECOND) * 1_000);
+  return Math.max(0, (readUptime() - Number(start) / TICKS_PER_SECOND) * 1_000);
 }
 
 async function resultOf(
@@ -361,7 +362,7 @@ async function readOwnFile(
 ): Promise<{ bytes: Uint8Array; size: number; modifiedMs: number } | undefined> {
   try {
     const named = await Deno.lstat(path);
-    if (!named.isFile || named.uid !== Deno.uid()) return undefined;
+    if (!named.isFile || named.uid !== readUserId()) return undefined;
     using file = await Deno.open(path);
     const info = await file.stat();
     if (info.ino !== named.ino || info.dev !== named.dev) return undefined;
@@ -382,7 +383,7 @@ async function readOwnFile(
 /** Raises `HostError` unless the path is a directory of this user that no other user can write to. */
 async function mustBeOwnDirectory(path: string): Promise<void> {
   const { isDirectory, uid, mode } = await Deno.lstat(path);
-  if (isDirectory && uid === Deno.uid() && ((mode ?? 0) & 0o022) === 0) return;
+  if (isDirectory && uid === readUserId() && ((mode ?? 0) & 0o022) === 0) return;
   throw new HostError(
     `${path} is not a directory that only this user can write to; move it away`,
   );

@@ -20,7 +20,7 @@ const STACK_FRAMES = 64;
  */
 const LIBRARIES: readonly RegExp[] = [
   // The HTTP server.
-  /\/server\.js:|\/lib\/http\/[\w/]+\.ts:|\/(hono|prom-client)\/\d+\.\d+\.\d+\//,
+  /\/server\.js:|\/lib\/http\/[\w/]+\.ts:|\/hono\/\d+\.\d+\.\d+\//,
   // Mail.
   /\/nodemailer(\.js:|\/\d+\.\d+\.\d+\/)/,
   // The sockets of `node:tls` and `node:net`, which some checks and receivers use.

@@ -4,10 +4,11 @@
  */
 import { errorText, UsageError } from "../../base/errors.ts";
 import { readRulesFile, readSecretFile } from "../storage/secret_file.ts";
+import { readVariable } from "./own_process.ts";
 
 /** The `ConfigMachine` of `lib/config` on Deno. */
 export const CONFIG_MACHINE = {
-  variable: (name: string): string | undefined => Deno.env.get(name),
+  variable: readVariable,
   kindOf(path: string): "file" | "folder" | undefined {
     try {
       return Deno.statSync(path).isDirectory ? "folder" : "file";

@@ -3,11 +3,12 @@
  * @module
  */
 import { fromFileUrl } from "@std/path";
+import { readVariable } from "./own_process.ts";
 
 /** The command that starts a helper. To be called at the start, before an upgrade replaces the program. */
 export function ownCommand(argument: string): string[] {
   if (Deno.build.standalone) return [Deno.execPath(), argument];
-  const cache = Deno.env.get("DENO_DIR");
+  const cache = readVariable("DENO_DIR");
   const rights = [
     "--allow-read",
     "--allow-write",

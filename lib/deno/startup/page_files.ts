@@ -13,6 +13,11 @@ import { readBundledFile } from "./bundled_files.ts";
 export function readPage(): Promise<PageFiles> {
   // `scripts/build/bundle.ts` sets it.
   const folder = (globalThis as { gossipcheckPage?: string }).gossipcheckPage;
+  if (folder === undefined && Deno.build.standalone) {
+    return Promise.reject(
+      new Error('this executable has no web UI: build it with "deno task compile"'),
+    );
+  }
   if (folder === undefined) return buildPage();
   return eachFile((name) => Promise.try(readBundledFile, new URL(`${name}.gz`, folder)));
 }

@@ -3,7 +3,7 @@
  * cannot get them back.
  * @module
  */
-import process from "node:process";
+import { forgetEnvironment, readUserId } from "./own_process.ts";
 
 /** What a program needs permissions for after its start. */
 export interface RemainingNeeds {
@@ -20,9 +20,8 @@ export interface RemainingNeeds {
  * secret files are checked against it.
  */
 export function revokePermissions(needs: RemainingNeeds): void {
-  Deno.permissions.revokeSync({ name: "env" });
-  // Libraries that look for their own variables, as the YAML parser does, find none and go on.
-  Object.defineProperty(process, "env", { value: {} });
+  forgetEnvironment();
+  readUserId();
   Deno.permissions.revokeSync({ name: "sys", kind: "hostname" });
   if (!needs.interfaces) Deno.permissions.revokeSync({ name: "sys", kind: "networkInterfaces" });
   if (!needs.processes) Deno.permissions.revokeSync({ name: "run" });

@@ -4,6 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import type { FolderCache } from "../../runtime/folders.ts";
+import { isGranted, readUserId } from "../startup/own_process.ts";
 
 /** Beyond this number of folders, the texts that were written longest ago are evicted. */
 const FOLDERS_MAX = 100;
@@ -17,7 +18,7 @@ export function openFolderCache(directory: string): FolderCache {
       attempt(() => isOwn(directory) ? Deno.readTextFileSync(pathOf(folder)) : undefined),
     write: (folder, text) =>
       attempt(() => {
-        if (!createOwn(directory)) return;
+        if (!isGranted({ name: "write", path: directory }) || !createOwn(directory)) return;
         // The write need not be atomic: a reader discards incomplete text.
         Deno.writeTextFileSync(pathOf(folder), text, { mode: 0o600 });
         evict(directory);
@@ -27,7 +28,7 @@ export function openFolderCache(directory: string): FolderCache {
 
 function isOwn(directory: string): boolean {
   const { uid, mode } = Deno.statSync(directory);
-  return uid === Deno.uid() && (mode! & 0o022) === 0;
+  return uid === readUserId() && (mode! & 0o022) === 0;
 }
 
 /**

@@ -9,6 +9,7 @@ import { runHelperSync } from "../host/helper.ts";
 import { pathFault } from "./own_files.ts";
 import { writeWholeFile } from "./staged_file.ts";
 import { directoryNames } from "./state_directory.ts";
+import { readUserId, readVariable } from "../startup/own_process.ts";
 
 /** The folder of the files, unless the service manager names one in `RUNTIME_DIRECTORY`. */
 const DEFAULT_FOLDER = "/run/gossipcheck";
@@ -16,7 +17,7 @@ const DEFAULT_FOLDER = "/run/gossipcheck";
 /** The files of groups in a folder that all users can enter, unlike the state directory. */
 export function groupFiles(): GroupFiles {
   // systemd separates several folders with colons.
-  const folder = Deno.env.get("RUNTIME_DIRECTORY")?.split(":")[0] || DEFAULT_FOLDER;
+  const folder = readVariable("RUNTIME_DIRECTORY")?.split(":")[0] || DEFAULT_FOLDER;
   return {
     idOf,
     write({ name, groupId, text }) {
@@ -25,7 +26,7 @@ export function groupFiles(): GroupFiles {
         writeForGroup(path, groupId, text);
         return path;
       } catch (cause) {
-        const remedy = Deno.uid() === 0
+        const remedy = readUserId() === 0
           ? ""
           : "; the daemon's user must be in the group, and own the folder of RUNTIME_DIRECTORY";
         throw new UsageError(`${path} cannot be written: ${errorText(cause)}${remedy}`, { cause });

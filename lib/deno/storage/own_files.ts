@@ -5,6 +5,7 @@
  * @module
  */
 import { join, resolve } from "@std/path";
+import { readUserId } from "../startup/own_process.ts";
 
 /** Mode bit: other users can write. */
 const OTHERS_WRITE = 0o002;
@@ -119,7 +120,7 @@ function replaceFault(
  * user can change everything. In a user namespace, its id is not 0.
  */
 function isOthers({ uid }: Deno.FileInfo): boolean {
-  const self = Deno.uid();
+  const self = readUserId();
   return self !== null && uid !== 0 && uid !== self && uid !== Deno.lstatSync("/").uid;
 }
 

@@ -11,6 +11,7 @@ import { errorText, UsageError } from "../../base/errors.ts";
 import { decodeText } from "../../base/text_encoding.ts";
 import { isOnReadOnlyMount } from "../host/mounts.ts";
 import { removeIfExists, writeWholeFile } from "./staged_file.ts";
+import { readUserId } from "../startup/own_process.ts";
 
 /** Maximum size of a secret file. */
 const SECRET_FILE_MAX_BYTES = 64 * 1024;
@@ -136,7 +137,7 @@ function checkFile(
     const { violation, remedy } = requirements;
     throw new UsageError(`${path} ${violation} (mode ${octal(mode)}); run: ${remedy} ${path}`);
   }
-  const self = Deno.uid();
+  const self = readUserId();
   const isOwn = uid === self || uid === 0 || requirements.anyOwner;
   if (!isOwn && !(requirements.rootReadsAll && self === 0)) {
     throw new UsageError(`${path} belongs to another user (uid ${uid}); expected uid ${self}`);

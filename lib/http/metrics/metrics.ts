@@ -16,8 +16,8 @@ import type { Peer, PeerView } from "../../batches/types.ts";
 import { reportPassed } from "../../model/report.ts";
 import { memberStateName } from "../../status/read_model.ts";
 import { covers, type Silenced, type SilenceInfo, withEffect } from "../../status/silence_model.ts";
-import { Counter, Gauge, Histogram, Registry } from "../../std/prom_client.ts";
-import { type AddSample, FAMILIES, type Family, type FamilyName, PREFIX } from "./families.ts";
+import { Series } from "./series.ts";
+import { type AddSample, FAMILIES, type FamilyName, PREFIX } from "./families.ts";
 import type { OwnSchedules } from "./own_schedules.ts";
 import { addSchedules } from "./schedule_samples.ts";
 import { isReady, type MetricSource } from "./source.ts";
@@ -31,8 +31,7 @@ const EXPORTERS = 3;
 export class Metrics {
   readonly #source: MetricSource;
   readonly #schedules: OwnSchedules;
-  readonly #registry = new Registry();
-  readonly #families = new Map<string, ReturnType<typeof metricOf>>();
+  readonly #families = new Map<string, Series>();
   /** The families that the last scrape has filled. */
   readonly #filled = new Set<FamilyName>();
 
@@ -40,9 +39,7 @@ export class Metrics {
     this.#source = source;
     this.#schedules = schedules;
     for (const [name, family] of Object.entries(FAMILIES)) {
-      const metric = metricOf(PREFIX + name, family);
-      this.#families.set(name, metric);
-      this.#registry.registerMetric(metric);
+      this.#families.set(name, new Series(PREFIX + name, family));
     }
     this.#add("build_info", { version: VERSION, commit: COMMIT ?? "" }, 1);
     this.#add("start_time_seconds", {}, Math.floor(source.clock.wallMs()) / 1_000);
@@ -50,21 +47,18 @@ export class Metrics {
   }
 
   /** The present values. */
-  text(): Promise<string> {
+  text(): string {
     for (const name of this.#filled) this.#families.get(name)!.reset();
     this.#filled.clear();
     this.#addState((name, labels, value) => {
       this.#filled.add(name);
       this.#add(name, labels, value);
     });
-    return this.#registry.metrics();
+    return Array.from(this.#families.values(), (series) => series.text()).join("\n");
   }
 
   readonly #add: AddSample = (name, labels, value) => {
-    const metric = this.#families.get(name)!;
-    if (metric instanceof Gauge) metric.set(labels, Number(value));
-    else if (metric instanceof Counter) metric.inc(labels, Number(value));
-    else metric.observe(labels, Number(value));
+    this.#families.get(name)!.add(labels, Number(value));
   };
 
   #countEvents(): void {
@@ -115,13 +109,6 @@ export class Metrics {
     for (const [reason, count] of source.drops()) add("inputs_dropped_total", { reason }, count);
     add("ready", {}, isReady(source));
   }
-}
-
-function metricOf(name: string, { type, labels, help, buckets = [] }: Family) {
-  // Without `registers`, a metric would join the library's global registry.
-  const options = { name, help, labelNames: labels, registers: [] };
-  if (type === "histogram") return new Histogram({ ...options, buckets: [...buckets] });
-  return type === "gauge" ? new Gauge(options) : new Counter(options);
 }
 
 /**

@@ -21,7 +21,7 @@ export function mountMetrics(app: App, source: MetricSource): void {
 
   app.get("/metrics", async (c) => {
     const { name } = source.peers.self;
-    if ((c.req.query("node") ?? name) === name) return send(c, await metrics.text(), METRICS_TYPE);
+    if ((c.req.query("node") ?? name) === name) return send(c, metrics.text(), METRICS_TYPE);
     throw new HttpError(
       "not_found",
       `this address belongs to another member, ${JSON.stringify(name)}`,

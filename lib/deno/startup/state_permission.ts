@@ -1,0 +1,37 @@
+/**
+ * Decides what a daemon does if Deno does not let it write its state.
+ * @module
+ */
+import { isLoopback } from "../../base/address.ts";
+import { UsageError } from "../../base/errors.ts";
+import { exists } from "../storage/exists.ts";
+import { isGranted } from "./own_process.ts";
+
+/** What a daemon would put at risk by running without its state. */
+export interface StateNeeds {
+  /** The hosts that it listens on. */
+  readonly hosts: readonly string[];
+  readonly hasKey: boolean;
+  /** Whether the operator has chosen the state directory. */
+  readonly isChosen: boolean;
+}
+
+/** The warning of a daemon for which `canKeepState` is false. */
+export const STATE_NOT_KEPT =
+  "without --allow-write, this daemon remembers nothing when it stops, " +
+  "and every local user can run commands through it";
+
+/**
+ * Whether the daemon may write below `root`. Only a trial on one machine goes on without that permission:
+ * any other daemon could run a command twice, or lose its token. Raises `UsageError` for those.
+ */
+export function canKeepState(root: string, { hosts, hasKey, isChosen }: StateNeeds): boolean {
+  if (isGranted({ name: "write", path: root })) return true;
+  const isLocal = hosts.every((host) => host === "localhost" || isLoopback(host));
+  const isEmpty = () => !exists(root) || Array.from(Deno.readDirSync(root)).length === 0;
+  if (isLocal && !hasKey && !isChosen && isEmpty()) return false;
+  throw new UsageError(
+    `state directory ${root} cannot be written: grant --allow-write, or give -state-dir none to ` +
+      "keep the state in memory only",
+  );
+}
