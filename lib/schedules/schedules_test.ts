@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { DaemonWorld, mostAtOnce } from "../../tests/sim/simulator/daemons.ts";
 import { checkNamed } from "../../tests/support/samples/batches.ts";
 import { UsageError } from "../base/errors.ts";
@@ -218,8 +218,6 @@ Deno.test("a schedule beyond a limit is refused with the limit", async () => {
     await Promise.all([assertRejects(() => added, UsageError, message), world.pass(100)]);
   };
   const cron = (cron, zone = "UTC") => ({ timing: { type: "cron", cron, zone } });
-  const large = [..."abcde"].map((name) => checkNamed(name, { action: "x".repeat(60_000) }));
-  assertThrows(() => add({ checks: large }), UsageError, "maximum 262144");
   await refused(add({ timing: { type: "every", everyMs: 999 } }), "at least 1000");
   await refused(add(cron("61 * * * *")), "is not a cron expression");
   await refused(add(cron("@daily", "Mars/Olympus")), "unknown time zone");

@@ -29,6 +29,7 @@ import {
   SCHEDULE_MAX_BYTES,
   withTimingItem,
 } from "./definition.ts";
+import { pack, PACKED_MAX_BYTES, unpack, UNPACKED_MAX_BYTES } from "./packing.ts";
 
 /** A new version, and the members that run it. */
 export interface StagedVersion {
@@ -64,7 +65,7 @@ interface Extension extends Omit<DefinitionVersions, "present"> {
   readonly hasStagedBrakes?: boolean | undefined;
 }
 
-const ENCODED = bytes({ max: SCHEDULE_MAX_BYTES });
+const ENCODED = bytes({ max: UNPACKED_MAX_BYTES });
 const EXTENSION = optional(row<Extension>({
   previous: optional(ENCODED),
   stage: optional(row<StagedVersion>({
@@ -149,20 +150,35 @@ export function withoutStage(
   return { present, previous, previousNumber, isRollback: true };
 }
 
-/** Encodes the versions, and drops `previous` if it does not fit. Raises `UsageError`. */
+/**
+ * Encodes the versions, and drops `previous` if it does not fit. The plain form is preferred even then, since
+ * clients of 0.7.0 read no other. Raises `UsageError`.
+ */
 export function encodeVersions(versions: DefinitionVersions): Uint8Array {
+  return encodePlain(versions) ?? encodePacked(versions);
+}
+
+function encodePlain(versions: DefinitionVersions): Uint8Array | undefined {
   const encoded = encodeMessage(VERSIONS, versions);
   if (encoded.length <= SCHEDULE_MAX_BYTES) return encoded;
-  if (versions.previous) return encodeVersions({ ...versions, previous: undefined });
-  if (versions.stage === undefined) return encodeDefinition(versions.present!);
+  if (versions.previous) return encodePlain({ ...versions, previous: undefined });
+  const alone = versions.stage ? encoded : encodeDefinition(versions.present!);
+  return alone.length <= SCHEDULE_MAX_BYTES ? alone : undefined;
+}
+
+function encodePacked(versions: DefinitionVersions): Uint8Array {
+  const packed = pack(encodeMessage(VERSIONS, versions));
+  if (packed.length <= PACKED_MAX_BYTES) return packed;
+  if (versions.previous) return encodePacked({ ...versions, previous: undefined });
+  const what = versions.stage && versions.present ? "its old and new version are" : "it is";
   throw new UsageError(
-    `the old and the new version are ${encoded.length} bytes long together; maximum ` +
-      `${SCHEDULE_MAX_BYTES}: divide the checks among several schedules, or leave out -batch-size`,
+    `${what} ${packed.length} bytes long when compressed; maximum ${PACKED_MAX_BYTES}: give long ` +
+      "contents as a source, or divide the checks among several schedules",
   );
 }
 
 /** Decodes the value of an entry. Raises `WireError`. */
 export function decodeVersions(value: Uint8Array): DefinitionVersions {
   const what = "the schedule";
-  return decodeMessage(value, { codec: VERSIONS, what, maxBytes: SCHEDULE_MAX_BYTES });
+  return decodeMessage(unpack(value), { codec: VERSIONS, what });
 }

@@ -1,10 +1,12 @@
+import { createHash } from "node:crypto";
 import { assertEquals, assertThrows } from "@std/assert";
 import { checkNamed } from "../../tests/support/samples/batches.ts";
 import { definitionWith } from "../../tests/support/samples/schedules.ts";
-import { UsageError } from "../base/errors.ts";
+import { UsageError, WireError } from "../base/errors.ts";
 import { matchesTarget } from "../model/target.ts";
 import { decodeDefinition, encodeDefinition, SCHEDULE_MAX_BYTES } from "./definition.ts";
 import { decodeVersions, definitionForMember, encodeVersions } from "./versions.ts";
+import { isPacked, pack, UNPACKED_MAX_BYTES } from "./packing.ts";
 
 const LEASED = { maxRepairs: 9, maxFailures: 1, arbiters: ["a"] };
 const OLD = definitionWith();
@@ -54,7 +56,7 @@ Deno.test("a reader of one version runs the present one, and nothing of a first 
   }
 });
 
-Deno.test("a schedule of over half the limit loses its rollback, and is refused in stages", () => {
+Deno.test("a schedule of over half the limit stays readable for 0.7.0, and is packed in stages", () => {
   const length = Math.ceil(0.6 * SCHEDULE_MAX_BYTES / 1_000);
   const large = definitionWith({
     checks: Array.from({ length }, (_, at) => checkNamed(`c${at}`, { action: "x".repeat(1_000) })),
@@ -62,5 +64,31 @@ Deno.test("a schedule of over half the limit loses its rollback, and is refused 
   const encoded = encodeVersions({ present: large, previous: encodeDefinition(large) });
   assertEquals(defined(decodeVersions(encoded)), { present: large });
   const staged = { present: large, stage: { ...stage, definition: large } };
-  assertThrows(() => encodeVersions(staged), UsageError, "leave out -batch-size");
+  assertEquals([encoded, encodeVersions(staged)].map(isPacked), [false, true]);
+  assertEquals(decodeVersions(encodeVersions(staged)).stage?.definition, large);
+});
+
+const withNoise = (length: number, seed: string) =>
+  definitionWith({
+    checks: Array.from({ length }, (_, at) =>
+      checkNamed(`c${at}`, { action: createHash("sha512").update(seed + at).digest("hex") })),
+  });
+
+Deno.test("what the versions of 5,000 checks share is stored once", () => {
+  const present = withNoise(5_000, "a");
+  const definition = { ...present, checks: present.checks.slice(1) };
+  const previous = encodeDefinition({ ...present, checks: present.checks.slice(2) });
+  const read = decodeVersions(
+    encodeVersions({ present, previous, stage: { ...stage, definition } }),
+  );
+  const all = [read.present!, read.stage!.definition, decodeDefinition(read.previous!)];
+  assertEquals(all.map(({ checks }) => checks.length), [5_000, 4_999, 4_998]);
+  const other = { present, stage: { ...stage, definition: withNoise(5_000, "b") } };
+  assertThrows(() => encodeVersions(other), UsageError, "when compressed; maximum 524288");
+});
+
+Deno.test("a packed entry that is cut, or unpacks beyond the limit, is refused", () => {
+  assertThrows(() => decodeVersions(pack(encodeDefinition(OLD)).subarray(0, 20)), WireError);
+  const large = pack(new Uint8Array(UNPACKED_MAX_BYTES + 1));
+  assertThrows(() => decodeVersions(large), WireError, "at most 8388608 bytes");
 });

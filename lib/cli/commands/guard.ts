@@ -80,19 +80,26 @@ export function checkScheduleGuard(
  * one. Members that are shut down count too.
  */
 export function requireOfAll(members: readonly MemberInfo[], feature: Feature, flag: string): void {
+  const missing = findMissingSupport(members, feature);
+  if (missing === undefined) return;
+  throw new UsageError(`${flag.startsWith("-") ? "flag" : "field"} ${flag}: a schedule ${missing}`);
+}
+
+/** Says which members must be upgraded for a feature of schedules; undefined if none. */
+export function findMissingSupport(
+  members: readonly MemberInfo[],
+  feature: Feature,
+): string | undefined {
   const tooOld = members.filter((member) =>
     member.runsGossipcheck && supports(member, "calls") && !supports(member, feature)
   );
-  if (tooOld.length === 0) return;
+  if (tooOld.length === 0) return undefined;
   const names = printable(foldNames(tooOld.map(({ name }) => name)).join(", "));
   const needed = firstReleaseWith(feature);
   const gone = tooOld.some((member) => !isUp(member))
     ? '; "gcheck forget" removes a member that is gone for good'
     : "";
-  const what = flag.startsWith("-") ? "flag" : "field";
-  throw new UsageError(
-    `${what} ${flag}: a schedule needs gossipcheckd ${needed} or later for it: upgrade ${names}${gone}`,
-  );
+  return `needs gossipcheckd ${needed} or later for it: upgrade ${names}${gone}`;
 }
 
 /** Raises `UsageError` if a member of the target runs none of the schedules in `-healthy`. */

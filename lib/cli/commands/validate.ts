@@ -5,8 +5,11 @@
 import { EXIT_STATUS, type Problem, UsageError } from "../../base/errors.ts";
 import { shownPath } from "../../base/paths.ts";
 import { type Output, printOutput } from "../output.ts";
-import { findFleet, readCheckFiles, validationOutput } from "./check_file.ts";
+import { findFleet, printWarning, readCheckFiles, validationOutput } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
+import { findSizeProblem } from "./schedules/schedule_size.ts";
+import { SCHEDULE_MAX_BYTES } from "../../schedules/definition.ts";
+import type { Check } from "../../model/check.ts";
 
 /** What was found in a file. `checks` and `schedules` are names. */
 interface Validation {
@@ -63,6 +66,7 @@ function joinOutputs(outputs: readonly Output[], valid: boolean): Output {
 /** Validates the files of `-file` as one. Raises `UsageError`. */
 async function validateFile(context: CommandContext): Promise<Validation> {
   const { file, found = [], problems: errors } = await readCheckFiles(context, context.loadChecks);
+  await warnOfSize(context, found);
   const source = await findFleet(context, errors);
   if (source !== undefined) {
     const { validateFleet } = await import("./validate_fleet.ts");
@@ -72,4 +76,15 @@ async function validateFile(context: CommandContext): Promise<Validation> {
   const broken = found.filter(({ type, skip }) => type === "invalid" && !skip)
     .map(({ name, fields }) => ({ check: name, message: `is always an error: ${fields.reason}` }));
   return { file, problems: [...errors, ...broken], checks: found.map(({ name }) => name) };
+}
+
+/** Warns if checks fit in a batch, but not in a schedule, where more of their files become artifacts. */
+async function warnOfSize(context: CommandContext, checks: readonly Check[]): Promise<void> {
+  if (findSizeProblem(checks) === undefined || context.settings.files!.includes("-")) return;
+  const { file, found = [] } = await readCheckFiles(
+    context,
+    (options) => context.loadChecks({ ...options, inlineBytes: SCHEDULE_MAX_BYTES, warn() {} }),
+  );
+  const message = findSizeProblem(found);
+  if (message !== undefined) printWarning(context, file, { message });
 }

@@ -16,6 +16,7 @@ import type { CommandContext } from "./context.ts";
 import { deriveContext } from "./derived_context.ts";
 import { draftOf } from "./schedules/schedule_add.ts";
 import type { Draft } from "./schedules/schedule_plan.ts";
+import { findSizeProblem } from "./schedules/schedule_size.ts";
 
 /** What a fleet file has. */
 export interface FleetValidation {
@@ -57,6 +58,8 @@ export async function validateFleet(
         (options) => own.loadChecks({ ...options, isOffline: true, sharedVariables }),
       );
       problems.push(...errors.map((each) => ({ file, ...each })));
+      const tooLarge = findSizeProblem(found ?? []);
+      if (tooLarge) warn(context, `schedule ${name} is ${tooLarge}`);
       const loaded = deriveContext(own, { loadChecks: () => Promise.resolve(found ?? []) });
       drafts.push((await draftOf(loaded, name))!);
     }).catch(note);

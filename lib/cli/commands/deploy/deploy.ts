@@ -5,10 +5,8 @@
  * @module
  */
 import { roleRefusal } from "../../../access/caller.ts";
-import { EXIT_STATUS, UnreachableError, UsageError } from "../../../base/errors.ts";
+import { EXIT_STATUS, UnreachableError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
-import { SCHEDULE_MAX_BYTES } from "../../../schedules/definition.ts";
-import { runsAtOnce } from "../../../schedules/timing.ts";
 import type { DeployedScheduleRecord, DeployRecord } from "../../../status/records/plan_records.ts";
 import { printOutput } from "../../output.ts";
 import { invalidChecks } from "../check_file.ts";
@@ -16,11 +14,16 @@ import type { CommandContext } from "../context.ts";
 import { Forbidden } from "../daemon_replies.ts";
 import { Interrupted } from "../interrupted.ts";
 import { type PlannedChange, planNothing } from "../planned_change.ts";
-import { encodeStage } from "../schedules/schedule_rollout.ts";
 import { endText } from "./deploy_output.ts";
-import { compareAgain, compareFile, type FileComparison, previewFile } from "./file_comparison.ts";
+import {
+  compareAgain,
+  compareFile,
+  type FileComparison,
+  previewFile,
+  requireStages,
+} from "./file_comparison.ts";
 import { planRecord, planText } from "./plan_output.ts";
-import type { ScheduleEdit, SchedulePreview } from "./preview.ts";
+import type { SchedulePreview } from "./preview.ts";
 import { findRefusal } from "./refusals.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import { requireOfAll } from "../guard.ts";
@@ -45,31 +48,13 @@ const EXIT_STATUSES: Readonly<Record<DeployRecord["result"], number>> = {
 export async function planDeploy(context: CommandContext): Promise<PlannedChange> {
   const compared = await compareFile(context);
   if (compared === undefined) return planNothing(invalidChecks(context));
-  compared.edits.forEach(requireStages);
+  requireStages(compared);
   checkIgnored(context, compared);
   const { ignored, judgesAll } = context.settings;
   if (ignored || judgesAll) {
     requireOfAll(compared.facts.members, "deployments", ignored ? "-ignore" : "-judge-all");
   }
   return { needs: "admin", send: () => deploy(context, compared) };
-}
-
-/**
- * Raises `UsageError` if the old and the new version together are too large. A stage stores both in one
- * entry.
- */
-function requireStages({ plan, draft }: ScheduleEdit): void {
-  if (!hasNewDefinition(plan) || !runsAtOnce(draft)) return;
-  try {
-    encodeStage(plan, { definition: plan.next.present!, nodes: plan.change.runsOn ?? [] });
-  } catch (cause) {
-    if (!(cause instanceof UsageError)) throw cause;
-    throw new UsageError(
-      `schedule ${plan.name} is too large for a canary: its old and new version may have ` +
-        `${SCHEDULE_MAX_BYTES} bytes together; split its checks among several schedules, or use "gcheck apply"`,
-      { cause },
-    );
-  }
 }
 
 async function deploy(context: CommandContext, first: FileComparison): Promise<number> {

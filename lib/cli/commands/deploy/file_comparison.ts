@@ -18,6 +18,9 @@ import {
 } from "./preview.ts";
 import { type DeployInput, readState, readWanted } from "./role_file.ts";
 import { apiOf } from "../daemon_replies.ts";
+import { requireRoom } from "../schedules/schedule_size.ts";
+import { withStage } from "../schedules/schedule_rollout.ts";
+import { hasNewDefinition } from "./planned_versions.ts";
 
 /** A file, compared with the definitions of a cluster. */
 export interface FileComparison extends Pick<FleetChange, "secrets" | "signer" | "unlisted"> {
@@ -102,4 +105,13 @@ export async function previewAgain(
   ]);
   const now = { ...facts, members, schedules, silences, ...hasSecrets && { secrets: [] } };
   return await previewSchedules(context, edits, now);
+}
+
+/** Raises `UsageError` if a schedule is too large for its stages, which store two versions in one entry. */
+export function requireStages({ edits, facts }: FileComparison): void {
+  for (const { plan, draft } of edits) {
+    if (!hasNewDefinition(plan) || !runsAtOnce(draft)) continue;
+    const stage = { definition: plan.next.present!, nodes: plan.change.runsOn ?? [] };
+    requireRoom(plan.name, withStage(plan, stage), facts.members);
+  }
 }

@@ -2,15 +2,19 @@
  * The command `plan`: shows what `deploy` would do to the schedules, the secrets and the hosts.
  * @module
  */
-import { EXIT_STATUS } from "../../../base/errors.ts";
+import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import type { PlanRecord } from "../../../status/records/plan_records.ts";
 import { printOutput } from "../../output.ts";
 import { invalidChecks } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
 import { deriveContext } from "../derived_context.ts";
 import { type PlannedChange, planNothing } from "../planned_change.ts";
-import { compareFile, previewFile } from "./file_comparison.ts";
+import { compareFile, type FileComparison, previewFile, requireStages } from "./file_comparison.ts";
 import { planRecord, planText } from "./plan_output.ts";
+import { warn } from "../../safety_checks.ts";
+import { findRefusal } from "./refusals.ts";
+import type { SchedulePreview } from "./preview.ts";
+import { printable } from "../../../base/printable.ts";
 
 /** Plans the command `plan`. Its `send` only runs dry runs, and changes nothing. */
 export async function planPlan(given: CommandContext): Promise<PlannedChange> {
@@ -26,12 +30,28 @@ export async function planPlan(given: CommandContext): Promise<PlannedChange> {
         text: (options) => planText(compared, previews, options),
         document: record,
       });
+      warnOfRefusal(context, compared, previews);
       return findExitStatus(record, {
         isStrict: context.settings.strict,
         isUnsure: compared.edits.some(({ plan }) => plan.isUnsure),
       });
     },
   };
+}
+
+function warnOfRefusal(
+  context: CommandContext,
+  compared: FileComparison,
+  previews: readonly SchedulePreview[],
+): void {
+  const refusal = findRefusal(previews, compared.facts.members);
+  if (refusal !== undefined) warn(context, `deploy would refuse this plan: ${printable(refusal)}`);
+  try {
+    requireStages(compared);
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    warn(context, `deploy would refuse this plan: ${error.message}`);
+  }
 }
 
 function findExitStatus(

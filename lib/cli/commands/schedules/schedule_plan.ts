@@ -63,6 +63,7 @@ import {
 } from "../../left_behind.ts";
 import type { LeftBehindRecord } from "../../../status/records/plan_records.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
+import { requireRoom } from "./schedule_size.ts";
 
 /** A schedule as an operator wants it; its arbiters are not chosen yet. */
 export interface Draft extends ScheduleSettings {
@@ -255,6 +256,7 @@ export function planOf(
       ...mayHaveLostAlertAfter(present, definition) && { corrected: definition },
     };
   }
+  requireRoom(name, { present: definition }, members);
   return {
     ...plan,
     change: {

@@ -40,6 +40,7 @@ import { judgeStage, pollMs, stopsRollout } from "./stage_verdict.ts";
 import type { MemberReceipt } from "../../../api/message_parts.ts";
 import { writeVersions } from "./schedule_entry.ts";
 import { type MemberStage, runStages } from "./stage_loop.ts";
+import { requireRoom } from "./schedule_size.ts";
 
 /** The width of a list of members in a line. */
 const NAMES = { maxColumns: 60 };
@@ -70,8 +71,7 @@ export function stagedMembers(plan: Plan, { members, schedules }: ClusterFacts):
     );
   }
   const nodes = able.map((each) => each.name);
-  // Encode the largest stage now, so that a size error comes before anything is sent.
-  encodeStage(plan, { definition, nodes });
+  requireRoom(name, withStage(plan, { definition, nodes }), members);
   const others = [...new Set(targeted).difference(new Set(able))].map((each) => each.name);
   if (others.length > 0) {
     warn(

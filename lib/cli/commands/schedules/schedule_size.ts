@@ -1,0 +1,37 @@
+/**
+ * Checks the size of a schedule before anything is sent.
+ * @module
+ */
+import { UsageError } from "../../../base/errors.ts";
+import { withSource } from "../../../base/flag_errors.ts";
+import { encodeBody } from "../../../model/body.ts";
+import type { Check } from "../../../model/check.ts";
+import { SCHEDULE_MAX_BYTES } from "../../../schedules/definition.ts";
+import { isPacked, pack, PACKED_MAX_BYTES } from "../../../schedules/packing.ts";
+import { type DefinitionVersions, encodeVersions } from "../../../schedules/versions.ts";
+import type { MemberInfo } from "../../../status/read_model.ts";
+import { findMissingSupport } from "../guard.ts";
+
+/** Raises `UsageError` if the versions fit in no entry that all members can read. */
+export function requireRoom(
+  name: string,
+  versions: DefinitionVersions,
+  members: readonly MemberInfo[],
+): void {
+  if (!isPacked(withSource(`schedule ${name}`, () => encodeVersions(versions)))) return;
+  const missing = findMissingSupport(members, "deployments");
+  if (missing === undefined) return;
+  const together = versions.stage ? " in its old and new version together" : "";
+  throw new UsageError(
+    `schedule ${name} has over ${SCHEDULE_MAX_BYTES} bytes${together}, and ${missing}`,
+  );
+}
+
+/** Why checks that were loaded for a schedule are too large for one. */
+export function findSizeProblem(checks: readonly Check[]): string | undefined {
+  const plain = encodeBody({ type: "checks", checks });
+  const { length } = plain.length > PACKED_MAX_BYTES ? pack(plain) : plain;
+  if (length <= PACKED_MAX_BYTES) return undefined;
+  return `too large to deploy: the checks are ${length} bytes long when compressed; maximum ` +
+    `${PACKED_MAX_BYTES}: give long contents as a source, or divide the checks among several schedules`;
+}
