@@ -18,6 +18,7 @@ import {
   DESCRIPTION_MAX_BYTES,
   META_MAX_BYTES,
   NAME_MAX_BYTES,
+  PATH_MAX_BYTES,
   REASON_MAX_BYTES,
   REFUSAL_REASON_MAX_BYTES,
   REPORT_BODY_MAX_BYTES,
@@ -73,6 +74,7 @@ import type {
   NodeProgress,
 } from "../status/read_model.ts";
 import type {
+  DeploymentWarning,
   ScheduledCheck,
   ScheduleInfo,
   ScheduleStage,
@@ -284,6 +286,12 @@ export const SCHEDULE_INFO = record<ScheduleInfo>({
   controlAuthor: optional(AUTHOR),
   checks: SCHEDULED_CHECKS,
   stage: optional(record<ScheduleStage>({ nodes: list(NODE_NAME), checks: SCHEDULED_CHECKS })),
+  deployWarning: optional(
+    record<DeploymentWarning>({
+      nodes: list(NODE_NAME),
+      reason: text({ max: 4 * PATH_MAX_BYTES }),
+    }),
+  ),
   paused: boolean,
   haltedBy: optional(list(NODE_NAME)),
   arbitersNamed: optional(boolean),

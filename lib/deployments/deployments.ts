@@ -28,6 +28,7 @@ import {
   type ReportQuery,
 } from "./report.ts";
 import { StageUndo } from "./undo/stage_undo.ts";
+import { findWarnings } from "./warning.ts";
 
 /** Members that are asked at once. */
 const PARALLEL_CALLS = 64;
@@ -57,6 +58,7 @@ export class Deployments {
     );
     host.schedules.attach({
       findBlock: (schedule) => this.#order.findBlock(schedule),
+      findWarnings: () => findWarnings(host),
       findGate: (name) => this.#undo.findGate(name),
       retain: (schedule, repair) => this.#undo.retain(schedule, repair),
     });

@@ -110,6 +110,14 @@ export class DeploymentStore {
     return this.get(id)?.rolledBack.includes(schedule) ?? false;
   }
 
+  /** A member's abort that has lost against the commit. */
+  findOverruledAbort(id: string): { node: string; cause: string | undefined } | undefined {
+    const { state, steps } = this.get(id)!;
+    if (state !== "committed") return undefined;
+    const [entry] = steps.flatMap(({ schedule }) => this.#notes.get(`${id}/${schedule}`) ?? []);
+    return entry && { node: entry.writer, cause: readNote(entry)?.cause };
+  }
+
   /** Whether no client has ended a deployment. A member may have aborted it. */
   isOpen(id: string): boolean {
     return readDeployment(this.#records.get(id))?.state === "running";

@@ -17,6 +17,7 @@ export const ALERT_KINDS = [
   "member_left",
   "no_majority",
   "member_drained",
+  "deployment",
 ] as const;
 
 /** One of `ALERT_KINDS`. */
@@ -144,6 +145,14 @@ const KINDS: Readonly<Record<AlertKind | "halt", KindRules>> = {
     recovery: "has no drained members",
     returns: ["is in service again", "are in service again"],
     topic: " about drained members",
+  },
+  deployment: {
+    endedBy: "state",
+    isUndivided: true,
+    problem: "has a deployment that needs attention on",
+    past: "had a deployment that needed attention on",
+    recovery: "has no deployment that needs attention",
+    topic: " about its deployment",
   },
 };
 

@@ -45,6 +45,7 @@ export interface ScheduleInfo extends ScheduleSettings, UnmatchedAlerts {
   readonly checks: readonly ScheduledCheck[];
   /** A new version that only some members run so far. */
   readonly stage?: ScheduleStage;
+  readonly deployWarning?: DeploymentWarning;
   /** Whether a rollback has restored this version. */
   readonly isRollback?: boolean;
   readonly paused: boolean;
@@ -79,6 +80,12 @@ export interface UnmatchedAlerts {
 export interface ScheduleStage {
   readonly nodes: readonly string[];
   readonly checks: readonly ScheduledCheck[];
+}
+
+/** Why a deployment needs an operator, and the members that it concerns. */
+export interface DeploymentWarning {
+  readonly nodes: readonly string[];
+  readonly reason: string;
 }
 
 const STAGED_MARK = "+";

@@ -27,7 +27,7 @@ import { ALERT_KINDS, isEvent } from "../kinds.ts";
 import { isOwed } from "./deliveries.ts";
 import { PARTS_MAX } from "./log_codec.ts";
 import { isQuiet, lastSerial, type LoggedAlert, readLog } from "./logged_alerts.ts";
-import { type IncidentRecord, type LogEdit, type NotificationLog } from "./notification_log.ts";
+import type { IncidentRecord, LogEdit, NotificationLog } from "./notification_log.ts";
 import type { Observation } from "../observe/observation.ts";
 
 /** Maximum records of a ledger, and of its first list. */
@@ -88,7 +88,8 @@ const LEDGER = row<OldLedger & { readonly further?: readonly LedgerAlert[] }>({
 /** Encodes a ledger. */
 export function encodeLedger({ told: all, ...head }: OldLedger): Uint8Array {
   const isNew = ({ kind, schedule }: LedgerAlert) =>
-    kind === "member_left" || kind === "no_majority" || kind === "member_drained" ||
+    kind === "member_left" || kind === "no_majority" || kind === "deployment" ||
+    kind === "member_drained" ||
     kind === "overflow" && schedule;
   const told = all.filter((each) => !isNew(each));
   const further = [...told.splice(FIRST_RECORDS_MAX), ...all.filter(isNew)].slice(0, RECORDS_MAX);

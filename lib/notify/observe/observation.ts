@@ -164,6 +164,7 @@ class AlertFinder {
       this.#group({ kind: "member_overdue", schedule }, overdue),
       this.#group({ kind: "brake", schedule }, haltedBy.map((node) => this.#critical(node, halt))),
       ...lacksMajority(info) ? [this.#findOfArbiters(info)] : [],
+      ...this.#findOfDeployment(info),
     ];
     const repairs = info.job ? [] : members.flatMap((member) => listRepairs(schedule, member));
     return [
@@ -234,6 +235,14 @@ class AlertFinder {
     const incidents = missingArbiters.map((node) => this.#critical(node, blockedText(info)));
     const alert = this.#group({ kind: "no_majority", schedule }, incidents);
     return lacksMajority({ ...info, missingArbiters: lost }) ? alert : suppressAll(alert);
+  }
+
+  #findOfDeployment({ name: schedule, deployWarning }: ScheduleInfo): Alert[] {
+    if (deployWarning === undefined) return [];
+    const incidents = deployWarning.nodes.map((node): Incident => (
+      { ...this.#critical(node, deployWarning.reason), severity: "warning" }
+    ));
+    return [this.#group({ kind: "deployment", schedule }, incidents)];
   }
 
   /** Builds the alert for some incidents. Suppressed incidents are moved to `held`. */

@@ -11,6 +11,7 @@ import { lacksMajority, type ScheduledCheck, type ScheduleInfo } from "../schedu
 import { describeSettings } from "../../model/schedule_settings.ts";
 import { isoTime } from "../text/times.ts";
 import type { SecretChangeRecord } from "./secret_records.ts";
+import { printable } from "../../base/printable.ts";
 
 /** One schedule. It has either `every_ms`, or both `cron` and `time_zone`. */
 export interface ScheduleRecord {
@@ -84,6 +85,8 @@ export interface ScheduleRecord {
   readonly staged_nodes?: readonly string[];
   /** During a roll-out: the checks of the new version. */
   readonly staged_checks?: readonly ScheduledCheckRecord[];
+  /** Why a deployment of the schedule needs attention, for example because it has lost its client. */
+  readonly deploy_warning?: string;
   /** The time of the next run on the responding member. */
   readonly next_run_at?: Time;
 }
@@ -227,6 +230,7 @@ export function scheduleRecord(schedule: ScheduleInfo): ScheduleRecord {
     control_author: schedule.controlAuthor && authorRecord(schedule.controlAuthor),
     staged_nodes: schedule.stage?.nodes,
     staged_checks: schedule.stage?.checks.map(checkRecord),
+    deploy_warning: schedule.deployWarning?.reason,
     next_run_at: nextRunAtMs === undefined ? undefined : isoTime(nextRunAtMs),
   });
 }
@@ -263,7 +267,8 @@ export function blockedText({ name, brakes, missingArbiters = [] }: ScheduleInfo
 }
 
 /** Says that a roll-out of a schedule has not ended, and what to do. */
-export function stageNotes({ name, stage }: ScheduleInfo): string[] {
+export function stageNotes({ name, stage, deployWarning }: ScheduleInfo): string[] {
+  if (deployWarning) return [printable(deployWarning.reason)];
   if (stage === undefined) return [];
   return [
     `a new version of ${name} runs only on ${describeNames(stage.nodes, { maxColumns: 60 })}: ` +

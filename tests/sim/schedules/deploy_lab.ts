@@ -26,7 +26,31 @@ export function fleetOf(schedules: Record<string, object>, secrets?: object): ob
   return { schedules: Object.fromEntries(entries), secrets };
 }
 
-/** Starts the members. `files` are the operator's, by name: objects as JSON, and texts as they are. */
+/** Lets a command read the operator's `files`, by name: objects as JSON, and texts as they are. */
+export function makeFileContext(
+  files: Record<string, object | string>,
+  folders = new MemoryFolders(),
+): object {
+  const read = (path: string) => {
+    const content = files[path.split("/").at(-1)!];
+    const text = typeof content === "string" ? content : JSON.stringify(content);
+    return Promise.resolve(content === undefined ? undefined : new TextEncoder().encode(text));
+  };
+  const sources = new SourceFiles(folders, () => Promise.resolve({ code: 1, output: "" }));
+  const access = {
+    read,
+    list: () => Promise.resolve(undefined),
+    readContent: (path, wanted) => Promise.resolve(sources.readForCheck(path, wanted)),
+  };
+  return {
+    loadChecks: (options) => loadChecks(options, access),
+    checkFile: { read, extend() {} },
+    readInput: async (path) => ({ bytes: await read(path) }),
+    sourceFiles: () => Promise.resolve(sources),
+  };
+}
+
+/** Starts the members. `files` are as in `makeFileContext`. */
 export async function startLab(size: number, { isKeyed = false } = {}) {
   const world = new DaemonWorld({ settings: isKeyed ? { keyringFile: "keys" } : {} });
   for (let index = 0; index < size; index++) {
@@ -39,29 +63,11 @@ export async function startLab(size: number, { isKeyed = false } = {}) {
   const services = world.daemons.map((member) => new WorldService(member, world, OLD));
   const files: Record<string, object | string> = {};
   const folders = new MemoryFolders();
-  const read = (path: string) => {
-    const content = files[path.split("/").at(-1)!];
-    const text = typeof content === "string" ? content : JSON.stringify(content);
-    return Promise.resolve(content === undefined ? undefined : new TextEncoder().encode(text));
-  };
-  function gcheck(line: string, { context = {}, ...options } = {}) {
-    const sources = new SourceFiles(folders, () => Promise.resolve({ code: 1, output: "" }));
-    const access = {
-      read,
-      list: () => Promise.resolve(undefined),
-      readContent: (path, wanted) => Promise.resolve(sources.readForCheck(path, wanted)),
-    };
-    return world.daemons[0].gcheck(line, {
+  const gcheck = (line: string, { context = {}, ...options } = {}) =>
+    world.daemons[0].gcheck(line, {
       ...options,
-      context: {
-        loadChecks: (options) => loadChecks(options, access),
-        checkFile: { read, extend() {} },
-        readInput: async (path) => ({ bytes: await read(path) }),
-        sourceFiles: () => Promise.resolve(sources),
-        ...context,
-      },
+      context: { ...makeFileContext(files, folders), ...context },
     });
-  }
   return {
     world,
     services,
@@ -122,13 +128,7 @@ export async function startHosts(size) {
   const lab = await startLab(size);
   for (const member of lab.world.daemons) {
     member.break("late");
-    const { machine } = member;
-    const inspect = machine.inspect.bind(machine);
-    machine.list = (path) => Promise.resolve(machine.folders.names(path));
-    machine.inspect = (script, call) =>
-      script.includes("dpkg-query -S")
-        ? Promise.resolve({ code: 0, output: "" })
-        : inspect(script, call);
+    member.machine.allowPurge();
   }
   return lab;
 }

@@ -37,7 +37,8 @@ import { runFolderJob } from "../../../lib/content/folders/jobs.ts";
 export { check, mostAtOnce, repaired } from "./machine.ts";
 
 const NODE_PORT = 3505;
-const CLIENT_PORT = 5924;
+/** The port at which each daemon serves clients. */
+export const CLIENT_PORT = 5924;
 /** The longest time that a request or a command of an operator may take. */
 const COMMAND_MAX_MS = 300_000;
 

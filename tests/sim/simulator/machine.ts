@@ -148,6 +148,16 @@ export class WorldMachine extends FakeHost {
     return { end: { type: "exited", code: answer.status }, output, droppedBytes: 0, answer };
   }
 
+  /** Lets `purge` list the folders, and find that these paths belong to packages. */
+  allowPurge(packaged: readonly string[] = []): void {
+    const inspect = this.inspect.bind(this);
+    this.list = (path) => Promise.resolve(this.folders.names(path));
+    this.inspect = (script, call) =>
+      script.includes("dpkg-query -S")
+        ? Promise.resolve({ code: 0, output: packaged.join("\n") })
+        : inspect(script, call);
+  }
+
   /** Ends the running repairs with these ids; by default all. */
   endRepairs(ids: Iterable<string> = this.#running.keys()): void {
     for (const id of ids) this.#running.get(id)?.({ type: "aborted" });

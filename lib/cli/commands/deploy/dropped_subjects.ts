@@ -2,12 +2,12 @@
  * What a plan says of the files and other things that a schedule no longer manages.
  * @module
  */
-import { fillChecks } from "../../../checks/variables/node.ts";
 import { sortNames } from "../../../status/name_list.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import type { LeftBehindRecord } from "../../../status/records/plan_records.ts";
 import { listDropped } from "../schedules/schedule_plan.ts";
 import type { SchedulePreview } from "./preview.ts";
+import { fillPath, withoutPurge } from "../../../checks/rewrites.ts";
 
 /** What stays on the members, with their names, tags and facts filled in. */
 export function listUnmanaged(
@@ -35,25 +35,14 @@ export function listUnmanaged(
  */
 export function listPurgedByOthers({ plan }: SchedulePreview): LeftBehindRecord[] {
   const staying = new Set(listDropped(plan).map(({ subject }) => subject));
-  const otherChecks = plan.otherChecks?.map(({ fields: { purge: _, ...fields }, ...check }) => (
-    { ...check, fields }
-  ));
+  const otherChecks = plan.otherChecks?.map(withoutPurge);
   return listDropped({ ...plan, otherChecks }).filter(({ subject }) => !staying.has(subject));
 }
 
-/** Expands a member's name, tags and facts in a path. A variable without a value is left as it is. */
 function fillSubject(path: string, { name, tags, facts = {} }: MemberInfo): string {
-  const check = {
-    name,
-    type: "file_exists",
-    fields: { path },
-    templates: ["path"],
-    actionTimeoutMs: 0,
-  };
-  const [filled] = fillChecks([check], {
+  return fillPath(path, {
     node: new Map([["name", name]]),
     tags: new Map(Object.entries(tags)),
     facts: new Map(Object.entries(facts)),
-  }, { validates: false });
-  return String(filled!.fields.path);
+  });
 }

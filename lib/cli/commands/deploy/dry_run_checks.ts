@@ -9,10 +9,10 @@ import { BATCH_BODY_MAX_BYTES, CHECK_NAME_MAX_BYTES, CHECKS_MAX } from "../../..
 import { utf8Length } from "../../../base/utf8.ts";
 import { mayUseSecret, namesSecret } from "../../../checks/secrets/named.ts";
 import { encodeBody } from "../../../model/body.ts";
-import { isFollower, listPatterns, VERBS } from "../../../model/change_groups.ts";
 import { type Check, listReferencedNames } from "../../../model/check.ts";
 import { listContents } from "../../../model/content.ts";
 import { hasFileContent } from "../../managed_files.ts";
+import { renameCheck, withSecretContent } from "../../../checks/rewrites.ts";
 
 /** Stands in for content with a new secret value. No file has this content, so the check reports a change. */
 const UNSENT_CONTENT = "gcheck plan: the value of a secret that is not sent yet\n";
@@ -38,7 +38,9 @@ export function adaptChecks(
   const usesNew = (check: Check) => secrets.some((name) => mayUseSecret({ checks: [check] }, name));
   const omitted = new Map<string, "secret" | "token">();
   const sent = checks.flatMap((check) => {
-    const adapted = usesNew(check) && hasFileContent(check) ? withUnsentContent(check) : check;
+    const adapted = usesNew(check) && hasFileContent(check)
+      ? withSecretContent(check, UNSENT_CONTENT)
+      : check;
     if (!isAdmin && needsAdmin(check)) omitted.set(check.name, "token");
     else if (usesNew(adapted)) omitted.set(check.name, "secret");
     return omitted.has(check.name) ? [] : [adapted];
@@ -66,16 +68,6 @@ export function adaptChecks(
   };
 }
 
-/** Replaces the content. `secret: true` keeps the current file, with the old value, out of the result. */
-function withUnsentContent({ templates, ...check }: Check): Check {
-  const others = templates?.filter((field) => field !== "content");
-  return {
-    ...check,
-    fields: { ...check.fields, content: UNSENT_CONTENT, secret: true },
-    ...others?.length && { templates: others },
-  };
-}
-
 function needsAdmin(check: Check): boolean {
   return effectOf({ type: "dry_run", checks: [check] }) !== undefined ||
     listContents([check]).length > 0 || namesSecret([check]) ||
@@ -100,15 +92,8 @@ export function chainSchedules(
   for (const { name: schedule, checks } of schedules) {
     const rename = (name: string) => chainedName(schedule, name);
     for (const check of checks) {
-      const followed = VERBS.filter((verb) => `${verb}_after` in check.fields)
-        .map((verb) => [`${verb}_after`, listPatterns(check, verb).map(rename)]);
-      chained.push({
-        ...check,
-        name: rename(check.name),
-        dependsOn: check.dependsOn?.map(rename) ?? [],
-        after: [...check.after?.map(rename) ?? [], ...before],
-        ...isFollower(check) && { fields: { ...check.fields, ...Object.fromEntries(followed) } },
-      });
+      const renamed = renameCheck(check, rename);
+      chained.push({ ...renamed, after: [...renamed.after!, ...before] });
     }
     if (checks.length > 0) before = checks.map(({ name }) => rename(name));
   }

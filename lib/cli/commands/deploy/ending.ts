@@ -129,7 +129,7 @@ async function awaitRollback(
   { name: schedule, versions: { present, stage } }: Stored,
 ): Promise<Recovery> {
   const { context } = session;
-  printProgress(context, `rolling back schedule ${schedule}`);
+  session.announce(`rolling back schedule ${schedule}`);
   const parts = assignPart(stage!.nodes, "stage");
   const order = { parts, query: { schedule }, definition: present ?? stage!.definition };
   const members = await awaitEach(session, order, (member) => {

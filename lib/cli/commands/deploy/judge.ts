@@ -64,6 +64,13 @@ export class DeploymentJudge {
     return this.#transition.since.size > 0;
   }
 
+  /** The first step that has not passed when `step` begins. A step whose failures are still excused has not. */
+  findTurn(step: number): number {
+    const { since, until } = this.#transition;
+    const excused = this.#session.deployment.steps.flatMap((it) => since.get(it.schedule) ?? []);
+    return until < step ? step : Math.min(step, ...excused);
+  }
+
   /** Has members take their baselines. Resolves with those that cannot be changed, each with the reason. */
   async prepare(
     nodes: readonly string[],

@@ -6,36 +6,29 @@
 import type { Check } from "../../../model/check.ts";
 import { purges } from "../../left_behind.ts";
 import type { Plan } from "../schedules/schedule_plan.ts";
+import { findNamedPath, toPlaceholder } from "../../../checks/rewrites.ts";
+import { isPurging } from "../../../checks/repairs/traits.ts";
 
-/**
- * Placeholder checks for such files, to add to a new version that drops or purges them. A role with no
- * file that matches its `purge` pattern purges nothing. The placeholders have `absent`, so that they do
- * not count as matching files for that rule.
- */
+/** Placeholder checks for such files, to add to a new version that drops or purges them. */
 export function listPlaceholders(plan: Plan, later: readonly Plan[]): Check[] {
   const { versions: { present, stage }, next, remaining = [] } = plan;
   if (next.present === undefined || next.present === present) return [];
   const own = next.present.checks;
   const before = [...present?.checks ?? [], ...stage?.definition.checks ?? []];
-  const purging = remaining.flatMap(({ checks }) => checks).filter((it) => "purge" in it.fields);
+  const purging = remaining.flatMap(({ checks }) => checks).filter(isPurging);
   const names = (checks: readonly Check[], path: string) =>
-    checks.some(({ fields }) => fields.path === path);
+    checks.some((check) => findNamedPath(check) === path);
   const placeholders: Check[] = [];
   for (const { name: schedule, versions, next: { present: wanted } } of later) {
-    for (const { fields: { path }, templates, actionTimeoutMs } of wanted?.checks ?? []) {
-      if (typeof path !== "string") continue;
+    for (const check of wanted?.checks ?? []) {
+      const path = findNamedPath(check);
+      if (path === undefined) continue;
       const isAtRisk = (names(before, path) ? purging : own).some((it) => purges(it, path));
       const isNamed = [own, versions.present?.checks ?? [], placeholders]
         .some((checks) => names(checks, path));
       if (!isAtRisk || isNamed) continue;
-      placeholders.push({
-        name: `file ${placeholders.length + 1} moves to ${schedule}`.slice(0, 60),
-        type: "file_exists",
-        fields: { path, absent: true },
-        actionTimeoutMs,
-        skip: true,
-        ...templates?.includes("path") && { templates: ["path"] },
-      });
+      const name = `file ${placeholders.length + 1} moves to ${schedule}`.slice(0, 60);
+      placeholders.push(toPlaceholder(check, name));
     }
   }
   return placeholders;

@@ -175,7 +175,7 @@ export class ScheduleStep {
     const able = added.filter((node) => !this.#leftOut.has(node));
     if (able.length === 0) return "untried";
     const title = isFirst && able.length === 1 ? "canary" : `stage ${number}`;
-    printProgress(context, `${title} of ${name}: ${listNames(able, context)}`);
+    running.session.announce(`${title} of ${name}: ${listNames(able, context)}`);
     for (const node of able) this.#reached.add(node);
     const runsBefore = await this.#start(running, able, isLast);
     const ends = isLast ? "step" : "stage";
@@ -196,7 +196,9 @@ export class ScheduleStep {
     await judge.inspect({ ...stage, nodes });
     const hasRestarted = members.some((member) => findProgress(member, name)?.hasRestarted);
     const { watchMs = isFirst && hasRestarted ? CANARY_WATCH_MS : 0 } = context.settings;
-    if (watchMs > 0 && (isFirst || !isLast)) await this.#watch(judge, { ...stage, nodes }, watchMs);
+    if (watchMs > 0 && (isFirst || !isLast)) {
+      await this.#watch(running, { ...stage, nodes }, watchMs);
+    }
     return "passed";
   }
 
@@ -227,7 +229,11 @@ export class ScheduleStep {
     return new Map(answers.map((each) => [each.node, findProgress(each, schedule)?.runs ?? 0]));
   }
 
-  async #watch(judge: DeploymentJudge, stage: JudgedStage, durationMs: number): Promise<void> {
+  async #watch(
+    { judge, session }: RunningDeployment,
+    stage: JudgedStage,
+    durationMs: number,
+  ): Promise<void> {
     const { context, context: { clock, timers, interrupted } } = this.plan;
     const members = listNames(stage.nodes, context);
     printProgress(context, `  watching ${members} for ${formatDuration(durationMs)}`);
@@ -241,6 +247,7 @@ export class ScheduleStep {
         );
         await pause(Math.min(WATCH_INTERVAL_MS, leftMs()), timers, interrupted);
       }
+      session.explainedAtMs = clock.nowMs();
       await judge.inspect(stage);
     }
   }

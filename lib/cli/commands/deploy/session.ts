@@ -17,6 +17,7 @@ import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { deriveContext } from "../derived_context.ts";
 import { writerOf } from "../entries.ts";
+import { printProgress } from "./deploy_output.ts";
 
 const RENEW_MS = DEPLOYMENT_LEASE_MS / 5;
 /** The pause before a daemon is asked again. */
@@ -89,11 +90,14 @@ export class DeploymentSession implements AsyncDisposable {
 
   readonly context: CommandContext;
   readonly signer: Signer | undefined;
+  /** When the operator was last told what is going on. Several short waits in a row make a long one. */
+  explainedAtMs: number;
 
   /** Begins to renew the lease. A new deployment must then be stored with `write`. */
   constructor(context: CommandContext, signer: Signer | undefined, deployment: Deployment) {
     this.context = context;
     this.signer = signer;
+    this.explainedAtMs = context.clock.nowMs();
     this.#deployment = deployment;
     this.#planRenewal();
   }
@@ -101,6 +105,12 @@ export class DeploymentSession implements AsyncDisposable {
   /** The record as it was last read or written. */
   get deployment(): Deployment {
     return this.#deployment;
+  }
+
+  /** Prints a line of progress. */
+  announce(line: string): void {
+    this.explainedAtMs = this.context.clock.nowMs();
+    printProgress(this.context, line);
   }
 
   /** Changes and stores the record. */

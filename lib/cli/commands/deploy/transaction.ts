@@ -160,9 +160,10 @@ export class DeployTransaction {
         step.preview =
           (await previewAgain(context, { ...this.#compared, edits }, { hasSecrets }))[0]!;
       }
-      if (hasWork(step) && session.deployment.turn < index) {
+      const turn = judge.findTurn(index);
+      if (hasWork(step) && session.deployment.turn < turn) {
         judge.requireOwn(await session.read());
-        await session.write({ turn: index });
+        await session.write({ turn });
       }
       const hasPassed = await step.run(running);
       const { draft, targeted } = step.preview;

@@ -37,7 +37,9 @@ export async function exportSchedules(context: CommandContext, directory: string
         `schedule ${name} has values that are hidden from this token: export it with an admin token`,
       );
     }
-    for (const note of stageNotes(info)) warn(context, `${note}; that version is not exported`);
+    for (const note of info.stage ? stageNotes(info) : []) {
+      warn(context, `${note}; that version is not exported`);
+    }
     if (present === undefined) continue;
     if (info.paused) warn(context, `schedule ${name} is paused, which the file does not say`);
     const [file, text] = [`checks/${name}.yaml`, await yamlOf(present.checks.map(writtenCheck))];
