@@ -1,0 +1,129 @@
+/**
+ * The operator's files: a database, and web servers with a migration, an application and a proxy.
+ * @module
+ */
+import { type Round, type ScheduleName, SCHEDULES, type Story } from "./story.ts";
+
+/** The texts of the files in `/srv/SCHEDULE/`, by name. The last word of a text is its effect. */
+export type Files = Readonly<Record<string, string>>;
+
+/** The files that each schedule manages. A file `key` has the secret. A file `*.site` brings `purge`. */
+export type Source = Readonly<Record<ScheduleName, Files>>;
+
+/** What is deployed before the first round. */
+export const FIRST_SOURCE: Source = {
+  db: { conf: "db-0-fine", key: "password-0-fine" },
+  schema: { version: "schema-0-fine" },
+  app: { conf: "app-0-fine", key: "password-0-fine", port: "port-0-fine", needs: "schema-0-fine" },
+  proxy: { conf: "proxy-0-fine", port: "port-0-fine" },
+};
+
+/** The files of `app` that no check manages at first. */
+export const UNMANAGED: Files = { local: "by hand", "stray.site": "by hand" };
+
+/** The source after the edits of a round. */
+export function editSource(old: Source, { edits, flaw }: Round, number: number): Source {
+  const { db, schema, app, proxy } = structuredClone(old);
+  const text = (name: string, effect = "fine") => `${name}-${number}-${effect}`;
+  const steps = {
+    "release": () => app.conf = text("app"),
+    "tuning": () => db.conf = text("db"),
+    "password": () => db.key = app.key = text("password"),
+    "port": () => app.port = proxy.port = text("port"),
+    "migration": () => schema.version = app.needs = text("schema"),
+    "site"() {
+      for (const name of Object.keys(app).filter(isSite)) delete app[name];
+      app[`${number}.site`] = text("site");
+    },
+    "takeover": () => app.local = text("local"),
+    "no start": () => app.conf = text("app", "dies"),
+    "no answer": () => app.conf = text("app", "sick"),
+    "late crash": () => app.conf = text("app", "late"),
+    "second member": () => app.conf = text("app", "picky"),
+    "port alone": () => app.port = text("port", "alone"),
+    "misread password": () => db.key = app.key = text("password", "misread"),
+    "local database": () => db.conf = text("db", "local"),
+    "bad migration": () => schema.version = app.needs = text("schema", "fails"),
+    "bad proxy": () => proxy.conf = text("proxy", "sick"),
+  };
+  for (const name of [...edits, ...flaw ? [flaw] : []]) steps[name]();
+  return { db, schema, app, proxy };
+}
+
+/** The files of a folder after a schedule with these `managed` files has run. */
+export function enforce(managed: Files, before: Files): Files {
+  const purges = Object.keys(managed).some(isSite);
+  const left = Object.entries(before).filter(([name]) => !purges || !isSite(name));
+  return { ...Object.fromEntries(left), ...managed };
+}
+
+/** Whether one of the files has the effect. */
+export function hasEffect(files: Files | undefined, effect: string): boolean {
+  return Object.values(files ?? {}).some((text) => text.endsWith(`-${effect}`));
+}
+
+/** The files in one line, by which they are also compared. */
+export function listFiles(files: Files | undefined): string {
+  return files ? Object.entries(files).map((each) => each.join("=")).sort().join(" ") : "nothing";
+}
+
+/** The operator's files by name. The role `outside` is not in the fleet file, and writes the current secret. */
+export function renderSource(source: Source, story: Story): Record<string, object | string> {
+  const web = { target: "role=web", ...story.hasThreshold && { "fail-when": 2 } };
+  const settings = {
+    db: { target: "role=db" },
+    schema: { target: "role=web", "max-repairs": 1 },
+    app: { ...web, ...story.drains && { drain: "2s" } },
+    proxy: web,
+  };
+  const schedules = SCHEDULES.map((
+    it,
+  ) => [it, { file: `${it}.json`, every: "1m", ...settings[it] }]);
+  const roles = SCHEDULES.map((name) => [`${name}.json`, {
+    ...name === "schema" ? makeMigration(source.schema) : makeService(name, source[name]),
+    ...story.failing === name && { old: { type: "command", command: "false" } },
+    ...story.flaky === name && { flaky: { type: "command", command: "flake" } },
+  }]);
+  return {
+    ...Object.fromEntries(roles),
+    "fleet.json": {
+      schedules: Object.fromEntries(schedules),
+      secrets: { db: { nodes: "n*", file: "password" } },
+    },
+    "outside.json": { key: manage("/srv/key", "{{secrets.db}}") },
+    password: source.db.key,
+  };
+}
+
+function makeMigration({ version }: Files): object {
+  const action = { action: `migrate ${version}`, action_timeout: "15s" };
+  return { migrated: { type: "file_exists", path: `/srv/data/${version}`, ...action } };
+}
+
+function makeService(name: string, files: Files): object {
+  const repair = { repair: true, action_timeout: "15s" };
+  const checks = Object.entries(files).map(([file, text]) => [
+    `file ${file}`,
+    manage(`/srv/${name}/${file}`, file === "key" ? "{{secrets.db}}" : text),
+  ]);
+  const purge = {
+    type: "file_exists",
+    path: `/srv/${name}`,
+    filetype: "directory",
+    purge: "*.site",
+  };
+  return {
+    ...Object.fromEntries(checks),
+    ...Object.keys(files).some(isSite) && { "file purge": { ...purge, ...repair } },
+    runs: { type: "service", name, restart_after: "file *", recheck: "2s", ...repair },
+    answers: { type: "command", command: `ask ${name}`, depends_on: "runs" },
+  };
+}
+
+function manage(path: string, content: string): object {
+  return { type: "file_equals", path, content, mode: "0644", repair: true, action_timeout: "15s" };
+}
+
+function isSite(name: string): boolean {
+  return name.endsWith(".site");
+}

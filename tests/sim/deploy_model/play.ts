@@ -1,0 +1,268 @@
+/**
+ * Plays a story on whole daemons, through `gcheck`, and records what happens.
+ * @module
+ */
+import { Client } from "../../../lib/api/client.ts";
+import { makeFileContext } from "../schedules/deploy_lab.ts";
+import { CLIENT_PORT, DaemonWorld } from "../simulator/daemons.ts";
+import { startCommand } from "../simulator/gcheck.ts";
+import { SeededRandom } from "../simulator/time.ts";
+import { checkEnd, checkTrace, isCutShort } from "./checker.ts";
+import { DISTURBANCES } from "./disturbances.ts";
+import {
+  editSource,
+  enforce,
+  FIRST_SOURCE,
+  listFiles,
+  renderSource,
+  type Source,
+} from "./fleet.ts";
+import { type Estate, FleetHost } from "./host.ts";
+import { type Disturbance, type Round, SCHEDULES, type Story } from "./story.ts";
+import type { Command, Snapshot, Trace } from "./trace.ts";
+
+const SETTINGS = { encryptionKey: new Uint8Array(32).fill(1).toBase64() };
+const STEP_MS = 250;
+/** The longest time for the commands of a round, and for the members to catch up afterwards. */
+const PATIENCE_MS = 15 * 60_000;
+const AWAY_MS = 120_000;
+/** The end of a round must be right for this long. */
+const CALM_MS = 5_000;
+
+/** A `gcheck` in a process of its own. */
+interface RunningClient {
+  readonly command: Command;
+  kill(): void;
+  interrupt(): void;
+}
+
+/** Plays a story, up to the first round that breaks an assertion. Rejects if a daemon or a client throws. */
+export async function play(story: Story): Promise<Trace[]> {
+  using world = new DaemonWorld({ seed: story.seed, settings: SETTINGS });
+  const player = new Player(story, world);
+  await player.setUp();
+  const traces: Trace[] = [];
+  for (const round of story.rounds) {
+    const old = traces.length > 0 ? findDeployed(traces.at(-1)!) : FIRST_SOURCE;
+    await player.play(round, old, editSource(old, round, traces.length + 1));
+    traces.push(player.trace);
+    if (checkTrace(player.trace).length > 0) break;
+  }
+  return traces;
+}
+
+/** The operator of a story, and its recorder. */
+export class Player implements Estate {
+  readonly hosts: FleetHost[] = [];
+  readonly pioneers = new Map<string, string>();
+  /** Of the present round. */
+  trace!: Trace;
+  /** The first `deploy` of the round. */
+  client!: RunningClient;
+  /** The steps that are due. Time may pass in them. */
+  readonly #due: (() => unknown)[] = [];
+  /** The ends of the faults that last. */
+  readonly #lasting = new Set<() => Promise<void>>();
+  /** The disturbances that have not begun, each with the number of moments to skip. */
+  readonly #waiting = new Map<Disturbance, number>();
+  #lastChanged = 1;
+  #clients = 0;
+
+  constructor(readonly story: Story, readonly world: DaemonWorld) {}
+
+  async setUp(): Promise<void> {
+    for (let index = 0; index <= this.story.size; index++) await this.addMember();
+    await this.world.pass(3_000);
+    await this.ask("apply fleet.json");
+    await this.ask("schedule add outside -file outside.json -nodes n0 -every 1m");
+    await this.world.pass(3_000);
+  }
+
+  async addMember(): Promise<void> {
+    const tags = new Map([["role", this.hosts.length === 0 ? "db" : "web"]]);
+    this.hosts.push(new FleetHost(await this.world.add(undefined, { tags }), this));
+  }
+
+  async play(round: Round, old: Source, wanted: Source): Promise<void> {
+    const trace: Trace = this.trace = {
+      round,
+      old,
+      wanted,
+      before: this.#snapshot,
+      commands: [],
+      facts: [],
+    };
+    for (const each of round.disturbances ?? []) this.#waiting.set(each, each.skips ?? 0);
+    this.#reach("before");
+    await this.#step();
+    this.client = await this.deploy(wanted);
+    const hasEnded = () => trace.commands.every(({ end }) => end);
+    if (!await this.#passUntil(hasEnded)) return;
+    this.#waiting.clear();
+    if (
+      isCutShort(this.client.command) &&
+      !trace.commands.some(({ line }) => line.startsWith("apply"))
+    ) {
+      await this.#startSequel();
+      if (!await this.#passUntil(hasEnded)) return;
+    }
+    for (const end of this.#lasting) await end();
+    let wrongAtMs = this.world.nowMs;
+    await this.#passUntil(() => {
+      if (!checkEnd(trace, this.#snapshot).next().done) wrongAtMs = this.world.nowMs;
+      return this.world.nowMs - wrongAtMs >= CALM_MS;
+    }, 1_000);
+    trace.after = this.#snapshot;
+  }
+
+  /** Runs a command that is not judged, and resolves with its output. */
+  async ask(line: string): Promise<string> {
+    const context = makeFileContext(renderSource(FIRST_SOURCE, this.story));
+    const { status, stdout, stderr } = await this.world.daemons[0]!.gcheck(line, { context });
+    if (status === 2) throw new Error(`gcheck ${line}: ${stdout}${stderr}`);
+    return stdout;
+  }
+
+  /** Starts `deploy` with the flags of the round. */
+  deploy(source: Source, user = "ada"): Promise<RunningClient> {
+    const { watches, ignores } = this.trace.round;
+    const flags = (watches ? "" : " -stage-delay 0s") + (ignores ? " -ignore proxy/answers" : "");
+    return this.start(`deploy fleet.json${flags}`, source, user);
+  }
+
+  /** Starts a command on a new host. It asks `n0`, which has no faults. */
+  async start(line: string, source: Source, user: string): Promise<RunningClient> {
+    const { world, world: { daemons: [member] } } = this;
+    const host = world.network.addHost({ host: `10.9.1.${++this.#clients}`, port: 1 });
+    const random = new SeededRandom(`client ${this.#clients} ${world.seed}`);
+    const parts = { timers: host.start(), clock: host.clock, random };
+    const server = { host: member!.host.address.host, port: CLIENT_PORT };
+    const client = new Client({
+      ...parts,
+      network: parts.timers,
+      server,
+      timeoutMs: 5_000,
+      token: member!.token,
+    });
+    const command: Command = { line, user, source, startMs: world.nowMs, output: [] };
+    this.trace.commands.push(command);
+    const print = (printed: string) => {
+      const lines = command.end ? [] : printed.split("\n").filter(Boolean);
+      command.output.push(...lines.map((text) => ({ atMs: world.nowMs, text })));
+    };
+    const end = (code?: number) => {
+      command.end ??= { ...this.#snapshot, atMs: world.nowMs, code };
+      host.end();
+    };
+    const request = (asked, options) => {
+      if (asked.type === "put_entry") this.#reach("entry");
+      return client.request(asked, options);
+    };
+    const interruption = new AbortController();
+    const context = {
+      ...makeFileContext(renderSource(source, this.story)),
+      ...{ print, printError: print, user: () => user, interrupted: interruption.signal },
+    };
+    const { ended } = await startCommand(line.split(" "), {
+      ...parts,
+      file: {},
+      client: { request },
+      context,
+    });
+    ended.then(({ status, stderr }) => {
+      print(stderr);
+      end(status);
+    }, (error) => world.fail(error));
+    return { command, kill: end, interrupt: () => interruption.abort() };
+  }
+
+  record<T extends object>(fact: T): T {
+    this.trace?.facts.push(Object.assign(fact, { atMs: this.world.nowMs }));
+    return fact;
+  }
+
+  onRestart(host: FleetHost): void {
+    if (!this.trace?.commands.length) return;
+    this.#lastChanged = Math.max(1, this.hosts.indexOf(host));
+    this.#reach("restart");
+  }
+
+  get #snapshot(): Snapshot {
+    const secret = this.hosts[0]!.linux.read("/srv/key");
+    return { services: this.hosts.flatMap(({ states }) => states), secret };
+  }
+
+  async #startSequel(): Promise<unknown> {
+    const { trace, trace: { round: { staysAway, sequel = "repeat" }, old, wanted } } = this;
+    if (staysAway) {
+      const backMs = this.world.nowMs + AWAY_MS;
+      await this.#passUntil(() => this.world.nowMs >= backMs);
+      trace.unattended = this.#snapshot;
+    }
+    if (sequel === "rollback") {
+      for (const name of SCHEDULES.toReversed()) {
+        const shown = JSON.parse(await this.ask(`schedule show ${name} -o json`));
+        if (shown.staged_nodes) return await this.start(`schedule rollback ${name}`, old, "ada");
+      }
+    }
+    return await this.deploy(sequel === "repeat" ? wanted : old);
+  }
+
+  async #step(stepMs = STEP_MS): Promise<void> {
+    await this.world.pass(stepMs);
+    while (this.#due.length > 0) await this.#due.shift()!();
+  }
+
+  async #passUntil(holds: () => boolean, stepMs = STEP_MS): Promise<boolean> {
+    for (const endMs = this.world.nowMs + PATIENCE_MS; this.world.nowMs < endMs;) {
+      await this.#step(stepMs);
+      if (holds()) return true;
+    }
+    return false;
+  }
+
+  #reach(moment: Disturbance["at"]): void {
+    for (const [each, skips] of this.#waiting) {
+      if (each.at !== moment) continue;
+      this.#waiting.set(each, skips - 1);
+      if (skips !== 0) continue;
+      const index = each.isElsewhere ? this.#lastChanged % this.story.size + 1 : this.#lastChanged;
+      this.world.network.schedule.after(each.afterMs ?? 0, () => {
+        if (this.#waiting.delete(each)) this.#disturb(each, this.hosts[index]!);
+      });
+    }
+  }
+
+  #disturb({ kind, forMs }: Disturbance, host: FleetHost): void {
+    const [{ world }, { begin, command, end }] = [this, DISTURBANCES[kind]];
+    const node = kind === "new member"
+      ? `n${this.hosts.length}`
+      : end
+      ? host.member.name
+      : "operator";
+    const fact = this.record({
+      type: "disturbance",
+      node,
+      kind,
+      endMs: end ? Infinity : world.nowMs,
+    });
+    begin?.(host, this);
+    if (command) this.#due.push(() => command(host, this));
+    if (end === undefined) return;
+    const finish = async () => {
+      if (!this.#lasting.delete(finish)) return;
+      await end(host, this);
+      fact.endMs = world.nowMs;
+    };
+    this.#lasting.add(finish);
+    if (forMs) world.network.schedule.after(forMs, () => this.#due.push(finish));
+  }
+}
+
+/** The files of the schedules that a round has left deployed. The operator goes on from those. */
+function findDeployed({ old, wanted, after }: Trace): Source {
+  const [db, app, proxy] = after!.services.map(({ schedule, files }) =>
+    (listFiles(enforce(wanted[schedule], files)) === listFiles(files) ? wanted : old)[schedule]
+  );
+  return { db, schema: { version: app.needs }, app, proxy };
+}
