@@ -325,7 +325,7 @@ export function explainPermission(error: unknown): unknown {
   for (let cause = error; cause instanceof Error; cause = cause.cause) {
     if (cause.name !== "NotCapable") continue;
     const [, access, flag] = /^Requires (.*), [^,]*(--allow-\w+)/.exec(cause.message) ?? [];
-    if (flag !== undefined) return new UsageError(`Deno refuses ${access}: grant ${flag}`);
+    if (flag !== undefined) return new UsageError(`${access} is not permitted: grant ${flag}`);
   }
   return error;
 }

@@ -14,10 +14,10 @@
  * @module
  */
 import { type Deployment, findStepIndex } from "./record.ts";
-import { findProgress, type MemberAnswer, type Regression } from "./report.ts";
+import { findProgress, type MemberAnswer, type NewFailure } from "./report.ts";
 
 /** A failure on a member. Without `check`, it concerns the whole member. */
-export interface DeployFailure extends Partial<Regression> {
+export interface DeployFailure extends Partial<NewFailure> {
   readonly node: string;
   readonly reason: string;
 }
@@ -68,7 +68,7 @@ export interface MemberWait {
 }
 
 /** The next step of a deployment. */
-export type Decision =
+export type DeployDecision =
   | { readonly type: "wait"; readonly waits: readonly MemberWait[] }
   /** `from`: the index of the first step to roll back. */
   | { readonly type: "abort"; readonly failures: readonly DeployFailure[]; readonly from: number }
@@ -83,10 +83,10 @@ export type Decision =
     readonly transition: Transition;
   };
 
-type Failure = Regression & { readonly node: string; readonly member: Participant };
+type Failure = NewFailure & { readonly node: string; readonly member: Participant };
 
 /** Decides the next step. */
-export function next(deployment: Deployment, situation: Situation): Decision {
+export function next(deployment: Deployment, situation: Situation): DeployDecision {
   const { members, step, ends, round } = situation;
   const schedule = deployment.steps[step]?.schedule;
   const states = new Map(members.map((each) => [each, readState(each, schedule, situation)]));
@@ -225,7 +225,7 @@ function isStaged({ member, schedule }: Failure): boolean {
   return findProgress(member, schedule)?.isStaged === true;
 }
 
-function nameCheck({ schedule, check }: Regression): string {
+function nameCheck({ schedule, check }: NewFailure): string {
   return `${schedule}/${check}`;
 }
 

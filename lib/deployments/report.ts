@@ -32,7 +32,7 @@ export interface ReportQuery {
 }
 
 /** A check that does not pass, and that the baseline does not excuse. */
-export interface Regression {
+export interface NewFailure {
   readonly schedule: string;
   readonly check: string;
   readonly reason: string;
@@ -65,7 +65,7 @@ export interface ScheduleProgress {
   /** Whether it has started, restarted or reloaded a service. */
   readonly hasRestarted: boolean;
   /** The failures that no further run can end, such as a repair that has failed or was refused. */
-  readonly failures: readonly Regression[];
+  readonly failures: readonly NewFailure[];
   readonly rollback?: StageRollback | undefined;
 }
 
@@ -76,7 +76,7 @@ export interface DeploymentReport {
   readonly schedules: readonly ScheduleProgress[];
   /** The last inspection that has ended, and what it has found. */
   readonly round?: number | undefined;
-  readonly regressions: readonly Regression[];
+  readonly regressions: readonly NewFailure[];
   /** Why the member cannot write its state. */
   readonly storeError?: string | undefined;
 }
@@ -108,7 +108,7 @@ export interface DeploymentView {
 
 const TEXT = text({ max: 64 * 1024 });
 const REMARKS = list(record<CheckRemark>({ check: optional(TEXT), reason: TEXT }));
-const REGRESSIONS = list(record<Regression>({
+const REGRESSIONS = list(record<NewFailure>({
   schedule: SCHEDULE_NAME,
   check: TEXT,
   reason: TEXT,

@@ -11,8 +11,8 @@ import { UsageError } from "../../base/errors.ts";
 
 type Variables = Readonly<Record<string, string>>;
 
-let variablesFromShell: Variables | undefined;
-let userIdFromShell: number | undefined;
+/** What a shell has answered. Like the permissions that it stands in for, it belongs to the whole process. */
+const FROM_SHELL: { variables?: Variables; userId?: number } = {};
 
 /** Whether this program has a permission. Never prompts. */
 export function isGranted(permission: Deno.PermissionDescriptor): boolean {
@@ -40,11 +40,11 @@ function askShell(
 export function readEnvironment(): Variables {
   const permission = { name: "env" } as const;
   if (isGranted(permission)) return Deno.env.toObject();
-  if (variablesFromShell !== undefined) return variablesFromShell;
+  if (FROM_SHELL.variables !== undefined) return FROM_SHELL.variables;
   hideFromLibraries();
   const text = askShell("/usr/bin/env -0", { subject: "the environment", permission });
   const pairs = text.matchAll(/([^=\0]+)=([^\0]*)\0/g).map(([, name, value]) => [name, value]);
-  return variablesFromShell = Object.fromEntries(pairs);
+  return FROM_SHELL.variables = Object.fromEntries(pairs);
 }
 
 /** One environment variable. Raises `UsageError`. */
@@ -57,7 +57,7 @@ export function readVariable(name: string): string | undefined {
 /** Gives up the access to the environment. */
 export function forgetEnvironment(): void {
   Deno.permissions.revokeSync({ name: "env" });
-  variablesFromShell = {};
+  FROM_SHELL.variables = {};
   hideFromLibraries();
 }
 
@@ -70,7 +70,7 @@ function hideFromLibraries(): void {
 export function readUserId(): number | null {
   const permission = { name: "sys", kind: "uid" } as const;
   if (isGranted(permission)) return Deno.uid();
-  return userIdFromShell ??= Number(
+  return FROM_SHELL.userId ??= Number(
     askShell("command -p id -u", { subject: "the user id", permission }),
   );
 }

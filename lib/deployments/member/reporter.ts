@@ -15,7 +15,7 @@ import type { Schedule } from "../../schedules/catalog.ts";
 import { countsLines, type RepairEvent, type ScheduleRan } from "../../status/schedule_model.ts";
 import { describeStageFailure } from "../../status/stage_failure.ts";
 import { type Deployment, digestVersion } from "../record.ts";
-import type { DeploymentReport, Regression, ReportQuery, ScheduleProgress } from "../report.ts";
+import type { DeploymentReport, NewFailure, ReportQuery, ScheduleProgress } from "../report.ts";
 import type { DeploymentHost } from "./host.ts";
 import { Inspector } from "./inspector.ts";
 import type { RecentRuns } from "./recent_runs.ts";
@@ -148,7 +148,7 @@ export class Reporter {
   #judgeRun(
     schedule: Schedule,
     { results, held }: ScheduleRan,
-  ): { final: Regression[]; open: Regression[]; isSilenced: boolean } {
+  ): { final: NewFailure[]; open: NewFailure[]; isSilenced: boolean } {
     const { repairs } = this.#runs.of(schedule.name);
     const holds = new Map(held.map(({ check, why }) => [check, why]));
     const byName = new Map(schedule.definition.checks.map((check) => [check.name, check]));
@@ -177,7 +177,7 @@ export class Reporter {
    * Says why a drained member has not finished. A check has `-healthy-timeout` to pass, unless it passed
    * before and depends on a service: that service has had its time to start.
    */
-  #describeDrain({ name, definition }: Schedule, open: readonly Regression[]): string | undefined {
+  #describeDrain({ name, definition }: Schedule, open: readonly NewFailure[]): string | undefined {
     const { checks, guard } = definition;
     if (guard === undefined || !this.#host.schedules.isDraining(name)) return undefined;
     const served = findWaiting(checks, checks.filter(wantsRunningService).map((it) => it.name));

@@ -16,7 +16,7 @@ import type { Peer, PeerView } from "../../batches/types.ts";
 import { reportPassed } from "../../model/report.ts";
 import { memberStateName } from "../../status/read_model.ts";
 import { covers, type Silenced, type SilenceInfo, withEffect } from "../../status/silence_model.ts";
-import { Series } from "./series.ts";
+import { FamilySeries } from "./series.ts";
 import { type AddSample, FAMILIES, type FamilyName, PREFIX } from "./families.ts";
 import type { OwnSchedules } from "./own_schedules.ts";
 import { addSchedules } from "./schedule_samples.ts";
@@ -31,7 +31,7 @@ const EXPORTERS = 3;
 export class Metrics {
   readonly #source: MetricSource;
   readonly #schedules: OwnSchedules;
-  readonly #families = new Map<string, Series>();
+  readonly #families = new Map<string, FamilySeries>();
   /** The families that the last scrape has filled. */
   readonly #filled = new Set<FamilyName>();
 
@@ -39,7 +39,7 @@ export class Metrics {
     this.#source = source;
     this.#schedules = schedules;
     for (const [name, family] of Object.entries(FAMILIES)) {
-      this.#families.set(name, new Series(PREFIX + name, family));
+      this.#families.set(name, new FamilySeries(PREFIX + name, family));
     }
     this.#add("build_info", { version: VERSION, commit: COMMIT ?? "" }, 1);
     this.#add("start_time_seconds", {}, Math.floor(source.clock.wallMs()) / 1_000);

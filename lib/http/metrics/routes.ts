@@ -19,7 +19,7 @@ export function mountMetrics(app: App, source: MetricSource): void {
   const schedules = new OwnSchedules(source);
   const metrics = new Metrics(source, schedules);
 
-  app.get("/metrics", async (c) => {
+  app.get("/metrics", (c) => {
     const { name } = source.peers.self;
     if ((c.req.query("node") ?? name) === name) return send(c, metrics.text(), METRICS_TYPE);
     throw new HttpError(

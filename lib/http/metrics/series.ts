@@ -7,7 +7,7 @@ import type { Family } from "./families.ts";
 type Labels = Readonly<Record<string, string>>;
 
 /** The series of a counter, a gauge or a histogram. A family without labels begins at zero. */
-export class Series {
+export class FamilySeries {
   readonly #name: string;
   readonly #family: Family;
   /** The value of each series, by the text that follows the family's name. */

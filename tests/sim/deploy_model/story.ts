@@ -93,15 +93,17 @@ export function drawStory(seed: number): Story {
   const drains = random.chance(0.25);
   const first = drawRound(random);
   const isLast = first.ignores || first.disturbances!.some(({ kind }) => kind === "apply");
+  const rounds = isLast || random.chance(0.7) ? [first] : [first, drawRound(random)];
   return {
     seed,
-    size: random.pick([2, 2, 2, 3]),
+    // That flaw needs two members to show, even if a third is left out.
+    size: rounds.some(({ flaw }) => flaw === "second member") ? 3 : random.pick([2, 2, 2, 3]),
     drains,
     hasThreshold: random.chance(0.2),
     restartsItself: random.chance(0.5),
     failing: random.chance(0.3) ? random.pick(SCHEDULES) : undefined,
     flaky: random.chance(0.3) ? random.pick(SCHEDULES) : undefined,
-    rounds: isLast || random.chance(0.7) ? [first] : [first, drawRound(random)],
+    rounds,
   };
 }
 

@@ -179,6 +179,7 @@ export class HandlerBench {
     const table = membersOf(members);
     this.handler = new RequestHandler({
       ...BARE_NODE,
+      deployments: { list: () => [], find: () => undefined, renew: () => Promise.resolve() },
       members: table,
       peers: new MembershipPeers(table),
       batches: {

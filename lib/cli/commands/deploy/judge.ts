@@ -3,7 +3,7 @@
  * @module
  */
 import {
-  type Decision,
+  type DeployDecision,
   type DeployFailure,
   next,
   NO_TRANSITION,
@@ -36,7 +36,7 @@ export interface JudgedStage extends Pick<Situation, "step" | "ends"> {
   readonly definition?: Definition;
 }
 
-type Passed = Extract<Decision, { readonly untried: unknown }> & {
+type Passed = Extract<DeployDecision, { readonly untried: unknown }> & {
   readonly members: Participant[];
 };
 

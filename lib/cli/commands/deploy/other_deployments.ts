@@ -41,7 +41,8 @@ export async function awaitOtherClients(
   context: CommandContext,
   names: readonly string[],
 ): Promise<boolean> {
-  for (let named: string | undefined;;) {
+  let named: string | undefined;
+  while (true) {
     const other = findRunning(
       await untilAnswered(context, () => readOpenDeployments(context)),
       names,
