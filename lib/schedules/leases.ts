@@ -46,6 +46,16 @@ const CHANGE_POLL_MS = 200;
  * expire.
  */
 const RETRIED_MAX = 100;
+/** An arbiter that leaves this many releases unanswered does not count toward the quorum for a new lease. */
+const BACKLOG_MAX = 8;
+
+/** The releases that a slow arbiter has not answered. */
+interface ReleaseBacklog {
+  /** The ids of up to `BACKLOG_MAX` of their leases. */
+  readonly ids: Set<string>;
+  /** The one call that is under way. */
+  pending?: Promise<ReleaseResponse | undefined> | undefined;
+}
 
 /** The durable part of a lease, with which a later session releases it. */
 export interface StoredLease extends LeaseRelease {
@@ -108,6 +118,8 @@ export class Leases {
   readonly #records: Records;
   /** The ids of the leases whose release has not begun. */
   readonly #held = new Set<string>();
+  /** By arbiter, from an unanswered release until the next answer. */
+  readonly #backlogs = new Map<string, ReleaseBacklog>();
   #retried = 0;
 
   /** The leases that an earlier session did not release. */
@@ -143,7 +155,11 @@ export class Leases {
     const { maxRepairing } = schedule.definition.brakes;
     const roster = rosters.current(schedule);
     const arbiters = roster.seats.map(({ name }) => name).filter(isUp);
-    if (arbiters.length < quorumSize(roster.seats)) return noQuorumBlock(roster);
+    // Each request that fails would add another release to the backlog.
+    const responsive = arbiters.filter((name) =>
+      (this.#backlogs.get(name)?.ids.size ?? 0) < BACKLOG_MAX
+    );
+    if (responsive.length < quorumSize(roster.seats)) return noQuorumBlock(roster);
     const slots = maxRepairing && countSlots(maxRepairing, () => targeted(schedule));
     let free = Array.from({ length: slots ?? 0 }, (_, slot) => slot);
     for (let attempt = 1;; attempt++) {
@@ -207,7 +223,7 @@ export class Leases {
     }
     await Promise.all(
       lease.arbiters.filter(isUp).map(async (arbiter) => {
-        const response = await this.#end(arbiter, lease);
+        const response = await this.#endPaced(arbiter, lease);
         if (response === undefined) return;
         if (!response.changing) lease.arbiters = lease.arbiters.filter((name) => name !== arbiter);
         for (const member of response.failed) failed.add(member);
@@ -215,6 +231,7 @@ export class Leases {
       }),
     );
     if (lease.arbiters.length === 0 || this.#retried >= RETRIED_MAX) {
+      for (const { ids } of this.#backlogs.values()) ids.delete(lease.id);
       return void this.#records.put(lease.id, undefined, { lazy: true });
     }
     this.#retried++;
@@ -222,6 +239,25 @@ export class Leases {
       this.#retried--;
       void this.release(lease, attempt + 1);
     });
+  }
+
+  /** Like `#end`, but a slow arbiter gets one call at a time. If that call fails, the waiting ones fail too. */
+  async #endPaced(arbiter: string, lease: Lease): Promise<ReleaseResponse | undefined> {
+    const slow = this.#backlogs.get(arbiter);
+    let response;
+    if (slow === undefined) response = await this.#end(arbiter, lease);
+    else if (slow.pending) response = await slow.pending && await this.#end(arbiter, lease);
+    else {
+      response = await (slow.pending = this.#end(arbiter, lease));
+      slow.pending = undefined;
+    }
+    if (response !== undefined) this.#backlogs.delete(arbiter);
+    else {
+      const backlog = this.#backlogs.get(arbiter) ?? { ids: new Set<string>() };
+      if (backlog.ids.size < BACKLOG_MAX) backlog.ids.add(lease.id);
+      this.#backlogs.set(arbiter, backlog);
+    }
+    return response;
   }
 
   async #end(arbiter: string, lease: Lease): Promise<ReleaseResponse | undefined> {

@@ -1,6 +1,7 @@
 /**
  * `PeerCalls` on the transport. A small call and its answer are one datagram each. If the answer does
  * not come soon, or either is large, they are sent over the link, again and again until the deadline.
+ * A call that is still in the send queue at its deadline is not sent.
  * @module
  */
 import { errorText, WireError } from "../../base/errors.ts";
@@ -221,7 +222,10 @@ export class Calls implements PeerCalls {
       return queueMicrotask(() => this.receive(encoded, name));
     }
     const to = peers.peer(name);
-    if (to === undefined || !transport.send({ to, message: encoded, done })) done(false);
+    const isAbandoned = () => message.type === "call" && !this.#requests.has(message.nonce);
+    if (to === undefined || !transport.send({ to, message: encoded, done, isAbandoned })) {
+      done(false);
+    }
   }
 
   #dropFor(error: unknown, from: string, method: string): void {

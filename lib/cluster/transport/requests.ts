@@ -32,6 +32,11 @@ export class Requests<Response> {
     return this.#waiting.size;
   }
 
+  /** Whether the request with this nonce still waits. */
+  has(nonce: Uint8Array): boolean {
+    return this.#waiting.has(nonce.toHex());
+  }
+
   /** Sends the request that `planOf` makes of a nonce. It may arrive more than once. */
   ask(
     planOf: (nonce: Uint8Array) => DeliveryPlan,

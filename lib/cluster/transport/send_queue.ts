@@ -20,6 +20,8 @@ export interface OutgoingMessage {
   readonly overdue?: () => void;
   /** Send deadline. Default: none. */
   readonly untilMs?: number;
+  /** Whether the sender no longer needs it. It is then not sent, which is no fault. */
+  readonly isAbandoned?: () => boolean;
   /** While a message with this key waits, another one with it is not queued. */
   readonly key?: string;
   /** Encodes several messages as one; absent if this message must be sent alone. */
@@ -152,7 +154,8 @@ export class SendQueue {
     }
   }
 
-  #dropIfLate({ untilMs, to }: OutgoingMessage): boolean {
+  #dropIfLate({ untilMs, to, isAbandoned }: OutgoingMessage): boolean {
+    if (isAbandoned?.()) return true;
     const { clock, drop } = this.#options;
     if (untilMs === undefined || clock.nowMs() <= untilMs) return false;
     drop("timed_out", { from: to.name, detail: "a message has waited too long to be sent" });

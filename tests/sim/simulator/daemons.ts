@@ -353,6 +353,17 @@ export class WorldDaemon {
     this.host.jumpClock({ wallMs: Math.round(rightMs + offsetMs - this.host.clock.wallMs()) });
   }
 
+  /** Makes it slow, as on an overloaded host: it alternately stalls and runs. Returns the function that ends that. */
+  slowDown({ stallMs, runMs }: { readonly stallMs: number; readonly runMs: number }): () => void {
+    let cancel: () => void;
+    const stall = () => {
+      this.host.pause(stallMs);
+      cancel = this.#world.operator.after(stallMs + runMs, stall);
+    };
+    stall();
+    return () => cancel();
+  }
+
   /** Returns a list that gets the name of the method of each further call to a member. */
   watchCalls(): string[] {
     const methods: string[] = [];
