@@ -6,7 +6,7 @@
 import { CLIENT_FRAME_TIMEOUT_MS } from "../base/limits.ts";
 import { Slots } from "../checks/slots.ts";
 import type { Clock } from "../runtime/runtime.ts";
-import { ClientConnection } from "./client_connection.ts";
+import { ClientConnection, type OnQueued } from "./client_connection.ts";
 import { releaseNeededBy } from "./compatibility.ts";
 import { type DaemonIdentity, Dialer, type DialerOptions } from "./dialer.ts";
 import type { Reply, Request } from "./protocol.ts";
@@ -54,7 +54,7 @@ export class Client {
    */
   async *request(
     source: RequestSource,
-    options: { signal?: AbortSignal } = {},
+    options: { signal?: AbortSignal; onQueued?: OnQueued } = {},
   ): AsyncGenerator<Reply, void, undefined> {
     const { signal = new AbortController().signal } = options;
     signal.throwIfAborted();
@@ -71,7 +71,7 @@ export class Client {
       }
       const request = typeof source === "function" ? await source(daemon) : source;
       this.#dialer.requireRelease(daemon, releaseNeededBy(request));
-      yield* connection.exchange(request, signal);
+      yield* connection.exchange(request, signal, options.onQueued);
     } catch (error) {
       // After a timeout, the connection may be one that the network has dropped.
       if (signal.aborted) connection.retire();

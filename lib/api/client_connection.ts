@@ -8,11 +8,17 @@ import { CLIENT_FRAME_MAX_BYTES } from "../base/limits.ts";
 import { onAbort } from "../runtime/on_abort.ts";
 import { decodeReply, encodeRequest } from "./codec.ts";
 import type { DaemonIdentity, DialedConnection, Dialer } from "./dialer.ts";
-import { CANCEL, isLastReply, RequestFrames } from "./multiplexing.ts";
+import { CANCEL, isLastReply, PARALLEL_REQUESTS_MAX, RequestFrames } from "./multiplexing.ts";
 import type { Reply, Request } from "./protocol.ts";
 
 /** Unread replies of one request at which the connection waits for its reader. */
 const UNREAD_MAX = 64;
+
+/**
+ * Called with true if a request must wait at the daemon for earlier ones, and with false when its turn has
+ * come. Only requests with this callback are counted, and each of them must have a timeout.
+ */
+export type OnQueued = (isQueued: boolean) => void;
 
 /** A request whose last reply has not arrived. */
 interface OpenRequest {
@@ -30,6 +36,8 @@ export class ClientConnection {
   readonly #closing = new AbortController();
   readonly #dialed: Promise<DialedConnection>;
   readonly #open = new Map<number, OpenRequest>();
+  /** The requests with an `OnQueued`, by id, in the order in which the daemon starts them. */
+  readonly #line = new Map<number, OnQueued>();
   #frames: RequestFrames | undefined;
   #users = 0;
   #nextId = 0;
@@ -93,6 +101,7 @@ export class ClientConnection {
   async *exchange(
     request: Request,
     signal: AbortSignal,
+    onQueued?: OnQueued,
   ): AsyncGenerator<Reply, void, undefined> {
     signal.throwIfAborted();
     const payload = encodeRequest(request);
@@ -100,6 +109,7 @@ export class ClientConnection {
     const open: OpenRequest = { request, replies: [] };
     this.#open.set(id, open);
     this.#send(id, payload, signal);
+    if (onQueued && this.#line.set(id, onQueued).size > PARALLEL_REQUESTS_MAX) onQueued(true);
     const removeListener = onAbort(signal, () => wake(open));
     try {
       while (open.replies.length > 0 || this.#open.has(id)) {
@@ -111,9 +121,15 @@ export class ClientConnection {
       }
     } finally {
       removeListener();
+      this.#leaveLine(id);
       if (this.#open.delete(id) && !this.#isClaimed) this.#send(id, CANCEL);
       this.#resumeReading();
     }
+  }
+
+  #leaveLine(id: number): void {
+    const [next] = this.#line.entries().drop(PARALLEL_REQUESTS_MAX);
+    if (this.#line.delete(id) && next !== undefined && id < next[0]) next[1](false);
   }
 
   #untilWoken(open: OpenRequest): Promise<void> {

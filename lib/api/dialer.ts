@@ -41,6 +41,8 @@ export interface DialerOptions {
   readonly server: Address | HostPort;
   /** How long connecting and the handshake may take, in milliseconds. */
   readonly timeoutMs: number;
+  /** Replaces `timeoutMs` for the handshake. */
+  readonly handshakeTimeoutMs?: number;
   /** The token that authenticates both ends; with it, a daemon without a token is refused. */
   readonly token?: Uint8Array | NamedToken;
   /**
@@ -112,7 +114,8 @@ export class Dialer {
     if (signal.aborted) stream.close();
     let timedOut = false;
     // One deadline is for the whole handshake.
-    const cancel = this.#options.timers.after(this.#options.timeoutMs, () => {
+    const { timers, timeoutMs, handshakeTimeoutMs = timeoutMs } = this.#options;
+    const cancel = timers.after(handshakeTimeoutMs, () => {
       timedOut = true;
       stream.close();
     });

@@ -182,3 +182,24 @@ Deno.test("a daemon that names no release in its hello gets a few connections at
   listener.close();
   await serving;
 });
+
+Deno.test("a request above the bound learns when it is queued, and when its turn comes", async () => {
+  const gate = Promise.withResolvers();
+  await using served = new TestServer({
+    async *handle() {
+      await gate.promise;
+      yield* answerDone();
+    },
+  });
+  const client = served.client();
+  const seen = [];
+  const asks = Array.from({ length: PARALLEL_REQUESTS_MAX + 2 }, (_, index) => {
+    const onQueued = (isQueued) => seen.push(`${index - PARALLEL_REQUESTS_MAX} ${isQueued}`);
+    return collect(client.request(MEMBERS, { onQueued }));
+  });
+  await settle();
+  assertEquals(seen.splice(0), ["0 true", "1 true"]);
+  gate.resolve();
+  await Promise.all(asks);
+  assertEquals(seen, ["0 false", "1 false"]);
+});

@@ -29,6 +29,8 @@ import { freeBytes } from "../base/free_bytes.ts";
  * calls.
  */
 const PARALLEL_ENTRIES_MAX = 8;
+/** A client's deadline is a chain of this many timers, so that a stall of the daemon uses up only one. */
+const DEADLINE_STEPS = 5;
 
 export interface ServedConnectionOptions {
   readonly stream: ByteStream;
@@ -190,15 +192,18 @@ export interface StreamDeadline extends Disposable {
 /** Closes the stream after `delayMs`, unless the result is disposed of before. */
 export function closeAfter(stream: ByteStream, delayMs: number, timers: Timers): StreamDeadline {
   let passed = false;
-  const cancel = timers.after(delayMs, () => {
-    passed = true;
-    stream.close();
-  });
+  let cancel: () => void;
+  const wait = (steps: number) => {
+    passed = steps === 0;
+    if (passed) stream.close();
+    else cancel = timers.after(delayMs / DEADLINE_STEPS, () => wait(steps - 1));
+  };
+  wait(DEADLINE_STEPS);
   return {
     check() {
       if (passed) throw new WireError("timed_out", `a client took more than ${delayMs} ms`);
     },
-    [Symbol.dispose]: cancel,
+    [Symbol.dispose]: () => cancel(),
   };
 }
 

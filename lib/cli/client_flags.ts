@@ -77,7 +77,7 @@ export interface ClientSettings extends Omit<ClientFlagSettings, CombinedField> 
   readonly credentialFlags?: readonly string[];
   /** The daemons of the cluster's file, if it lists several; `server` is the first. */
   readonly servers?: readonly ServerAddress[];
-  /** Whether -timeout was given: `results ID` then waits for what is missing. */
+  /** Whether -timeout was given: `gcheck` then waits for a busy daemon, and `results ID` for what is missing. */
   readonly waitsForMissing: boolean;
   /** For a command that `describesSchedule`: `-max-failures`, if it was given. */
   readonly haltAfter?: number;

@@ -17,6 +17,7 @@ import type { AgentConnection } from "../../trust/ssh_agent.ts";
 import type { ClientSettings } from "../client_flags.ts";
 import type { ServerAddress } from "../flag_values.ts";
 import type { SourceFiles } from "../source_files.ts";
+import type { OnQueued } from "../../api/client_connection.ts";
 
 /** Sends requests to a daemon; `Client` of `lib/api` implements it. */
 export interface Requester {
@@ -24,7 +25,10 @@ export interface Requester {
    * Sends one request and yields its replies. A request given as a function is built when the
    * daemon is known. Raises `UnreachableError`, `signal`'s reason, or an error of that function.
    */
-  request(request: RequestSource, options: { signal: AbortSignal }): AsyncIterable<Reply>;
+  request(
+    request: RequestSource,
+    options: { signal: AbortSignal; onQueued?: OnQueued },
+  ): AsyncIterable<Reply>;
 }
 
 /** The file that `add` adds to. */

@@ -32,8 +32,17 @@ export async function follow(
   if (interrupted.aborted) throw new Interrupted();
   interrupted.addEventListener("abort", stop);
   let cancelTimer = timers.after(settings.timeoutMs, stop);
+  let hasReply = false;
+  // The time in the daemon's queue does not count.
+  const onQueued = (isQueued: boolean) => {
+    cancelTimer();
+    if (isQueued) return;
+    cancelTimer = timers.after(hasReply && patienceMs ? patienceMs() : settings.timeoutMs, stop);
+  };
+  const options = { signal: ending.signal, onQueued };
   try {
-    for await (const reply of client.request(request, { signal: ending.signal })) {
+    for await (const reply of client.request(request, options)) {
+      hasReply = true;
       if (reply.type === "error") throw errorOf(reply, context);
       onReply(reply);
       if (patienceMs === undefined) continue;
