@@ -184,6 +184,9 @@ export class HostError extends GossipcheckError {
 /** The host has not answered in time, or this member is not ready yet. Another attempt may succeed. */
 export class TransientError extends HostError {}
 
+/** A process could not be started, or was killed by another program such as the OOM killer. */
+export class ProcessError extends HostError {}
+
 /** The host does not let this process read a file or a folder. */
 export class DeniedError extends HostError {
   /** The message names `path`. */

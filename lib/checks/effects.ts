@@ -4,7 +4,7 @@
  */
 import type { ReadBody } from "../model/body.ts";
 import type { Check, Probed } from "../model/check.ts";
-import { checkType } from "./registry.ts";
+import { checkType, findType } from "./registry.ts";
 
 /** Whether a check runs a command that the user wrote. */
 export function runsCommand({ type }: Probed): boolean {
@@ -20,4 +20,9 @@ export function mayChangeHost({ action, type, fields }: Check): boolean {
 /** Whether a batch may change a host: by an action, a command of `gcheck run`, or tags. */
 export function changesHost(body: ReadBody): boolean {
   return body.type === "tags" || body.type === "checks" && body.checks.some(mayChangeHost);
+}
+
+/** Whether the command of a check is meant to change the host, so that it must not run twice. */
+export function isChangingCommand(check: Check): boolean {
+  return !check.isOutputUnasked && !!findType(check)?.changesHost?.(check.fields);
 }

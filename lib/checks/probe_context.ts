@@ -94,6 +94,8 @@ export interface ProbeContext {
   readonly signal: AbortSignal;
   /** Called if the probe is blocked, so that other checks can run in the meantime. See `HostCall`. */
   stalled?(): void;
+  /** Called if a program of the check was killed or could not start. Raising `ProcessError` does the same. */
+  onProcessFault?(): void;
   /** Called if the checked service is starting. No action may interrupt that start. */
   isStarting?(): void;
   /** Adds variables to the environment of the action that may follow. */

@@ -40,6 +40,8 @@ LimitCORE=0:infinity
 TimeoutStopSec=45
 KillMode=process
 OOMPolicy=continue
+OOMScoreAdjust=-900
+ExecStartPost=-/bin/sh -c '[ "$$(nice)" != 0 ] || { chrt -R -o -p 0 $$MAINPID && renice -n -5 -p $$MAINPID; } >/dev/null 2>&1'
 KeyringMode=private
 LockPersonality=yes
 

@@ -4,11 +4,12 @@
  * `/bin/setsid` is allowed too.
  * @module
  */
-import { HostError, TransientError } from "../../base/errors.ts";
+import { HostError, ProcessError, TransientError } from "../../base/errors.ts";
 import { BoundedOutput } from "../process/bounded_output.ts";
 import { exists } from "../storage/exists.ts";
 import { recordChild } from "../process/own_children.ts";
 import { startTimer } from "../runtime.ts";
+import { RESET_OOM_SCORE } from "../process/oom_score.ts";
 
 /** The program that runs all others. */
 export const SHELL_PATH = "/bin/sh";
@@ -108,7 +109,8 @@ export async function runHelper(script: string, options: HelperOptions): Promise
       await killGroup(child);
       throw helperError(`timed out after ${timeoutMs / 1_000} s`, TransientError);
     }
-    const { code } = await child.status;
+    const { code, signal: endedBy } = await child.status;
+    if (endedBy === "SIGKILL") throw helperError("was killed", ProcessError);
     if (output.droppedBytes > 0) throw helperError(`wrote over ${outputLimitBytes} bytes`);
     const stdout = output.bytes();
     const printed = code === NO_PROGRAM ? new TextDecoder().decode(stdout) : "";
@@ -128,7 +130,7 @@ export function spawnHelper(
   script: string,
   { args = [], variables = {}, input }: Pick<HelperOptions, "args" | "variables" | "input">,
 ): Deno.ChildProcess {
-  const env = { ...ENVIRONMENT, ...variables, GOSSIPCHECK_HELPER: script };
+  const env = { ...ENVIRONMENT, ...variables, GOSSIPCHECK_HELPER: RESET_OOM_SCORE + script };
   const child = spawnSession(argumentsOf(args), {
     ...IN_ROOT,
     env,
@@ -227,7 +229,7 @@ function spawn(program: string, options: SpawnOptions): Deno.ChildProcess {
     const message = cause instanceof Deno.errors.NotFound
       ? "this system has none"
       : cause.message.split("\n")[0];
-    throw new HostError(`${SHELL_PATH} cannot be started: ${message}${advice}`, { cause });
+    throw new ProcessError(`${SHELL_PATH} cannot be started: ${message}${advice}`, { cause });
   }
 }
 

@@ -10,6 +10,7 @@ import type { Timers } from "../../runtime/runtime.ts";
 import { encodeUtf8 } from "../../base/utf8.ts";
 import { isHelper, isShellOf, spawnSession, workingDirectory } from "../host/helper.ts";
 import { markScript } from "./marked_processes.ts";
+import { RESET_OOM_SCORE } from "./oom_score.ts";
 
 /**
  * The _drain_ of an action: a subshell that keeps the output pipe open for reading (descriptor 4), and reads
@@ -128,7 +129,7 @@ export class ActionShells {
   start(command: string, start: ActionStart): ActionShell {
     const { mark, environment, separateErrors = false } = start;
     const inputs = Object.entries(start.inputs ?? {});
-    const own = [...this.#linkerExports];
+    const own = [RESET_OOM_SCORE, ...this.#linkerExports];
     const others: [string, string][] = [];
     for (const [name, value] of Object.entries(environment)) {
       if (OWN_VARIABLE.test(name)) own.push(exported(name, value));

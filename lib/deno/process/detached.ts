@@ -20,6 +20,7 @@ import { endMarked, markOf, markScript } from "./marked_processes.ts";
 import { ACTION_NAME } from "./action_shells.ts";
 import { startTimer } from "../runtime.ts";
 import { readUptime, readUserId } from "../startup/own_process.ts";
+import { RESET_OOM_SCORE } from "./oom_score.ts";
 
 /** The interval at which the record of an action is polled. */
 const POLL_MS = 250;
@@ -60,6 +61,7 @@ const OUTPUT_MAX_BLOCKS = 256;
  * - Background processes of the command keep running, and delay the record by at most 2 s.
  */
 const SCRIPT = `
+${RESET_OOM_SCORE}
 mark=$4
 ${markScript("$mark")}
 if [ -z "$5" ] && [ -d /run/systemd/system ] && command -v systemd-run >/dev/null; then

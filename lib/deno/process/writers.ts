@@ -23,6 +23,7 @@ import { type Environment, splitLinkerVariables, WRITER_SHELL } from "./action_s
 import { BoundedOutput } from "./bounded_output.ts";
 import { readJsonLines } from "./json_lines.ts";
 import { endMarked, markOf } from "./marked_processes.ts";
+import { RESET_OOM_SCORE } from "./oom_score.ts";
 
 /** Waiting orders start writers of their own if the others make no progress for this time. */
 const STALL_MS = 250;
@@ -143,7 +144,7 @@ class WriterChild {
     const exports = ofLinker.map(([name, value]) => `export ${name}=${quoteWord(value)}; `);
     this.#child = spawnSession(["-c", ...WRITER_SHELL, ...command], {
       cwd: "/",
-      env: { ...others, GOSSIPCHECK_START: exports.join("") },
+      env: { ...others, GOSSIPCHECK_START: RESET_OOM_SCORE + exports.join("") },
       stdin: "piped",
       stderr: "piped",
     });

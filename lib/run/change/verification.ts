@@ -7,7 +7,8 @@ import { quote } from "../../base/quote.ts";
 import { type ChangeGroup, findWaiting } from "../../model/change_groups.ts";
 import { type Check, isAtMostWarning, isSettled, type Outcome } from "../../model/check.ts";
 import { pause } from "../../runtime/on_abort.ts";
-import { isChangingCommand, lookOnly } from "../deciding.ts";
+import { isChangingCommand } from "../../checks/effects.ts";
+import { lookOnly } from "../deciding.ts";
 import type { Task } from "../task.ts";
 
 /** The delay between two attempts. */

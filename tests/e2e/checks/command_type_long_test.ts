@@ -52,7 +52,7 @@ Deno.test("a command is decided by its exit status, stdout and stderr", () =>
         "pass",
         'fail: "(": status is 2 (gossipcheck-action: 1: eval: Syntax error: end of file ' +
         'unexpected (expecting ")")), expected 0',
-        "error: HostError: the shell of the command was ended by SIGKILL",
+        "error: ProcessError: the shell of the command was ended by SIGKILL",
         `error: HostError: the working directory ${folder}/none does not exist`,
         'error: HostError: the user "nobody-at-all" does not exist',
         "pass",

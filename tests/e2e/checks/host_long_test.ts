@@ -130,7 +130,7 @@ Deno.test("what an action leaves in the background lives on and holds up nothing
 Deno.test("without leave to run the shell, actions and process lists say so", async () => {
   const requests: HostRequest[] = [{ do: "shell", command: "true" }, running({ check: "x" })];
   for (const { error } of await ask(requests, { permissions: ["--allow-read"] })) {
-    assertMatch(error ?? "", /^HostError: \/bin\/sh cannot be started: .*--allow-run=\/bin\/sh/);
+    assertMatch(error ?? "", /^ProcessError: \/bin\/sh cannot be started: .*--allow-run=\/bin\/sh/);
   }
 });
 
