@@ -308,6 +308,7 @@ export const SCHEDULE_INFO = record<ScheduleInfo>({
 /** A member's summary, and how current it is. */
 export const MEMBER_STATUS = record<Omit<MemberStatus, "stamp" | "repairNotes">>({
   ...SUMMARY_FIELDS,
+  degraded: optional(list(FREE_TEXT)),
   name: NODE_NAME,
   state: oneOf(["alive", "suspect", "left", "failed"]),
   tags: dictionary(FREE_TEXT),

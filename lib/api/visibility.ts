@@ -142,7 +142,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   MemberStatus: {
     open: "name state tags version standing why stale heardAtMs failedAtMs schedules overdue " +
       "waiting heldBy " +
-      "rollingOut",
+      "rollingOut degraded",
     parts: {
       runs: "RunState",
       repairing: "Repair",

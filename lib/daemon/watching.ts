@@ -26,7 +26,7 @@ const STATUS_EVENTS = [
 
 /** Starts the schedules and the fleet. Raises `StoreError` and `WireError`. */
 export function startWatching(
-  { node, events, common, forgotten, resources: { name, runtime, trust } }: Core,
+  { node, events, common, forgotten, resources: { name, runtime, state, trust } }: Core,
   { silences, drains, catalog, boot, secrets, deployments: store }: Stores,
   { runner, memories, detached, values }: Running,
   service: ServiceLock,
@@ -85,6 +85,7 @@ export function startWatching(
     accepted: () => silences.own("accept"),
     schedules,
   });
+  state.watchCommits?.(({ errors }) => errors > 0 && fleet.writeFailed());
   for (const type of STATUS_EVENTS) events.on(type, (event) => fleet.notice(event));
   events.on("member_changed", ({ name }) => fleet.memberChanged(name));
   events.on("edited", (edit) => fleet.edited(edit));

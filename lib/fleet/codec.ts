@@ -141,7 +141,7 @@ export const RECEIVER: Codec<ReceiverState> = record<ReceiverState>({
 });
 
 /** The fields of a summary that clients get too. */
-export const SUMMARY_FIELDS: Fields<Omit<OwnState, "repairNotes">> = {
+export const SUMMARY_FIELDS: Fields<Omit<OwnState, "repairNotes" | "degraded">> = {
   runs: list(RUN_STATE),
   overdue: list(SCHEDULE_NAME),
   waiting: list(SCHEDULE_NAME),
@@ -156,6 +156,7 @@ export const SUMMARY_FIELDS: Fields<Omit<OwnState, "repairNotes">> = {
 export const SUMMARY: Codec<OwnState> = row<OwnState>({
   ...SUMMARY_FIELDS,
   repairNotes: optional(list(REPAIR_NOTE)),
+  degraded: optional(list(TOKEN)),
 });
 
 const CHECK_EVENT = { atMs: TIME, node: MEMBER, schedule: SCHEDULE_NAME, result: CHECK_RESULT };

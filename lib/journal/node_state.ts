@@ -41,7 +41,7 @@ export interface LocalState {
   readonly wasInUse?: boolean;
   /** Names that this node had before; empty without a state directory. */
   readonly formerNames: readonly FormerName[];
-  /** Sets the function that is called after each commit; absent without a state directory. */
+  /** Adds a function that is called after each commit; absent without a state directory. */
   readonly watchCommits?: (watcher: (commit: Commit) => void) => void;
   /** Writes all waiting changes and releases the lock of the store. */
   close(): Promise<void>;

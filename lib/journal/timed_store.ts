@@ -1,5 +1,5 @@
 /**
- * Measures the commits of a store, for the metrics.
+ * Measures the commits of a store, for the metrics and the status.
  * @module
  */
 import type { Clock, Store } from "../runtime/runtime.ts";
@@ -14,11 +14,11 @@ export interface Commit {
   readonly errors: number;
 }
 
-/** Passes all calls on to a store. It measures nothing until `watch` is called. */
+/** Passes all calls on to a store. */
 export class TimedStore implements Store {
   readonly #store: Store;
   readonly #clock: Clock;
-  #watcher: ((commit: Commit) => void) | undefined;
+  readonly #watchers: ((commit: Commit) => void)[] = [];
 
   readonly run: Store["run"] = (...args) => this.#store.run(...args);
   readonly query: Store["query"] = (...args) => this.#store.query(...args);
@@ -30,21 +30,20 @@ export class TimedStore implements Store {
     this.#clock = clock;
   }
 
-  /** Sets the function that is called after each commit. */
+  /** Adds a function that is called after each commit. */
   watch(watcher: (commit: Commit) => void): void {
-    this.#watcher = watcher;
+    this.#watchers.push(watcher);
   }
 
   commit(...[writes, options]: Parameters<Store["commit"]>): ReturnType<Store["commit"]> {
-    const watcher = this.#watcher;
-    if (watcher === undefined) return this.#store.commit(writes, options);
     const startMs = this.#clock.nowMs();
     return this.#store.commit(writes, options).then((errors) => {
-      watcher({
+      const commit = {
         durationMs: this.#clock.nowMs() - startMs,
         lazy: options?.lazy ?? false,
         errors: errors.filter((error) => error !== undefined).length,
-      });
+      };
+      for (const watcher of this.#watchers) watcher(commit);
       return errors;
     });
   }

@@ -18,6 +18,7 @@ export const ALERT_KINDS = [
   "no_majority",
   "member_drained",
   "deployment",
+  "daemon_degraded",
 ] as const;
 
 /** One of `ALERT_KINDS`. */
@@ -32,10 +33,11 @@ export interface KindRules {
    * - `run`: a later run of its schedule.
    * - `return`: its member is alive.
    * - `state`: no proof is needed, because every node has that state.
+   * - `summary`: a current summary of its member without the problem.
    * - `age`: a current summary. The incident is an event, so it has no recovery or reminder and does not
    *   flap.
    */
-  readonly endedBy: "result" | "repair" | "run" | "return" | "state" | "age";
+  readonly endedBy: "result" | "repair" | "run" | "return" | "state" | "summary" | "age";
   /** Set if a sender infers the alert from not hearing from a member. */
   readonly isAbsence?: true;
   /** Set if it affects all members of its schedule, whichever ones it names. */
@@ -153,6 +155,14 @@ const KINDS: Readonly<Record<AlertKind | "halt", KindRules>> = {
     past: "had a deployment that needed attention on",
     recovery: "has no deployment that needs attention",
     topic: " about its deployment",
+  },
+  daemon_degraded: {
+    endedBy: "summary",
+    problem: "has a degraded daemon on",
+    past: "had a degraded daemon",
+    recovery: "has no degraded daemons",
+    returns: ["is no longer degraded", "are no longer degraded"],
+    topic: " about degraded daemons",
   },
 };
 

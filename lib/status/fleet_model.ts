@@ -162,6 +162,8 @@ export interface OwnState {
    * `repairs`.
    */
   readonly repairNotes?: readonly RepairNote[] | undefined;
+  /** The problems of the daemon itself; see `degradation.ts`. */
+  readonly degraded?: readonly string[] | undefined;
 }
 
 /** The overall statuses of a member. Every status except `ok` is a problem. */

@@ -168,6 +168,10 @@ export const FAMILIES = {
       "observations with -state-dir none.",
   ),
   journal_write_errors_total: counter([], "Number of failed writes to the daemon's journal."),
+  daemon_degraded: gauge(
+    ["reason"],
+    "1 if the daemon cannot write its state (state_unwritable) or keeps stalling (stalled), else 0.",
+  ),
   ready: gauge([], "1 if the daemon has joined its cluster and is not shutting down, else 0."),
   start_time_seconds: gauge([], "When the daemon started, in Unix time."),
   build_info: gauge(

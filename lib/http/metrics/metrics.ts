@@ -21,6 +21,7 @@ import { type AddSample, FAMILIES, type FamilyName, PREFIX } from "./families.ts
 import type { OwnSchedules } from "./own_schedules.ts";
 import { addSchedules } from "./schedule_samples.ts";
 import { isReady, type MetricSource } from "./source.ts";
+import { DEGRADATIONS } from "../../status/degradation.ts";
 
 /** The media type of `Metrics.text`. */
 export const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
@@ -107,6 +108,10 @@ export class Metrics {
     add("node_silenced_until_timestamp_seconds", {}, untilMs / 1_000);
     addSilencedMembers(add, source.peers, silences);
     for (const [reason, count] of source.drops()) add("inputs_dropped_total", { reason }, count);
+    const { degraded = [] } = source.fleet.own();
+    for (const reason of Object.keys(DEGRADATIONS)) {
+      add("daemon_degraded", { reason }, degraded.includes(reason));
+    }
     add("ready", {}, isReady(source));
   }
 }

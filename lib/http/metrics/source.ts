@@ -36,7 +36,7 @@ export interface MetricSource {
   readonly isDrained: () => boolean;
   /** Dropped input since the start, by reason. */
   readonly drops: () => ReadonlyMap<DropReason, number>;
-  /** Sets the function that is called after each commit of the journal. */
+  /** Adds a function that is called after each commit of the journal. */
   readonly watchCommits: (watcher: (commit: Commit) => void) => void;
   /** False while the node has peers to join and has never reached one. */
   readonly hasJoined: () => boolean;

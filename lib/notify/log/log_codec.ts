@@ -109,6 +109,8 @@ export const NOTIFICATION_LOG: Codec<NotificationLog> = mapped(
     alerts: list(ALERT),
     sets: optional(MEMBER_SETS),
     ends: optional(list(END, ENDS_MAX)),
+    // Release 0.7.0 refuses a log with an unknown kind in `alerts`, and ignores this field.
+    further: optional(list(ALERT)),
   }),
   {
     write({ seen, alerts, ends }: NotificationLog) {
@@ -123,14 +125,19 @@ export const NOTIFICATION_LOG: Codec<NotificationLog> = mapped(
         const more = isOwed(rest.delivery) && rest.reason.slice(reason.length) || undefined;
         return { ...rest, reason, more, set: members && indexes.get(members) };
       };
+      const { known = [], further } = Object.groupBy(
+        all.map((each) => ({ ...each, incidents: mapValues(each.incidents, pack) })),
+        ({ subject }) => subject.kind === "daemon_degraded" ? "further" : "known",
+      );
       return {
         seen: Array.from(seen, ([writer, counter]) => ({ writer, counter })),
-        alerts: all.map((each) => ({ ...each, incidents: mapValues(each.incidents, pack) })),
+        alerts: known,
+        further,
         sets: indexes.size > 0 ? packed : undefined,
         ends: ends && Array.from(ends, ([id, untilMs]) => ({ id, untilMs })),
       };
     },
-    read({ seen, alerts, sets: packed, ends }): NotificationLog {
+    read({ seen, alerts, sets: packed, ends, further = [] }): NotificationLog {
       const sets = packed ? unpackSets(packed) : [];
       const unpack = ({ set, more = "", ...head }: PackedRecord): IncidentRecord => {
         const rest = { ...head, reason: head.reason + more };
@@ -140,7 +147,7 @@ export const NOTIFICATION_LOG: Codec<NotificationLog> = mapped(
       };
       return {
         seen: new Map(seen.map(({ writer, counter }) => [writer, counter])),
-        alerts: new Map(alerts.map((each) => [
+        alerts: new Map([...alerts, ...further].map((each) => [
           alertKey(each.subject),
           { ...each, incidents: mapValues(each.incidents, unpack) },
         ])),

@@ -86,7 +86,8 @@ const LEDGER = row<OldLedger & { readonly further?: readonly LedgerAlert[] }>({
 });
 
 /** Encodes a ledger. */
-export function encodeLedger({ told: all, ...head }: OldLedger): Uint8Array {
+export function encodeLedger({ told: given, ...head }: OldLedger): Uint8Array {
+  const all = given.filter(({ kind }) => kind !== "daemon_degraded");
   const isNew = ({ kind, schedule }: LedgerAlert) =>
     kind === "member_left" || kind === "no_majority" || kind === "deployment" ||
     kind === "member_drained" ||

@@ -2,6 +2,7 @@
  * Finds the incidents in the status of the fleet, and groups them into alerts. A pure function.
  * @module
  */
+import { supports } from "../../base/features.ts";
 import { weightOf } from "../../base/rendezvous.ts";
 import { actionLine } from "../../model/action_line.ts";
 import { endText, isSuccess, type Severity } from "../../model/check.ts";
@@ -40,6 +41,7 @@ import { type Alert, type AlertSubject, hashIncident, type Incident } from "../a
 import { findRules, isEvent } from "../kinds.ts";
 import { KeptIncidents } from "./kept_incidents.ts";
 import type { Proofs } from "./proofs.ts";
+import { describeDegradations } from "../../status/degradation.ts";
 
 /** The time over which members spread the runs of a cron schedule. */
 const CRON_SPREAD_MS = 30_000;
@@ -141,7 +143,22 @@ class AlertFinder {
       find("member_drained", (member) =>
         Boolean(member.drain?.failure) &&
         `${withoutContent(member.drain!.failure!)}; ${describeRetry(member, status)}`),
+      this.#findOfDegraded(),
     ];
+  }
+
+  #findOfDegraded(): Alert {
+    const { members } = this.#verdict.status;
+    const incidents = members.filter(({ degraded, stale }) => degraded && !stale).map(
+      (member): Incident => {
+        const reason = describeDegradations(member).map((text) => `the ${text}`).join("; ");
+        return { id: this.#idOf(member.name), node: member.name, reason, severity: "warning" };
+      },
+    );
+    // An older sender would drop the alert from the notification log, so it would be sent again and again.
+    const isSendable = incidents.length > 0 &&
+      members.every((each) => !isUp(each) || supports(each, "degraded_alerts"));
+    return this.#group({ kind: "daemon_degraded" }, isSendable ? incidents : []);
   }
 
   findOfSchedule(info: ScheduleInfo): Alert[] {

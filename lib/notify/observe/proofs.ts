@@ -196,6 +196,11 @@ export class Proofs {
     }
     if (selects?.(subject, member) === false) return "not_matched";
     if (endedBy === "state") return "passed";
+    if (endedBy === "summary" && member.state !== "left") {
+      // A member without schedules may send no summary, and is `ok` then.
+      const isOpen = member.stale ? member.standing !== "ok" : member.degraded !== undefined;
+      return isOpen ? undefined : "passed";
+    }
     if (schedule === undefined) {
       if (member.state === "alive") return "passed";
       const willAlert = kind === "member_left" && alertsOfLeft && member.schedules.length > 0;

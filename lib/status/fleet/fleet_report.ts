@@ -33,6 +33,7 @@ import { countIfAny } from "../text/counts.ts";
 import { silenceText } from "../text/silences.ts";
 import { timeText } from "../text/times.ts";
 import { type BatchCounts, EXIT_STATUS_OF } from "../verdict.ts";
+import { describeDegradations } from "../degradation.ts";
 
 /** Shown in place of a check's name for the checks that did not fit into a member's summary. */
 const MORE_LABEL = "(more)";
@@ -342,6 +343,7 @@ function notesOf({ members, schedules, silences = [] }: FleetStatus, time: NoteT
           .map(({ result }) => `flapping ${schedule}/${result.check}`)
       )
     ),
+    lines(describeDegradations),
     lines(({ receivers, stale }) => stale ? [] : receivers.flatMap(receiverProblems)),
     lines((member) =>
       schedules.length === 0 || isWatched(member)

@@ -107,6 +107,8 @@ export interface MemberStatusRecord {
   /** The member's most recent repairs. */
   readonly repairs: readonly RepairRecord[];
   readonly receivers: readonly ReceiverState[];
+  /** The problems of the daemon itself: `state_unwritable`, `stalled`. Absent if it has none. */
+  readonly daemon_degraded?: readonly string[];
 }
 
 /** The output of `gcheck status`. */
@@ -275,6 +277,7 @@ export function memberStatusRecord(
     repairing: member.repairing.map(repairRecord),
     repairs: member.repairs.map(repairRecord),
     receivers: member.receivers,
+    ...(member.degraded && { daemon_degraded: member.degraded }),
   };
 }
 

@@ -271,3 +271,14 @@ Deno.test("the judge finds actions that ran twice, unasked or not at all", () =>
     "repair: shop/up is not repaired on a",
   ]);
 });
+
+Deno.test("the judge accepts a degraded daemon only with a full disk or a stall", () => {
+  const notices = [notice(20, "firing", ["a"], { kind: "daemon_degraded", about: "" })];
+  const count = (node, kind) => verdict({ notices, outages: [{ node, kind, fromMs: 10 }] }).length;
+  assertEquals([count("a", "full"), count("a", "cut"), count("a", "narrow"), count("b", "full")], [
+    0,
+    0,
+    1,
+    1,
+  ]);
+});

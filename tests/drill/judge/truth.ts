@@ -13,6 +13,9 @@ import {
   type Span,
 } from "./evidence.ts";
 
+/** How long a daemon may report itself as degraded after its fault has ended. */
+const DEGRADED_MS = 30_000;
+
 /** A flapping alert is resolved after 10 minutes without the problem. */
 export const FLAP_WINDOW_MS = 10 * 60_000;
 
@@ -117,6 +120,10 @@ export class Truth {
     });
     if (DOWN_KINDS.includes(kind) || kind === "member_overdue") return this.absences(node);
     if (kind === "member_drained") return this.holds(item, "drains");
+    if (kind === "daemon_degraded") {
+      return outages.filter((each) => each.node === node && ["full", "cut"].includes(each.kind))
+        .map(({ fromMs, untilMs = Infinity }) => ({ fromMs, untilMs: untilMs + DEGRADED_MS }));
+    }
     // An arbiter without room cannot vote.
     if (kind === "no_majority") return outages.filter((each) => each.node === node);
     if (kind === "repair") {

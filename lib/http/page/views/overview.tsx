@@ -50,6 +50,7 @@ import { memberTile, type Tile, Tiles } from "../parts/tiles.tsx";
 import { Clock, Since } from "../parts/time.tsx";
 import { Rollouts } from "./batches.tsx";
 import { FirstSchedule, RunNow, ScheduleNotice } from "./schedules.tsx";
+import { describeDegradations } from "../../../status/degradation.ts";
 
 type Past = ApiResource<AvailabilityRecord>;
 
@@ -350,10 +351,13 @@ function Drained({ members }: { members: readonly MemberStatusRecord[] }): VNode
   );
 }
 
-/** Problems that do not change the headline: checks that flap, and receivers that are down. */
+/** Problems that do not change the headline: degraded daemons, checks that flap, and receivers that are down. */
 function Troubles({ members }: { members: readonly MemberStatusRecord[] }): VNode | null {
-  const all = members.filter(({ stale }) => !stale).flatMap(({ node, results, receivers }) =>
+  const all = members.filter(({ stale }) => !stale).flatMap((
+    { node, results, receivers, daemon_degraded: degraded, stale },
+  ) =>
     [
+      ...describeDegradations({ degraded, stale }).map((text) => `The ${text}`),
       ...flappingTexts(results),
       ...receivers.flatMap(receiverProblems).map((text) => `The ${text}`),
     ].map((text) => ({ node, text }))

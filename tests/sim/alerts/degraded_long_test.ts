@@ -1,0 +1,43 @@
+/** A daemon reports its own problems as warnings. */
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { check, DaemonWorld, notifying } from "../simulator/daemons.ts";
+
+Deno.test("a full state disk is one warning until it has room, also across a restart", async () => {
+  const http = { hostname: "127.0.0.1", port: 8080 };
+  using world = await DaemonWorld.of(3, { settings: { ...notifying(), http } });
+  const [n0, , n2] = world.daemons;
+  n2.disk.isFull = true;
+  await n0.addSchedule("base", "-every 10s", check("motd"));
+  await world.pass(60_000);
+  assertMatch(world.web.take().join(), /^\[WARNING\] .* on n2: the daemon cannot write its state/);
+  const { stdout, status } = await n0.gcheck("status");
+  assertMatch(stdout, /daemon cannot write its state.*n2/s);
+  assertEquals(status, 0);
+  const { nodes } = JSON.parse((await n0.gcheck("status -output json")).stdout);
+  assertEquals(nodes.map((node) => node.daemon_degraded), [undefined, undefined, [
+    "state_unwritable",
+  ]]);
+  assertMatch(await (await n2.http("/metrics")).text(), /degraded\{reason="state_unwritable"\} 1/);
+  await n2.start();
+  await world.pass(180_000);
+  assertEquals(world.web.take(), []);
+  n2.disk.isFull = false;
+  await world.pass(90_000);
+  assertMatch(world.web.take().join(), /^\[RESOLVED\] n2 is no longer degraded/);
+  assertNotMatch((await n0.gcheck("status")).stdout, /cannot write/);
+});
+
+Deno.test("a lasting stall is a warning, and a single freeze is none", async () => {
+  using world = await DaemonWorld.of(3, { settings: notifying() });
+  const [n0, n1] = world.daemons;
+  await n0.addSchedule("base", "-every 10s", check("motd"));
+  n1.host.pause(120_000);
+  await world.pass(240_000);
+  assertNotMatch(world.web.take().join(), /degraded/);
+  const recover = n1.slowDown({ stallMs: 3_000, runMs: 300 });
+  await world.pass(180_000);
+  assertMatch(world.web.take().join(), /^\[WARNING\] .* on n1: the daemon keeps stalling[^[]*$/);
+  recover();
+  await world.pass(90_000);
+  assertMatch(world.web.take().join(), /^\[RESOLVED\] n1 is no longer degraded/);
+});
