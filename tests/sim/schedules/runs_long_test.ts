@@ -178,8 +178,13 @@ Deno.test("after a boot a cron schedule has no result until it runs; a restart k
 Deno.test("the command of a check is audited once for a version, also over a restart", async () => {
   using world = await DaemonWorld.of(1);
   const [node] = world.daemons;
-  node.machine.runShell = () =>
-    Promise.resolve({ end: { type: "exited", code: 0 }, output: "", droppedBytes: 0 });
+  node.machine.runShell = (_, { id }) =>
+    Promise.resolve({
+      end: { type: "exited", code: 0 },
+      output: "",
+      droppedBytes: 0,
+      errors: { output: `${id}\n` },
+    });
   const file = { a: { type: "command", command: "true" }, b: { type: "command", command: "true" } };
   for (const every of ["10s", "5s"]) {
     await node.addSchedule("base", `-every ${every}`, file);
