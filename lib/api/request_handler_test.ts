@@ -376,8 +376,9 @@ Deno.test("results: those of many members share replies, none of which is too lo
   assert(replies.every((reply) => encodeReply(reply).length <= CLIENT_FRAME_MAX_BYTES));
 });
 
-Deno.test("events of batches without followers are ignored", () => {
+Deno.test("events of batches without followers are ignored", async () => {
   const { handler } = new HandlerBench();
+  const before = await answerTo(handler, RESULTS);
   const batch = checkBatch();
   const batchId = batch.id;
   const events: GossipEvent[] = [
@@ -388,6 +389,7 @@ Deno.test("events of batches without followers are ignored", () => {
     { type: "batch_not_stored", batchId, reason: "the disk is full" },
   ];
   for (const event of events) handler.notice(event);
+  assertEquals(await answerTo(handler, RESULTS), before);
 });
 
 Deno.test("checks are issued as they were sent", async () => {

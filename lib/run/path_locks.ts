@@ -175,8 +175,20 @@ export class PathLocks {
  */
 function mayOverlap(a: KeptPath, b: KeptPath): boolean {
   if (a.extent === "folder" || b.extent === "folder") return true;
-  const listLastNames = ({ path, nameInside }: KeptPath) => [splitPath(path).at(-1), nameInside];
-  return listLastNames(a).some((name) => name !== undefined && listLastNames(b).includes(name));
+  const names = listLastNames(b);
+  return listLastNames(a).some((name) => names.includes(name));
+}
+
+/** Each claim is compared with all others, so these are computed once. */
+const LAST_NAMES = new WeakMap<KeptPath, readonly string[]>();
+
+function listLastNames(kept: KeptPath): readonly string[] {
+  let names = LAST_NAMES.get(kept);
+  if (names === undefined) {
+    names = [splitPath(kept.path).at(-1), kept.nameInside].filter((name) => name !== undefined);
+    LAST_NAMES.set(kept, names);
+  }
+  return names;
 }
 
 function isContent({ extent }: KeptPath): boolean {

@@ -323,7 +323,9 @@ class Publication {
 
   /** Schedules another publication, if the run is already published. */
   resultChanged(): void {
-    if (this.#run.isPublished) this.#cancel ??= this.#timers.after(0, () => this.#publish());
+    // A publication costs time for each check, so the late results of a large schedule share one.
+    const delayMs = Math.floor(this.#run.checks.length / 100) * 100;
+    if (this.#run.isPublished) this.#cancel ??= this.#timers.after(delayMs, () => this.#publish());
   }
 
   /** Publishes what is left when the run has ended. */

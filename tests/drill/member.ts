@@ -152,6 +152,11 @@ export class Member {
     return stdout;
   }
 
+  /** Starts `gcheck` on this host, and does not wait for it. */
+  startClient(args: readonly string[]): TestProcess {
+    return new TestProcess(this.#on(commandOf("gcheck", ["-timeout=3m", ...args])));
+  }
+
   /** Records that a check fails from now on. */
   fails(failure: Omit<Failure, "node" | "fromMs">): Failure {
     const { failures } = this.#lab.evidence;

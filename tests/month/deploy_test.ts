@@ -58,6 +58,13 @@ END`,
   },
 ];
 
+/** Changes that break something which only another schedule or another member can see. */
+const WIDE_CHANGES = {
+  "a port that moves without nginx": "sed -i s/9000/9001/ files/orders checks/orders.yaml",
+  "PostgreSQL on localhost only": `sed -i 's/listen: "[*]"/listen: localhost/' checks/db.yaml`,
+  "a password that the application misreads": `printf '%s\\n' 'back\\slash' >db_a`,
+};
+
 const FILES =
   "find /etc/nginx /etc/haproxy /etc/ssh /etc/orders.env /usr/local/bin/orders /srv -type f";
 /** What a rollback restores, and what even a rollback changes. */
@@ -69,6 +76,32 @@ if (!Deno.env.has("CHANGES")) {
   Deno.test(`deploy loses no request, and rolls back${MISSING ? ` (needs ${MISSING})` : ""}`, {
     ignore: MISSING !== undefined,
   }, deployChanges);
+}
+
+/**
+ * Deploys a bad change. Resolves with the time from the first failed request to the last. The client is
+ * killed when the customer or a web server first gets no orders.
+ */
+async function measureOutage({ lb, laptop, listLost }, { isKilled }): Promise<number> {
+  await lb.sh(`cd /fleet; rm -f /code
+    (gcheck deploy fleet.yaml & echo $! >/pid; wait $! && echo 0 >/code || echo $? >/code) >/printed 2>&1 &`);
+  const failedAtMs: number[] = [];
+  let lost = (await listLost()).length;
+  await eventually(async () => {
+    const isServing = await laptop.sh(
+      "curl -fs -m 5 --fail-early web-1:8080/orders web-2:8080/orders",
+    )
+      .then(() => true, () => false);
+    if (lost < (lost = (await listLost()).length) || !isServing) {
+      if (failedAtMs.push(Date.now()) === 1 && isKilled) await lb.sh("kill -KILL $(cat /pid)");
+    }
+    await lb.sh("test -s /code");
+    assertGreater(Date.now() - (failedAtMs.at(-1) ?? 0), 10_000);
+  }, { timeoutMs: 400_000, intervalMs: 500 }).finally(async () =>
+    print(await lb.sh("cat /printed"))
+  );
+  assertEquals(await lb.sh("cat /code"), isKilled ? "137" : "1");
+  return failedAtMs.at(-1)! - failedAtMs[0]!;
 }
 
 async function deployChanges(test) {
@@ -124,6 +157,24 @@ async function deployChanges(test) {
       assertLessOrEqual(touched.length, 1);
       await gcheck("plan fleet.yaml -strict");
     }, { mayLose });
+  }
+
+  for (const [name, edit] of Object.entries(WIDE_CHANGES)) {
+    for (const isKilled of [false, true]) {
+      await step(`${name}${isKilled ? ", and the client is killed" : ""}`, async () => {
+        const contents = await onAll(CONTENTS);
+        await lb.sh(`cp -a /fleet /good; cd /fleet; ${edit}`);
+        try {
+          const outageMs = await measureOutage(company, { isKilled });
+          print(`requests failed for ${Math.round(outageMs / 1_000)} s`);
+          assertLessOrEqual(outageMs, isKilled ? 120_000 : 60_000);
+          await eventually(async () => assertEquals(await onAll(CONTENTS), contents), WAIT);
+        } finally {
+          await lb.sh("rm -r /fleet; mv /good /fleet");
+        }
+        await deployEdit(":");
+      }, { mayLose: true });
+    }
   }
 
   await step(

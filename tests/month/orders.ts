@@ -59,6 +59,7 @@ defaults: { columns: [id] }
   action: >-
     sleep 5; psql -X shop -c 'SET ROLE shop; CREATE TABLE IF NOT EXISTS orders ();
     ALTER TABLE orders ADD {{item}} int'`,
+  "checks/front.yaml": `orders: { type: http, url: "http://127.0.0.1:8080/orders" }`,
   "checks/ssh.yaml": `
 include: { file: ../roles/sshd.yaml, with: { administrators: [{ name: admin, keys: [KEY] }] } }`,
   "schedules": `  db: { file: checks/db.yaml, every: 5m, target: role=lb }
@@ -72,6 +73,7 @@ ${Object.entries(FILES).map(([path, text]) => `cat >${path} <<'END'\n${text}\nEN
 sed -i "s|KEY|$(cut -d ' ' -f 1,2 ~admin/.ssh/authorized_keys)|" checks/ssh.yaml
 sed -i 's/^  - tls.yaml/&\\n  - orders.yaml/; s,root /srv/shop;,& location /orders { proxy_pass http://127.0.0.1:9000; },' checks/web.yaml
 sed -i '/^schedules:/r schedules' fleet.yaml
+sed -i 's,^  lb:,  front: { file: checks/front.yaml\\, every: 5m\\, target: role=web }\\n&,' fleet.yaml
 for name in db_owner db_a db_b; do
   (umask 077; echo first-$name >$name)
   echo "  $name: { target: role=web or role=lb, file: $name }" >>fleet.yaml

@@ -11,6 +11,7 @@ import { webhook } from "../receivers/webhook.ts";
 import { actionLog } from "./action_log.ts";
 import { audit } from "./audit.ts";
 import { batches } from "./batches.ts";
+import { deploys } from "./deploys.ts";
 import { http } from "./http.ts";
 import { job } from "./job.ts";
 import { logs } from "./logs.ts";
@@ -33,6 +34,7 @@ export const FEATURES: readonly ((lab: Lab) => Feature)[] = [
   reload,
   http,
   actionLog,
+  deploys,
   services,
   job,
   logs,

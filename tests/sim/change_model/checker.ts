@@ -140,8 +140,6 @@ class Checker {
       ) this.violations.push({ assertion: 2, atMs: dueMs, node, rule: "keeps a bad file" });
       const atMs = fromMs + ALERT_MS;
       if (untilMs <= atMs || this.#isAlerting(atMs)) continue;
-      const isSuppressed = this.#isDisturbed(["silence", "maintenance"], fromMs, atMs, node);
-      if (this.#allow("suppressed", isSuppressed)) continue;
       this.violations.push({ assertion: 2, atMs, node, rule: "has a bad file without an alert" });
     }
   }
@@ -174,8 +172,24 @@ class Checker {
   checkHealth(node: string): void {
     const working = this.#findSpans("host", node, works);
     const down = this.#findSpans("health", node, ({ state }) => state === "down");
-    for (const { state } of this.select("health", node)) {
-      this.#allow("drained", state === "drained");
+    for (const span of this.#findSpans("health", node, ({ state }) => state === "drained")) {
+      for (const { fromMs, untilMs } of working) {
+        const atMs = Math.max(fromMs, span.fromMs) + ROLLBACK_MS;
+        if (Math.min(untilMs, span.untilMs) <= atMs) continue;
+        const isHeld = this.#isDisturbed(
+          [...FAULTS, "maintenance", "silence"],
+          span.fromMs,
+          atMs,
+          node,
+        );
+        if (this.#allow("drained", isHeld)) continue;
+        this.violations.push({
+          assertion: 5,
+          atMs,
+          node,
+          rule: "stays drained although its service works",
+        });
+      }
     }
     for (const span of this.#findSpans("health", node, ({ state }) => state === "unhealthy")) {
       const startedMs = down.findLast(({ untilMs }) => untilMs <= span.fromMs)?.untilMs ??
@@ -199,10 +213,12 @@ class Checker {
     if (isBad(wanted) && !this.#isAlerting(atMs)) {
       this.violations.push({ assertion: 2, atMs, rule: "a bad change ends without an alert" });
     }
-    if (hasEffect(wanted, "late")) return void this.#allow("late failure", true);
     for (const node of this.nodes) {
       const state = this.#findLast("host", atMs, node)!;
       const run = this.#findLast("run", atMs, node)!;
+      if (
+        this.#allow("late failure", hasEffect(wanted, "late") && hasEffect(state.files, "late"))
+      ) continue;
       const problem = isBad(wanted)
         ? this.#compareWithOld(state, startMs, atMs)
         : listVersions(state.files) !== listVersions(wanted) || !isRunningWithFiles(state)
@@ -228,7 +244,6 @@ class Checker {
     for (const alert of this.select("alert").filter(isInRound)) {
       const { atMs, state, isCritical, text } = alert;
       if (state !== "firing" || !isCritical || this.#isAboutFault(alert)) continue;
-      if (this.#allow("alert of a bad version", wasBad && atMs - startMs < NOTICE_MS)) continue;
       this.violations.push({ assertion: 4, atMs, rule: "a good change pages", detail: text });
     }
   }
@@ -278,11 +293,10 @@ class Checker {
     const old = this.#findLast("host", startMs, node)!;
     const isOld = listVersions(files) === listVersions(old.files);
     if (isOld && isRunningWithFiles(state)) return undefined;
-    const isEdited = this.#isDisturbed(EDITS, startMs, atMs, node) || !isRunningWithFiles(old) ||
-      isBad(old.files);
+    // An edit of an earlier round may still be unread.
+    const isEdited = this.#isDisturbed(EDITS, isRunningWithFiles(old) ? startMs : 0, atMs, node);
     if (this.#allow("edited", isEdited && works(state))) return undefined;
-    const isSilenced = this.#isDisturbed(["silence"], startMs, atMs, node);
-    if (this.#allow("partial change", isSilenced && !isBad(files) && isRunningWithFiles(state))) {
+    if (this.#allow("late failure", hasEffect(old.files, "late") && (isOld || works(state)))) {
       return undefined;
     }
     return "does not return to the old state";

@@ -161,7 +161,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
 export const UNRELATED: readonly string[] = [
   ...["results", "fetch", "schedule export", "ui", "list-members", "facts", "render"],
   ...["add", "validate", "local-check", "convert", "keygen", "completion", "help", "version"],
-  // These send only dry runs, and the entries of `schedule add -batch-size`, `run` and `rollback`.
+  // These have a model of their own, in `deploy_model`.
   ...["plan", "deploy"],
   // To a schedule it is a `secret set`.
   ...["secret rollback"],

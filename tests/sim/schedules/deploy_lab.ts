@@ -51,8 +51,10 @@ export function makeFileContext(
 }
 
 /** Starts the members. `files` are as in `makeFileContext`. */
-export async function startLab(size: number, { isKeyed = false } = {}) {
-  const world = new DaemonWorld({ settings: isKeyed ? { keyringFile: "keys" } : {} });
+export async function startLab(size: number, { isKeyed = false, settings = {} } = {}) {
+  const world = new DaemonWorld({
+    settings: { ...settings, ...isKeyed && { keyringFile: "keys" } },
+  });
   for (let index = 0; index < size; index++) {
     const daemon = new WorldDaemon(world, `n${index}`);
     daemon.files.set("keys", formatKeyringFile([new Uint8Array(32).fill(1)]));

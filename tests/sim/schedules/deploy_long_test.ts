@@ -131,18 +131,6 @@ Deno.test("members that are down or silenced are left out and named, and so is a
   assertStringIncludes(await run("deploy fleet.json -force", 3), "schedule shop stored");
 });
 
-Deno.test("a canary that goes down during its change stops the roll-out", async () => {
-  using lab = await shop(3, { nodes: "n1,n2" });
-  const { files, run, services } = lab;
-  for (const each of services) each.onStep = (step) => step === "restart" && each.member.cutPower();
-  files["shop.json"] = shopRole({ ...OLD, a: "two" });
-  assertMatch(
-    await run("deploy fleet.json", 1),
-    /failed on n\d: it went down[^]*not recovered on n\d/,
-  );
-  assertEquals(lab.world.running.length, 2);
-});
-
 Deno.test("an interrupted deployment is repeated, with its watch and the removal of its files", async () => {
   using lab = await shop(3);
   const { files, run, world } = lab;

@@ -179,7 +179,12 @@ export class HandlerBench {
     const table = membersOf(members);
     this.handler = new RequestHandler({
       ...BARE_NODE,
-      deployments: { list: () => [], find: () => undefined, renew: () => Promise.resolve() },
+      deployments: {
+        list: () => [],
+        find: () => undefined,
+        ask: () => Promise.resolve([]),
+        renew: () => Promise.resolve(),
+      },
       members: table,
       peers: new MembershipPeers(table),
       batches: {

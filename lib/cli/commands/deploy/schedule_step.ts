@@ -16,7 +16,7 @@ import {
   withoutStage,
 } from "../../../schedules/versions.ts";
 import { sortNames } from "../../../status/name_list.ts";
-import { isUp } from "../../../status/read_model.ts";
+import { isUp, type MemberInfo } from "../../../status/read_model.ts";
 import type { DeployedScheduleRecord } from "../../../status/records/plan_records.ts";
 import { CANARY_WATCH_MS, DEPLOY_STAGES } from "../../definitions/deploy.ts";
 import { warn } from "../../safety_checks.ts";
@@ -41,6 +41,7 @@ import { hasNewDefinition, withPlaceholders, withStagedMark } from "./planned_ve
 import type { SchedulePreview } from "./preview.ts";
 import { type DeploymentSession, Overtaken } from "./session.ts";
 import { isChange, isSilenced } from "./steps.ts";
+import { isTargeted } from "../../../status/member_selection.ts";
 
 /** The pause between two inspections of a watched stage. */
 const WATCH_INTERVAL_MS = 10_000;
@@ -49,6 +50,7 @@ const WATCH_INTERVAL_MS = 10_000;
 export interface RunningDeployment {
   readonly session: DeploymentSession;
   readonly judge: DeploymentJudge;
+  readonly steps: readonly ScheduleStep[];
 }
 
 /** The step of one schedule. Its methods reject as those of `DeploymentJudge` do. */
@@ -136,7 +138,7 @@ export class ScheduleStep {
       order,
       sizes: context.settings.rollout ?? DEPLOY_STAGES,
       resumed: [...this.#staged],
-      select: (queue) => this.#dropAbsent(queue),
+      select: (queue) => this.#dropAbsent(running, queue),
       run: (each) => this.#runStage(running, each),
     });
     return this.#reached.size > 0;
@@ -252,15 +254,26 @@ export class ScheduleStep {
     }
   }
 
-  /** Leaves out the members that have gone down or were silenced since the plan. */
-  async #dropAbsent(queue: readonly string[]): Promise<string[]> {
+  /**
+   * Leaves out the members that have gone down or were silenced since the plan, and those that have missed an
+   * earlier step: a release must not start before its migration.
+   */
+  async #dropAbsent({ steps }: RunningDeployment, queue: readonly string[]): Promise<string[]> {
     const [api, schedule] = [apiOf(this.plan.context), this.plan.name];
     const [members, silences] = await Promise.all([api.members(), api.silences()]);
-    const up = new Set(members.filter(isUp).map(({ name }) => name));
+    const up = new Map(members.filter(isUp).map((member) => [member.name, member]));
     for (const node of queue) {
-      if (!up.has(node) || isSilenced(silences, { node, schedule })) this.#leftOut.add(node);
+      const member = isSilenced(silences, { node, schedule }) ? undefined : up.get(node);
+      const missed = member && steps.slice(0, this.#index).find((step) => step.#hasMissed(member));
+      if (missed) this.#leaveOut(node, `it must first get schedule ${missed.plan.name}`);
+      else if (member === undefined) this.#leftOut.add(node);
     }
     return queue.filter((node) => !this.#leftOut.has(node));
+  }
+
+  #hasMissed(member: MemberInfo): boolean {
+    return this.state === "staged" && !this.#staged.has(member.name) &&
+      isTargeted(member, this.#definition.target);
   }
 
   #leaveOut(node: string, why: string): void {

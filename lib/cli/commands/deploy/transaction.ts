@@ -85,7 +85,7 @@ export class DeployTransaction {
     const [plans, known] = [steps.map(({ plan }) => plan), await readOpenDeployments(context)];
     const deployment = makeDeployment(context, this.#compared, { plans, changing, known });
     await using session = new DeploymentSession(context, signer, deployment);
-    const running = { session, judge: new DeploymentJudge(session) };
+    const running = { session, steps, judge: new DeploymentJudge(session) };
     await this.#begin(session);
     try {
       await this.#takeOver(running);

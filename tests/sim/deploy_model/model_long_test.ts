@@ -1,0 +1,59 @@
+/** Written stories of the model of deployments, one for each way to go wrong, and some generated ones. */
+import { assertHolds } from "./main.ts";
+import { drawStory, type Round } from "./story.ts";
+
+const dies = (skips = 0) => [{ kind: "client dies", at: "restart", skips }] as const;
+
+const ROUNDS: Record<string, Partial<Round>> = {
+  "a change breaks another schedule of its member": { flaw: "port alone" },
+  "a change breaks other members": { flaw: "local database" },
+  "a port moves in two schedules": { edits: ["port"] },
+  "-ignore excuses a failure": { flaw: "port alone", ignores: true },
+  "a bad version loses its client": {
+    flaw: "local database",
+    disturbances: dies(),
+    staysAway: true,
+  },
+  "an interrupted rotation is rolled back": {
+    edits: ["password"],
+    disturbances: dies(1),
+    sequel: "rollback",
+  },
+  "an interrupted move of a port is rolled back": {
+    edits: ["port"],
+    disturbances: dies(2),
+    sequel: "rollback",
+  },
+  "the canary is silenced": {
+    flaw: "no answer",
+    disturbances: [{ kind: "silence", at: "restart" }],
+  },
+  "a member has a full disk": {
+    edits: ["release"],
+    disturbances: [{ kind: "full disk", at: "before" }],
+  },
+  "a member misses a migration": {
+    edits: ["migration"],
+    disturbances: [{ kind: "kill", at: "before" }],
+  },
+  "a member joins after the migration": {
+    edits: ["migration"],
+    disturbances: [{ kind: "new member", at: "entry", skips: 1, afterMs: 400 }],
+  },
+  "a colleague deploys too": {
+    edits: ["release"],
+    disturbances: [{ kind: "second deploy", at: "restart" }],
+  },
+  "a colleague applies a fix": {
+    flaw: "no answer",
+    disturbances: [{ kind: "apply", at: "restart" }],
+  },
+};
+
+for (const [name, round] of Object.entries(ROUNDS)) {
+  Deno.test(name, () => assertHolds({ seed: 1, size: 2, rounds: [{ edits: [], ...round }] }));
+}
+
+Deno.test("generated stories hold", async () => {
+  for (let seed = 1; seed <= 5; seed++) await assertHolds(drawStory(seed));
+});

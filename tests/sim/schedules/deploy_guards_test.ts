@@ -1,0 +1,92 @@
+/** The guards of `gcheck deploy` and `purge` whose loss would do the most damage. */
+import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
+import { HostError } from "../../../lib/base/errors.ts";
+import { check, notifying } from "../simulator/daemons.ts";
+import { shopRole } from "../simulator/service.ts";
+import { listRetained, managed, OLD, shop, startHosts, startLab } from "./deploy_lab.ts";
+
+Deno.test('"no" at the prompt sends nothing', async () => {
+  using lab = await startLab(1);
+  lab.files["app.json"] = { a: managed("/srv/shop/a", "two") };
+  const context = { interactive: true, confirm: () => Promise.resolve(false) };
+  assertStringIncludes(
+    await lab.run("deploy app.json -nodes n0", 1, { context }),
+    "nothing was sent",
+  );
+  await lab.run("schedule show app", 2);
+  assertEquals(lab.texts("/srv/shop/a"), ["one"]);
+});
+
+Deno.test("a canary that goes down during its change stops the roll-out", async () => {
+  using lab = await shop(3, { nodes: "n1,n2" });
+  const { files, run, services } = lab;
+  for (const each of services) each.onStep = (step) => step === "restart" && each.member.cutPower();
+  files["shop.json"] = shopRole({ ...OLD, a: "two" });
+  assertMatch(
+    await run("deploy fleet.json", 1),
+    /failed on n\d: it went down[^]*not recovered on n\d/,
+  );
+  assertEquals(lab.world.running.length, 2);
+});
+
+Deno.test("purge spares the files of packages, and removes none that it cannot save", async () => {
+  using lab = await startLab(1);
+  const [{ machine }] = lab.world.daemons;
+  machine.allowPurge(["/srv/shop/b"]);
+  lab.files["app.json"] = {
+    c: managed("/srv/shop/c", "new"),
+    purge: {
+      type: "file_exists",
+      path: "/srv/shop",
+      filetype: "directory",
+      purge: "*",
+      repair: true,
+    },
+  };
+  const texts = () => ["a", "b"].flatMap((name) => lab.texts(`/srv/shop/${name}`));
+  machine.writerPrograms = { run: () => Promise.resolve(1) };
+  await lab.run("deploy app.json -nodes n0", 1);
+  assertEquals(texts(), ["one", "one"]);
+  machine.writerPrograms = {};
+  await lab.run("deploy app.json -nodes n0");
+  assertEquals(texts(), [undefined, "one"]);
+});
+
+Deno.test("the old files outlast a rollback that fails, and are restored when the disk works", async () => {
+  using lab = await startHosts(1);
+  const [member] = lab.world.daemons;
+  const { machine, machine: { folders } } = member;
+  lab.files["app.json"] = { a: managed("/srv/shop/a", "two"), ...check("late", { after: "a" }) };
+  machine.onChecked = () => {
+    if (lab.texts("/srv/shop/a")[0] !== "two") return;
+    folders.beforeChange = (change) => {
+      if (change.includes("/srv/shop/a")) throw new HostError("read-only file system");
+    };
+  };
+  assertMatch(await lab.run("deploy app.json -nodes n0", 1), /not recovered on n0/);
+  folders.beforeChange = machine.onChecked = () => {};
+  await lab.world.pass(30_000);
+  assertEquals([lab.texts("/srv/shop/a"), listRetained(member)], [["one"], []]);
+});
+
+Deno.test("a deployment without its client raises a warning until it is continued", async () => {
+  using lab = await startLab(2, { settings: notifying() });
+  const { world, run } = lab;
+  lab.files["app.json"] = check("ok");
+  const ending = new AbortController();
+  world.network.schedule.after(3_000, () => ending.abort());
+  await run("deploy app.json -nodes n* -stage-delay 1m", 130, {
+    context: { interrupted: ending.signal },
+  });
+  await world.pass(100_000);
+  assertMatch(await run("status"), /the deploy of app.json .*has lost its client/);
+  await run("deploy app.json");
+  await world.pass(60_000);
+  assertNotMatch(await run("status"), /lost its client/);
+  assertEquals(
+    world.web.notifications.flatMap(({ alerts }) => alerts).map((
+      it,
+    ) => [it.kind, it.severity, it.state]),
+    [["deployment", "warning", "firing"], ["deployment", "warning", "resolved"]],
+  );
+});
