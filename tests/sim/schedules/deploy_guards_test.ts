@@ -44,7 +44,7 @@ Deno.test("purge spares the files of packages, and removes none that it cannot s
     },
   };
   const texts = () => ["a", "b"].flatMap((name) => lab.texts(`/srv/shop/${name}`));
-  machine.writerPrograms = { run: () => Promise.resolve(1) };
+  machine.writerPrograms = { run: () => Promise.resolve({ status: 1, isStopped: false }) };
   await lab.run("deploy app.json -nodes n0", 1);
   assertEquals(texts(), ["one", "one"]);
   machine.writerPrograms = {};
