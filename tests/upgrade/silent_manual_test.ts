@@ -3,16 +3,13 @@ import { assertEquals, assertGreater } from "@std/assert";
 import { missingForContainer } from "../support/hosts/container.ts";
 import { bootHosts } from "../support/hosts/service_hosts.ts";
 import { testLastRelease } from "./programs.ts";
-import { assertSilentUpgrade, save, setUp, silentRoot, WEBHOOK } from "./silent/hosts.ts";
+import { assertSilentUpgrade, FIXTURE, save, setUp, silentRoot, WEBHOOK } from "./silent/hosts.ts";
 import { listManualFiles } from "./silent/manual_files.ts";
 
 const missing = await missingForContainer();
 const because = missing === undefined ? "" : ` (needs ${missing})`;
 const options = { ignore: missing !== undefined };
 
-const FIXTURE = `mkdir /fixture; cd /fixture
-  printf 'Port 22\\n# comment\\n' >text; chmod 640 text; touch -d 2001-01-01 old
-  ln -s text link; ln -s nothing dangling; echo '{"a": [1, 2], "b": "8.0"}' >data`;
 /** The variables that the commands of the manual give. */
 const VALUES = { port: 8080, ports: [3505, 5924], blogs: ["news", "travel"], version: "1.0.0" };
 

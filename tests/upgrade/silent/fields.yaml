@@ -84,3 +84,22 @@ condition: { type: file_exists, path: /fixture/nothing, only_if: os=none }
 negated condition: { type: file_exists, path: /fixture/nothing, only_if: hostname!=manual-1 }
 dependent: { type: file_exists, path: /fixture/text, depends_on: warning }
 later: { type: file_exists, path: /fixture/text, after: exists nothing }
+# Failures, which a correction may turn into passes.
+other owner: { type: file_exists, path: /fixture/text, owner: daemon }
+other json: { type: json, path: /fixture/data, values: { a.2: 1 } }
+broken json: { type: json, path: /fixture/text, values: { a: 1 } }
+other toml: { type: toml, path: /fixture/toml, values: { a: 2 } }
+small disk: { type: disk, path: /fixture/link, size: "<1K" }
+disk of a device: { type: disk, path: /dev/null, mount: true }
+other parameter: { type: kernel_param, name: net.ipv4.ip_default_ttl, value: 6 }
+other options: { type: mount, path: /proc, options: [ro] }
+mount behind a link: { type: mount, path: /fixture/root/proc, absent: true }
+no user: { type: user, name: nothing }
+other groups: { type: user, name: daemon, groups: [adm] }
+other gid: { type: group, name: adm, gid: 40 }
+old package: { type: package, name: curl, version: "<7" }
+unwanted package: { type: package, name: "cur*", absent: true }
+stopped service: { type: service, name: dbus, running: false }
+other mtu: { type: interface, name: lo, mtu: 1500 }
+refused port: { type: port, port: 9098 }
+no certificate: { type: cert_file, path: /fixture/text }

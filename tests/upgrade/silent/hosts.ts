@@ -17,6 +17,12 @@ export const WAIT = { timeoutMs: 420_000, intervalMs: 3_000 };
 /** The address of the receiver on each host, which appends each notification to /heard. */
 export const WEBHOOK = "http://127.0.0.1:9099/";
 
+/** Creates the files that `fields.yaml` checks, and a folder for repairs. */
+export const FIXTURE = `mkdir /fixture /srv/repaired; cd /fixture
+  printf 'Port 22\\n# comment\\n' >text; chmod 640 text; touch -d 2001-01-01 old
+  ln -s text link; ln -s nothing dangling; echo '{"a": [1, 2], "b": "8.0"}' >data
+  echo 'a = 1' >toml; ln -s / root`;
+
 const RECEIVER = `
 import http.server
 class Receiver(http.server.BaseHTTPRequestHandler):
@@ -135,7 +141,8 @@ async function takePicture(hosts: readonly Container[]): Promise<Map<string, str
       picture.set(`host ${index + 1}: ${name}`, value);
     }
   }
-  const { nodes, silences = [] } = await readStatus(hosts[0]);
+  // Without -nodes, the status may leave out checks.
+  const { nodes, silences = [] } = await readStatus(hosts[0], "-nodes '*'");
   for (const { node, results } of nodes) {
     for (const { schedule, check, status, held } of results) {
       picture.set(`${node}: ${schedule}/${check}`, [status, ...held ? [held] : []].join(", "));
@@ -166,27 +173,46 @@ async function settle(hosts: readonly Container[]): Promise<Map<string, string>>
   return picture;
 }
 
+async function assertUnchanged(
+  hosts: readonly Container[],
+  before: Map<string, string>,
+): Promise<void> {
+  await awaitRuns(hosts);
+  assertEquals(comparePictures(before, await takePicture(hosts)), []);
+}
+
+/**
+ * Upgrades one host after the other, and returns the picture that they have kept. With `comparesMixed`,
+ * all schedules also run between two hosts.
+ */
+export async function assertSilentRestarts(
+  hosts: readonly Container[],
+  { comparesMixed = false } = {},
+): Promise<Map<string, string>> {
+  const before = await settle(hosts);
+  for (const part of ["file /etc/passwd", "Id=dbus.service", "action 1", "notification 1"]) {
+    assert(before.keys().some((key) => key.endsWith(`: ${part}`)), `the picture lacks ${part}`);
+  }
+  for (const host of hosts) {
+    await upgrade(host, CURRENT);
+    if (comparesMixed && host !== hosts.at(-1)) await assertUnchanged(hosts, before);
+  }
+  // An alert needs up to two runs.
+  await awaitRuns(hosts);
+  await assertUnchanged(hosts, before);
+  return before;
+}
+
 /** Upgrades one host after the other, and then sends the same fleet file again. */
 export async function assertSilentUpgrade(
   hosts: readonly Container[],
   fleet: string,
 ): Promise<void> {
-  const before = await settle(hosts);
-  for (const part of ["file /etc/passwd", "Id=dbus.service", "action 1", "notification 1"]) {
-    assert(before.keys().some((key) => key.endsWith(`: ${part}`)), `the picture lacks ${part}`);
-  }
-  const assertUnchanged = async () => {
-    await awaitRuns(hosts);
-    assertEquals(comparePictures(before, await takePicture(hosts)), []);
-  };
-  for (const host of hosts) await upgrade(host, CURRENT);
-  // An alert needs up to two runs.
-  await awaitRuns(hosts);
-  await assertUnchanged();
+  const before = await assertSilentRestarts(hosts);
   await hosts[0].sh(`gcheck apply ${fleet} -dry-run -strict >&2`);
   const { schedules } = JSON.parse(await hosts[0].sh(`gcheck apply ${fleet} -output json`));
   assertEquals(schedules.filter(({ change }) => change !== "unchanged"), []);
-  await assertUnchanged();
+  await assertUnchanged(hosts, before);
   const outcomes = [...before].filter(([key]) => !/^(host|silence) /.test(key));
   const counts = Map.groupBy(outcomes, ([, value]) => value);
   print(Array.from(counts, ([outcome, { length }]) => `${length} ${outcome}`).join("; "));
