@@ -4,13 +4,20 @@
  */
 import { Buffer } from "node:buffer";
 import { decodeUtf8 } from "../../../base/utf8.ts";
+import {
+  BLANK_OR_COMMENT,
+  findIniKey,
+  HEADER,
+  type IniLayout,
+  measureIndent,
+  readIniLayout,
+} from "./ini.ts";
 import { type LineRule, listBlockLines, listMarkers } from "./rules.ts";
 
 const BYTE_ORDER_MARK = "\xef\xbb\xbf";
 const PASSES_MAX = 3;
-/** Matches an INI section header. An indented line such as `[::1]` or `[1, 2]` continues a value instead. */
-const HEADER = /^(?:[ \t]+(?!\[[^\]]*(?:,|::)|\[ *[^[a-z_ ]))?\[(.+?)\][ \t]*(?:[#;].*)?$/i;
-const BLANK_OR_COMMENT = /^[ \t]*(?:[#;]|$)/;
+/** Matches a line that is only the start of a value, so that the rest of the old value stays. */
+const OPEN_VALUE = /[\\[{,]$/;
 /** Common block markers, which may belong to another check or another tool. */
 const BEGIN_MARKER = /^\W+BEGIN\b/;
 const END_MARKER = /^\W+END\b/;
@@ -31,6 +38,8 @@ export interface LineChange {
   readonly line?: string;
   /** The first marker of the block that it belongs to. */
   readonly block?: string;
+  /** Set for a line that continues a value whose first line is correct. */
+  readonly isSurplus?: boolean;
 }
 
 /** The text of a file, and what matches in it. */
@@ -45,8 +54,10 @@ export interface MatchedText {
 export interface EditedText {
   readonly bytes: string;
   readonly changes: readonly LineChange[];
-  /** Why the file must not be written: a block has no clear end, or a section is ambiguous. */
+  /** Why the file must not be written: a block has no clear end, or an edit is ambiguous. */
   readonly obstacle?: string | undefined;
+  /** Whether an expression matches a line that stays, as a part of another value or section. */
+  readonly hasSparedLines?: boolean;
 }
 
 /** Splits the raw bytes of a file, given as a Latin-1 string, into lines. */
@@ -71,11 +82,12 @@ export function edit(rules: readonly LineRule[], seen: MatchedText): EditedText 
     for (const rule of rules) {
       if (rule.marker === undefined) editor.applyLine(rule);
       else editor.applyBlock(rule);
+      if (editor.ambiguity) return { bytes: seen.bytes, changes: [], obstacle: editor.ambiguity };
     }
   }
   const changes = editor.changes.filter(({ old }) => old === undefined || old.number !== undefined);
   const mark = seen.bytes.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK : "";
-  return { bytes: mark + editor.join(), changes };
+  return { bytes: mark + editor.join(), changes, hasSparedLines: editor.hasSparedLines };
 }
 
 /** The lines that an item applies to, and the position at which it adds one. */
@@ -87,6 +99,10 @@ interface Scope {
 
 class Editor {
   readonly changes: LineChange[] = [];
+  /** Why an item has more than one meaning. If this is set, the edited lines must not be used. */
+  ambiguity: string | undefined;
+  hasSparedLines = false;
+  readonly #rules: readonly LineRule[];
   readonly #matches: MatchedText["matches"];
   readonly #markers: readonly (readonly [begin: string, end: string])[];
   readonly #end: string;
@@ -96,6 +112,7 @@ class Editor {
     this.#lines = splitLines(bytes);
     this.#end = this.#lines[0]?.end || "\n";
     this.#matches = matches;
+    this.#rules = rules;
     this.#markers = rules.flatMap(({ marker }) =>
       marker === undefined ? [] : [listMarkers(marker)]
     );
@@ -146,17 +163,79 @@ class Editor {
     const { line, replaces, absent } = rule;
     const pattern = replaces ?? absent;
     const inBlocks = new Set(this.#markers.flatMap((pair) => this.#findBlocks(pair).flat()));
-    const meant = [...this.#findScope(rule).lines].filter((each) =>
+    const layout = this.#readLayout(rule);
+    const scope = [...this.#findScope(rule).lines];
+    const matching = scope.filter((each) =>
       !inBlocks.has(each) && (each.text === line || this.#isMatch(pattern, each))
     );
+    const meant = replaces === undefined ? matching : this.#selectReplaced(matching, line!, layout);
+    this.hasSparedLines ||= meant.length < matching.length;
+    if (line !== undefined && meant.length === 0) {
+      this.ambiguity ??= describeRivalSections(scope, layout);
+      return this.#add([line], rule);
+    }
+    if (pattern === undefined) return;
     const first = line === undefined ? undefined : meant[0];
-    const removed = new Set(pattern === undefined ? [] : meant);
+    const changes = new Map<Line, LineChange>();
+    const isManaged = (each: Line) =>
+      inBlocks.has(each) ||
+      this.#rules.some((it) =>
+        it.line === each.text && (it.section ?? rule.section) === rule.section
+      );
+    for (const old of meant) {
+      const isCorrect = old === first && old.text === line;
+      if (!isCorrect) changes.set(old, old === first ? { old, line } : { old });
+      const entry = layout.entries.get(old);
+      if (entry?.first !== old || old === first && OPEN_VALUE.test(line!)) continue;
+      if (entry.ambiguous === undefined) {
+        for (const each of entry.continuations.filter((it) => !isManaged(it))) {
+          changes.set(each, { old: each, isSurplus: isCorrect });
+        }
+      } else if (!isCorrect) this.ambiguity ??= describeAmbiguous(entry.ambiguous);
+    }
+    if (first !== undefined && first.text !== line) this.#requireWholeValue(first, line!, layout);
     this.#lines = this.#lines.flatMap((old) => {
-      if (old === first ? old.text === line : !removed.has(old)) return old;
-      this.changes.push(old === first ? { old, line } : { old });
+      const change = changes.get(old);
+      if (change === undefined) return old;
+      this.changes.push(change);
       return old === first ? { ...this.#make(line!), end: old.end } : [];
     });
-    if (line !== undefined && first === undefined) this.#add([line], rule);
+  }
+
+  /** Reads the structure of the present file. Only an item with `section` treats it as an INI file. */
+  #readLayout({ section }: LineRule): IniLayout<Line> {
+    return readIniLayout(section === undefined ? [] : this.#lines);
+  }
+
+  /**
+   * Selects the matching lines that `line` replaces. They are in one occurrence of the section, and a key
+   * replaces no part of another key's value.
+   */
+  #selectReplaced(matching: Line[], line: string, { entries, headers }: IniLayout<Line>): Line[] {
+    const own = matching.filter((each) => {
+      const entry = entries.get(each);
+      if (entry === undefined || entry.first === each || each.text === line) return true;
+      if (measureIndent(line) > measureIndent(entry.first.text) || !findIniKey(line)) return true;
+      return entry.ambiguous !== undefined;
+    });
+    const sections = [...Map.groupBy(own, (each) => headers.get(each)).values()];
+    const isSetting = ({ text }: Line) => !BLANK_OR_COMMENT.test(text);
+    const withKey = sections.filter((lines) => lines.some(isSetting));
+    const differs = (each: Line) => each.text !== line || entries.get(each)?.continuations.length;
+    if (withKey.length > 1 && own.filter(isSetting).some(differs)) {
+      this.ambiguity ??= describeRepeated(headers.get(withKey[1]![0]!)!);
+    }
+    return withKey[0] ?? sections[0] ?? [];
+  }
+
+  /** Refuses to write a key at the position of a line in the middle of a value. */
+  #requireWholeValue(at: Line, text: string, { entries }: IniLayout<Line>): void {
+    const entry = entries.get(at);
+    if (entry === undefined || entry.first === at || !findIniKey(text)) return;
+    if (measureIndent(text) > measureIndent(entry.first.text)) return;
+    this.ambiguity ??= entry.ambiguous
+      ? describeAmbiguous(entry.ambiguous)
+      : `a new setting would split the value that begins in ${nameLine(entry.first)}`;
   }
 
   /**
@@ -225,6 +304,8 @@ class Editor {
     const gap = this.#lines.at(-1)?.text.trim() ? [""] : [];
     const header = at === undefined ? [...gap, `[${rule.section}]`] : [];
     const place = at === undefined ? this.#lines.length : this.#leaveBlocks(at, rule);
+    const next = this.#lines[place];
+    if (next) this.#requireWholeValue(next, texts.find(findIniKey) ?? "", this.#readLayout(rule));
     this.#splice(place, 0, [...header, ...texts].map((text) => this.#make(text)));
     for (const line of header.filter(Boolean)) this.changes.push({ line });
     for (const line of texts) this.changes.push({ line, block });
@@ -258,4 +339,34 @@ class Editor {
   #make(text: string): Line {
     return { bytes: Buffer.from(text).toString("latin1"), text, end: this.#end };
   }
+}
+
+/**
+ * Describes a section whose occurrences set the same key, as each `[Peer]` of WireGuard does. They stand for
+ * different things, so a new line has no obvious place.
+ */
+function describeRivalSections(
+  scope: readonly Line[],
+  { entries, headers }: IniLayout<Line>,
+): string | undefined {
+  const owners = new Map<string, Line>();
+  for (const line of scope.filter((each) => entries.get(each)?.first === each)) {
+    const [key, header] = [findIniKey(line.text), headers.get(line)];
+    if (key === undefined || header === undefined) continue;
+    if ((owners.get(key) ?? header) !== header) return describeRepeated(header);
+    owners.set(key, header);
+  }
+  return undefined;
+}
+
+function describeRepeated(header: Line): string {
+  return `the section is repeated in ${nameLine(header)}, and the item could mean either one`;
+}
+
+function describeAmbiguous(line: Line): string {
+  return `${nameLine(line)} could be a setting, or continue the value above it`;
+}
+
+function nameLine({ number }: Line): string {
+  return number === undefined ? "a new line" : `line ${number}`;
 }

@@ -88,7 +88,7 @@ Deno.test("an item with a section changes only that section", async () => {
   const rows = [
     ["p=0\n[a]\np=1\n[b]\np=1\n", [port("a")], "p=0\n[a]\np=2\n[b]\np=1\n"],
     ["[a]\nx\n\n# of b\n[b]\np=2\n", [port("a")], "[a]\nx\np=2\n\n# of b\n[b]\np=2\n"],
-    ["[a]\np=1\n[b]\n [ a ] ; again\np=3\n", [port("a")], "[a]\np=2\n[b]\n [ a ] ; again\n"],
+    ["[a]\n[b]\n [ a ] ; again\np=3\n", [port("a")], "[a]\n[b]\n [ a ] ; again\np=2\n"],
     ["[b]\r\np=1", [port("a")], "[b]\r\np=1\r\n\r\n[a]\r\np=2\r\n"],
     ["[a b.c]\nq=[1] ;;\np=1\n", [port("a b.c")], "[a b.c]\nq=[1] ;;\np=2\n"],
     ["[a]\np=1\n", [port("")], "p=2\n[a]\np=1\n"],
@@ -152,4 +152,49 @@ Deno.test("a section is not ended by a value in brackets, or added in another le
   }
   assertEquals(await editLines("[s]\n  [t]\nk\n", absent), undefined);
   await assertRejects(() => editLines("[S]\nk\n", absent), Error, "line 1 has another letter case");
+});
+
+const SET_KEY = { section: "s", line: "k = 2", replaces: "^[# ]*k *=" };
+
+Deno.test("a value is replaced with its continuation lines, and other settings stay", async () => {
+  const rows = [
+    ["k = 1\n  10.0.0.1\n# note\n\n    more\nb = 1\n", "k = 2\n# note\n\nb = 1\n"],
+    ["k = a \\\n  B=1 \\\n-c\nb = 1\n", "k = 2\nb = 1\n"],
+    ["k = [\n  1,\n]\nb = 1\n", "k = 2\nb = 1\n"],
+    ["b = x \\\n  k=1\n", "b = x \\\n  k=1\nk = 2\n"],
+    ["  a = 1\nk = 1\n  b = 1\n  flag\n", "  a = 1\nk = 2\n  b = 1\n  flag\n"],
+    ["#k = 0\n[s]\nk = 1\n", "#k = 0\n[s]\nk = 2\n"],
+    ["k = 2\n[s]\nk = 2\n", undefined],
+    ["k = 2\n  b = 1\n", undefined],
+  ];
+  for (const [before, after] of rows) {
+    assertEquals(await editLines(`[s]\n${before}`, [SET_KEY]), after && `[s]\n${after}`);
+  }
+  const both = [SET_KEY, { section: "s", line: "  3" }];
+  assertEquals(await editLines("[s]\nk = 2\n  3\n", both), undefined);
+});
+
+Deno.test("an ambiguous edit of a section is refused", async () => {
+  const rows = [
+    ["k = 1\n[s]\nk = 3\n", "repeated in line 3"],
+    ["id = 1\n[s]\nid = 2\n", "repeated in line 3"],
+    ["k = 1\n  b = 1\n", "line 3 could be a setting"],
+    ["k = 1\n  skip-dns\n", "line 3 could be a setting"],
+    ["b =\n  k = 1\n", "line 3 could be a setting"],
+    ["k = C:\\\nb = 1\n", "line 3 could be a setting"],
+    ["b = 1\n  9\n", "split the value that begins in line 2", { before: "9" }],
+  ];
+  for (const [text, reason, more] of rows) {
+    await assertRejects(() => editLines(`[s]\n${text}`, [{ ...SET_KEY, ...more }]), Error, reason);
+  }
+});
+
+Deno.test("a verdict on a section that differs from that of 0.7.0 is marked as a correction", async () => {
+  const rows = [["k = 2\n  3", "0.8.0"], ["k = 2\n[s]\nk = 2", "0.8.0"], ["k = 1\n  3"], ["k = 2"]];
+  for (const [text, release] of rows) {
+    const host = new FakeHost();
+    host.files.set("/a", `[s]\n${text}`);
+    const { outcome } = await probeOn(host, "file_lines", { path: "/a", lines: [SET_KEY] });
+    assertEquals(outcome.correctedIn, release, text);
+  }
 });

@@ -137,11 +137,16 @@ export const FILE_LINES: CheckType = defineRepairedType({
   judge({ lines: rules, secret, ...wanted }, seen) {
     const [{ path }, { file }] = [wanted, seen];
     if (file?.type !== "file") return { status: "fail", reason: describeObstacle(path, seen) };
-    const { changes, obstacle } = edit(rules, seen);
+    const { changes, obstacle, hasSparedLines } = edit(rules, seen);
     const all = obstacle === undefined ? describeChanges(changes, secret) : [obstacle];
     const named = all.slice(0, NAMED_MAX);
     const more = all.length > NAMED_MAX ? `${all.length - NAMED_MAX} more differ` : undefined;
-    return outcomeOf(path, [...named, more, ...describeAttributes(wanted, file, seen.other)]);
+    const attributes = describeAttributes(wanted, file, seen.other);
+    const outcome = outcomeOf(path, [...named, more, ...attributes]);
+    const passedBefore = obstacle === undefined && !hasSparedLines && !attributes.some(Boolean) &&
+      changes.every(({ isSurplus }) => isSurplus);
+    const isAsBefore = passedBefore === (outcome.status === "pass");
+    return isAsBefore ? outcome : { ...outcome, correctedIn: "0.8.0" };
   },
   plan({ lines: rules, create, validate, secret, ...wanted }, seen) {
     const [{ path, mode, owner, group }, { file }] = [wanted, seen];
