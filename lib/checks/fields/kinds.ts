@@ -59,6 +59,8 @@ export interface Kind<T> {
   readonly isSearched?: boolean;
   /** Set if the value is a request body. A variable whose value would break its syntax is refused. */
   readonly isBody?: boolean;
+  /** If the value is an object: the key of a URL in it, whose variables are percent-encoded. */
+  readonly urlKey?: string;
   /** Set if the value has special characters. Secrets are then escaped, so that they match literally. */
   readonly syntax?: Syntax | undefined;
   /** Set if numbers are used by their value and not by their spelling, so that `1e6` equals `1000000`. */

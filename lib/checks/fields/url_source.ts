@@ -36,6 +36,7 @@ const OTHER_KEYS: ReadonlyMap<string, string> = new Map([
 /** A path from the check file, or a `UrlSource`. */
 export const SOURCE: Kind<string | UrlSource> = {
   name: "local path or download",
+  urlKey: "url",
   schema: {
     anyOf: [LOCAL_PATH.schema, {
       type: "object",

@@ -29,10 +29,15 @@ export const HOST: Kind<string> = {
     throw new UsageError(`is ${quote(text)}; expected a name or an IP address, without a port`);
   },
   warning(value) {
-    const ascii = /[^\0-\x7f]/.test(`${value}`) && URL.parse(`http://${value}`)?.hostname;
+    const ascii = toPunycode(`${value}`);
     return ascii ? `is not ASCII, so DNS does not know it; write ${quote(ascii)}` : undefined;
   },
 };
+
+/** The ASCII form of an internationalized host name; undefined for any other name. */
+export function toPunycode(name: string): string | undefined {
+  return /[^\0-\x7f]/.test(name) ? URL.parse(`http://${name}`)?.hostname : undefined;
+}
 
 /** Whether a text is an IP address; one of IPv6 may have a zone. */
 export function isIpWithZone(text: string): boolean {

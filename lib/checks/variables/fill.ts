@@ -112,6 +112,7 @@ export function fillIn(value: FieldValue, options: FillOptions): Filled {
     keepsReferences: options.keepsReferences === true,
     isNumeric: kind?.isNumeric === true,
     syntax: kind?.syntax,
+    urlKey: kind?.urlKey,
     quote: isShell
       ? quoteForShell
       : kind?.isBody
@@ -155,6 +156,7 @@ interface TextContext {
 class Filler {
   readonly #names: Names;
   readonly #quote: Quote | undefined;
+  readonly #urlKey: string | undefined;
   readonly #keepsBraces: boolean;
   readonly #keepsReferences: boolean;
   readonly #isNumeric: boolean;
@@ -172,10 +174,12 @@ class Filler {
       readonly isNumeric: boolean;
       readonly syntax: Syntax | undefined;
       readonly quote: Quote | undefined;
+      readonly urlKey: string | undefined;
     },
   ) {
     this.#names = names;
     this.#quote = options.quote;
+    this.#urlKey = options.urlKey;
     this.#keepsBraces = options.keepsBraces;
     this.#keepsReferences = options.keepsReferences;
     this.#isNumeric = options.isNumeric;
@@ -225,7 +229,8 @@ class Filler {
     if (isWhole && this.#quote !== quoteForShell) return this.#whole(first, mode, place);
     const reduced = joined(parts).map((part) => this.#piece(part));
     const pieces = reduced.map(({ piece }) => piece);
-    const texts = this.#quote?.(pieces, (message) => this.warning ??= message);
+    const quote = place.key === this.#urlKey ? quoteForUrl : this.#quote;
+    const texts = quote?.(pieces, (message) => this.warning ??= message);
     if (mode !== "template") return texts?.join("") ?? withSecretsAsText(pieces, place.syntax);
     return writeTemplate(reduced.map(({ piece, later }, at) => later ?? texts?.[at] ?? piece.text));
   }

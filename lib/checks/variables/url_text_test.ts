@@ -1,6 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import { UsageError } from "../../base/errors.ts";
+import { SOURCE } from "../fields/url_source.ts";
 import { HTTP_URL } from "../probes/http/http_fields.ts";
 import { fillIn } from "./fill.ts";
 
@@ -43,4 +44,13 @@ Deno.test("a value that is a piece of a URL stays, with a warning where that is 
     assertEquals(isWarned, isGuess, url);
   }
   assertEquals(fill("http://h/?q={{vars.x}}", "p%41ss"), "http://h/?q=p%2541ss");
+});
+
+Deno.test("a value is encoded in the URL of a download, and not in its other keys", () => {
+  const names = () => ({ type: "value", value: "a/b+" });
+  const source = { url: "http://u:{{vars.x}}@h/{{vars.x}}", extract: "x/{{vars.x}}" };
+  assertEquals(
+    fillIn(source, { names, kind: SOURCE }).value,
+    { url: "http://u:a%2Fb%2B@h/a/b+", extract: "x/a/b+" },
+  );
 });

@@ -24,7 +24,14 @@ import {
   trustedPath,
   verifyPeer,
 } from "../../probes/tls/tls_trust.ts";
-import { HOST, judgeService, PORT_NUMBER, sharedCalls, WITHIN } from "../../probes/service.ts";
+import {
+  HOST,
+  judgeService,
+  PORT_NUMBER,
+  sharedCalls,
+  toPunycode,
+  WITHIN,
+} from "../../probes/service.ts";
 
 const HTTPS_PORT = 443;
 
@@ -99,9 +106,11 @@ export const TLS: CheckType = defineCheckType({
     const further = ca_file === undefined ? [] : await requiredCertificates(ca_file, context);
     const trust = { services, further };
     const call = sharedCalls(context, within);
+    const name = (fields.server_name ?? host).replace(/%.*/, "");
+    const punycode = toPunycode(name);
     const server: TlsServer = {
       subject: formatAddress(to),
-      serverName: (fields.server_name ?? host).replace(/%.*/, ""),
+      serverName: punycode ?? name,
       async connect() {
         const stream = await services.connect(to, call());
         try {
@@ -113,7 +122,7 @@ export const TLS: CheckType = defineCheckType({
         }
       },
     };
-    return await judgeService(async () => {
+    const outcome = await judgeService(async () => {
       const peer = await inspectTls(server);
       if (peer.isObsolete && fields.protocol === undefined) throw obsoleteError(server, peer);
       const path = verify ? await verifyPeer(server, peer, trust) : await likelyPath(peer, trust);
@@ -127,6 +136,8 @@ export const TLS: CheckType = defineCheckType({
         ],
       });
     });
+    const isCorrected = punycode !== undefined && verify && outcome.status === "pass";
+    return isCorrected ? { ...outcome, correctedIn: "0.8.0" } : outcome;
   },
 });
 

@@ -162,3 +162,10 @@ Deno.test("the CAs of the system are trusted, also with the certificate of a cli
     });
   });
 });
+
+Deno.test("tls verifies an internationalized name by its ASCII form", async () => {
+  assertEquals(
+    await check({ names: ["xn--mhle-0ra.test"] }, { server_name: "mühle.test" }),
+    "pass",
+  );
+});
