@@ -3,7 +3,8 @@
 # the parameters do not allow.
 #
 # If new rules cut the member off from its cluster, they are rolled back. Rules that only block SSH
-# (port 22) are not rolled back.
+# (port 22) are not rolled back. If the unit nftables did not run before, the rollback stops it, which
+# also flushes the rules of other programs. Restart Docker or Podman after that.
 #
 # Required parameters:
 #   cluster     A list of the networks that contain the members. They may connect to port 3505.

@@ -53,6 +53,11 @@ export class Dependencies {
     this.#decided.get(name)?.resolve(outcome);
   }
 
+  /** Resolves with what `decided` gets for a check. */
+  async awaitOutcome(name: string): Promise<Outcome | undefined> {
+    return await this.#decided.get(name)?.promise;
+  }
+
   /** In a dry run, call this before `decided` for a check that would run its repair or its action. */
   wouldChange(name: string, forecast: Forecast): void {
     this.#forecasts.set(name, forecast);

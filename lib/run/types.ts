@@ -208,6 +208,8 @@ export interface StartingRepair {
   readonly changesUnits: boolean;
   /** The services that subscribe to the check, as they are before the change. */
   readonly services: readonly RecordedService[];
+  /** Set if the change of a service announces the repair again, just before its action. */
+  readonly startsAction?: boolean;
 }
 
 /** Checks to run together. */

@@ -89,6 +89,7 @@ const SHOWN = [
   "ActiveState",
   "SubState",
   "NeedDaemonReload",
+  "ReloadResult",
   "ConsistsOf",
   "TriggeredBy",
   "FragmentPath",

@@ -85,6 +85,12 @@ export async function listTriggered(name: string, context: ProbeContext): Promis
   return (await showUnits(names, context)).filter(isUp).map(({ Id }) => Id!);
 }
 
+/** The sockets that listen for a service. Rejects with `HostError`. */
+export async function listSockets(unit: Unit, context: ProbeContext): Promise<string[]> {
+  const names = listNamed([unit], ["TriggeredBy"]).filter((name) => name.endsWith(".socket"));
+  return (await showUnits(names, context)).filter(isUp).map(({ Id }) => Id!);
+}
+
 /** Selects the units that exist, but are neither running nor starting. Rejects with `HostError`. */
 export async function listDown(names: readonly string[], context: ProbeContext): Promise<string[]> {
   const units = await showUnits(names, context);

@@ -15,7 +15,7 @@ import {
   unitName,
 } from "../probes/service_managers.ts";
 import { uptimeMs } from "../probes/unit_history.ts";
-import { listDependents } from "../probes/unit_relations.ts";
+import { listDependents, listSockets } from "../probes/unit_relations.ts";
 import type { ProgramOperation } from "./repair.ts";
 import { isInUnitFolder } from "./unit_reload.ts";
 
@@ -54,6 +54,8 @@ export interface UnitState {
   readonly needsUnitReload: boolean;
   /** Whether the unit becomes inactive again when it has finished its work. */
   readonly isOneshot: boolean;
+  /** Whether its last reload is still running, or has timed out. */
+  readonly hasOpenReload: boolean;
 }
 
 /** A unit just before its change. */
@@ -62,6 +64,8 @@ export interface UnitBefore extends UnitState {
   readonly uptimeMs: number | undefined;
   /** The running units that stop if it is restarted. */
   readonly dependents: readonly string[];
+  /** The listening sockets that start it on demand. */
+  readonly sockets: readonly string[];
   /** Whether it is linked or generated, so that a file outside systemd's folders may be its source. */
   readonly hasOutsideSource: boolean;
   /** Whether the unit or one of its instances is starting. A change must not interrupt that. */
@@ -98,6 +102,7 @@ export async function readUnitBefore(
     dependents: state.state === "running" || state.isOneshot
       ? await listDependents(unit, context)
       : [],
+    sockets: await listSockets(status?.unit ?? {}, context),
     hasOutsideSource: SourcePath !== "" || real.some((path) => path && !isInUnitFolder(path)),
     isStarting: status?.isStarting === true,
   };
@@ -138,5 +143,6 @@ function toUnitState(name: string, status: ServiceStatus | undefined): UnitState
     restarts: Number(unit.NRestarts) || 0,
     needsUnitReload: unit.NeedDaemonReload === "yes",
     isOneshot: isPlainOneshot(status),
+    hasOpenReload: active === "reloading" || unit.ReloadResult === "timeout",
   };
 }

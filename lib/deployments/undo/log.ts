@@ -54,6 +54,8 @@ export interface UndoEntry {
   readonly services: readonly RecordedService[];
   /** Its action for people. */
   readonly action?: string | undefined;
+  /** Whether that action has started in the change of a service. */
+  readonly hasActed?: boolean | undefined;
   /** A check that always runs that action, if the action restarts or reloads something. */
   readonly restart?: Check | undefined;
   /** What differed when the rollback began. It is stored before any file is restored. */
@@ -83,6 +85,7 @@ const ENTRY = record<UndoEntry>({
   changesUnits: boolean,
   services: RECORDED_SERVICES,
   action: optional(TEXT),
+  hasActed: optional(boolean),
   restart: optional(CHECK),
   changed: optional(record<ChangedPaths>({ replaced: list(TEXT), added: list(TEXT) })),
   edited: optional(TEXT),

@@ -68,7 +68,11 @@ export class UndoSteps {
     }
     const reverted = this.#reverted;
     const { own, owing } = this.#divideRestarts();
-    for (const check of reverted.flatMap((entry) => listOldActions(entry, old))) {
+    // A failed change has restored its own files, but not what its actions have built from them.
+    const rebuilding = this.#log.entries.filter(({ hasActed }) => hasActed)
+      .flatMap((entry) => listOldActions(entry, old)).filter(({ isFollowed }) => isFollowed);
+    const following = reverted.flatMap((entry) => listOldActions(entry, old));
+    for (const check of new Set([...following, ...rebuilding])) {
       // A full disk must not keep the files from being restored.
       await retained.oweAction(check).catch(() => {});
     }

@@ -129,7 +129,7 @@ export class StageUndo {
       action: action && join([action]),
       restart: kept && hasRestartAction(sent) ? toBareAction(sent) : undefined,
     };
-    const stored = log.put(entry);
+    const stored = log.put(repair.startsAction ? { ...entry, hasActed: true } : entry);
     // The stage may have ended while this repair was waiting to start.
     this.#review(this.#undos.get(schedule.name)!);
     await stored;

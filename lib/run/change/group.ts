@@ -20,6 +20,7 @@ import { within } from "../../runtime/on_abort.ts";
 import { endAction } from "../acting.ts";
 import { decide, examine, findRefusal, type SharedByRun } from "../deciding.ts";
 import { hashSubject } from "../owed.ts";
+import { awaitReplacements } from "../purge_wait.ts";
 import { hasFailed, hashFingerprint, type Task } from "../task.ts";
 import type { ChangeBlock, ChangeSubject } from "../types.ts";
 import type { Change } from "./changes.ts";
@@ -77,6 +78,8 @@ class GroupChange {
   /** `#files`: the members of the group that are not services. `#parts`: those that may be repaired now. */
   #files: readonly Task[] = [];
   #parts: readonly Task[] = [];
+  /** Set if a first installation has failed in this run. Its service must not start with the old files. */
+  #hasFailedFirst = false;
   #decided: Promise<unknown> | undefined;
 
   constructor(group: ChangeGroup, run: RunChecks & SharedByRun) {
@@ -136,7 +139,8 @@ class GroupChange {
     else if (late !== undefined) this.#showLateFailure(late);
     // If the files of a service are not known to be valid, only a change or its rollback may start it. So the
     // service's check only reports, and does not run its own repair.
-    const isUnsafe = files.some(({ check }) => owed.findRestart(check, ["unstarted"])) ||
+    const isUnsafe = this.#hasFailedFirst ||
+      files.some(({ check }) => owed.findRestart(check, ["unstarted"])) ||
       this.#listUnended().some(({ record }) => record.state !== "restarting");
     for (const task of isUnsafe ? this.#members : []) {
       if (this.#results.has(task.check.name)) continue;
@@ -168,6 +172,10 @@ class GroupChange {
     if ("check" in services) return this.#skipFor(services, differing);
     if (this.#waitForRollback(differing, services, subject)) return;
     for (const task of differing) task.run.onRepair?.(this.#found(task));
+    for (const task of differing) {
+      const missing = await awaitReplacements(task, this.#found(task), this.#run);
+      if (missing !== undefined) return this.#refuse(differing, missing);
+    }
     if (!await this.#fetch(differing)) return;
     try {
       await this.#change(differing, services, { subject, retried: block });
@@ -285,22 +293,24 @@ class GroupChange {
     await verification.before([
       ...this.#listExpected(differing, planned),
       ...[retried?.retry?.check ?? []].flat(),
-    ]);
+    ], subject.digest());
     const services = await Promise.all(planned.map((each) => this.#readAgain(each)));
     if (isStopped()) return;
     await run.journal?.actionStarting(whole, found);
     const startMs = clock.nowMs();
+    const hasWorked = this.#hasWorked(services, subject);
     const result = await new ChangeSteps({
       ...{ parts, services, verification, timeoutMs, digest: subject.digest() },
       review: makeEditReview(this.group, this.#members, verification),
       subjects: differing.map(({ check }) => hashSubject(check)),
       supersedes: this.#listUnended().map(({ record }) => record.id),
-      canRollBack: this.#canRollBack(services, subject),
+      hasWorked,
       onRollback: (failure) => {
         const cause = describeFailure({ ...failure, state: "rolled_back" }, subject.differing);
         return run.brakes?.failing(subject, { cause, check: subject.service });
       },
     }).run();
+    this.#hasFailedFirst = !hasWorked && result.failure !== undefined;
     if (!first.stopping.aborted) await this.#informBrakes(subject, result, retried);
     const before = new Map(differing.map((task) => [task.check.name, this.#found(task)]));
     const durationMs = Math.round(clock.nowMs() - startMs);
@@ -323,11 +333,12 @@ class GroupChange {
     return { ...service, dependents: [...new Set([...service.dependents, ...owed])] };
   }
 
-  /** Whether there is a working state to roll back to. A running service always has one. */
-  #canRollBack(services: readonly ChangedService[], { differing }: ChangeSubject): boolean {
+  /** Whether there is a working state to roll back to. A service that runs, or whose socket listens, has one. */
+  #hasWorked(services: readonly ChangedService[], { differing }: ChangeSubject): boolean {
     const { run: { brakes }, pipeline: { owed } } = this.#members[0]!;
     const affected = services.filter((each) => chooseVerb(each, differing));
-    if (affected.length === 0 || affected.some((each) => isWorking(each, each))) return true;
+    const serves = (each: ChangedService) => isWorking(each, each) || each.sockets.length > 0;
+    if (affected.length === 0 || affected.some(serves)) return true;
     return this.#listUnended().length > 0 ||
       !this.#parts.some(({ check }) => owed.findRestart(check, ["unstarted"])) &&
         affected.some(({ task }) => brakes?.hasPassed(task.check.name));

@@ -44,6 +44,13 @@ export async function announceRepair(
   });
 }
 
+/** Announces that the action of an announced repair starts. Rejects with `HostError`. */
+export async function announceAction({ run, check, retainAs }: Task): Promise<void> {
+  if (retainAs === undefined) return;
+  const nothing = { services: [], writes: [], lasting: [], changesUnits: false };
+  await run.retain?.({ ...nothing, check, startsAction: true });
+}
+
 /** The retained files of one host. The methods are safe to repeat, and reject with `HostError`. */
 export class RetainedFiles {
   readonly #parts: RunnerParts;
@@ -120,7 +127,7 @@ export class RetainedFiles {
       const { state, invocation } = await units.read(service.unit);
       if (!service.wasDown || state !== "stopped") restarts.push({ ...service, invocation });
     }
-    if (restarts.length > 0) await restartServices({ ...newLimits(), restarts }, this.#parts);
+    await restartServices({ ...newLimits(), services, restarts }, this.#parts);
     await owed.settleRestarts(owing.map(hashSubject));
   }
 

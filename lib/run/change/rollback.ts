@@ -98,16 +98,23 @@ export async function restoreFiles(
  * change gets one attempt, and may fail.
  */
 export async function restartServices(
-  record: Pick<ChangeRecord, "id" | "timeoutMs" | "restarts">,
+  record: Pick<ChangeRecord, "id" | "timeoutMs" | "services" | "restarts" | "stopsServices">,
   parts: RollbackParts,
 ): Promise<ChangeEvent> {
   const { units, timers, closing } = parts;
   const run: RunUnitCommand = (command, unit) =>
     runProgram(record, parts, unitProgram(command, unit), `the ${command} of ${unit}`);
+  if (record.stopsServices) {
+    for (const { unit, wasDown } of record.restarts) {
+      if (wasDown && (await units.read(unit)).state !== "stopped") await run("stop", unit);
+    }
+    return { type: "restarted" };
+  }
   const errors: unknown[] = [];
+  await units.recoverSockets(record.services, run).catch((error) => errors.push(error));
   for (const service of sortForRestart(record.restarts)) {
     if (hasStartedSince(service, await units.read(service.unit))) continue;
-    await units.restart(service, run).catch((error) => service.wasDown || errors.push(error));
+    await units.recover(service, run).catch((error) => service.wasDown || errors.push(error));
   }
   if (errors.length > 0) throw errors[0];
   await units.startDependents(record.restarts, run);

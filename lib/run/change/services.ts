@@ -74,7 +74,7 @@ export function wasStable({ task, state, restarts, uptimeMs = 0 }: ChangedServic
 
 /** Converts a service to the form that the record of a change stores. */
 export function recordService(service: ChangedService, verb: Verb): RecordedService {
-  const { unit, invocation, changedAt, dependents, runsOnce } = service;
+  const { unit, invocation, changedAt, dependents, runsOnce, sockets } = service;
   const wasDown = !isWorking(service, service);
-  return { unit, verb, wasDown, invocation, changedAt, dependents, runsOnce };
+  return { unit, verb, wasDown, invocation, changedAt, dependents, runsOnce, sockets };
 }

@@ -41,6 +41,8 @@ export interface RecordedService extends Pick<UnitState, "unit" | "invocation" |
   readonly dependents?: readonly string[] | undefined;
   /** As in `ChangedService`. */
   readonly runsOnce?: boolean | undefined;
+  /** As in `UnitBefore`. */
+  readonly sockets?: readonly string[] | undefined;
 }
 
 /** The durable record of a change. Release 0.6.0 stored the fields up to `boot`. */
@@ -76,13 +78,20 @@ export interface ChangeRecord {
   readonly isAlone?: boolean | undefined;
   /** The id under which the old files are saved, if the writer has chosen that id. */
   readonly filesId?: string | undefined;
+  /** Set if the rollback stops the services instead of restarting them, because they never ran before. */
+  readonly stopsServices?: boolean | undefined;
 }
 
 /** What moves a change to its next state. */
 export type ChangeEvent =
   | { readonly type: "repairing"; readonly subject: string; readonly changesUnits: boolean }
   | { readonly type: "restarting"; readonly service: RecordedService }
-  | { readonly type: "failed"; readonly cause: string; readonly unrestored?: UnrestoredFiles }
+  | {
+    readonly type: "failed";
+    readonly cause: string;
+    readonly unrestored?: UnrestoredFiles;
+    readonly stopsServices?: boolean;
+  }
   | { readonly type: "restored"; readonly restarts: readonly RecordedService[] }
   | { readonly type: "verified" | "kept" | "restarted" | "superseded" };
 
@@ -96,6 +105,7 @@ export const RECORDED_SERVICES: Codec<readonly RecordedService[]> = list(row<Rec
   changedAt: optional(ID),
   dependents: optional(list(UNIT)),
   runsOnce: optional(boolean),
+  sockets: optional(list(UNIT)),
 }));
 
 /** The encoding of a record. */
@@ -114,6 +124,7 @@ export const CHANGE_RECORD: Codec<ChangeRecord> = row<ChangeRecord>({
   isKept: optional(boolean),
   isAlone: optional(boolean),
   filesId: optional(ID),
+  stopsServices: optional(boolean),
 });
 
 /** Returns the record after an event. Returns the same object if the event changes nothing. */
@@ -135,9 +146,15 @@ export function nextChange(record: ChangeRecord, event: ChangeEvent): ChangeReco
     case "failed": {
       if (record.state !== "open") return record;
       const cause = truncateUtf8(event.cause, REASON_MAX_BYTES).text;
-      const { unrestored } = event;
+      const { unrestored, stopsServices } = event;
       const files = unrestored && { filesId: unrestored.id, changesUnits: unrestored.changesUnits };
-      return { ...record, ...files, state: "restoring", cause };
+      return {
+        ...record,
+        ...files,
+        ...stopsServices && { stopsServices },
+        state: "restoring",
+        cause,
+      };
     }
     case "restored":
       return { ...record, state: "restarting", restarts: event.restarts };
@@ -184,6 +201,11 @@ export function listRollbackRestarts(
     }
     if (before?.invocation === undefined || now.invocation === undefined) {
       return restarted || hasBooted || before?.wasDown ? service : [];
+    }
+    // If systemd has loaded an invalid file, such a unit stays active but no longer triggers anything.
+    const hasLoaded = record.changesUnits && record.restarts.length > 0;
+    if (hasLoaded && (unit.endsWith(".timer") || restarted && /\.(?:socket|path)$/.test(unit))) {
+      return service;
     }
     const isUntouched = now.invocation === before.invocation && now.changedAt === before.changedAt;
     return isUntouched && restarted?.verb !== "reload" ? [] : service;

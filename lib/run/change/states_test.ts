@@ -27,6 +27,16 @@ Deno.test("a rollback restarts the services that may have read the new files, an
   }
 });
 
+Deno.test("a rollback rearms a timer or socket whose new file systemd has refused", () => {
+  for (const unit of ["shop.timer", "shop.socket", "shop.path"]) {
+    const services = [{ ...BEFORE, unit }];
+    const units = new Map([[unit, RUNNING]]);
+    const count = (restarts) =>
+      listRollbackRestarts({ ...OPEN, services, restarts, changesUnits: true }, units, "b1").length;
+    assertEquals([count(services), count([])], [1, 0], unit);
+  }
+});
+
 Deno.test("only an automatic restart counts as a crash", () => {
   const crashes = (now) =>
     hasCrashedSince(RUNNING, { ...RUNNING, isAwaitingRestart: false, ...now });

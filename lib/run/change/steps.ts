@@ -31,7 +31,7 @@ import { type ChangedService, chooseVerb, isRunOnce, recordService } from "./ser
 import { type ChangeRecord, hasCrashedSince, type RecordedService } from "./states.ts";
 import { type RunUnitCommand, SETTLE_MS, sortForRestart } from "./units.ts";
 import type { Verification } from "./verification.ts";
-import { announceRepair, isLasting } from "./retained.ts";
+import { announceAction, announceRepair, isLasting } from "./retained.ts";
 import { findServiceTraits } from "../../checks/repairs/restarts.ts";
 
 /** Maximum attempts of the verification, which starts over if somebody else restarts a service. */
@@ -44,8 +44,8 @@ export interface ChangeOrder extends Pick<ChangeRecord, "subjects" | "digest" | 
   readonly services: readonly ChangedService[];
   readonly verification: Verification;
   readonly review: EditReview;
-  /** Whether there is a state to roll back to. If not, the files stay after a failure. */
-  readonly canRollBack: boolean;
+  /** Whether there is a working state to roll back to. If not, only a harmful change is rolled back. */
+  readonly hasWorked: boolean;
   /** The timeout for all steps before the verification together. Each step of a rollback gets it again. */
   readonly timeoutMs: number;
   /** Called when a rollback begins, if the change itself may be at fault. Must not reject. */
@@ -111,6 +111,8 @@ export class ChangeSteps {
   #step: ChangeStep = "repair";
   /** The Unix time at which the restarts began. */
   #restartedAtMs = 0;
+  /** On a first installation: whether the change has overwritten an existing file. */
+  #hasReplaced = false;
 
   constructor(order: ChangeOrder) {
     this.#order = order;
@@ -174,6 +176,7 @@ export class ChangeSteps {
         await owed.oweRestart("unread", [subject], reason);
       }
       await owed.starting(check);
+      if (!this.#order.hasWorked) this.#hasReplaced ||= await replacesFile(task, operations);
       await this.#carryOut(task, operations);
       if (followingAction(check)) withAction.push(task);
     }
@@ -283,7 +286,19 @@ export class ChangeSteps {
         const { unit, task: { check } } = service;
         throw StepError.with(`afterwards ${unit} did not run`, { check: check.name });
       }
-      return;
+      return await this.#verifyDependents([...after.keys()]);
+    }
+  }
+
+  /** Rejects with `StepError` if a unit that ran with one of these services, as by `PartOf=`, has failed. */
+  async #verifyDependents(services: readonly ChangedService[]): Promise<void> {
+    for (const { dependents, task: { check, pipeline: { units } } } of services) {
+      for (const unit of dependents) {
+        // A worker may exit and be restarted by design.
+        const { state, isAwaitingRestart } = await units.read(unit);
+        if (state !== "crashed" || isAwaitingRestart) continue;
+        throw StepError.with(`afterwards ${unit} failed`, { check: check.name });
+      }
     }
   }
 
@@ -313,14 +328,19 @@ export class ChangeSteps {
     const [change, step, affected] = [this.#change, this.#step, this.#listAffected()];
     const failed = { cause, lasting: this.#lasting };
     let end: Pick<ChangeFailure, "state" | "problem" | "fault">;
-    if (this.#order.canRollBack) {
+    const { hasWorked, verification } = this.#order;
+    // A failed check or command may hide a lockout.
+    const stopsServices = !hasWorked && error !== undefined && change.record.restarts.length > 0 &&
+      (error.isLockout || await verification.isCutOff());
+    if (
+      hasWorked || stopsServices || step === "validate" && error?.isRefusal && this.#hasReplaced
+    ) {
       await Promise.all([
         error && step !== "repair" && this.#order.onRollback(failed),
-        changes.fail(change, { type: "failed", cause }),
+        changes.fail(change, { type: "failed", cause, stopsServices }),
       ]);
       const outcome = change.problem ?? "exit 0";
       run.audit?.after({ event: "action_ended", check: check.name, command: "undo", outcome });
-      const { verification } = this.#order;
       const { fault, problem } = await findFault({ error, step, change, affected, verification });
       const state = change.record.isKept ? "edited" : problem ? "broken" : "rolled_back";
       end = { state, fault, problem: problem && redactor.text(problem) };
@@ -397,6 +417,7 @@ export class ChangeSteps {
 
   async #runAction(task: Task): Promise<void> {
     const name = `the action of ${quote(task.check.name)}`;
+    await announceAction(task);
     this.#lasting.push(name);
     await this.#run(task, makeCall(task, undefined), name, task.check.action);
     await task.pipeline.owed.settle(task.check);
@@ -479,4 +500,14 @@ export class ChangeSteps {
   #listAffected(): ChangedService[] {
     return this.#order.services.filter((each) => chooseVerb(each, this.#changed.keys()));
   }
+}
+
+/** Whether operations write to a path that exists, or may exist. */
+async function replacesFile(task: Task, operations: readonly Operation[]): Promise<boolean> {
+  for (const operation of operations) {
+    if (operation.kind !== "write") continue;
+    const status = task.pipeline.units.ask((it) => it.host.fileStatus(operation.path, it));
+    if (await status.catch(() => true)) return true;
+  }
+  return false;
 }

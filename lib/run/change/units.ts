@@ -49,10 +49,35 @@ export class Units {
    * Reloads or restarts a unit. For a socket, stops its services first: systemd refuses to start a socket
    * while its service is running.
    */
-  async restart({ unit, verb }: RecordedService, run: RunUnitCommand): Promise<void> {
+  async restart(
+    { unit, verb }: RecordedService,
+    run: RunUnitCommand,
+  ): Promise<void> {
     const triggered = isSocket(unit) ? await this.ask((it) => listTriggered(unit, it)) : [];
     for (const each of triggered) await run("stop", each);
     await run(verb, unit);
+  }
+
+  /** Like `restart`, but restarts a service whose reload hangs, since it will not read its files otherwise. */
+  async recover(service: RecordedService, run: RunUnitCommand): Promise<void> {
+    try {
+      await this.restart(service, run);
+    } catch (error) {
+      if (service.verb !== "reload" || !(await this.read(service.unit)).hasOpenReload) throw error;
+      await run("restart", service.unit);
+    }
+  }
+
+  /** Restarts the sockets of these services that have failed, as they do if their service keeps crashing. */
+  async recoverSockets(services: readonly RecordedService[], run: RunUnitCommand): Promise<void> {
+    for (const { unit, sockets = [] } of services) {
+      for (const socket of sockets) {
+        if ((await this.read(socket)).state !== "crashed") continue;
+        // This also resets the start limit of the service, which would make the socket fail again.
+        await run("stop", unit);
+        await run("start", socket);
+      }
+    }
   }
 
   /** Starts the dependent units that systemd stopped together with these services. */

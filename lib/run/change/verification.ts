@@ -51,6 +51,7 @@ export class Verification {
   #passedBefore: readonly string[] | undefined;
   #expected: readonly string[] = [];
   #peers: readonly string[] = [];
+  #digest = "";
 
   /** `task` is any member of the group. */
   constructor(group: ChangeGroup, run: RunChecks, task: Task) {
@@ -67,19 +68,33 @@ export class Verification {
 
   /**
    * Records the baseline. Call this just before the change. The `expected` checks must pass after the change
-   * even if they fail now.
+   * even if they fail now. `digest` identifies the change across its attempts.
    */
-  async before(expected: readonly string[]): Promise<void> {
-    const candidates = this.#task.pipeline.peers?.listAlive().slice(0, PEERS_MAX) ?? [];
-    const [failing, peers] = await Promise.all([this.#listFailing(), this.#connect(candidates)]);
+  async before(expected: readonly string[], digest: string): Promise<void> {
+    const { peers: reach, lostPeers } = this.#task.pipeline;
+    const candidates = reach?.listAlive().slice(0, PEERS_MAX) ?? [];
+    const [failing, peers] = await Promise.all([this.#confirmFailing(), this.#connect(candidates)]);
     this.#passedBefore = this.#names.filter((name) => !failing.has(name));
-    this.#peers = peers;
+    // After a lockout, the other members may still count as failed when the change is tried again.
+    this.#peers = peers.length > 0 ? peers : lostPeers.get(digest) ?? [];
+    this.#digest = digest;
     this.#expected = expected;
   }
 
   /** Looks for a regression after the change. The services that the change has `started` must pass too. */
-  afterChange(started: readonly string[]): Promise<Regression | undefined> {
-    return this.#verify([...started, ...this.#passedBefore!, ...this.#expected], this.#peers);
+  async afterChange(started: readonly string[]): Promise<Regression | undefined> {
+    const { lostPeers } = this.#task.pipeline;
+    const required = [...started, ...this.#passedBefore!, ...this.#expected];
+    const regression = await this.#verify(required, this.#peers);
+    if (regression === undefined) lostPeers.delete(this.#digest);
+    else if (regression.isLockout) lostPeers.set(this.#digest, this.#peers);
+    return regression;
+  }
+
+  /** Whether the members that could connect before the change keep failing to connect. */
+  async isCutOff(): Promise<boolean> {
+    if (this.#peers.length === 0 || await this.isReachable()) return false;
+    return await this.#verify([], this.#peers) !== undefined;
   }
 
   /** Looks for a check that passed before the change, and still fails after the rollback. */
@@ -150,6 +165,22 @@ export class Verification {
       const reason = "no other member could open a connection to this one";
       return isReached ? undefined : { reason, failing, isLockout: true };
     }
+  }
+
+  /**
+   * Like `#listFailing`, with a second try for a health check that has passed earlier. One transient failure
+   * must not take it out of the baseline.
+   */
+  async #confirmFailing(): Promise<Map<string, string | undefined>> {
+    const { run: { brakes, isAccepted }, pipeline: { timers }, stopping } = this.#task;
+    const failing = await this.#listFailing();
+    const isUnexpected = ([name, reason]: [string, string | undefined]) =>
+      reason !== undefined && brakes?.hasPassed(name) && !brakes.isNew(name) && !isAccepted?.(name);
+    const isDown = this.#group.services.keys().every((name) => failing.has(name));
+    if (isDown || !failing.entries().some(isUnexpected)) return failing;
+    await pause(RETRY_MS, timers, stopping);
+    for (const name of failing.keys()) this.#outcomes.delete(name);
+    return await this.#listFailing();
   }
 
   /** Runs the checks. Resolves with the reasons of those that are worse than a warning, by check name. */

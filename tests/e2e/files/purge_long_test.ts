@@ -76,6 +76,21 @@ Deno.test("purge removes only what nothing manages", async (test) => {
     assertEquals(await sh(`find ${archive} -name '*.conf' -printf '%f\\n'`), "new.conf");
   });
 
+  await test.step("a renamed file stays until its replacement is in place", async () => {
+    const renamed = (validate) => ({ ...role, a: file("sites/b.conf", { validate }) });
+    const before = await listed();
+    const { stdout } = await gcheck("check -v", renamed('grep y "$GOSSIPCHECK_FILE"'));
+    assertMatch(stdout, /purge removes nothing until "a" is in place/);
+    assertEquals(await listed(), before);
+    await gcheck("check", renamed('grep x "$GOSSIPCHECK_FILE"'));
+    assertEquals(await listed(), before.replace("a.conf", "b.conf"));
+  });
+
+  await test.step("a file that waits for the purge does not block it", async () => {
+    const { code, stdout } = await gcheck("check", { ...role, a: { ...role.a, after: "purge" } });
+    assertEquals(code, 0, stdout);
+  });
+
   await test.step("a system directory and a wrong pattern are refused", async () => {
     const etc = await gcheck("check -dry-run", { purge: { ...purge, path: "/etc" } });
     assertMatch(etc.stdout, /error .*\/etc is a system directory/);
