@@ -34,9 +34,8 @@ function makeEdit(seed: number) {
 }
 
 const ignore = !hasPrograms("python3");
-if (ignore) console.log("skipped: the test of INI files needs python3");
 
-Deno.test("an edit of an INI file changes its key and no other", { ignore }, async () => {
+Deno.test("an edit of an INI file changes only its key (needs python3)", { ignore }, async () => {
   const edits = Array.from({ length: SEEDS }, (_, seed) => makeEdit(seed))
     .filter(({ obstacle }) => obstacle === undefined);
   assert(edits.length > 0.9 * SEEDS, `only ${edits.length} edits were accepted`);

@@ -34,7 +34,7 @@ export interface IniLayout<T> {
 
 /** Returns the key of a line of the form `key = value`. */
 export function findIniKey(text: string): string | undefined {
-  return SETTING.exec(text)?.[1]!.trim();
+  return SETTING.exec(text)?.[1]?.trim();
 }
 
 /** Counts the blanks at the start of a line. */
