@@ -16,6 +16,7 @@ import type { ScheduleInfo } from "../status/schedule_model.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
 import type { LastReply, Reply, ReplyOf, Request } from "./protocol.ts";
 import type { SecretInfo } from "../status/secret_model.ts";
+import type { DeploymentRecord } from "../status/records/deployment_records.ts";
 
 /**
  * Sends a request and returns all its replies. Throws if a reply is an `error`, or if the last reply is
@@ -51,6 +52,13 @@ export class ApiClient {
   /** The silences that have not ended, in the order of their ends. */
   async silences(): Promise<SilenceInfo[]> {
     return silencesIn(await this.replies({ type: "silences", allKinds: true }));
+  }
+
+  /** The last deployments; or the one with an id, and its details. */
+  async deployments(id?: string): Promise<DeploymentRecord[]> {
+    return ofType(await this.replies({ type: "deployments", id }), "deployment_record").map((it) =>
+      it.record
+    );
   }
 
   /** All secrets in the order of their names; or the one with a name, also if it is removed. */

@@ -26,6 +26,7 @@ import { CONTROLS } from "../schedules/definition.ts";
 import { RUN_REQUESTS } from "../schedules/run_request.ts";
 import type { Request } from "./protocol.ts";
 import { REQUESTS } from "./requests.ts";
+import { VERSIONS } from "../deployments/versions.ts";
 
 /** What the daemon knows of a batch; only its sender if the batch has expired. */
 export type KnownBatch = Partial<Pick<Batch, "sender" | "body">>;
@@ -68,7 +69,7 @@ export function denial(
 function neededRole(request: Request): NeededRole {
   if (request.type === "pause") return PAUSING;
   const isReserved = request.type === "entry"
-    ? [TOKENS, DEPLOYMENTS].includes(request.collection)
+    ? [TOKENS, DEPLOYMENTS, VERSIONS].includes(request.collection)
     : request.type === "put_entry" && !OPERATED.includes(request.entry.collection);
   return isReserved ? "admin" : REQUESTS[request.type].role;
 }

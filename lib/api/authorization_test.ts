@@ -21,6 +21,7 @@ const READS = [
   "status",
   "member_status",
   "history",
+  "deployments",
   "availability",
   "compare_hidden",
   "schedules",

@@ -85,6 +85,7 @@ import type { SilenceInfo } from "../status/silence_model.ts";
 import { type Same, SAME_PATH_MAX_BYTES } from "../model/same.ts";
 import { SECRET_STATES, type SecretInfo, type SecretMember } from "../status/secret_model.ts";
 import { CHECK_RESULT } from "../model/check.ts";
+import { ORIGIN } from "../deployments/origins.ts";
 
 /** The name of a member or of the daemon's own node. */
 export const NODE_NAME: Codec<string> = text({ min: 1, max: NAME_MAX_BYTES });
@@ -286,6 +287,7 @@ export const SCHEDULE_INFO = record<ScheduleInfo>({
   controlAuthor: optional(AUTHOR),
   checks: SCHEDULED_CHECKS,
   stage: optional(record<ScheduleStage>({ nodes: list(NODE_NAME), checks: SCHEDULED_CHECKS })),
+  origin: optional(ORIGIN),
   deployWarning: optional(
     record<DeploymentWarning>({
       nodes: list(NODE_NAME),

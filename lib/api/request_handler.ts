@@ -51,6 +51,7 @@ import type { Steering } from "./steering.ts";
 import type { StoredInputs } from "./stored_inputs.ts";
 import { type ContentService, withContents } from "./content_requests.ts";
 import { putSecret, type SecretService } from "./secret_requests.ts";
+import { UsageError } from "../base/errors.ts";
 
 /** A single-use login link for the web UI. */
 export type LoginLink = Omit<ReplyOf<"login_link">, "type">;
@@ -94,7 +95,7 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
   readonly contents?: ContentService;
   readonly replacedFiles: (query: HistoryQuery, signal: AbortSignal) => Promise<GatheredFiles>;
   readonly secrets: SecretService;
-  readonly deployments: Pick<Deployments, "list" | "find" | "renew" | "ask">;
+  readonly deployments: Pick<Deployments, "list" | "describe" | "find" | "renew" | "ask">;
 }
 
 /** Handles one type of request. It returns a single reply, a list of replies, or a stream of replies. */
@@ -223,9 +224,21 @@ export class RequestHandler implements ClientService {
     compare_secret: async ({ comparison }) => (
       { type: "secret_compared", isSame: await this.#options.secrets.survey.compare(comparison) }
     ),
-    open_deployments: async () => {
+    deployments: ({ id }) => {
+      try {
+        const records = this.#options.deployments.describe(id);
+        return [
+          ...records.map((record) => ({ type: "deployment_record" as const, record })),
+          SETTLED,
+        ];
+      } catch (error) {
+        if (!(error instanceof UsageError)) throw error;
+        return { type: "error", code: "bad_request", message: error.message };
+      }
+    },
+    open_deployments: async ({ all }) => {
       await this.#options.entries.replication.refresh();
-      const views = this.#options.deployments.list();
+      const views = this.#options.deployments.list({ all });
       return [...views.map((view) => ({ type: "deployment" as const, view })), SETTLED];
     },
     renew_deployment: async ({ id, isReleased }) => {

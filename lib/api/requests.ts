@@ -58,6 +58,7 @@ import {
 import { MEMBER_PULL, PIECE_BYTES, PIECE_RECORD } from "../model/content.ts";
 import { REPLACED_FILE } from "../model/replaced_file_codec.ts";
 import { SALTED_VALUE, SIGNED_COMPARISON } from "../secrets/entry.ts";
+import { DEPLOYMENT_RECORD } from "../deployments/history_codec.ts";
 
 /** The most names in `entriesOf`. A cluster cannot have that many schedules. */
 export const ENTRY_NAMES_MAX = 256;
@@ -453,8 +454,20 @@ export const REQUESTS = {
   /** Lists the deployments that have a client or a stage, and the newest one. */
   open_deployments: request({
     role: "admin",
-    fields: { "0.8.0": {} },
+    fields: {
+      "0.8.0": {
+        /** Whether to list those that have ended too. */
+        all: optional(boolean),
+      },
+    },
     replies: ["deployment"],
+    last: "settled",
+  }),
+  /** Describes the last deployments, or one with its stages and its diff. */
+  deployments: request({
+    role: "view",
+    fields: { "0.8.0": { id: optional(ENTRY_NAME) } },
+    replies: ["deployment_record"],
     last: "settled",
   }),
   /** Renews the lease by which the members know that the client of a deployment is there. */
@@ -606,6 +619,8 @@ export const REPLIES = {
     holders: list(NODE_NAME),
     /** The members in `holders` that have the complete artifact. */
     complete: list(NODE_NAME),
+    /** Whether this daemon has it too. Absent before 0.8.0. */
+    isHere: optional(boolean),
   },
   /** The availability in a period. */
   availability: {
@@ -659,6 +674,8 @@ export const REPLIES = {
   },
   /** A deployment, with its lease and the current entries of its schedules. */
   deployment: { view: DEPLOYMENT_VIEW },
+  /** One deployment, as `gcheck deployments` shows it. */
+  deployment_record: { record: DEPLOYMENT_RECORD },
   /** The report of one member. */
   deployment_report: { answer: MEMBER_ANSWER },
   /** The tokens that are not revoked, in the order of their names. */

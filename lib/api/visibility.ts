@@ -59,7 +59,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   "lacking_pieces reply": { admin: { places: "all", takesMore: "all" } },
   "pulls reply": { admin: { members: "all" } },
   "list_part reply": { admin: { data: "all" } },
-  "content_copies reply": { admin: { holders: "all", complete: "all" } },
+  "content_copies reply": { admin: { holders: "all", complete: "all", isHere: "all" } },
   "replaced_files reply": {
     admin: { files: "all", unanswered: "all", tooOld: "all", more: "all" },
   },
@@ -82,6 +82,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   "hidden_differences reply": { parts: { fields: "FieldName" } },
   "secret reply": { parts: { secret: "Secret" } },
   "deployment reply": { admin: { view: "all" } },
+  "deployment_record reply": { parts: { record: "Deployment" } },
   "deployment_report reply": { admin: { answer: "all" } },
   "secret_compared reply": { admin: { isSame: "all" } },
   "tokens reply": { admin: { tokens: "all" } },
@@ -166,10 +167,10 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     admin: { news: "all", parts: "all" },
   },
   Series: { open: "runs recent flapping" },
-  Repair: { open: "schedule atMs", parts: { result: "Result" } },
+  Repair: { open: "schedule atMs deployment", parts: { result: "Result" } },
   Event: {
     open:
-      "type atMs node schedule reason change seenBy kind name version signer detail check nodes",
+      "type atMs node schedule reason change seenBy kind name version signer detail check nodes deployment",
     parts: { result: "Result", author: "Author", silence: "SilenceEdit" },
     admin: { id: "digest" },
   },
@@ -191,6 +192,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
       controlAuthor: "Author",
       checks: "ScheduledCheck",
       stage: "Stage",
+      origin: "ScheduleOrigin",
       deployWarning: "DeploymentWarning",
       guard: "Guard",
     },
@@ -206,6 +208,17 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     parts: { same: "Same" },
     open: "name type title severity hasAction description",
   },
+  Deployment: {
+    open: "id started_at ended_at user token source commit comment outcome cause",
+    parts: { schedules: "DeploymentSchedule" },
+  },
+  DeploymentSchedule: {
+    open: "schedule change state",
+    parts: { stages: "DeploymentStage" },
+    admin: { diff: "all" },
+  },
+  DeploymentStage: { open: "count nodes" },
+  ScheduleOrigin: { open: "removals path fleet variables" },
   DeploymentWarning: { open: "nodes reason" },
   Stage: { open: "nodes", parts: { checks: "ScheduledCheck" } },
   FieldName: { open: "check name" },
@@ -225,6 +238,6 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
 
   Address: { open: "host ip port" },
   Amount: { open: "type count percent" },
-  Author: { open: "user token file atMs comment" },
+  Author: { open: "user token file plan atMs comment" },
   Target: { open: "where nodes" },
 };

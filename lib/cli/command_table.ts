@@ -26,6 +26,8 @@ const PLANNERS = {
   apply: async (context) => (await import("./commands/schedules/apply.ts")).planApply(context),
   plan: async (context) => (await import("./commands/deploy/plan.ts")).planPlan(context),
   deploy: async (context) => (await import("./commands/deploy/deploy.ts")).planDeploy(context),
+  rollback: async (context) =>
+    (await import("./commands/deploy/rollback.ts")).planRollback(context),
 } satisfies Partial<Record<CommandName, ChangePlanner>>;
 
 /** The other commands. `version` and `help COMMAND` are handled by the parser, and never get here. */
@@ -35,6 +37,8 @@ const CODE: Readonly<Record<string, Run>> = {
   pause: async (context) => (await import("./commands/batches/pause.ts")).pause(context),
   resume: async (context) => (await import("./commands/batches/results.ts")).resume(context),
   schedule: async (context) => (await import("./commands/schedules/schedule.ts")).schedule(context),
+  deployments: async (context) =>
+    (await import("./commands/deploy/deployments.ts")).deployments(context),
   status: async (context) => (await import("./commands/watch/status.ts")).status(context),
   history: async (context) => (await import("./commands/watch/status.ts")).history(context),
   silence: async (context) => (await silences()).silence(context),

@@ -132,7 +132,7 @@ async function readSections(path: string, source: SourceText) {
     );
   }
   for (const [name, { key }] of top) {
-    if (["schedules", "secrets", "$schema"].includes(name)) continue;
+    if (["schedules", "secrets", "name", "$schema"].includes(name)) continue;
     if (nearWord(name.toLowerCase(), ["secrets"])) {
       throw new LineError(at(key), `unknown key ${quote(name)}; expected "secrets"`);
     }
@@ -142,7 +142,21 @@ async function readSections(path: string, source: SourceText) {
   if (!top.has("schedules") && !top.has("secrets")) {
     throw new UsageError(`${path}: expected the key "schedules"`);
   }
-  return { at, entriesOf, list: top.get("schedules")?.value, secrets: top.get("secrets")?.value };
+  const named = top.get("name");
+  const name = named?.value.type === "string" ? String(named.value.value) : undefined;
+  if (named && (name === undefined || nameProblem(name))) {
+    throw new LineError(
+      at(named.key),
+      'bad name: expected letters, digits, "-" and "_", such as "production"',
+    );
+  }
+  return {
+    at,
+    entriesOf,
+    name,
+    list: top.get("schedules")?.value,
+    secrets: top.get("secrets")?.value,
+  };
 }
 
 /** Parses the secrets of a file; undefined if it lacks that key. Rejects as `parseFleetFile` does. */
@@ -187,6 +201,14 @@ export async function parseFleetSecrets(
     return { name, place, target, file, env, ...isExact && { isExact } };
   });
   return { secrets, areAlone: list === undefined };
+}
+
+/** The key `name` of a file. Rejects with `UsageError`. */
+export async function parseFleetName(
+  path: string,
+  source: SourceText,
+): Promise<string | undefined> {
+  return (await readSections(path, source)).name;
 }
 
 /** Parses the schedules of a file. Rejects with `UsageError` that names the file and the line. */
@@ -253,6 +275,7 @@ export function fleetSchema(): Record<string, unknown> {
     type: "object",
     properties: {
       $schema: { type: "string" },
+      name: { type: "string" },
       schedules: { type: "object", maxProperties: SCHEDULES_MAX, additionalProperties: schedule },
       secrets: { type: "object", maxProperties: SECRETS_MAX, additionalProperties: secret },
     },

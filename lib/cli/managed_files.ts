@@ -5,21 +5,14 @@
  */
 import { printable } from "../base/printable.ts";
 import { quote } from "../base/quote.ts";
-import { decodeText, diffLines } from "../base/text_difference.ts";
-import { isPackedTemplate, unpackTemplate } from "../checks/templates/packed.ts";
 import { keptInPrunedFolder, keptTwice, madeAndRemoved } from "../language/files/kept_twice.ts";
-import { checkType } from "../checks/registry.ts";
-import { INPUT } from "../checks/probes/command_input.ts";
 import type { Check } from "../model/check.ts";
 import { withoutMemberValues } from "../model/member_values.ts";
 import type { Target } from "../model/target.ts";
 import { isTargeted } from "../status/member_selection.ts";
 import type { MemberInfo } from "../status/read_model.ts";
 import { differenceBlock } from "../status/text/differences.ts";
-import { listContents } from "../model/content.ts";
-
-/** A diff with more changed lines than this is slow to compute, and too long to read. */
-const CHANGED_LINES_MAX = 5_000;
+import { compareFiles } from "../schedules/file_difference.ts";
 
 /** A schedule as it will be after the change. */
 interface NamedSchedule {
@@ -79,45 +72,13 @@ export function sharedPathWarnings(
   ];
 }
 
-/** Whether a check has the content of one file. */
-export function hasFileContent({ type, fields }: Check): boolean {
-  return checkType(type)?.source === "file" && "path" in fields;
-}
-
 /** The changed lines of each file of `file_equals`, from one version of a schedule to the next. */
 export function fileDifferences(
   before: readonly Check[] = [],
   after: readonly Check[] = [],
   color = false,
 ): string {
-  return after.filter(hasFileContent).map((check) => {
-    const old = before.find(({ name, type }) => name === check.name && type === check.type);
-    if (JSON.stringify(old?.fields.content) === JSON.stringify(check.fields.content)) return "";
-    const path = withoutMemberValues(String(check.fields.path));
-    const head = printable(`file ${path} of check ${check.name}:`);
-    if (check.fields.secret || old?.fields.secret) return `${head} it is secret\n`;
-    if (listContents([check, ...old ? [old] : []]).length > 0) {
-      return `${head} it is large\n`;
-    }
-    const [from, to] = [old === undefined ? "" : textOf(old), textOf(check)];
-    if (from === undefined || to === undefined) return `${head} it is not text\n`;
-    const lines = diffLines(from, to, CHANGED_LINES_MAX);
-    if (lines.filter((line) => /^[+-]/.test(line)).length > CHANGED_LINES_MAX) {
-      return `${head} over ${CHANGED_LINES_MAX} lines differ\n`;
-    }
-    return differenceBlock(head, lines, color);
-  }).join("");
-}
-
-function textOf({ fields: { content = "" } }: Check): string | undefined {
-  if (typeof content === "string") return content;
-  if (isPackedTemplate(content)) {
-    const { text, variables } = unpackTemplate(content);
-    const values = variables.flatMap(({ values }) => Object.entries(values));
-    // A changed variable also changes the rendered file, so the variables are part of the diff.
-    return text +
-      values.map(([name, value]) => `vars.${name} = ${JSON.stringify(value)}\n`).join("");
-  }
-  const bytes = INPUT.read(content);
-  return bytes instanceof Uint8Array ? decodeText(bytes) : undefined;
+  return compareFiles(before, after).map(({ head, lines }) =>
+    lines ? differenceBlock(printable(head), lines, color) : `${printable(head)}\n`
+  ).join("");
 }

@@ -27,6 +27,16 @@ export function refuseOrWarn(
   warn(context, message);
 }
 
+/** Prints warnings. If the command was typed, it then asks, and raises `UsageError` after a "no". */
+export async function askOrWarn(
+  context: CommandContext,
+  messages: readonly string[],
+): Promise<void> {
+  for (const message of messages) warn(context, message);
+  if (messages.length === 0 || !context.isTyped || context.settings.dryRun) return;
+  if (!await context.confirm?.("Continue?")) throw new UsageError("nothing was sent");
+}
+
 /** Prints a warning to stderr. */
 export function warn({ printError }: Pick<CommandContext, "printError">, message: string): void {
   printError(`gcheck: warning: ${printable(message)}\n`);

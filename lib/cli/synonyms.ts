@@ -50,7 +50,7 @@ const REMOVAL_ADVICE =
 const ROLE_ADVICE =
   'a role is a check file, which "gcheck deploy FILE" applies; see "gcheck help ' +
   'roles"';
-const ROLLBACK_ADVICE = 'use "gcheck schedule rollback NAME" or "gcheck secret rollback NAME"';
+const ROLLBACK_ADVICE = 'use "gcheck rollback NAME" or "gcheck secret rollback NAME"';
 
 /** Advice for command names of other tools that have no single equivalent in `gcheck`. */
 export const COMMAND_ADVICE: Readonly<Record<string, string>> = {
@@ -71,7 +71,6 @@ export const COMMAND_ADVICE: Readonly<Record<string, string>> = {
   role: ROLE_ADVICE,
   roles: ROLE_ADVICE,
   galaxy: ROLE_ADVICE,
-  rollback: ROLLBACK_ADVICE,
   revert: ROLLBACK_ADVICE,
   undo: ROLLBACK_ADVICE,
   rollout: 'use "gcheck deploy FILE" to roll out a change, "gcheck status" to see its state, and ' +

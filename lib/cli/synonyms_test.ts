@@ -62,7 +62,7 @@ Deno.test("a guess gets a suggestion that is valid for its command, and no chang
       ["vault", 'use "gcheck secret set"'],
       ["role", '"gcheck help roles"'],
       ["rollout status", '"gcheck deploy FILE"'],
-      ["rollback web", '"gcheck schedule rollback NAME"'],
+      ["revert web", '"gcheck rollback NAME"'],
       ["label web-1 a=b", 'use "gcheck tags set"'],
       ["delete web", '"gcheck schedule remove NAME"'],
       ["reload nginx", "systemctl reload NAME"],

@@ -66,6 +66,8 @@ export interface ContentNaming {
   readonly targets: (member: string) => boolean;
   /** Whether it is a schedule. */
   readonly isLasting: boolean;
+  /** Whether it is an earlier version. Members keep its pieces while they have room, and pull none. */
+  readonly isSpare?: boolean;
   /** For a roll-out: whether it has ended, so that this node can drop the pieces. Never rejects. */
   readonly hasEnded?: (() => Promise<boolean>) | undefined;
 }
@@ -142,9 +144,9 @@ export class Contents {
       const known = this.#known.get(list);
       return known !== undefined && await this.#obtain(known, piece, false);
     });
-    calls.serve(HOLDS_ALL, (list) => {
+    calls.serve(HOLDS_ALL, async (list) => {
       const known = this.#known.get(list);
-      if (known?.index?.sizes.keys().every((digest) => store.has(digest))) return true;
+      if (known && await this.#isComplete(known)) return true;
       if (known && this.#isHolder(known)) void this.#replicate(known);
       return false;
     });
@@ -210,7 +212,7 @@ export class Contents {
   async findCopies(
     list: string,
     signal: AbortSignal,
-  ): Promise<{ holders: string[]; complete: string[] }> {
+  ): Promise<{ holders: string[]; complete: string[]; isHere: boolean }> {
     const { self, calls } = this.#options;
     const holders = this.#listHolders(this.#use(list)).filter((name) => name !== self);
     const answers = await Promise.all(holders.map(async (name) => {
@@ -221,7 +223,7 @@ export class Contents {
       return await calls.call(name, HOLDS_PIECE, { list, piece });
     }));
     const complete = holders.filter((_, index) => answers[index]!.ok && answers[index]!.response);
-    return { holders, complete };
+    return { holders, complete, isHere: await this.#isComplete(this.#use(list)) };
   }
 
   /** The index of a content. */
@@ -340,8 +342,14 @@ export class Contents {
     return rendezvous(list, [self, ...others()], HOLDERS);
   }
 
+  async #isComplete(known: KnownContent): Promise<boolean> {
+    await this.#listStored(known);
+    return known.index?.sizes.keys().every((digest) => this.store.has(digest)) ?? false;
+  }
+
   #isHolder(known: KnownContent): boolean {
-    return this.#listHolders(known).includes(this.#options.self);
+    return known.namings.some(({ isLasting, isSpare }) => isLasting && !isSpare) &&
+      this.#listHolders(known).includes(this.#options.self);
   }
 
   /** Pulls a complete replica of a content. Never rejects. */

@@ -189,6 +189,7 @@ export class Daemon {
       fleet,
       schedules,
       silences: () => holds.list(),
+      deploymentEnds: () => deployments.listEnds(),
       forgotten: () => core.forgotten.names,
       forgetAfterMs: core.forgetAfterMs,
     });

@@ -17,6 +17,9 @@ import { describeSilencedMembers, silenceText, summarizeSilence } from "../statu
 import { isoSeconds } from "../status/text/times.ts";
 import type { Core } from "./core.ts";
 import { type DaemonSecrets, openSecrets } from "./secrets.ts";
+import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
+import { openVersions } from "../deployments/versions.ts";
+import { openOrigins } from "../deployments/origins.ts";
 
 /** The stores of one daemon. */
 export class Stores {
@@ -29,6 +32,8 @@ export class Stores {
   readonly deployments: DeploymentStore;
   /** The definitions and controls of the schedules. */
   readonly catalog: Catalog;
+  /** The earlier versions of the schedules, and the files that they came from. */
+  readonly history: Readonly<Record<"versions" | "origins", ReplicatedMap>>;
   /** Whether the machine has finished booting. */
   readonly boot: Boot;
 
@@ -45,6 +50,10 @@ export class Stores {
     this.secrets = openSecrets(core);
     this.deployments = new DeploymentStore(common);
     this.catalog = new Catalog({ ...common, self: name, aborts: this.deployments });
+    this.history = {
+      versions: openVersions(common.replication, this.deployments, this.catalog),
+      origins: openOrigins(common.replication),
+    };
     const timers = this.#bootTimers = new TimerSet(common.timers);
     this.boot = new Boot(
       { ...common, timers, host: runtime.host, bootId: runtime.machine?.bootId },

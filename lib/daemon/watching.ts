@@ -27,7 +27,7 @@ const STATUS_EVENTS = [
 /** Starts the schedules and the fleet. Raises `StoreError` and `WireError`. */
 export function startWatching(
   { node, events, common, forgotten, resources: { name, runtime, state, trust } }: Core,
-  { silences, drains, catalog, boot, secrets, deployments: store }: Stores,
+  { silences, drains, catalog, boot, secrets, history, deployments: store }: Stores,
   { runner, memories, detached, values }: Running,
   service: ServiceLock,
 ): { readonly schedules: Schedules; readonly fleet: Fleet; readonly deployments: Deployments } {
@@ -96,6 +96,7 @@ export function startWatching(
   events.on("holds_changed", () => schedules.holdsChanged());
   const deployments = new Deployments({
     ...common,
+    ...history,
     store,
     catalog,
     schedules,

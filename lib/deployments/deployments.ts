@@ -12,14 +12,14 @@
  */
 import { within } from "../runtime/on_abort.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
-import type { RepairEvent, ScheduleRan } from "../status/schedule_model.ts";
+import type { DeploymentEnd, RepairEvent, ScheduleRan } from "../status/schedule_model.ts";
 import { UNATTENDED_MS, UnattendedGuard } from "./member/guard.ts";
 import type { DeploymentHost } from "./member/host.ts";
 import { BASELINE_RECORDS } from "./member/inspector.ts";
 import { StepOrder } from "./member/order.ts";
 import { RecentRuns } from "./member/recent_runs.ts";
 import { Reporter } from "./member/reporter.ts";
-import { type Deployment, DEPLOYMENTS } from "./record.ts";
+import { type Deployment, DEPLOYMENTS, shortenId } from "./record.ts";
 import {
   ASK_REPORT,
   type DeploymentReport,
@@ -29,6 +29,9 @@ import {
 } from "./report.ts";
 import { StageUndo } from "./undo/stage_undo.ts";
 import { findWarnings } from "./warning.ts";
+import { findOrigin } from "./origins.ts";
+import { listEnds, listHistory } from "./history.ts";
+import type { DeploymentRecord } from "../status/records/deployment_records.ts";
 
 /** Members that are asked at once. */
 const PARALLEL_CALLS = 64;
@@ -58,6 +61,11 @@ export class Deployments {
     );
     host.schedules.attach({
       findBlock: (schedule) => this.#order.findBlock(schedule),
+      findOrigin: ({ entry }) => findOrigin(host.origins, entry),
+      findRequester: (name) => {
+        const deployment = this.#order.findRequester(name);
+        return deployment && shortenId(deployment.id);
+      },
       findWarnings: () => findWarnings(host),
       findGate: (name) => this.#undo.findGate(name),
       retain: (schedule, repair) => this.#undo.retain(schedule, repair),
@@ -85,10 +93,20 @@ export class Deployments {
     for (const reporter of this.#reporters.values()) reporter.noteRepair(event);
   }
 
-  /** The deployments that have a client or a stage, and the newest one. The newest comes first. */
-  list(): DeploymentView[] {
+  /** The deployments that have a client or a stage, and the newest one; or `all`. The newest comes first. */
+  list({ all = false } = {}): DeploymentView[] {
     return this.#host.store.all().map((each) => this.#view(each))
-      .filter((view, index) => index === 0 || isUnfinished(view));
+      .filter((view, index) => all || index === 0 || isUnfinished(view));
+  }
+
+  /** As `listHistory`. */
+  describe(id: string | undefined): DeploymentRecord[] {
+    return listHistory(this.#host, id);
+  }
+
+  /** As `listEnds`. */
+  listEnds(): DeploymentEnd[] {
+    return listEnds(this.#host);
   }
 
   /** A deployment by its id. */

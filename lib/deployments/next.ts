@@ -13,8 +13,9 @@
  * - A schedule outside the file counts only with `judgesAll`.
  * @module
  */
-import { type Deployment, findStepIndex } from "./record.ts";
+import { CAUSE_MAX_BYTES, type Deployment, findStepIndex } from "./record.ts";
 import { findProgress, type MemberAnswer, type NewFailure } from "./report.ts";
+import { truncateUtf8 } from "../base/utf8.ts";
 
 /** A failure on a member. Without `check`, it concerns the whole member. */
 export interface DeployFailure extends Partial<NewFailure> {
@@ -123,10 +124,13 @@ export function next(deployment: Deployment, situation: Situation): DeployDecisi
   };
 }
 
-/** Names the first failure for the record of a deployment, without quoting its reason. */
+/** Names the first failure for the record of a deployment, which every token may read. */
 export function describeCause([first]: readonly DeployFailure[]): string {
-  const { node, schedule, check } = first!;
-  return check === undefined ? `${node} did not pass` : `${schedule}/${check} failed on ${node}`;
+  const { node, schedule, check, summary } = first!;
+  const head = check === undefined
+    ? `${node} did not pass`
+    : `${schedule}/${check} failed on ${node}`;
+  return truncateUtf8(summary ? `${head}: ${summary}` : head, CAUSE_MAX_BYTES).text;
 }
 
 interface State {

@@ -1,7 +1,7 @@
 /**
  * The replicated record of a deployment, which `gcheck` writes and signs.
  *
- * The record does not contain the stages. They are in the entries of the schedules, and name the deployment
+ * The stages that take effect are in the entries of the schedules, and name the deployment
  * (`lib/schedules/versions.ts`). A schedule stays staged until the whole deployment has ended.
  * @module
  */
@@ -23,11 +23,15 @@ import { NAMED_VERSIONS, type NamedVersion } from "../model/secret_versions.ts";
 import { AUTHOR, type Author } from "../model/sender.ts";
 import type { Definition } from "../schedules/definition.ts";
 import { digestChecks } from "../schedules/release_marks.ts";
+import { ENTRY_NAME } from "../cluster/replication/entry.ts";
+import type { DeploymentStageRecord } from "../status/records/deployment_records.ts";
 
 /** The collection of the records, by id. */
 export const DEPLOYMENTS = "deployments";
 /** A deployment is abandoned if its client has not renewed the lease for this long. */
 export const DEPLOYMENT_LEASE_MS = 15_000;
+/** How many deployed versions of each schedule are stored. */
+export const VERSIONS_STORED = 10;
 /** Maximum size of a cause. */
 export const CAUSE_MAX_BYTES = 1_024;
 
@@ -44,6 +48,11 @@ export interface DeploymentStep {
   readonly isChanged: boolean;
   /** The staged secrets that it uses. */
   readonly secrets: readonly string[];
+  /** The keys of its stored versions before and after the deployment (`versions.ts`). */
+  readonly oldKey?: string | undefined;
+  readonly newKey?: string | undefined;
+  /** Its stages so far, for people. */
+  readonly stages?: readonly DeploymentStageRecord[] | undefined;
 }
 
 /** The members that run a schedule's checks of other hosts for a deployment, even if it does not change them. */
@@ -60,6 +69,12 @@ export interface Deployment {
   readonly author: Author;
   /** The deployed file. */
   readonly source: string;
+  /** Its git commit. */
+  readonly commit?: string | undefined;
+  /** Whether it restores stored versions. */
+  readonly isRollback?: boolean | undefined;
+  /** When it was committed or aborted. */
+  readonly endedAtMs?: number | undefined;
   /** In the order of the file. */
   readonly steps: readonly DeploymentStep[];
   /** The staged versions of secrets. */
@@ -75,17 +90,26 @@ export interface Deployment {
   readonly turn: number;
   /** `continued`: a later deployment has taken over all its stages. */
   readonly state: "running" | "committed" | "aborted" | "continued";
-  /** Why it was aborted. It names checks and members, and never quotes their output. */
+  /** Why it was aborted. Like an alert, it quotes no content of files. */
   readonly cause?: string | undefined;
   /** The schedules that the abort has withdrawn, or has kept from being sent. */
   readonly rolledBack: readonly string[];
 }
+
+/** A stage in a record and in replies. */
+export const STAGE: Codec<DeploymentStageRecord> = row<DeploymentStageRecord>({
+  count: count(),
+  nodes: list(MEMBER),
+});
 
 /** A deployment in an entry and in replies. A map, so that fields can be added. */
 export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
   id: TOKEN,
   number: count(),
   author: AUTHOR,
+  commit: optional(TOKEN),
+  isRollback: optional(boolean),
+  endedAtMs: optional(count(8.64e15)),
   source: text({ max: PATH_MAX_BYTES }),
   steps: list(row<DeploymentStep>({
     schedule: SCHEDULE_NAME,
@@ -94,6 +118,9 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
     to: optional(TOKEN),
     isChanged: boolean,
     secrets: list(TOKEN),
+    oldKey: optional(ENTRY_NAME),
+    newKey: optional(ENTRY_NAME),
+    stages: optional(list(STAGE)),
   })),
   secrets: NAMED_VERSIONS,
   observers: list(row<Observers>({ schedule: SCHEDULE_NAME, nodes: list(MEMBER) })),
@@ -121,6 +148,18 @@ export function digestVersion(definition: Definition): string {
 /** The index of a schedule's step; -1 for a schedule outside the file. */
 export function findStepIndex({ steps }: Pick<Deployment, "steps">, schedule: string): number {
   return steps.findIndex((step) => step.schedule === schedule);
+}
+
+/** The id that people see: the random end of the whole one. */
+export function shortenId(id: string): string {
+  return id.slice(-7).toLowerCase();
+}
+
+/** Whether a deployment has ended, and has left its version of a schedule in place. */
+export function isDeployed(deployment: Deployment, schedule: string): boolean {
+  const { state, rolledBack } = deployment;
+  return (state === "committed" || state === "aborted") && !rolledBack.includes(schedule) &&
+    findStepIndex(deployment, schedule) >= 0;
 }
 
 /** Whether `-ignore` excuses a check. */

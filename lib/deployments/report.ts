@@ -15,7 +15,7 @@ import {
 } from "../base/msgpack_codec.ts";
 import type { Method } from "../cluster/transport/peer_calls.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
-import type { CheckRemark, StageRollback } from "./undo/staged_changes.ts";
+import type { CheckRemark, SavedOriginals, StageRollback } from "./undo/staged_changes.ts";
 import { DEPLOYMENT, type Deployment } from "./record.ts";
 
 /** A question to a member. The member answers at once, so the caller repeats it until the answer is final. */
@@ -40,6 +40,8 @@ export interface NewFailure {
   readonly isNew?: boolean | undefined;
   /** Whether it has also failed in the hour before the deployment. */
   readonly isFlaky?: boolean | undefined;
+  /** What every token may read of the reason. */
+  readonly summary?: string | undefined;
 }
 
 /** How far a member is with its version of one schedule. */
@@ -64,6 +66,8 @@ export interface ScheduleProgress {
   readonly isRepairing: boolean;
   /** Whether it has started, restarted or reloaded a service. */
   readonly hasRestarted: boolean;
+  /** As in `StagedChanges`. */
+  readonly originals?: SavedOriginals | undefined;
   /** The failures that no further run can end, such as a repair that has failed or was refused. */
   readonly failures: readonly NewFailure[];
   readonly rollback?: StageRollback | undefined;
@@ -114,6 +118,7 @@ const REGRESSIONS = list(record<NewFailure>({
   reason: TEXT,
   isNew: optional(boolean),
   isFlaky: optional(boolean),
+  summary: optional(TEXT),
 }));
 
 const REPORT = record<DeploymentReport>({
@@ -128,11 +133,13 @@ const REPORT = record<DeploymentReport>({
     repairs: count(),
     isRepairing: boolean,
     hasRestarted: boolean,
+    originals: optional(record<SavedOriginals>({ folder: TEXT, first: TEXT, count: count() })),
     failures: REGRESSIONS,
     rollback: optional(record<StageRollback>({
       state: oneOf(["pending", "done", "failed"]),
       restored: list(TEXT),
       removed: list(TEXT),
+      edited: optional(list(TEXT)),
       lasting: REMARKS,
       failures: REMARKS,
     })),

@@ -28,12 +28,14 @@ import {
   DEPLOYMENT_LEASE_MS,
   DEPLOYMENTS,
   findStepIndex,
+  isDeployed,
+  VERSIONS_STORED,
 } from "./record.ts";
 
 /** The collection of the notes. A lease has the key `ID`, and an abort `ID/FIRST_SCHEDULE`. */
 const NOTES = "deployment_notes";
 /** This many of the newest records are always stored. */
-const RECENT = 100;
+export const RECENT = 100;
 /** A note may arrive before its record, so it is stored for this long without one. */
 const ORPHAN_MS = 3_600_000;
 /** A renewal that seems younger than this by the wall clock is timed from its arrival. */
@@ -175,17 +177,29 @@ export class DeploymentStore {
     const aborts = names.flatMap((name) => readNote(this.#notes.get(`${signed.id}/${name}`)) ?? []);
     if (aborts.length === 0) return signed;
     const rolledBack = names.filter((name) => aborts.some((it) => it.rolledBack?.includes(name)));
-    return { ...signed, state: "aborted", cause: aborts.at(-1)!.cause, rolledBack };
+    return {
+      ...signed,
+      state: "aborted",
+      cause: aborts.at(-1)!.cause,
+      endedAtMs: aborts.at(-1)!.atMs,
+      rolledBack,
+    };
   }
 
-  /** An old record is still needed if it is the last of a schedule: it orders the work of a new member. */
+  /**
+   * An old record is still needed if it names a stored version, or is the last of a schedule: it then orders the
+   * work of a new member.
+   */
   #isObsolete(deployment: Deployment | undefined): boolean {
     if (deployment === undefined || this.#deployments.size < RECENT) return false;
     const newer = [...this.#deployments.values()].filter((it) => it.number > deployment.number);
     return newer.length >= KEYS_MAX / 3 || newer.length >= RECENT &&
-        deployment.steps.every(({ schedule, to }) =>
+        deployment.steps.every(({ schedule, to, isChanged }) =>
           to === undefined ||
-          newer.some((it) => it.state === "committed" && findStepIndex(it, schedule) >= 0)
+          newer.filter((it) =>
+              isDeployed(it, schedule) &&
+              (!isChanged || it.steps[findStepIndex(it, schedule)]!.isChanged)
+            ).length >= (isChanged ? VERSIONS_STORED : 1)
         );
   }
 }

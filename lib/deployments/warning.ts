@@ -25,7 +25,10 @@ export function findWarnings(
     if (deployment.state === "committed") { for (const name of names) warnings.delete(name); }
     const staged = names.findLast((name) => catalog.findStage(name)?.deployment === id);
     const overruled = store.silentForMs(id) < OVERRULED_MS && store.findOverruledAbort(id);
-    if (staged !== undefined && store.silentForMs(id) > GRACE_MS) {
+    const isDue = deployment.state === "aborted"
+      ? !store.isLive(id)
+      : store.silentForMs(id) > GRACE_MS;
+    if (staged !== undefined && isDue) {
       const nodes = catalog.findStage(staged)!.nodes.slice(0, NAMED_MAX);
       warnings.set(staged, { nodes, reason: describeAbandoned(deployment, staged) });
     } else if (overruled && names.length > 0) {

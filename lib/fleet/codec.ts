@@ -113,6 +113,7 @@ export const REPAIR: Codec<Repair> = row<Repair>({
   schedule: SCHEDULE_NAME,
   atMs: TIME,
   result: CHECK_RESULT,
+  deployment: optional(TOKEN),
 });
 
 /** Several repairs. */
@@ -124,6 +125,7 @@ export const REPAIR_NOTE: Codec<RepairNote> = row<RepairNote>({
   check: text({ max: CHECK_NAME_MAX_BYTES }),
   atMs: TIME,
   hasHelped: boolean,
+  deployment: optional(TOKEN),
 });
 
 /** One receiver. */
@@ -159,7 +161,13 @@ export const SUMMARY: Codec<OwnState> = row<OwnState>({
   degraded: optional(list(TOKEN)),
 });
 
-const CHECK_EVENT = { atMs: TIME, node: MEMBER, schedule: SCHEDULE_NAME, result: CHECK_RESULT };
+const CHECK_EVENT = {
+  atMs: TIME,
+  node: MEMBER,
+  schedule: SCHEDULE_NAME,
+  result: CHECK_RESULT,
+  deployment: optional(TOKEN),
+};
 
 /** One event of the history. */
 export const EVENT: Codec<HistoryEvent> = taggedRow<HistoryEvent, "type">("type", {

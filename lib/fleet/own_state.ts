@@ -198,10 +198,15 @@ export class OwnChecks {
   }
 
   /** Notes the start or the end of a repair. */
-  repair({ type, schedule, check, result }: RepairEvent): void {
+  repair({ type, schedule, check, result, deployment }: RepairEvent): void {
     const { self: node, clock, record } = this.#options;
     const atMs = Math.floor(clock.wallMs());
-    const repair = { schedule, atMs, result: cutResult(result, OUTPUT_MAX_BYTES, 0) };
+    const repair = {
+      schedule,
+      atMs,
+      result: cutResult(result, OUTPUT_MAX_BYTES, 0),
+      ...deployment && { deployment },
+    };
     this.#repairing = this.#repairing
       .filter((each) => each.schedule !== schedule || each.result.check !== check);
     if (type === "repair_started") {
@@ -215,7 +220,7 @@ export class OwnChecks {
     this.#uncounted.set(schedule, [...this.#uncounted.get(schedule) ?? [], repair]);
     this.#storeRepair(repair);
     this.#notes.add(repair);
-    record({ type: "repair", atMs, node, schedule, result });
+    record({ type: "repair", atMs, node, schedule, result, ...deployment && { deployment } });
   }
 
   /** Records that an edit made through this node has lost against a concurrent edit. */

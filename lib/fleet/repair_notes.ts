@@ -35,9 +35,15 @@ export class RepairNotes {
   }
 
   /** Notes a repair that has ended. */
-  add({ schedule, atMs, result: { check, outcome } }: Repair): void {
+  add({ schedule, atMs, deployment, result: { check, outcome } }: Repair): void {
     const others = this.list().filter((each) => each.schedule !== schedule || each.check !== check);
-    const note = { schedule, check, atMs, hasHelped: isSuccess(outcome) };
+    const note = {
+      schedule,
+      check,
+      atMs,
+      hasHelped: isSuccess(outcome),
+      ...deployment && { deployment },
+    };
     this.#notes = [...others, note].slice(-NOTES_MAX);
     void this.#records.put(KEY, encodeMessage(NOTES, this.#notes), { lazy: true });
   }

@@ -150,6 +150,8 @@ export interface Check {
    * version.
    */
   readonly previews?: string;
+  /** Set by `gcheck add`. If the thing exists, the outcome is a warning whose reason is its fields as JSON. */
+  readonly describes?: boolean;
   /**
    * The fields that contain variables such as `{{tags.role}}`, which each node fills in. They can be
    * `action`, the fields of the type, and fields of the condition, such as `only_if.path`.
@@ -517,6 +519,7 @@ const CHECK_FIELDS: Fields<SentCheck> = {
   isFollowed: optional(boolean),
   ignoresSkips: optional(boolean),
   previews: optional(checkName),
+  describes: optional(boolean),
 };
 
 /** The number of items that a check has in release 0.2.0. */

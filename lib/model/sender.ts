@@ -3,7 +3,7 @@
  * @module
  */
 import { COMMENT_MAX_BYTES, NAME_MAX_BYTES } from "../base/limits.ts";
-import { type Codec, count, optional, record, text } from "../base/msgpack_codec.ts";
+import { boolean, type Codec, count, optional, record, text } from "../base/msgpack_codec.ts";
 
 /** Who sent a batch. It has no effect on whether a node runs the batch. */
 export interface Sender {
@@ -13,10 +13,12 @@ export interface Sender {
   readonly token?: string;
   /** The names of the check files of `gcheck check`, without their folders, as `gcheck` states them. */
   readonly file?: string;
+  /** Set on the dry runs of a plan, which lists for people leave out. */
+  readonly plan?: boolean;
 }
 
 /** Who changed a replicated entry, such as a schedule. */
-export interface Author extends Omit<Sender, "file"> {
+export interface Author extends Omit<Sender, "file" | "plan"> {
   /** In Unix milliseconds, by the author's clock. */
   readonly atMs: number;
   readonly comment?: string;
@@ -25,7 +27,12 @@ export interface Author extends Omit<Sender, "file"> {
 const NAME = optional(text({ min: 1, max: NAME_MAX_BYTES }));
 
 /** A sender as it travels in an order and in a batch. A map, so that fields can be added. */
-export const SENDER: Codec<Sender> = record<Sender>({ user: NAME, token: NAME, file: NAME });
+export const SENDER: Codec<Sender> = record<Sender>({
+  user: NAME,
+  token: NAME,
+  file: NAME,
+  plan: optional(boolean),
+});
 
 /** An author in an entry and in replies. */
 export const AUTHOR: Codec<Author> = record<Author>({

@@ -33,6 +33,8 @@ export interface Incident {
   readonly severity: Severity;
   /** The end of a repair, which distinguishes the repairs on one member. */
   readonly atMs?: number;
+  /** For a repair: the deployment that has asked for it. */
+  readonly deployment?: string | undefined;
   /** When the problem began, if known. For a check, this is by the member's clock. */
   readonly sinceMs?: number | undefined;
   /** The severity of its last run, if that has not lasted for long enough. */

@@ -18,6 +18,7 @@ export const ALERT_KINDS = [
   "no_majority",
   "member_drained",
   "deployment",
+  "deploy",
   "daemon_degraded",
 ] as const;
 
@@ -148,6 +149,14 @@ const KINDS: Readonly<Record<AlertKind | "halt", KindRules>> = {
     returns: ["is in service again", "are in service again"],
     topic: " about drained members",
   },
+  deploy: {
+    endedBy: "age",
+    listsNews: true,
+    isUndivided: true,
+    problem: "has ended a deployment that began on",
+    recovery: "has no recent deployment",
+    topic: " about its deployments",
+  },
   deployment: {
     endedBy: "state",
     isUndivided: true,
@@ -176,4 +185,9 @@ export function findRules(
 /** Whether an alert reports a one-time event instead of an ongoing problem. */
 export function isEvent(subject: Parameters<typeof findRules>[0]): boolean {
   return findRules(subject).endedBy === "age";
+}
+
+/** Whether only senders with the feature `degraded_alerts` know a kind. */
+export function isLateKind(kind: AlertKind): boolean {
+  return kind === "daemon_degraded" || kind === "deployment" || kind === "deploy";
 }

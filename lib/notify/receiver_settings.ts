@@ -84,6 +84,8 @@ export type Receiver = Destination & {
   readonly split?: boolean;
   /** The most members of one problem that each get an alert and a notification of their own. */
   readonly perMember?: number;
+  /** Whether it gets the outcome of a deployment in place of its repairs. */
+  readonly summarizesDeploys?: boolean;
   /** The maximum size of a text. */
   readonly textBytes?: number;
 };
@@ -152,7 +154,7 @@ function parseReceiver(item: Item): Receiver {
   if (kind === undefined || other !== undefined) {
     throw new UsageError(`expected exactly one of the keys ${RECEIVER_KINDS.join(", ")}`);
   }
-  const known = ["name", kind, "severity", "match", ...KEYS[kind]];
+  const known = ["name", kind, "severity", "match", "deploys", ...KEYS[kind]];
   const unknown = Object.keys(item).find((key) => !known.includes(key));
   if (unknown !== undefined) {
     const hint = nearWord(unknown, known) ?? known.join(", ");
@@ -162,6 +164,7 @@ function parseReceiver(item: Item): Receiver {
     ...parseDestination(kind, item),
     ...("ca_file" in item && { caFile: field(item, "ca_file", parseCaFile) }),
     ...("match" in item && { match: withSource("match", () => parseMatch(item.match)) }),
+    ...("deploys" in item && field(item, "deploys", isSummary) && { summarizesDeploys: true }),
     ...("split" in item && { split: parseSplit(item.split) }),
     ...("per_member" in item && { perMember: parsePerMember(item), split: true }),
     ...("text_limit" in item && { textBytes: parseTextLimit(item.text_limit) }),
@@ -259,6 +262,11 @@ function parseHeaders(value: unknown): Record<string, string> {
 function parseSplit(value: unknown): boolean {
   if (typeof value === "boolean") return value;
   throw new UsageError(`split: bad value ${JSON.stringify(value)}: expected true or false`);
+}
+
+function isSummary(text: string): boolean {
+  if (text === "summary" || text === "repairs") return text === "summary";
+  throw new UsageError(`bad value ${JSON.stringify(text)}: expected summary or repairs`);
 }
 
 function parsePerMember({ per_member: value, split }: Item): number {

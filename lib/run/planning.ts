@@ -47,6 +47,13 @@ export async function makePlan(
       const after = await projectPlan(plan, context, { before, isDryRun: !!projection });
       if (projection) task.projection = after;
       if (plan.operations.length > 0 || owed.has(check)) return { status: "pass" };
+      // A service in a crash loop needs no start, and its new files may end the loop.
+      if (task.followsChange) {
+        return {
+          status: "skipped",
+          reason: `it may pass after the changes before it: ${found.outcome.reason}`,
+        };
+      }
       return { status: "fail", reason: "the repair has no step for this" };
     } catch (error) {
       if (error instanceof RepairRefusal) return { status: "fail", reason: error.message };
@@ -58,6 +65,9 @@ export async function makePlan(
     type: { ...probe.type, probe: look },
   });
   if (status === "pass") return { plan: plan! };
+  if (status === "skipped") {
+    return { result: { ...found, outcome: withShortReason({ status, reason }) } };
+  }
   if (status !== "error") return { result: { ...found, action: refusedAction(reason) } };
   const whole = `${found.outcome.reason}; cannot repair it: ${reason}`;
   return { result: { ...found, outcome: withShortReason({ status, reason: whole }) } };
@@ -67,11 +77,12 @@ export async function makePlan(
  * Builds the action of a result in a dry run. `assumed` names the earlier checks whose shell actions are
  * assumed to succeed. A description that is too long for a reason also becomes the output.
  */
-export function previewAction(
-  { check, revealed, serviceSteps = "" }: Task,
+export async function previewAction(
+  { check, revealed, describeServiceSteps }: Task,
   plan: RepairPlan | undefined,
   assumed: readonly string[],
-): ActionResult {
+): Promise<ActionResult> {
+  const serviceSteps = await describeServiceSteps?.() ?? "";
   const command = revealed.reason(actionText(check) ?? "");
   if (plan === undefined && assumed.length === 0 && !serviceSteps) return plannedAction(command);
   const names = assumed.map((name) => JSON.stringify(name)).join(" and ");

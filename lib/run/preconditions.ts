@@ -64,6 +64,11 @@ export class Dependencies {
     this.#hopeful.add(name);
   }
 
+  /** In a dry run: whether a dependency of a check would change something. */
+  followsChange(check: Check): boolean {
+    return listAwaited(check).some((name) => this.#hopeful.has(name));
+  }
+
   /** Returns what the dependencies of a check would have changed. They must be decided already. */
   forecastBefore(check: Check): Forecast {
     const before = listAwaited(check).flatMap((name) => this.#forecasts.get(name) ?? []);

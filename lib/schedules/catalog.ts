@@ -78,8 +78,15 @@ export interface CatalogChange {
   readonly after: Schedule | undefined;
 }
 
+/** When and why a deployment was aborted. */
+export interface StageAbort {
+  readonly endedAtMs?: number | undefined;
+  readonly cause?: string | undefined;
+}
+
 /** The aborts of deployments. An abort withdraws a stage without a new entry, which a daemon could not sign. */
 export interface StageAborts {
+  get(deployment: string): StageAbort | undefined;
   isRolledBack(deployment: string, schedule: string): boolean;
   onChange(listener: () => void): void;
 }
@@ -164,6 +171,12 @@ export class Catalog {
   /** The stage that a deployment has written into the entry of a schedule, even if it is withdrawn. */
   findStage(name: string): DeploymentStage | undefined {
     return this.#stages.get(name);
+  }
+
+  /** The abort that has withdrawn the stage of a schedule, if one has. */
+  findAbort(name: string): StageAbort | undefined {
+    const stage = this.#stages.get(name);
+    return stage?.isWithdrawn ? this.#aborts?.get(stage.deployment) : undefined;
   }
 
   /** Calls back with each new entry of the maps, except for run requests. */

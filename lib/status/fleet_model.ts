@@ -124,6 +124,8 @@ export interface Repair {
   readonly atMs: number;
   /** While the repair runs, this is the result of the check before the repair. */
   readonly result: CheckResult;
+  /** As in `RepairEvent`. */
+  readonly deployment?: string | undefined;
 }
 
 /** Repairs older than this are not notified, for example to a receiver that was just added. */
@@ -135,6 +137,8 @@ export interface RepairNote {
   readonly check: string;
   readonly atMs: number;
   readonly hasHelped: boolean;
+  /** As in `RepairEvent`. */
+  readonly deployment?: string | undefined;
 }
 
 /** What a member knows of itself. */
@@ -279,6 +283,8 @@ export type HistoryEvent =
     readonly node: string;
     readonly schedule: string;
     readonly result: CheckResult;
+    /** As in `RepairEvent`. */
+    readonly deployment?: string | undefined;
   }
   | EditLost & { readonly atMs: number; readonly node: string }
   /** `node` is the member through which the change was made. */

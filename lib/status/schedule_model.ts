@@ -46,6 +46,7 @@ export interface ScheduleInfo extends ScheduleSettings, UnmatchedAlerts {
   /** A new version that only some members run so far. */
   readonly stage?: ScheduleStage;
   readonly deployWarning?: DeploymentWarning;
+  readonly origin?: ScheduleOrigin;
   /** Whether a rollback has restored this version. */
   readonly isRollback?: boolean;
   readonly paused: boolean;
@@ -80,6 +81,25 @@ export interface UnmatchedAlerts {
 export interface ScheduleStage {
   readonly nodes: readonly string[];
   readonly checks: readonly ScheduledCheck[];
+}
+
+/** The file that a schedule was last deployed from. */
+export interface ScheduleOrigin {
+  /** As in the schedule's entry. */
+  readonly removals: number;
+  readonly path: string;
+  /** The `name` of its fleet file. */
+  readonly fleet?: string | undefined;
+  /** The names of the variables that it was given. */
+  readonly variables: readonly string[];
+}
+
+/** The outcome of a deployment, for a notification. */
+export interface DeploymentEnd {
+  readonly atMs: number;
+  /** Its first canary. */
+  readonly node: string;
+  readonly reason: string;
 }
 
 /** Why a deployment needs an operator, and the members that it concerns. */
@@ -257,6 +277,8 @@ export interface RepairEvent {
   readonly schedule: string;
   readonly check: string;
   readonly result: CheckResult;
+  /** At its end: the short id of the deployment that has asked for the repair. */
+  readonly deployment?: string | undefined;
 }
 
 /** An edit of a schedule that was made through this node was overridden by a concurrent edit. */

@@ -26,6 +26,7 @@ const SOURCES = [
   "lib/status/records/schedule_records.ts",
   "lib/status/records/secret_records.ts",
   "lib/status/records/plan_records.ts",
+  "lib/status/records/deployment_records.ts",
   "lib/status/silence_model.ts",
   "lib/status/receiver_model.ts",
   "lib/status/clusters/cluster_records.ts",

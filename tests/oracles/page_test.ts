@@ -327,6 +327,12 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
       await page.getByRole("link", { name: "See its changes" }).click();
       await page.locator("details", { hasText: "rolled back" }).getByText("+ bad").first()
         .waitFor();
+      await open("deployments", "conf/conf failed on web-");
+      await audit(page);
+      await page.locator(".summary a").first().click();
+      await page.getByText("Canary").waitFor();
+      await page.getByText("+ bad").waitFor();
+      await audit(page);
       await gcheck("schedule", "remove", "conf");
     },
   );

@@ -98,6 +98,7 @@ export const APT_CHANGES: string = `
     for each in $removals; do set -- "$@" "$each-"; done
     [ -n "$removals" ] || [ "\${1-}" = -s ] || set -- --no-remove
     for each in $omitted; do set -- "$@" "$each-"; done
+    [ -z "$downgrades" ] || set -- "$@" --allow-downgrades
     apt_get -o APT::Get::Purge=false \${recommends:+-o APT::Install-Recommends=$recommends} install \${package_file:-$installs} "$@"
   }
   resolve() {
@@ -111,6 +112,11 @@ export const APT_CHANGES: string = `
     fi
     sed -n -E 's/^Inst ([^ ]+) (\\[[^ ]+\\] )?\\(([^ )]+).*/install \\1 - \\3/p
       s/^Remv ([^ ]+) \\[([^]]+)\\].*/remove \\1 - \\2/p' "$work/step" >"$work/plan"
+    # That option of apt holds for all packages.
+    [ -z "$downgrades" ] || sed -n -E 's/^Inst ([^ ]+) \\[([^ ]+)\\] \\(([^ )]+).*/\\1 \\2 \\3/p' "$work/step" |
+      while read -r name old new; do
+        dpkg --compare-versions "$new" ge "$old" || echo "downgrade $name - $new"
+      done >>"$work/plan"
   }
   dependents() {
     step dpkg --no-act --remove $removals || sed -n -E 's/^ ([^ ]+) (pre-)?depends on .*/\\1/p' "$work/step"

@@ -84,7 +84,7 @@ const CHANGES = `
       return
     fi
     for each in $omitted; do set -- "$@" "--exclude=$each"; done
-    step dnf "$@" \${dry:+-C} --setopt=allow_downgrade=0 --setopt=clean_requirements_on_remove=0 \\
+    step dnf "$@" \${dry:+-C} --setopt=allow_downgrade=$((\${#downgrades} > 0)) --setopt=clean_requirements_on_remove=0 \\
       \${recommends:+--setopt=install_weak_deps=$recommends} install \${removals:+--allowerasing} \\
       \${package_file:-$(echo "$installs" | tr = -)}
   }

@@ -19,6 +19,7 @@ const JUDGE = `
   BEGIN {
     for (n = split(installs, words, " "); n > 0; n--) wanted[bare(words[n])] = 1
     for (n = split(removals, words, " "); n > 0; n--) unwanted[bare(words[n])] = 1
+    for (n = split(downgrades, words, " "); n > 0; n--) lowered[bare(words[n])] = 1
   }
   FILENAME ~ /before$/ { old[bare($1)] = old[$1] = $2; next }
   FILENAME ~ /alone$/ { needed[$2] = 1; next }
@@ -27,7 +28,7 @@ const JUDGE = `
   END {
     for (i = 1; i <= count; i++) {
       own = bare(name[i])
-      if (action[i] == "downgrade") older = add(older, name[i] " to " version[i])
+      if (action[i] == "downgrade" && !(own in lowered)) older = add(older, name[i] " to " version[i])
       else if (action[i] != "remove") {
         if (!(own in wanted || label[i] in wanted || own in old)) others = add(others, name[i])
         if (compares && !(name[i] in needed || own in old)) spare = add(spare, name[i])
@@ -37,7 +38,7 @@ const JUDGE = `
       plain = each; sub(/[.][^.]*$/, "", plain)
       if (!(each in comes || each in old || plain in old)) skipped = add(skipped, each)
     }
-    if (older != "") refuse("downgrade " older ", which a repair never does")
+    if (older != "") refuse("downgrade " older ", which needs a check with allow_downgrade: true")
     if (lost != "") refuse("also remove " lost ", which needs a check with absent: true")
     if (skipped != "") refuse(others == "" ? "leave out " skipped : "install " others " in place of " skipped)
     if (spare != "") refuse("install " spare " in its place, since another package needs one of them")
@@ -110,7 +111,7 @@ judge_plan() {
     cp "$work/plan" "$work/alone"
   fi
   resolve || return
-  awk -v installs="$installs" -v removals="$removals" -v compares=$compares '${JUDGE}' \\
+  awk -v installs="$installs" -v removals="$removals" -v downgrades="$downgrades" -v compares=$compares '${JUDGE}' \\
     "$work/before" "$work/alone" "$work/plan" >"$work/preview" || refuse "$(cat "$work/preview")"
 }
 `;

@@ -33,7 +33,7 @@ const CHANGING = MANAGERS.filter(({ changes }) => changes !== undefined);
  * - `install NAME[=VERSION]…` installs or upgrades packages. `--recommends=0` or `=1` overrides the host,
  *   and `--manual=NAME` marks an installed package as wanted. No package that matches
  *   `--without=PATTERN[=VERSION]` comes with them. With `--file=PATH`, the one package comes from that
- *   file, which is deleted afterwards.
+ *   file, which is deleted afterwards. `--downgrade=NAME` allows an older version of that package.
  * - `remove NAME…` removes only these, and `purge NAME…` also their configuration.
  *
  * `--and` joins the last three into one transaction. That is refused if the resolver would remove or
@@ -53,7 +53,7 @@ export LC_ALL=C PATH="$PATH:/usr/sbin:/usr/bin:/sbin:/bin" ZYPP_LOCK_TIMEOUT=-1
 export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none UCF_FORCE_CONFFOLD=1
 umask 022
 operation=$1 exclude= unavailable= skips= removes=
-installs= removals= purges= marks= recommends= dry= forbidden= omitted= package_file=
+installs= removals= purges= marks= recommends= dry= forbidden= omitted= package_file= downgrades=
 shift
 while :; do
   case \${1-} in
@@ -70,6 +70,7 @@ for each; do
   *:--recommends=*) recommends=\${each#*=} ;;
   *:--manual=*) marks="$marks \${each#*=}" ;;
   *:--without=*) forbidden="$forbidden \${each#*=}" ;;
+  *:--downgrade=*) downgrades="$downgrades \${each#*=}" ;;
   *:--file=*) package_file=\${each#*=} ;;
   *:--dry-run) dry=1 ;;
   *:--and) verb= ;;

@@ -76,7 +76,7 @@ END
   }
   change() {
     case $recommends in 0) set -- "$@" --no-recommends ;; 1) set -- "$@" --recommends ;; esac
-    set -- "$@" --no-force-resolution --auto-agree-with-licenses
+    set -- "$@" \${downgrades:+--oldpackage} --no-force-resolution --auto-agree-with-licenses
     if [ -z "$package_file" ]; then set -- "$@" --name -- $installs
     else set -- "$@" --allow-unsigned-rpm -- "$package_file"
     fi

@@ -6,7 +6,7 @@ import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import type { ProgramOperation } from "./repair.ts";
 
 /** Removed files are kept for at least this many days. */
-const KEPT_DAYS = 30;
+export const KEPT_DAYS = 30;
 
 /**
  * Copies the files, with their full paths, to a new directory below `$1`, and removes expired backups there.

@@ -12,6 +12,7 @@ const PAST = {
   create: "created",
   disable: "disabled",
   edit: "edited",
+  downgrade: "downgraded",
   enable: "enabled",
   end: "ended",
   finish: "finished",

@@ -1,20 +1,20 @@
 /**
- * The command `add`: writes checks from the present state of this machine.
+ * The command `add`: writes checks from the present state of this machine, or of a member.
  * @module
  */
 import { extendedText, textToExtend } from "../../language/files/extend.ts";
 import { type Language, LANGUAGES } from "../../model/format_names.ts";
 import { formatOfPath } from "../../data_formats/formats.ts";
-import type { PresentCheck } from "../../checks/present_state.ts";
 import { CheckFileError, EXIT_STATUS, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import { printProblems } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
+import type { AdoptedCheck } from "./adopt.ts";
 
 /** Checks, and the language in which they are written. */
 interface AddedChecks {
-  readonly checks: readonly PresentCheck[];
+  readonly checks: readonly AdoptedCheck[];
   readonly format: Language;
 }
 
@@ -31,7 +31,10 @@ export async function add(context: CommandContext): Promise<number> {
       `flag -format: add writes no Goss files: expected ${LANGUAGES.join(", ")}`,
     );
   }
-  const checks = await Promise.all(things.map((named) => runner.describe({ word, named })));
+  const asked = things.map((named) => ({ word, named }));
+  const checks: AdoptedCheck[] = settings.addsRepairs
+    ? await (await import("./adopt.ts")).adopt(context, asked)
+    : await Promise.all(asked.map((each) => runner.describe(each)));
   try {
     if (path === undefined) {
       context.print(await withChecks("", { checks, format: format ?? "yaml" }));
@@ -44,7 +47,8 @@ export async function add(context: CommandContext): Promise<number> {
     printProblems(context, { file: path ?? "stdout", problems: error.problems });
     return EXIT_STATUS.usage;
   }
-  for (const { name, absence } of checks) {
+  for (const { name, absence, advice } of checks) {
+    if (advice !== undefined) printError(`gcheck: ${advice}\n`);
     if (absence === undefined) continue;
     printError(`gcheck: ${printable(name)} expects the current state: ${printable(absence)}\n`);
   }
@@ -52,7 +56,7 @@ export async function add(context: CommandContext): Promise<number> {
 }
 
 async function addToFile(
-  { checkFile, print }: CommandContext,
+  { checkFile, createFile, print }: CommandContext,
   { path, ...added }: AddedChecks & { readonly path: string },
 ): Promise<void> {
   const content = await checkFile.read(path) ?? new Uint8Array();
@@ -61,6 +65,7 @@ async function addToFile(
     if (!(error instanceof UsageError)) throw error;
     throw new UsageError(`cannot add to ${JSON.stringify(path)}: ${error.message}`);
   });
+  for (const { copy } of added.checks) if (copy) createFile!(copy.path, copy.bytes, copy.mode);
   let same = 0;
   while (same < before.length && before[same] === after[same]) same++;
   const keptBytes = content.length - utf8Length(before.slice(same));

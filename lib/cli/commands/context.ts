@@ -161,4 +161,8 @@ export interface CommandContext {
   readonly user: () => string;
   /** For keys and batch ids. */
   readonly random: Random;
+  /** The place of a file in its git checkout. Call it before `onSourcesRead`. */
+  readonly locateFile?: (path: string) => Promise<{ path: string; commit?: string }>;
+  /** Creates a file and its folders, unless it exists with these bytes. Raises `UsageError`. */
+  readonly createFile?: (path: string, bytes: Uint8Array, mode: number) => void;
 }

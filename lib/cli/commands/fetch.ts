@@ -15,7 +15,7 @@ import { countIfAny } from "../../status/text/counts.ts";
 import { FetchedFiles } from "../fetched_files.ts";
 import { printOutput } from "../output.ts";
 import { RedrawnLines } from "../redrawn_lines.ts";
-import { signerOf, signOrder } from "../signed_submission.ts";
+import { type Signer, signerOf, signOrder } from "../signed_submission.ts";
 import type { CommandContext } from "./context.ts";
 import type { PlannedChange } from "./planned_change.ts";
 import { follow, makeTimeoutError } from "./daemon_replies.ts";
@@ -37,7 +37,7 @@ export async function planFetch(context: CommandContext): Promise<PlannedChange>
   const top = wanted.isPattern ? splitAtWildcard(wanted.path).folder : wanted.path;
   const problem = findExclusionProblem(wanted.exclude ?? [], [top]);
   if (problem !== undefined) throw new UsageError(`flag -exclude: ${problem}`);
-  const request = await fetchRequest(context, wanted);
+  const request = await fetchRequest(context, wanted, await signerOf(context));
   return { needs: "admin", send: () => fetchInto(context, request, wanted) };
 }
 
@@ -90,10 +90,14 @@ function readPath(typed: string): Pick<WantedFile, "path" | "isPattern"> {
   throw new UsageError(`the path is ${bytes} bytes long; maximum ${PATH_MAX_BYTES}`);
 }
 
-async function fetchRequest(context: CommandContext, wanted: WantedFile): Promise<RequestSource> {
+/** The request for a file of the targeted members. */
+export async function fetchRequest(
+  context: CommandContext,
+  wanted: WantedFile,
+  signer: Signer | undefined,
+): Promise<RequestSource> {
   const { target, aliveOnly, timeoutMs } = context.settings;
   const { expiresInMs = BATCH_EXPIRES_DEFAULT_MS } = context.settings;
-  const signer = await signerOf(context);
   // A target for several clusters is compared with the members of all of them.
   if (target.where !== undefined && context.collector === undefined) {
     await reviewCondition(context, target.where);

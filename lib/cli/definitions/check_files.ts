@@ -22,11 +22,12 @@ export const CHECK_FILE_COMMANDS = {
       "interface, kernel_param, http, dns, cert_file and command.\n\n" +
       "By default, the checks are printed. With -file, they are appended to that file, which is " +
       "created if necessary. The existing content of the file is not changed. No daemon is " +
-      "needed.",
+      "needed, except with -repair.",
     exitCodes: {
       0: "The checks were written.",
       1: "The current state could not be read.",
       2: "The command line is invalid, or the file already has a check with the same name.",
+      4: NO_DAEMON,
     },
     examples: ["add -file web.yaml service nginx", "add package nginx curl"],
     argument: "TYPE NAME…",
@@ -37,9 +38,28 @@ export const CHECK_FILE_COMMANDS = {
         ...SHARED_FLAGS.format,
         unset: "the format of the file that -file names, or else yaml",
       },
+      repair: {
+        field: "addsRepairs",
+        on: true,
+        meaning: "Describe the member that -nodes names, with checks that repair. TYPE is then " +
+          "package, service, user, group or file. The contents of files are saved in `files/` " +
+          "beside the check file, and those of confidential files in `secrets/`. This needs a " +
+          "daemon, and the permissions of `gcheck fetch`.",
+      },
+      nodes: {
+        ...SHARED_FLAGS.nodes,
+        meaning: "With -repair: the one member to describe.",
+        unset: "none",
+      },
+      ...shared("sign", "server", "cluster", "ca-file", "token-file", "timeout"),
     },
     permissions: { processes: true, files: true },
-    validate({ settings: { files = [] } }) {
+    validate({ settings: { files = [], addsRepairs, targetNodes: nodes } }) {
+      if (addsRepairs ? !nodes || files.length === 0 : nodes) {
+        throw new UsageError(
+          "add needs -repair, -nodes MEMBER and -file FILE together to describe a member",
+        );
+      }
       if (files.length > 1 || files.includes("-")) {
         throw new UsageError("flag -file: add writes to one file, or to stdout without the flag");
       }

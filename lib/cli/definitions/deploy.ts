@@ -47,14 +47,80 @@ const IGNORED: ValueKind<readonly string[]> = {
   join: (lists) => lists.flat(),
 };
 
-const PRUNE = {
+const SELECTING = {
+  only: {
+    field: "onlySchedules",
+    value: {
+      ...IGNORED,
+      placeholder: "SCHEDULE,…",
+      parse: (text: string): readonly string[] => text.split(","),
+    },
+    unset: "all schedules of the file",
+    meaning: "Take only these schedules of the fleet file, and the secrets that they use.",
+  },
   prune: {
     field: "prunes",
     on: true,
     meaning: "Also remove the schedules that are not in the fleet file. If the file has a " +
       "`secrets` section, also remove the secrets that are missing from that section. This " +
       "applies only to secrets that came from a fleet file. Secrets that you set with `gcheck " +
-      "secret set` stay.",
+      "secret set` stay. If the file has a `name`, only what came from that name is removed.",
+  },
+} as const;
+
+/** The flags that `deploy` and `rollback` share. */
+const ROLLING = {
+  yes: {
+    field: "isConfirmed",
+    shorthand: { name: "y", text: "true" },
+    on: true,
+    meaning: "Do not ask for confirmation on a terminal.",
+  },
+  force: {
+    field: "forces",
+    on: true,
+    meaning: "Deploy in the following cases, in which gcheck would otherwise stop. A change " +
+      "that fails is still rolled back.\n" +
+      "- Your change adds a step that the plan marks as `cannot work`.\n" +
+      "- You have given a schedule a target that looks like a typo, such as `rloe=web`, or " +
+      "that no longer selects any member.\n" +
+      "- No member can test the change, for example because all are down. The schedule is " +
+      "then stored untested.",
+  },
+  ignore: {
+    field: "ignored",
+    value: IGNORED,
+    unset: "none",
+    meaning: "Do not count the failures of this schedule or check, because your change is " +
+      "meant to cause them.",
+  },
+  "judge-all": {
+    field: "judgesAll",
+    on: true,
+    meaning: "Also roll back if a check begins to fail in a schedule that is not in FILE. " +
+      "Without this flag, gcheck asks on a terminal, and warns otherwise.",
+  },
+  "batch-size": {
+    ...SHARED_FLAGS["batch-size"],
+    meaning: "Change N members at a time, or N percent of the members. You can give a list " +
+      "of sizes, of which the last one repeats: `1,10%,50%` changes one member, then 10%, " +
+      "and then 50% at a time.",
+    tradeOff: undefined,
+    unset: "the value in the fleet file, or else `1,25%`",
+  },
+  "stage-delay": {
+    ...SHARED_FLAGS["stage-delay"],
+    meaning: "How long to monitor the members of a stage for failures before the next stage " +
+      "starts. The first stage is monitored even if it is the only stage.",
+    unset: "the value in the fleet file. If the file sets no delay, the first stage is " +
+      `monitored for ${formatDuration(CANARY_WATCH_MS)} if it has restarted or reloaded a ` +
+      "service. The later stages are then not monitored",
+  },
+  "confirm-canary": {
+    field: "confirmsCanary",
+    on: true,
+    meaning:
+      "Ask again after the canary of each schedule has passed. If you answer no, the change is rolled back. Needs a terminal.",
   },
 } as const;
 
@@ -91,7 +157,7 @@ export const DEPLOY_COMMANDS = {
     describesSchedule: true,
     flags: {
       strict: { ...SHARED_FLAGS.strict, meaning: "Exit with code 1 if anything would change." },
-      ...PRUNE,
+      ...SELECTING,
       ...ROLE_FLAGS,
       ...shared("sign", "v"),
       ...ASKING,
@@ -102,8 +168,8 @@ export const DEPLOY_COMMANDS = {
     summary: "show the plan, roll it out to a canary and then in stages, and roll back on failure",
     details: `${ABOUT_FILE}\n\n` +
       "The schedules of a fleet file are deployed one after another. A member that is down or " +
-      "silenced is skipped, and gets the change later. A schedule with -job or -cron does not " +
-      "run during the deployment: it is stored in the cluster, and runs at its scheduled time. " +
+      "silenced is skipped, and gets the change later. A schedule with -job or -cron has no " +
+      "canary: it is stored in the cluster, and runs when it is due, which may be at once. " +
       "If the command is interrupted, run it again to continue.",
     exitCodes: {
       0: "Everything is deployed, so a new plan would show no changes.",
@@ -124,54 +190,57 @@ export const DEPLOY_COMMANDS = {
     describesSchedule: true,
     hasDefaultStages: true,
     flags: {
-      yes: {
-        field: "isConfirmed",
-        shorthand: { name: "y", text: "true" },
-        on: true,
-        meaning: "Do not ask for confirmation on a terminal.",
-      },
-      force: {
-        field: "forces",
-        on: true,
-        meaning: "Deploy in the following cases, in which gcheck would otherwise stop. A change " +
-          "that fails is still rolled back.\n" +
-          "- Your change adds a step that the plan marks as `cannot work`.\n" +
-          "- You have given a schedule a target that looks like a typo, such as `rloe=web`, or " +
-          "that no longer selects any member.\n" +
-          "- No member can test the change, for example because all are down. The schedule is " +
-          "then stored untested.",
-      },
-      ignore: {
-        field: "ignored",
-        value: IGNORED,
-        unset: "none",
-        meaning: "Do not count the failures of this schedule or check, because your change is " +
-          "meant to cause them.",
-      },
-      "judge-all": {
-        field: "judgesAll",
-        on: true,
-        meaning: "Also roll back if a check begins to fail in a schedule that is not in FILE. " +
-          "Without this flag, gcheck asks on a terminal, and warns otherwise.",
-      },
-      "batch-size": {
-        ...SHARED_FLAGS["batch-size"],
-        meaning: "Change N members at a time, or N percent of the members. You can give a list " +
-          "of sizes, of which the last one repeats: `1,10%,50%` changes one member, then 10%, " +
-          "and then 50% at a time.",
-        tradeOff: undefined,
-        unset: "the value in the fleet file, or else `1,25%`",
-      },
-      "stage-delay": {
-        ...SHARED_FLAGS["stage-delay"],
-        meaning: "How long to monitor the members of a stage for failures before the next stage " +
-          "starts. The first stage is monitored even if it is the only stage.",
-        unset: "the value in the fleet file. If the file sets no delay, the first stage is " +
-          `monitored for ${formatDuration(CANARY_WATCH_MS)} if it has restarted or reloaded a ` +
-          "service. The later stages are then not monitored",
-      },
-      ...PRUNE,
+      ...ROLLING,
+      ...SELECTING,
       ...ROLE_FLAGS,
+      ...shared("comment", "sign", "v"),
+      ...ASKING,
+    },
+  }),
+  deployments: defineCommand({
+    brief: "list past deploys",
+    summary: "list the last 100 deployments, or show the stages and changes of one",
+    details:
+      "Every member has the list. With an ID, the command shows the stages of each schedule, " +
+      "and to an admin token also a diff. It never shows the lines of a confidential file.",
+    exitCodes: {
+      0: "The deployments were shown.",
+      2: "The command line is invalid, or there is no such deployment.",
+      4: NO_DAEMON,
+    },
+    examples: ["deployments", "deployments 4f9k2xq"],
+    argument: "[ID]",
+    flags: { ...shared("v"), ...ASKING },
+  }),
+  rollback: defineCommand({
+    brief: "deploy an older version",
+    summary: "deploy the stored versions of an earlier deployment, with a plan and a canary",
+    details:
+      "With a SCHEDULE, the command goes back one version, and one more each time that you " +
+      "repeat it. With -to, it restores the versions of that deployment, however often you " +
+      "repeat it. With neither, it offers to take back the last deployment, which needs a " +
+      "terminal. It needs no local files, restores no secret, and removes no schedule.",
+    exitCodes: {
+      0: "The older versions are deployed.",
+      1: "The rollback failed or was refused.",
+      2: "The command line is invalid, the version is gone, or the last deployment was " +
+        "aborted or is unfinished. Nothing was sent.",
+      3: "The rollback is incomplete, because a member is down or silenced, or a schedule is " +
+        "paused.",
+      4: NO_DAEMON,
+    },
+    examples: ["rollback web", "rollback -to 4f9k2xq -yes"],
+    argument: "[SCHEDULE]",
+    completes: "schedules",
+    hasDefaultStages: true,
+    flags: {
+      to: {
+        field: "rollsBackTo",
+        value: anyText("ID"),
+        unset: "the version before the current one",
+        meaning: "Restore the versions of this deployment from `gcheck deployments`.",
+      },
+      ...ROLLING,
       ...shared("comment", "sign", "v"),
       ...ASKING,
     },

@@ -105,17 +105,25 @@ const USUAL: Readonly<Record<string, string>> = {
   "vars": "read variables from a file",
   "vars-inline": "set variables in JSON or YAML",
   "watch": "show each change, until Control-C",
+  "ignore": "excuse a failure that is intended",
+  "judge-all": "count failures of other schedules too",
+  "confirm-canary": "ask again after the canary",
+  "only": "only these schedules of the file",
   "yes": "do not ask for confirmation",
 };
 
 /** Overrides for a flag that means something else in one command. The key is `COMMAND FLAG`. */
 const OF_COMMAND: Readonly<Record<string, string>> = {
   "add file": "check file to append to",
+  "add nodes": "with -repair: the member to describe",
+  "add repair": "write a role that keeps a member as it is",
+  "rollback batch-size": "members in each stage, instead of 1,25%",
+  "rollback force": "deploy even if a new step cannot work",
+  "rollback stage-delay": "how long to monitor a stage",
+  "rollback to": "the deployment to return to",
   "apply strict": "with -dry-run: exit with 1 if anything differs",
   "deploy batch-size": "members in each stage, instead of 1,25%",
   "deploy force": "deploy even if a new step cannot work",
-  "deploy ignore": "excuse a failure that is intended",
-  "deploy judge-all": "count failures of other schedules too",
   "deploy max-failures": "halt all repairs when this many members fail",
   "deploy name": "name of the schedule of a role",
   "deploy stage-delay": "how long to monitor a stage",

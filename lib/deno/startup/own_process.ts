@@ -28,12 +28,14 @@ function askShell(
   },
 ): string {
   const isDenied = Deno.permissions.querySync(permission).state === "denied";
-  if (!isDenied && isGranted({ name: "run", command: "/bin/sh" })) {
+  const mayRun = isGranted({ name: "run", command: "/bin/sh" });
+  if (!isDenied && mayRun) {
     const shell = new Deno.Command("/bin/sh", { args: ["-c", command], stdin: "null" });
     const { success, stdout } = shell.outputSync();
     if (success) return new TextDecoder().decode(stdout);
   }
-  throw new UsageError(`${subject} cannot be read: grant --allow-${permission.name}`);
+  const other = isDenied || mayRun ? "" : " or --allow-run";
+  throw new UsageError(`${subject} cannot be read: grant --allow-${permission.name}${other}`);
 }
 
 /** All environment variables. Call it before `forgetEnvironment`. Raises `UsageError`. */

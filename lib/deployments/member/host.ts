@@ -11,11 +11,14 @@ import type { Runtime } from "../../runtime/runtime.ts";
 import type { Catalog } from "../../schedules/catalog.ts";
 import type { SchedulerMembership, Schedules } from "../../schedules/schedules.ts";
 import type { DeploymentStore } from "../store.ts";
+import type { ReplicatedMap } from "../../cluster/replication/replicated_map.ts";
 
 /** The dependencies of `Deployments` and its parts. */
 export interface DeploymentHost extends Pick<Runtime, "clock" | "timers" | "random" | "log"> {
   readonly store: DeploymentStore;
   readonly catalog: Catalog;
+  readonly versions: Pick<ReplicatedMap, "get">;
+  readonly origins: Pick<ReplicatedMap, "get">;
   readonly schedules: Pick<
     Schedules,
     | "findActive"

@@ -59,6 +59,19 @@ export class StepOrder {
     return { why: "not_synced", reason, isQueued: true };
   }
 
+  /** The deployment whose change, or whose rollback, this member is making with a schedule. */
+  findRequester(name: string): Deployment | undefined {
+    const { store, catalog } = this.#host;
+    const last = store.all().find((each) => findStepIndex(each, name) >= 0);
+    if (last === undefined) return undefined;
+    const schedule = catalog.get(name);
+    const { from, to, isChanged } = last.steps[findStepIndex(last, name)]!;
+    const digest = schedule && digestVersion(schedule.definition);
+    const isItsVersion = digest === (last.rolledBack.includes(name) ? from : to);
+    const isDue = store.isLive(last.id) || this.#applied.get(name) !== digest;
+    return isChanged && isDue && (schedule?.isStaged || isItsVersion) ? last : undefined;
+  }
+
   /** To be called after each run. */
   noteRun(name: string): void {
     const schedule = this.#host.schedules.findActive(name);

@@ -84,7 +84,7 @@ export class Reporter {
     const { catalog, schedules } = this.#host;
     const schedule = schedules.findActive(name);
     const { count: runs, repairs, repairing } = this.#runs.of(name);
-    const { checks: saved = [], rollback } = this.#findChanges(name) ?? {};
+    const { checks: saved = [], rollback, originals } = this.#findChanges(name) ?? {};
     const repaired = new Set([...saved, ...repairs.keys()]);
     const checks = schedule?.definition.checks ?? [];
     const changed = checks.filter((check) => repaired.has(check.name));
@@ -105,6 +105,7 @@ export class Reporter {
       isRepairing: repairing.size > 0,
       hasRestarted: services.length > 0 || changed.some(hasRestartAction),
       rollback,
+      originals,
     };
     if (progress.failures.length === 0 || repaired.size > 0) return progress;
     await this.#inspector.store();
@@ -157,7 +158,7 @@ export class Reporter {
     ).map((result) => {
       const { check, outcome } = result;
       const reason = describeStageFailure(result, holds.has(check), repairs.get(check));
-      return { check, outcome: { ...outcome, reason } };
+      return { check, outcome, details: reason };
     });
     const hasRepair = ({ check }: { check: string }) => byName.get(check)?.action !== undefined;
     const judge = (some: typeof counted) =>

@@ -105,13 +105,13 @@ export class UndoSteps {
     );
     const lasting: CheckRemark[] = [];
     for (const entry of this.#log.entries) {
-      const { id, check, path, edited } = entry;
+      const { id, check, path } = entry;
       const left = path === undefined || reverted.includes(entry)
         ? undefined
         : await retained.compare(id);
       const hasFiles = path === undefined || !!left && left.added.length + left.replaced.length > 0;
-      const reasons = [edited, describeLasting(entry, { old, repaired, hasFiles })];
-      lasting.push(...reasons.flatMap((reason) => reason === undefined ? [] : { check, reason }));
+      const reason = describeLasting(entry, { old, repaired, hasFiles });
+      if (reason !== undefined) lasting.push({ check, reason });
     }
     const more = lasting.splice(LISTED_MAX).length;
     const list = (select: (entry: UndoEntry) => boolean) =>
@@ -124,6 +124,7 @@ export class UndoSteps {
       removed: list(isRemoved),
       lasting: more > 0 ? [...lasting, { reason: `the changes of ${more} more checks` }] : lasting,
       failures: this.#failures,
+      edited: this.#log.entries.flatMap(({ edited }) => edited ?? []).slice(0, LISTED_MAX),
     };
   }
 

@@ -35,11 +35,16 @@ import type { RecentRuns } from "../member/recent_runs.ts";
 import { digestVersion, findStepIndex } from "../record.ts";
 import { UndoLog } from "./log.ts";
 import { type Neighbours, UndoSteps } from "./rollback.ts";
-import type { StagedChanges, StageRollback } from "./staged_changes.ts";
+import type { SavedOriginals, StagedChanges, StageRollback } from "./staged_changes.ts";
+import type { KeptPath } from "../../checks/repairs/repair.ts";
+import type { Definition } from "../../schedules/definition.ts";
+import { managesPath } from "../member/baseline.ts";
 
 const POLL_MS = 200;
 /** How long the old version has for its run, such as for a lease, before the rollback ends without it. */
 const OLD_RUN_MS = 30 * 60_000;
+/** The repairs that overwrite the content of one file. */
+const WRITING: readonly KeptPath["extent"][] = ["file", "lines"];
 const WORDS_BYTES = 500;
 const PENDING: StageRollback = {
   state: "pending",
@@ -52,6 +57,7 @@ const PENDING: StageRollback = {
 interface Undo {
   readonly log: UndoLog;
   rollback?: StageRollback | undefined;
+  originals?: SavedOriginals;
   /** Present while the schedule must not run. */
   gate?: PromiseWithResolvers<void> | undefined;
 }
@@ -64,6 +70,7 @@ export class StageUndo {
   readonly #records: Records;
   /** By schedule: its newest log. */
   readonly #undos = new Map<string, Undo>();
+  readonly #written = new WeakMap<Definition, ReadonlySet<string>>();
 
   /** `awaitTurn` resolves when the rollback of a schedule may begin. Raises `StoreError`. */
   constructor(
@@ -87,9 +94,14 @@ export class StageUndo {
 
   /** What this member has changed under the newest stage of a schedule. */
   findChanges(name: string): StagedChanges | undefined {
-    const { log, rollback } = this.#undos.get(name) ?? {};
+    const { log, rollback, originals } = this.#undos.get(name) ?? {};
     return log &&
-      { deployment: log.head.deployment, checks: log.entries.map((it) => it.check), rollback };
+      {
+        deployment: log.head.deployment,
+        checks: log.entries.map((it) => it.check),
+        rollback,
+        originals,
+      };
   }
 
   /** Resolves when a schedule may run; undefined if it may now. */
@@ -107,7 +119,8 @@ export class StageUndo {
     const { check, changesUnits } = repair;
     const sent = schedule.definition.checks.find(({ name }) => name === check.name)!;
     if (this.#isDrift(schedule, sent)) return undefined;
-    const { log } = this.#open(schedule);
+    const undo = this.#open(schedule);
+    const { log } = undo;
     const [hash, kept] = [hashCheck(sent), findKeptPath(check)];
     const join = (words: readonly string[]) => truncateUtf8(words.join(", "), WORDS_BYTES).text;
     const action = shownAction(check);
@@ -129,11 +142,35 @@ export class StageUndo {
       action: action && join([action]),
       restart: kept && hasRestartAction(sent) ? toBareAction(sent) : undefined,
     };
+    const isFirst = !log.entries.some(({ path }) => path === kept?.path);
     const stored = log.put(repair.startsAction ? { ...entry, hasActed: true } : entry);
     // The stage may have ended while this repair was waiting to start.
     this.#review(this.#undos.get(schedule.name)!);
     await stored;
+    if (kept && isFirst) await this.#saveOriginal(undo, kept);
     return kept && entry.id;
+  }
+
+  /** The content of a file that was written by hand exists nowhere else, so its copy outlasts the deployment. */
+  async #saveOriginal(undo: Undo, { path, extent }: KeptPath): Promise<void> {
+    const { catalog, runner, members } = this.#host;
+    const isManaged = catalog.all().some(({ versions: { present } }) =>
+      present && matchesTarget(present.target, members.asTarget()) &&
+      this.#listWritten(present).has(path)
+    );
+    if (isManaged || !WRITING.includes(extent)) return;
+    const folder = await runner.retained.archive([path]);
+    const { first = path, count = 0 } = undo.originals ?? {};
+    if (folder !== undefined) undo.originals = { folder, first, count: count + 1 };
+  }
+
+  #listWritten(definition: Definition): ReadonlySet<string> {
+    const paths = this.#written.get(definition) ?? new Set(
+      this.#host.fill(definition.checks).filter(managesPath).map((check) => findKeptPath(check)!)
+        .filter(({ extent }) => WRITING.includes(extent)).map(({ path }) => path),
+    );
+    this.#written.set(definition, paths);
+    return paths;
   }
 
   /** Whether the old version would make the same repair, so that there is nothing to undo. */

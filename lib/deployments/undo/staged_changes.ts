@@ -21,6 +21,16 @@ export interface StageRollback {
   readonly lasting: readonly CheckRemark[];
   /** What could not be restored so far. */
   readonly failures: readonly CheckRemark[];
+  /** Says where the restored files are saved that somebody had edited meanwhile. */
+  readonly edited?: readonly string[] | undefined;
+}
+
+/** The copies of the files that no schedule had managed before. */
+export interface SavedOriginals {
+  readonly folder: string;
+  /** The path of the first of them. */
+  readonly first: string;
+  readonly count: number;
 }
 
 /** The changes of one member under one staged schedule. */
@@ -29,6 +39,7 @@ export interface StagedChanges {
   readonly deployment: string;
   /** The checks whose repairs or actions have started. */
   readonly checks: readonly string[];
+  readonly originals?: SavedOriginals | undefined;
   /** Present once the stage has been withdrawn. */
   readonly rollback?: StageRollback | undefined;
 }

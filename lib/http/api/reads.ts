@@ -42,6 +42,7 @@ import { HttpError } from "../errors.ts";
 import type { CallerClient } from "./client.ts";
 import type { Query } from "./input.ts";
 import type { HostsRecord, MemberDetailRecord, ReplacedFilesRecord } from "./types.ts";
+import type { DeploymentRecord } from "../../status/records/deployment_records.ts";
 
 /** Members that are encoded in one turn of the event loop. */
 const MEMBERS_PER_TURN = 100;
@@ -169,6 +170,14 @@ export async function findSchedule(client: CallerClient, name: string): Promise<
   const info = (await client.schedules()).find((each) => each.name === name);
   if (info !== undefined) return info;
   throw new HttpError("not_found", `there is no schedule ${quote(name)}`);
+}
+
+/** One deployment. */
+export async function deployment(client: CallerClient, id: string): Promise<DeploymentRecord> {
+  if ((await client.deployments()).some((each) => each.id === id)) {
+    return (await client.deployments(id))[0]!;
+  }
+  throw new HttpError("not_found", `there is no deployment ${quote(id)}`);
 }
 
 /** The newest batches; `more` if older ones are left out. */

@@ -139,6 +139,22 @@ export const ROUTES: readonly ApiRoute[] = [
     answer: ({ client, key, body }) => controlSchedule(client, key, step, readComment(body)),
   })),
   {
+    name: "listDeployments",
+    method: "GET",
+    path: "/deployments",
+    summary: "The last 100 deployments",
+    response: "Deployments",
+    answer: async ({ client }) => ({ deployments: await client.deployments() }),
+  },
+  {
+    name: "getDeployment",
+    method: "GET",
+    path: "/deployments/{id}",
+    summary: "One deployment with its stages; with its diff if the token may read it",
+    response: "Deployment",
+    answer: ({ client, key }) => reads.deployment(client, key),
+  },
+  {
     name: "listBatches",
     method: "GET",
     path: "/batches",

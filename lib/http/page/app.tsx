@@ -26,6 +26,7 @@ import { MembersView } from "./views/members.tsx";
 import { Overview } from "./views/overview.tsx";
 import { ScheduleView } from "./views/schedule.tsx";
 import { SchedulesView } from "./views/schedules.tsx";
+import { DeploymentsView, DeploymentView } from "./views/deployments.tsx";
 
 /** The time for which the result of an action that succeeded is shown. */
 const NOTICE_MS = 6_000;
@@ -38,6 +39,7 @@ const TABS = [
   { view: "members", label: "Members", hasFilter: true },
   { view: "grid", label: "Grid", hasFilter: true },
   { view: "schedules", label: "Schedules", hasFilter: false },
+  { view: "deployments", label: "Deployments", hasFilter: false },
   { view: "batches", label: "Batches", hasFilter: false },
   { view: "changes", label: "Changes", hasFilter: true },
   { view: "history", label: "History", hasFilter: true },
@@ -159,6 +161,8 @@ function viewOf(route: Route): VNode {
       return <GridView route={route} />;
     case "schedules":
       return name ? <ScheduleView name={name} route={route} /> : <SchedulesView route={route} />;
+    case "deployments":
+      return name ? <DeploymentView id={name} /> : <DeploymentsView />;
     case "batches":
       return name ? <BatchView id={name} /> : <BatchesView />;
     case "changes":

@@ -18,7 +18,7 @@ import {
 } from "../../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { alertKey, type AlertSubject } from "../alert.ts";
-import { ALERT_KINDS } from "../kinds.ts";
+import { ALERT_KINDS, isLateKind } from "../kinds.ts";
 import { type DeliveryState, isOwed } from "./deliveries.ts";
 import { MEMBER_SETS, packSets, unpackSets } from "./member_sets.ts";
 import {
@@ -127,7 +127,7 @@ export const NOTIFICATION_LOG: Codec<NotificationLog> = mapped(
       };
       const { known = [], further } = Object.groupBy(
         all.map((each) => ({ ...each, incidents: mapValues(each.incidents, pack) })),
-        ({ subject }) => subject.kind === "daemon_degraded" ? "further" : "known",
+        ({ subject }) => isLateKind(subject.kind) ? "further" : "known",
       );
       return {
         seen: Array.from(seen, ([writer, counter]) => ({ writer, counter })),

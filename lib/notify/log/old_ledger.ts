@@ -23,7 +23,7 @@ import { weightOf } from "../../base/rendezvous.ts";
 import type { ReplicatedMap } from "../../cluster/replication/replicated_map.ts";
 import type { Severity } from "../../model/check.ts";
 import { alertKey, type AlertSubject, type Incident } from "../alert.ts";
-import { ALERT_KINDS, isEvent } from "../kinds.ts";
+import { ALERT_KINDS, isEvent, isLateKind } from "../kinds.ts";
 import { isOwed } from "./deliveries.ts";
 import { PARTS_MAX } from "./log_codec.ts";
 import { isQuiet, lastSerial, type LoggedAlert, readLog } from "./logged_alerts.ts";
@@ -87,9 +87,9 @@ const LEDGER = row<OldLedger & { readonly further?: readonly LedgerAlert[] }>({
 
 /** Encodes a ledger. */
 export function encodeLedger({ told: given, ...head }: OldLedger): Uint8Array {
-  const all = given.filter(({ kind }) => kind !== "daemon_degraded");
+  const all = given.filter(({ kind }) => !isLateKind(kind));
   const isNew = ({ kind, schedule }: LedgerAlert) =>
-    kind === "member_left" || kind === "no_majority" || kind === "deployment" ||
+    kind === "member_left" || kind === "no_majority" ||
     kind === "member_drained" ||
     kind === "overflow" && schedule;
   const told = all.filter((each) => !isNew(each));

@@ -28,6 +28,7 @@ import {
   allChecks,
   checkOf,
   countsLines,
+  type DeploymentEnd,
   type HoldReason,
   lacksMajority,
   type ScheduledCheck,
@@ -38,7 +39,7 @@ import { blockedText } from "../../status/records/schedule_records.ts";
 import { isUp } from "../../status/read_model.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";
 import { type Alert, type AlertSubject, hashIncident, type Incident } from "../alert.ts";
-import { findRules, isEvent } from "../kinds.ts";
+import { findRules, isEvent, isLateKind } from "../kinds.ts";
 import { KeptIncidents } from "./kept_incidents.ts";
 import type { Proofs } from "./proofs.ts";
 import { describeDegradations } from "../../status/degradation.ts";
@@ -83,6 +84,7 @@ export interface AlertContext {
   readonly late: Readonly<Record<string, readonly string[]>>;
   /** Whether this node is returning from isolation, so that it cannot say yet who is absent. */
   readonly isReturning: boolean;
+  readonly deploymentEnds?: readonly DeploymentEnd[] | undefined;
 }
 
 /** The alerts of a status. Each alert lists its suppressed incidents separately. */
@@ -95,8 +97,14 @@ export function findAlerts(
   const finder = new AlertFinder(verdict, context, kept);
   return [
     ...finder.findOfMembers(),
+    finder.findOfEnds(),
     ...verdict.status.schedules.flatMap((info) => finder.findOfSchedule(info)),
-  ].filter(({ incidents, held }) => incidents.length + held.length > 0);
+  ].filter(({ incidents, held }) => incidents.length + held.length > 0)
+    // An older sender would drop such an alert from the notification log, so it would be sent again and again.
+    .filter(({ kind }) =>
+      !isLateKind(kind) ||
+      verdict.status.members.every((each) => !isUp(each) || supports(each, "degraded_alerts"))
+    );
 }
 
 /** Whether an alert is about the lines of a log. */
@@ -155,10 +163,18 @@ class AlertFinder {
         return { id: this.#idOf(member.name), node: member.name, reason, severity: "warning" };
       },
     );
-    // An older sender would drop the alert from the notification log, so it would be sent again and again.
-    const isSendable = incidents.length > 0 &&
-      members.every((each) => !isUp(each) || supports(each, "degraded_alerts"));
-    return this.#group({ kind: "daemon_degraded" }, isSendable ? incidents : []);
+    return this.#group({ kind: "daemon_degraded" }, incidents);
+  }
+
+  findOfEnds(): Alert {
+    const ends = this.#context.deploymentEnds?.filter(({ node }) => this.#byName.has(node)) ?? [];
+    const incidents = ends.map((end): Incident => ({
+      ...end,
+      id: hashIncident(end.node, end.atMs),
+      sinceMs: end.atMs,
+      severity: "warning",
+    }));
+    return { kind: "deploy", incidents, held: [] };
   }
 
   findOfSchedule(info: ScheduleInfo): Alert[] {
@@ -399,8 +415,9 @@ function listRepairs(
       reason: withoutContent(repairText(it)),
     })),
   ].filter((each) => each.schedule === schedule && latestMs - each.atMs < REPAIR_NEWS_MS)
-    .map(({ check, atMs, reason }) => (
+    .map(({ check, atMs, reason, deployment }) => (
       {
+        ...deployment && { deployment },
         id: hashIncident(node, atMs),
         node,
         check,

@@ -17,7 +17,7 @@ import { fingerprintOf } from "../../status/fleet/fingerprint.ts";
 import type { FleetStatus, FleetView, MemberStatus } from "../../status/fleet_model.ts";
 import { judgeFleet } from "../../status/fleet/fleet_verdict.ts";
 import { isUp } from "../../status/read_model.ts";
-import { checkOf } from "../../status/schedule_model.ts";
+import { checkOf, type DeploymentEnd } from "../../status/schedule_model.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";
 import { type Alert, ALERT_RECORDS_MAX, alertKey, type Incident } from "../alert.ts";
 import { isEvent } from "../kinds.ts";
@@ -51,6 +51,7 @@ export interface ObservedFleet extends Pick<FleetView, "status" | "detailed"> {
 
 export interface ObserverOptions {
   readonly fleet: ObservedFleet;
+  readonly deploymentEnds?: () => readonly DeploymentEnd[];
   /** The silences that have not ended. */
   readonly silences: () => readonly SilenceInfo[];
   /** The names of the members that operators have forgotten. */
@@ -158,6 +159,7 @@ export class Observer {
       repairing: this.#repairing(status),
       late: this.#deadlines.findLate(status, (name) => fleet.overdueAfterMs(name), clock.nowMs()),
       isReturning: this.#isolation.isReturning,
+      deploymentEnds: this.#options.deploymentEnds?.(),
     };
   }
 

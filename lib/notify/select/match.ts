@@ -73,10 +73,15 @@ function matchesCheck(match: Match, schedule: string, check: string): boolean {
  * selected if one of the member's schedules is selected, because those checks no longer run.
  */
 export function selectIncidents(
-  observed: Observation,
-  { match, severity }: { readonly match?: Match | undefined; readonly severity: Severity },
+  whole: Observation,
+  { match, severity, summarizesDeploys }: {
+    readonly match?: Match | undefined;
+    readonly severity: Severity;
+    readonly summarizesDeploys?: boolean | undefined;
+  },
   targeted: (name: string) => TargetedMember | undefined,
 ): Observation {
+  const observed = selectDeployNews(whole, { isSummary: summarizesDeploys === true });
   const graded = severity === "warning" ? observed : {
     ...observed,
     alerts: observed.alerts.flatMap(withoutWarnings),
@@ -126,4 +131,17 @@ function withoutWarnings(alert: Alert): Alert[] {
   const incidents = alert.incidents.filter(({ severity }) => severity === "critical");
   const held = alert.held.filter(({ severity }) => severity === "critical");
   return incidents.length + held.length > 0 ? [{ ...alert, incidents, held }] : [];
+}
+
+/** A receiver hears either of the repairs of a deployment, or of its outcome. */
+function selectDeployNews(
+  observed: Observation,
+  { isSummary }: { readonly isSummary: boolean },
+): Observation {
+  const isReplaced = ({ kind }: Alert) => kind === (isSummary ? "repair" : "deploy");
+  if (!observed.alerts.some(isReplaced)) return observed;
+  const alerts = observed.alerts.flatMap((alert) =>
+    isReplaced(alert) ? narrowAlert(alert, ({ deployment }) => isSummary && !deployment) : alert
+  );
+  return { ...observed, alerts };
 }

@@ -6,6 +6,7 @@
  */
 import { NAME_MAX_BYTES } from "../../base/limits.ts";
 import {
+  boolean,
   count,
   decodeMessage,
   encodeMessage,
@@ -21,7 +22,9 @@ import { type Match, MATCH_FIELDS } from "./match.ts";
 
 /** The settings that decide which notifications a receiver gets. An older sender publishes only the match. */
 export interface ReceiverVersion
-  extends Match, Partial<Pick<Receiver, "severity" | "perMember" | "repeatMs">> {
+  extends
+    Match,
+    Partial<Pick<Receiver, "severity" | "perMember" | "repeatMs" | "summarizesDeploys">> {
   /** The node that has published it. */
   readonly node?: string;
 }
@@ -31,6 +34,7 @@ const VERSION = record<ReceiverVersion>({
   severity: optional(oneOf(["warning", "critical"])),
   perMember: optional(count()),
   repeatMs: optional(count()),
+  summarizesDeploys: optional(boolean),
   node: optional(text({ min: 1, max: NAME_MAX_BYTES })),
 });
 
@@ -87,11 +91,18 @@ export class ReceiverVersions {
   /** Publishes this node's settings if the other senders should adopt them. Call it in each round. */
   offer(own: Receiver, { rank, followsOlder }: SenderRole): void {
     const { self, published, isMember } = this.#options;
-    const { name, match, severity, perMember, repeatMs } = own;
+    const { name, match, severity, perMember, repeatMs, summarizesDeploys } = own;
     const entry = this.read(name);
     if (followsOlder || this.#writing.has(name)) return;
     if (rank === undefined && entry?.node !== self) return;
-    const value = encodeMessage(VERSION, { ...match, severity, perMember, repeatMs, node: self });
+    const value = encodeMessage(VERSION, {
+      ...match,
+      severity,
+      perMember,
+      repeatMs,
+      summarizesDeploys,
+      node: self,
+    });
     const [present, last] = [value.toBase64(), this.#readLast(name)];
     const isOrphan = rank === 0 && (entry?.node === undefined || !isMember(entry.node));
     const isOutdated = entry?.node === self && published.get(name)!.value!.toBase64() !== present;
@@ -138,18 +149,29 @@ export class ReceiverVersions {
 
 function follow(own: Receiver, version: ReceiverVersion): AgreedReceiver {
   const { schedule, check, target, node } = version;
-  const { severity = own.severity, repeatMs = own.repeatMs, perMember } = node ? version : own;
+  const { severity = own.severity, repeatMs = own.repeatMs, perMember, summarizesDeploys } = node
+    ? version
+    : own;
   const match = (schedule ?? check ?? target) && { schedule, check, target };
   const encode = (each: Match = {}) => encodeMessage(VERSION, each).toBase64();
   const keys = Object.entries({
     match: encode(match) !== encode(own.match),
     severity: severity !== own.severity,
     per_member: perMember !== own.perMember,
+    deploys: summarizesDeploys !== own.summarizesDeploys,
     repeat: repeatMs !== own.repeatMs,
   }).filter(([, differs]) => differs).map(([key]) => key);
   if (keys.length === 0) return { receiver: own };
   return {
-    receiver: { ...own, match, severity, repeatMs, perMember, split: own.split || !!perMember },
+    receiver: {
+      ...own,
+      match,
+      severity,
+      repeatMs,
+      perMember,
+      summarizesDeploys,
+      split: own.split || !!perMember,
+    },
     differs:
       `another ${keys.join(" and ")} than on ${node ?? "its first sender"}, whose settings ` +
       "all senders use: give them the same configuration",

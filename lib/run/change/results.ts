@@ -6,11 +6,9 @@ import { ACTION_OUTPUT_MAX_BYTES, VALIDATE_OUTPUT_MAX_BYTES } from "../../base/l
 import { quote } from "../../base/quote.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { withShortReason } from "../../checks/outcomes.ts";
-import { findChangeGroups } from "../../model/change_groups.ts";
-import type { Check, CheckResult } from "../../model/check.ts";
+import type { CheckResult } from "../../model/check.ts";
 import { reasonWithCodes } from "../../model/outcome_code.ts";
 import type { ChangeFailure, ChangeResult } from "./steps.ts";
-import { findServiceTraits } from "../../checks/repairs/restarts.ts";
 
 /** Maximum number of checks, and of steps, that a reason names. */
 const NAMED_MAX = 5;
@@ -66,23 +64,6 @@ export function describeEnd(
       ...state === "rolled_back" && { isUndone: true },
     };
   });
-}
-
-/**
- * For a dry run: describes what the subscribed services would do after the repair of a check, such as `, then
- * reload nginx`.
- */
-export function describeServiceSteps(
-  { name, isFollowed }: Check,
-  checks: readonly Check[],
-): string {
-  const services = isFollowed ? findChangeGroups(checks).flatMap((each) => [...each.services]) : [];
-  return services.map(([service, verbs]) => {
-    const traits = findServiceTraits(checks.find((each) => each.name === service)!);
-    if (!verbs.has(name) || traits === undefined) return "";
-    const validate = traits.validate === undefined ? "" : "validate and ";
-    return `, then ${validate}${verbs.get(name)} ${traits.name}`;
-  }).join("");
 }
 
 /** Marks a result as `repaired`, and keeps the reason of the failure. */

@@ -72,10 +72,11 @@ export class RetainedFiles {
     return { ...changed, edited };
   }
 
-  /** Copies files to the folder of purged files. Resolves with that folder; undefined if there is none. */
+  /** Copies files to the folder of purged files. Resolves with that folder; undefined if none was copied. */
   async archive(paths: readonly string[]): Promise<string | undefined> {
     const { host, purge } = this.#parts;
     if (purge?.archive === undefined) return undefined;
+    let folder: string | undefined;
     for (const path of paths) {
       if (await host.fileStatus(path, { follow: false }) === undefined) continue;
       await runProgram(
@@ -84,8 +85,9 @@ export class RetainedFiles {
         planArchive(purge.archive, [path]),
         `the copy of ${path}`,
       );
+      folder = purge.archive;
     }
-    return purge.archive;
+    return folder;
   }
 
   /** Puts the old files back. */

@@ -65,6 +65,8 @@ export interface RunRecord {
 export interface RepairRecord extends OutcomeRecord {
   readonly schedule: string;
   readonly at: Time;
+  /** The id of the deployment that has asked for the repair. Absent for drift. */
+  readonly deployment?: string;
 }
 
 /** The results of all schedules on one member. */
@@ -133,6 +135,8 @@ export interface StatusRecord {
 export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly at: Time;
   readonly node: string;
+  /** The id of the deployment that has asked for the repair. Absent for drift. */
+  readonly deployment?: string;
   /**
    * The kind of event. An event about a check is `change`, `flapping`, `held` (its repair is blocked) or
    * `repair`. An event about a member is `member`. With `-timeline` there are three more: `edit` is a change
@@ -306,8 +310,12 @@ function checkRecord({ schedule, result, state, finding }: StatusResult): CheckS
   };
 }
 
-function repairRecord({ atMs, schedule, result }: Repair): RepairRecord {
-  return { at: isoTime(atMs), ...scheduledRecord(schedule, result) };
+function repairRecord({ atMs, schedule, result, deployment }: Repair): RepairRecord {
+  return {
+    at: isoTime(atMs),
+    ...scheduledRecord(schedule, result),
+    ...deployment && { deployment },
+  };
 }
 
 function silenceEditRecord({ fromMs, untilMs, ...words }: SilenceEdit): SilenceEditRecord {
@@ -350,9 +358,11 @@ function eventRecord(event: TimelineEvent): HistoryEventRecord {
     const work = { file: sender?.file, status, repaired, causes };
     return { ...head, ...subject, ...work, interruption, author, signer };
   }
-  return event.type === "member"
-    ? { ...head, change: event.change, seen_by: event.seenBy }
-    : { ...head, ...scheduledRecord(event.schedule, event.result) };
+  return event.type === "member" ? { ...head, change: event.change, seen_by: event.seenBy } : {
+    ...head,
+    ...scheduledRecord(event.schedule, event.result),
+    ...event.deployment && { deployment: event.deployment },
+  };
 }
 
 function scheduledRecord(schedule: string, result: CheckResult): Omit<RepairRecord, "at"> {

@@ -271,6 +271,8 @@ export interface SenderRecord {
   readonly token?: string;
   /** The names of the check files of `gcheck check`, without their folders. */
   readonly file?: string;
+  /** True if the batch is one of the dry runs of `plan` or `deploy`. */
+  readonly plan?: boolean;
 }
 
 /** The state of a batch as a whole. */

@@ -36,7 +36,7 @@ export interface PlannedScheduleRecord {
   readonly differences: readonly DifferenceRecord[];
   /** The members that the schedule targets. */
   readonly targeted: readonly string[];
-  /** Empty for jobs and cron schedules. */
+  /** Empty for cron schedules. A job has only steps of the kind `unknown`. */
   readonly steps: readonly PlanStepRecord[];
   readonly left_behind: readonly LeftBehindRecord[];
   /** The targeted members that are down, or have not answered. */

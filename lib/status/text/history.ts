@@ -229,7 +229,12 @@ function cellsOf(event: TimelineEvent, { terminal, ...whole }: CellLayout): Cell
   const style = type === "flapping" ? "yellow" : isSuccess(result.outcome) ? "green" : "red";
   return [
     { text: printableCell(`${schedule}/${result.check}`, whole) },
-    { text: eventText(type, result, terminal), style },
+    {
+      text: event.deployment && result.outcome.status === "repaired"
+        ? "deployed"
+        : eventText(type, result, terminal),
+      style,
+    },
     { text: printableCell(reasonText(result), whole) },
     { text: printableCell(actionText(result, terminal), whole) },
   ];

@@ -7,6 +7,7 @@
  *    nothing else is. An abort needs no client, and does not override `apply`.
  * 4. A good change is deployed, and each member applies it in the order of the file.
  * 5. Every command ends, and after ten seconds it says what it waits for.
+ * 6. A deploy does what its plan says, and nothing else (`plan_checker.ts`).
  * @module
  */
 import { enforce, type Files, listFiles } from "./fleet.ts";
@@ -18,6 +19,7 @@ import {
   type Snapshot,
   type Trace,
 } from "./trace.ts";
+import { checkPlan } from "./plan_checker.ts";
 
 /** Ten seconds, and the time of one poll. */
 const SILENT_MS = 11_000;
@@ -27,7 +29,7 @@ const INTERRUPTED = 130;
 
 /** A broken assertion. */
 export interface Violation {
-  readonly assertion: 1 | 2 | 3 | 4 | 5;
+  readonly assertion: 1 | 2 | 3 | 4 | 5 | 6;
   /** What is wrong, in words that are the same for all stories. */
   readonly rule: string;
   readonly detail: string;
@@ -42,6 +44,7 @@ export function checkTrace(trace: Trace): Violation[] {
       ...checkWaits(command),
     ]),
     ...checkStarts(trace),
+    ...checkPlan(trace),
     ...trace.unattended ? checkUnattended(trace, trace.unattended) : [],
     ...trace.after ? checkEnd(trace, trace.after) : [],
   ];

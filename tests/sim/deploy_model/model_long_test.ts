@@ -38,7 +38,7 @@ const ROUNDS: Record<string, Partial<Round>> = {
   },
   "a member joins after the migration": {
     edits: ["migration"],
-    disturbances: [{ kind: "new member", at: "entry", skips: 1, afterMs: 400 }],
+    disturbances: [{ kind: "new member", at: "entry", skips: 0, afterMs: 700 }],
   },
   "a colleague deploys too": {
     edits: ["release"],

@@ -136,7 +136,7 @@ function drawDisturbance(random: SeededRandom, kind: Disturbance["kind"]): Distu
   return {
     kind,
     at,
-    skips: random.below({ before: 1, entry: random.pick([4, 10]), restart: 3 }[at]),
+    skips: random.below({ before: 1, entry: random.pick([6, 18]), restart: 3 }[at]),
     afterMs: at === "before" ? 0 : random.below(random.pick([15, 400, 5_000])),
     isElsewhere: random.chance(0.3),
     forMs: random.pick([3_000, 25_000, undefined]),

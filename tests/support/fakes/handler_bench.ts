@@ -180,6 +180,7 @@ export class HandlerBench {
     this.handler = new RequestHandler({
       ...BARE_NODE,
       deployments: {
+        describe: () => [],
         list: () => [],
         find: () => undefined,
         ask: () => Promise.resolve([]),

@@ -115,7 +115,10 @@ export function testPackageRepair(
     await assertRole(host, agent("3"), "would install agent 3-1", ["-dry-run"]);
     await assertRole(host, agent("3"), "repaired: installed agent 3-1");
     await assertRole(host, { ...agent("3"), runtime: named("runtime") }, "pass");
-    await assertRole(host, agent("2"), /^refused: 2-1 would be a downgrade/);
+    await assertRole(host, agent("2"), /^refused: 2-1 would be a downgrade.*allow_downgrade/);
+    const older = { agent: { ...agent("2").agent, allow_downgrade: true } };
+    await assertRole(host, older, "repaired: downgraded agent from 3-1 to 2-1");
+    await assertRole(host, agent("3"), "repaired: upgraded agent from 2-1 to 3-1");
     for (
       const [source, message] of [["/agent2", 'is the package "agent 2-1"; expected "agent 3"'], [
         "/bin/sh",
@@ -141,6 +144,11 @@ export function testPackageRepair(
       future: "refused: no repository offers app >=5, only 1-1",
       older: /^refused: 2-1 would be a downgrade/,
     });
+    await assertRole(
+      host,
+      { older: named("old", { version: "2", allow_downgrade: true }) },
+      /^repaired: downgraded old from .* to 2-1/,
+    );
 
     if (tool !== "apt-get") {
       // It is killed when rpm has taken its lock.

@@ -111,7 +111,8 @@ export const REQUESTS: {
     value: { salt: NONCE, value: "hunter2" },
     waitMs: 5,
   }],
-  open_deployments: [{ type: "open_deployments" }],
+  open_deployments: [{ type: "open_deployments", all: true }],
+  deployments: [{ type: "deployments", id: "d1" }],
   renew_deployment: [{ type: "renew_deployment", id: "d1", isReleased: false }],
   deployment_reports: [{
     type: "deployment_reports",
@@ -318,6 +319,22 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
     },
   }],
   deployment: [{ type: "deployment", view: DEPLOYMENT_SAMPLES.view }],
+  deployment_record: [{
+    type: "deployment_record",
+    record: {
+      id: "d1",
+      started_at: "2026-01-01T00:00:00.000Z",
+      source: "fleet.yaml",
+      outcome: "deployed",
+      schedules: [{
+        schedule: "app",
+        change: "added",
+        state: "deployed",
+        stages: [{ count: 1, nodes: ["a"] }],
+        diff: ["+a"],
+      }],
+    },
+  }],
   deployment_report: [{ type: "deployment_report", answer: DEPLOYMENT_SAMPLES.answer }],
   secret_compared: [{ type: "secret_compared" }, { type: "secret_compared", isSame: true }],
   settled: [{ type: "settled" }],

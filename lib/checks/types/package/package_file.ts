@@ -36,8 +36,7 @@ export function findFileConflict(fields: FieldValues): Required<FieldProblem> | 
   if (typeof name !== "string" || name.includes(":")) {
     return { field, message: "needs the one name of its package, without an architecture" };
   }
-  const isExact = typeof version === "string" && !/^[\s<>!=]|,/.test(version);
-  return isExact
+  return isExactVersion(version)
     ? undefined
     : { field, message: 'needs its exact version, such as version: "1.2.3"' };
 }
@@ -86,4 +85,9 @@ export function planPackageFile(
     script: { name: "packages", text: PACKAGE_SCRIPT },
     command: ["install", `--file=${path}`, `${name}=${version}`, ...options],
   }];
+}
+
+/** Whether the field `version` names one version, and no range. */
+export function isExactVersion(version: unknown): boolean {
+  return typeof version === "string" && !/^[\s<>!=]|,/.test(version);
 }

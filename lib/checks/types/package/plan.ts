@@ -83,17 +83,17 @@ export interface SeenPackages {
 
 /** What happens to one name. */
 interface PackageStep {
-  readonly verb: "install" | "upgrade" | "finish" | "mark" | "remove" | "purge";
+  readonly verb: "install" | "upgrade" | "downgrade" | "finish" | "mark" | "remove" | "purge";
   /** The text after the verb. Once the repair has run, `doneObject` is used instead if it is set. */
   readonly object: string;
   readonly doneObject?: string;
   readonly operands: readonly string[];
 }
 
-/** The repair of `package`. It never installs an older version. */
+/** The repair of `package`. It installs an older version only with `allow_downgrade`. */
 export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
   defaults: { action_timeout: "1h" },
-  ownFields: ["recommends", "source", "content"],
+  ownFields: ["allow_downgrade", "recommends", "source", "content"],
   detach: "allowed",
   usesPackageManager: true,
   renewsLists: ({ latest }) => latest === true,
@@ -181,12 +181,17 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
     // An outdated package index may name a file that the repository no longer has.
     const needsNewLists = !hasNewLists && packages.some(({ choice }) => choice);
     const notInLists = unknown.length > 0 && { notInLists: { refusal } };
-    const without = unwanted.map((each) => `--without=${each}`);
-    const plan = planOf(["install", ...options], steps, without);
+    const rules = [
+      ...unwanted.map((each) => `--without=${each}`),
+      ...packages.flatMap(({ choice }) =>
+        choice?.isDowngrade ? `--downgrade=${choice.chosen!.name}` : []
+      ),
+    ];
+    const plan = planOf(["install", ...options], steps, rules);
     if (seen.file === undefined) return { ...plan, needsNewLists, ...notInLists };
     const { words, done } = plan.operations[0]!;
     const marks = packages.flatMap(planMark).flatMap(({ operands }) => operands);
-    const call = { words, done, options: [...options, ...marks, ...without] };
+    const call = { words, done, options: [...options, ...marks, ...rules] };
     return { operations: planPackageFile(fields, seen.file, call), needsNewLists };
   },
 };
@@ -280,14 +285,18 @@ function planInstallation(
     const object = `${describeWanted(name, fields)} (not in the current package index)`;
     return [{ verb: "install", object, operands: [name] }];
   }
-  if (isDowngrade) {
+  if (isDowngrade && fields.allow_downgrade !== true) {
     throw new RepairRefusal(
-      `${chosen.version} would be a downgrade of ${name}, which a repair never makes`,
+      `${chosen.version} would be a downgrade of ${name}; if that is intended, give an exact version and "allow_downgrade: true"`,
     );
   }
   if (present !== undefined) {
     const object = `${name} from ${present.version} to ${chosen.version}`;
-    return [{ verb: "upgrade", object, operands: operands(chosen, true) }];
+    return [{
+      verb: isDowngrade ? "downgrade" : "upgrade",
+      object,
+      operands: operands(chosen, true),
+    }];
   }
   // Without a version, dnf and zypper choose by the priorities of their repositories.
   const isExact = hasVersion || chosen.isCandidate === true;

@@ -29,7 +29,7 @@ import { VERSION, type WantedVersion, withVersion } from "../../probes/wanted_ve
 import { sameField, shownValue, withCompared } from "../../fields/same.ts";
 import { SOURCE } from "../../fields/url_source.ts";
 import { INPUT } from "../../probes/command_input.ts";
-import { findFileConflict, withPackage } from "./package_file.ts";
+import { findFileConflict, isExactVersion, withPackage } from "./package_file.ts";
 import { PACKAGE_REPAIR } from "./plan.ts";
 
 /** The definition of `package`. */
@@ -80,6 +80,11 @@ export const PACKAGE: CheckType = defineCheckType({
         "rpm, the repair deletes the `.rpmsave` files of the packages that it removes.",
       default: false,
     }),
+    allow_downgrade: optional(
+      BOOLEAN,
+      "If true, the repair installs an exact `version` even if a newer one is installed. " +
+        "Default: false.",
+    ),
     recommends: optional(
       BOOLEAN,
       "Whether the repair also installs recommended packages. Default: as the package " +
@@ -109,6 +114,7 @@ export const PACKAGE: CheckType = defineCheckType({
     "0.5.0": ["same", "repair"],
     "0.6.0": ["latest", "manual", "purge", "recommends"],
     "0.7.0": ["source", "content"],
+    "0.8.0": ["allow_downgrade"],
   },
   readsFiles: () => false,
   needsProcesses: true,
@@ -145,6 +151,12 @@ export const PACKAGE: CheckType = defineCheckType({
     const other = absent === true ? "absent" : (version ?? versions) !== undefined && "a version";
     if (latest === true && other) {
       return { field: "latest", message: `cannot be given with ${other}; remove one of them` };
+    }
+    if (fields.allow_downgrade === true && (absent === true || !isExactVersion(version))) {
+      return {
+        field: "allow_downgrade",
+        message: 'needs an exact version to install, such as version: "1.2.3"',
+      };
     }
     if (purge !== true || absent !== undefined) return findFileConflict(fields);
     return { field: "purge", message: "needs absent: true" };

@@ -17,6 +17,7 @@ import { requireKnownNames } from "../members/list_members.ts";
 import { showBatch, untilRolloutEnds } from "./show_batch.ts";
 import { printable } from "../../../base/printable.ts";
 import { sendAhead } from "../send_ahead.ts";
+import { isPlanStep } from "../../../status/records/plan_steps.ts";
 
 /** Lists batches, or shows the one whose id begins with the argument. Returns the exit code. */
 export async function results(context: CommandContext): Promise<number> {
@@ -50,7 +51,12 @@ export async function results(context: CommandContext): Promise<number> {
 export function batchesOutput(batches: readonly BatchInfo[], nowMs: number): Output {
   const lines = batches.map(batchRecord);
   return {
-    text: (options) => batchesText(batches, nowMs, options),
+    text: (options) =>
+      batchesText(
+        batches.filter((_, at) => options.verbose || !isPlanStep(lines[at]!)),
+        nowMs,
+        options,
+      ),
     document: { batches: lines },
     lines,
   };

@@ -49,7 +49,7 @@ export async function runOn(
     body: encodeBody(body),
     target: { nodes },
     expiresInMs: EXPIRES_MS,
-    sender: { user: context.user() },
+    sender: { user: context.user(), ...body.type === "dry_run" && { plan: true } },
   } as const;
   const limitMs = runLimitMs(checks);
   await follow(

@@ -5,7 +5,7 @@
  * @module
  */
 import { roleRefusal } from "../../../access/caller.ts";
-import { EXIT_STATUS, UnreachableError } from "../../../base/errors.ts";
+import { EXIT_STATUS, UnreachableError, UsageError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
 import type { DeployedScheduleRecord, DeployRecord } from "../../../status/records/plan_records.ts";
 import { printOutput } from "../../output.ts";
@@ -22,9 +22,7 @@ import {
   previewFile,
   requireStages,
 } from "./file_comparison.ts";
-import { planRecord, planText } from "./plan_output.ts";
-import type { SchedulePreview } from "./preview.ts";
-import { findRefusal } from "./refusals.ts";
+import { planRecord } from "./plan_output.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import { requireOfAll } from "../guard.ts";
 import { FileDeployment, needsClientRollback } from "./mixed_cluster/file_deployment.ts";
@@ -33,6 +31,8 @@ import { awaitOtherClients, endUnfinished } from "./other_deployments.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
 import { EndedElsewhere, Overtaken, readOpenDeployments } from "./session.ts";
 import { DeploymentCollision, DeployTransaction } from "./transaction.ts";
+import { agreeOnPlan } from "./approval.ts";
+import { recordOrigins } from "../schedules/origins.ts";
 
 /** Two clients that have begun at once try again within this time. */
 const COLLISION_MS = 5_000;
@@ -48,11 +48,18 @@ const EXIT_STATUSES: Readonly<Record<DeployRecord["result"], number>> = {
 export async function planDeploy(context: CommandContext): Promise<PlannedChange> {
   const compared = await compareFile(context);
   if (compared === undefined) return planNothing(invalidChecks(context));
+  return planCompared(context, compared);
+}
+
+/** Plans to deploy what was compared. Raises `UsageError`. */
+export function planCompared(context: CommandContext, compared: FileComparison): PlannedChange {
   requireStages(compared);
   checkIgnored(context, compared);
-  const { ignored, judgesAll } = context.settings;
-  if (ignored || judgesAll) {
-    requireOfAll(compared.facts.members, "deployments", ignored ? "-ignore" : "-judge-all");
+  const { ignored, judgesAll, confirmsCanary } = context.settings;
+  const flag = ignored ? "-ignore" : judgesAll ? "-judge-all" : confirmsCanary && "-confirm-canary";
+  if (flag) requireOfAll(compared.facts.members, "deployments", flag);
+  if (confirmsCanary && !context.interactive) {
+    throw new UsageError("flag -confirm-canary needs a terminal: in a script, use -stage-delay");
   }
   return { needs: "admin", send: () => deploy(context, compared) };
 }
@@ -75,10 +82,8 @@ async function deploy(context: CommandContext, first: FileComparison): Promise<n
 }
 
 async function planAndRun(context: CommandContext, shown: FileComparison): Promise<DeployRecord> {
-  const previews = await previewFile(context, shown);
+  const { previews, isApproved } = await agreeOnPlan(context, shown);
   const plan = planRecord(shown, previews);
-  const asks = context.interactive && !context.settings.isConfirmed && !plan.empty;
-  const isApproved = await approve(context, shown, previews, { asks });
   const ended = isApproved ? await endLeftovers(context, shown) : [];
   const compared = ended.length > 0 ? await compareAgain(context, shown) : shown;
   const deployment = new (needsClientRollback(compared) ? FileDeployment : DeployTransaction)(
@@ -86,7 +91,7 @@ async function planAndRun(context: CommandContext, shown: FileComparison): Promi
     compared,
     compared === shown ? previews : await previewFile(context, compared),
   );
-  const result = isApproved ? await carryOut(context, deployment, { isStale: asks }) : "refused";
+  const result = isApproved ? await carryOut(context, deployment) : "refused";
   const schedules = plan.schedules.map(({ schedule }) => {
     const [own, earlier] = [deployment.records, ended].map((all) =>
       all.find((each) => each.schedule === schedule)
@@ -94,30 +99,15 @@ async function planAndRun(context: CommandContext, shown: FileComparison): Promi
     const isIdle = own === undefined || own.result === "unchanged";
     return earlier && isIdle ? { ...earlier, left_out: own?.left_out ?? [] } : own!;
   });
+  const plans = compared.edits.map((it) => it.plan).filter(({ name }) =>
+    schedules.some((it) => it.schedule === name && ["deployed", "unchanged"].includes(it.result))
+  );
+  await recordOrigins(context, compared.file, {
+    plans,
+    cluster: compared.facts,
+    signer: compared.signer,
+  });
   return { result, plan, schedules, ...compared.secrets && { secrets: compared.secrets.records } };
-}
-
-/** Shows the plan. Resolves with whether it may be deployed. */
-async function approve(
-  context: CommandContext,
-  compared: FileComparison,
-  previews: readonly SchedulePreview[],
-  { asks }: { readonly asks: boolean },
-): Promise<boolean> {
-  const { output, forces } = context.settings;
-  if (output === "text") context.print(planText(compared, previews, context));
-  else if (asks) context.printError(planText(compared, previews, context));
-  const objection = forces ? undefined : findRefusal(previews, compared.facts.members);
-  if (objection !== undefined) {
-    context.printError(
-      `gcheck: ${printable(objection)}, so nothing was sent: correct it, or give -force\n`,
-    );
-    return false;
-  }
-  if (!asks || await context.confirm!("Deploy this plan?")) return true;
-  if (context.interrupted.aborted) throw new Interrupted("interrupted; nothing was sent");
-  context.printError("gcheck: nothing was sent\n");
-  return false;
 }
 
 /**
@@ -150,10 +140,9 @@ async function endLeftovers(
 async function carryOut(
   context: CommandContext,
   deployment: DeployTransaction | FileDeployment,
-  options: { readonly isStale: boolean },
 ): Promise<DeployRecord["result"]> {
   try {
-    return await deployment.run(options);
+    return await deployment.run();
   } catch (error) {
     if (error instanceof Overtaken || error instanceof EndedElsewhere) {
       context.printError(`gcheck: ${printable(error.message)}\n`);

@@ -11,6 +11,8 @@ import { describeState, linesText, listNames } from "./plan_output.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { RedrawnLines } from "../../redrawn_lines.ts";
 import type { CommandContext } from "../context.ts";
+import { findProgress, type MemberAnswer } from "../../../deployments/report.ts";
+import { KEPT_DAYS } from "../../../checks/repairs/archive.ts";
 
 /** The line for a schedule that has not failed; undefined if it is unchanged. */
 export function describeResult(
@@ -80,7 +82,7 @@ export function endText({ result, plan, schedules }: DeployRecord, options: Text
         ? `schedule ${schedule} does not repair: ${describeState(schedule, state)}`
         : []
     ),
-    ...leftOut.length > 0
+    ...leftOut.length > 0 && (result !== "failed" || select("deployed").length > 0)
       ? [
         `down or silenced: ${listNames(leftOut, options)}; they get the changes when they are back`,
       ]
@@ -132,4 +134,22 @@ export function showProgress(
   const line = new RedrawnLines({ live, timers, columns, write, lines });
   line.start();
   return { above: (print) => line.above(print), [Symbol.dispose]: () => line.stop() };
+}
+
+/** Says where the members of a stage have saved the files that nothing had managed before. */
+export function printOriginals(
+  context: CommandContext,
+  schedule: string,
+  members: readonly MemberAnswer[],
+): void {
+  for (const member of members) {
+    const { folder, first, count = 0 } = findProgress(member, schedule)?.originals ?? {};
+    const what = count > 1 ? `originals of ${first} and ${count - 1} more` : `original of ${first}`;
+    if (count > 0) {
+      printProgress(
+        context,
+        `  ${member.node} keeps the ${what} for ${KEPT_DAYS} days, below ${folder}`,
+      );
+    }
+  }
 }

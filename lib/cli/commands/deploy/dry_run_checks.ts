@@ -11,8 +11,8 @@ import { mayUseSecret, namesSecret } from "../../../checks/secrets/named.ts";
 import { encodeBody } from "../../../model/body.ts";
 import { type Check, listReferencedNames } from "../../../model/check.ts";
 import { listContents } from "../../../model/content.ts";
-import { hasFileContent } from "../../managed_files.ts";
 import { renameCheck, withSecretContent } from "../../../checks/rewrites.ts";
+import { hasFileContent } from "../../../schedules/file_difference.ts";
 
 /** Stands in for content with a new secret value. No file has this content, so the check reports a change. */
 const UNSENT_CONTENT = "gcheck plan: the value of a secret that is not sent yet\n";

@@ -5,7 +5,7 @@
  */
 import { UsageError } from "../../../base/errors.ts";
 import type { Participant } from "../../../deployments/next.ts";
-import { keepsSecret, listRolledBack } from "../../../deployments/record.ts";
+import { CAUSE_MAX_BYTES, keepsSecret, listRolledBack } from "../../../deployments/record.ts";
 import { findProgress } from "../../../deployments/report.ts";
 import { encodeDefinition } from "../../../schedules/definition.ts";
 import { runsAtOnce } from "../../../schedules/timing.ts";
@@ -18,6 +18,8 @@ import { endStagedSecret } from "../secrets/value_sender.ts";
 import { printProgress } from "./deploy_output.ts";
 import { assignPart, awaitEach } from "./member_poll.ts";
 import type { DeploymentSession } from "./session.ts";
+import { truncateUtf8 } from "../../../base/utf8.ts";
+import { warn } from "../../safety_checks.ts";
 
 /** The most paths in one line. */
 const PATHS_MAX = 10;
@@ -42,7 +44,11 @@ export async function abortDeployment(
   const { deployment } = await session.read();
   const rolledBack = listRolledBack(deployment, from);
   const staged = await readStaged(session, rolledBack.filter((name) => !known.has(name)));
-  await session.write({ state: "aborted", cause: deployment.cause ?? cause, rolledBack });
+  await session.write({
+    state: "aborted",
+    cause: truncateUtf8(deployment.cause ?? cause, CAUSE_MAX_BYTES).text,
+    rolledBack,
+  });
   const recoveries = new Map(known);
   for (const stored of staged) recoveries.set(stored.name, await awaitRollback(session, stored));
   return recoveries;
@@ -146,6 +152,11 @@ async function awaitRollback(
     const more = paths.length > PATHS_MAX ? " and more" : "";
     if (all.length > 0) {
       printProgress(context, `  ${verb} ${paths.slice(0, PATHS_MAX).join(", ")}${more}`);
+    }
+  }
+  for (const member of members) {
+    for (const text of findProgress(member, schedule)?.rollback?.edited ?? []) {
+      warn(context, `on ${member.node}, ${text}`);
     }
   }
   return {

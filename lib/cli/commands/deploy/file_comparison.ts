@@ -21,6 +21,8 @@ import { apiOf } from "../daemon_replies.ts";
 import { requireRoom } from "../schedules/schedule_size.ts";
 import { withStage } from "../schedules/schedule_rollout.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
+import { requireSharers, selectPart } from "./part_of_file.ts";
+import { listMistakes } from "../schedules/origins.ts";
 
 /** A file, compared with the definitions of a cluster. */
 export interface FileComparison extends Pick<FleetChange, "secrets" | "signer" | "unlisted"> {
@@ -37,7 +39,8 @@ export interface FileComparison extends Pick<FleetChange, "secrets" | "signer" |
  */
 export async function compareFile(context: CommandContext): Promise<FileComparison | undefined> {
   const read = await readWanted(context);
-  return read && await compare(context, read);
+  return read &&
+    await compareInput(context, { ...read, file: selectPart(read.file, context.settings) });
 }
 
 /** Compares the same file with the cluster as it is now. Raises `UsageError`. */
@@ -46,16 +49,18 @@ export async function compareAgain(
   { file }: FileComparison,
 ): Promise<FileComparison> {
   const names = file.wanted.map(({ draft }) => draft.name);
-  return await compare(context, { file, ...await readState(context, names) });
+  return await compareInput(context, { file, ...await readState(context, names) });
 }
 
-async function compare(
+/** Compares schedules with the cluster. Raises `UsageError`. */
+export async function compareInput(
   context: CommandContext,
   { file, cluster, caller, silences }: DeployInput,
 ): Promise<FileComparison> {
   const { steps, secrets, signer, unlisted } = await compareFleet(context, file, cluster, {
     isDeployed: true,
   });
+  requireSharers(file, secrets?.planned ?? []);
   const drafts = new Map(file.wanted.map(({ draft }) => [draft.name, draft]));
   const access = caller.role === "admin" || caller.role === "check" ? caller.role : "view";
   return {
@@ -114,4 +119,12 @@ export function requireStages({ edits, facts }: FileComparison): void {
     const stage = { definition: plan.next.present!, nodes: plan.change.runsOn ?? [] };
     requireRoom(plan.name, withStage(plan, stage), facts.members);
   }
+}
+
+/** Warns of what the operator has probably not intended. */
+export function warnOfMistakes(
+  context: CommandContext,
+  { file, edits, facts }: FileComparison,
+): void {
+  for (const each of listMistakes(file, edits.map(({ plan }) => plan), facts)) warn(context, each);
 }

@@ -17,6 +17,7 @@ import type { Plan } from "../schedules/schedule_plan.ts";
 import { selectMembers } from "../secrets/secret_plan.ts";
 import type { FileComparison } from "./file_comparison.ts";
 import { isSilenced } from "./steps.ts";
+import { findKey } from "./stored_versions.ts";
 
 /** The most unchanged members that run the checks of one schedule for the judge. */
 const OBSERVERS_MAX = 3;
@@ -56,12 +57,16 @@ export function makeDeployment(
     id: newBatchId({ wallMs: author.atMs, random }),
     number: (known[0]?.deployment.number ?? 0) + 1,
     author: { ...author, token: compared.caller.token },
-    source: argument,
-    steps: plans.map(({ name, current, versions: { present: old }, next: { present } }) => ({
+    source: compared.file.rollback ?? argument,
+    commit: compared.file.origin?.commit,
+    isRollback: compared.file.rollback !== undefined,
+    steps: plans.map(({ name, current, versions: { present: old }, next: { present } }, index) => ({
       schedule: name,
       counter: current.entry?.counter ?? 0,
       from: old && digestVersion(old),
       to: present && digestVersion(present),
+      oldKey: old && findKey(plans[index]!, old),
+      newKey: present && findKey(plans[index]!, present),
       isChanged: present !== old,
       secrets: secrets.map((it) => it.name).filter((it) => present && mayUseSecret(present, it)),
     })),

@@ -5,7 +5,7 @@
  */
 import type { WrittenEntry } from "../../../api/entry_changes.ts";
 import { printable } from "../../../base/printable.ts";
-import { type Deployment, findStepIndex } from "../../../deployments/record.ts";
+import { type Deployment, findStepIndex, shortenId } from "../../../deployments/record.ts";
 import type { DeploymentView } from "../../../deployments/report.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import type { Signer } from "../../signed_submission.ts";
@@ -71,6 +71,11 @@ export async function endUnfinished(
   },
 ): Promise<EndedDeployment> {
   await using session = new DeploymentSession(context, signer, deployment);
+  session.announce(
+    `ending the unfinished deployment ${shortenId(deployment.id)}${
+      deployment.cause ? `, which was aborted: ${deployment.cause}` : ""
+    }`,
+  );
   const from = Math.min(...withdrawn.map((name) => findStepIndex(deployment, name)));
   const cause = `${context.user() ?? "an operator"} has rolled it back`;
   const recoveries = deployment.state === "committed" && withdrawn.length === 0

@@ -9,7 +9,13 @@ import { invalidChecks } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
 import { deriveContext } from "../derived_context.ts";
 import { type PlannedChange, planNothing } from "../planned_change.ts";
-import { compareFile, type FileComparison, previewFile, requireStages } from "./file_comparison.ts";
+import {
+  compareFile,
+  type FileComparison,
+  previewFile,
+  requireStages,
+  warnOfMistakes,
+} from "./file_comparison.ts";
 import { planRecord, planText } from "./plan_output.ts";
 import { warn } from "../../safety_checks.ts";
 import { findRefusal } from "./refusals.ts";
@@ -30,6 +36,7 @@ export async function planPlan(given: CommandContext): Promise<PlannedChange> {
         text: (options) => planText(compared, previews, options),
         document: record,
       });
+      warnOfMistakes(context, compared);
       warnOfRefusal(context, compared, previews);
       return findExitStatus(record, {
         isStrict: context.settings.strict,

@@ -3,7 +3,6 @@
  * @module
  */
 import { printable } from "../../../base/printable.ts";
-import { runsAtOnce } from "../../../schedules/timing.ts";
 import { describeNames, sortNames } from "../../../status/name_list.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import type {
@@ -21,6 +20,7 @@ import { listPurgedByOthers, listUnmanaged } from "./dropped_subjects.ts";
 import type { FileComparison } from "./file_comparison.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { isChange, type PlanStep } from "./steps.ts";
+import { timeText } from "../../../status/text/times.ts";
 
 /** The sign of a step, what follows the name of its check, and its color. */
 const MARKS: Readonly<Record<PlanStepRecord["kind"], readonly [string, string, Style]>> = {
@@ -39,6 +39,9 @@ const CHANGES: Readonly<Record<PlannedScheduleRecord["change"], string>> = {
   removed: "will be removed",
   rolled_back: "will end its interrupted roll-out",
 };
+
+/** The most lines of schedules that a terminal gets in full. */
+const TERMINAL_LINES = 200;
 
 const LINE_STYLES: Readonly<Record<string, Style>> = { "+": "green", "-": "red" };
 
@@ -106,12 +109,55 @@ export function planText(
     ],
   ];
   return linesText(secrets.flatMap((each) => describeSecret(each, options)), options) +
-    record.schedules.map((each, index) =>
-      scheduleText(each, previews[index]!, { ...options, isAsked })
-    )
-      .join("") +
+    schedulesText(record, previews, options) +
     linesText(notes, options) +
     `${paint(proseText(summarize(record), options), { style: "bold", color: options.color })}\n`;
+}
+
+/** On a terminal, a long plan first loses its diffs, and then its ordinary steps. */
+function schedulesText(
+  { schedules, members_asked: isAsked }: PlanRecord,
+  previews: readonly SchedulePreview[],
+  options: TextOptions,
+): string {
+  const render = (shorten: (record: PlannedScheduleRecord) => PlannedScheduleRecord) =>
+    schedules.map((each, at) => scheduleText(shorten(each), previews[at]!, { ...options, isAsked }))
+      .join("");
+  const isLong = (text: string) => text.split("\n").length > TERMINAL_LINES;
+  const whole = render((each) => each);
+  if (!options.terminal || options.verbose || !isLong(whole)) return whole;
+  const plain = render((each) => ({
+    ...each,
+    steps: each.steps.map(({ details: _, ...step }) => step),
+  }));
+  return `${
+    isLong(plain) ? render(countSteps) : plain
+  }the plan is long, so this is a summary: -v shows all of it\n`;
+}
+
+/** Replaces the steps of each kind by their number, if they are many. Those that cannot work all stay. */
+function countSteps(
+  { steps, differences, ...record }: PlannedScheduleRecord,
+): PlannedScheduleRecord {
+  const counted = Map.groupBy(steps, ({ kind }) => kind).entries().flatMap(([kind, same]) => {
+    const [first, ...others] = same.map(({ details: _, ...step }) => step);
+    if (kind === "impossible" || others.length < 3) return [first!, ...others];
+    const restarts = [...new Set(same.flatMap((step) => step.restarts))].join(", ");
+    const description = `and ${plural(others.length, "more step")}${
+      restarts && `, which restart ${restarts}`
+    }`;
+    return [{ ...first!, nodes: [...new Set(same.flatMap(({ nodes }) => nodes))], description }];
+  });
+  return { ...record, steps: [...counted], differences: differences.filter(({ check }) => !check) };
+}
+
+/** Lets the operator notice that a colleague has deployed since the checkout was updated. */
+function describeReplaced(
+  { plan: { current: { entry }, change: { change } } }: SchedulePreview,
+): string[] {
+  const { user = "another operator", atMs, comment } = entry?.author ?? {};
+  if (atMs === undefined || change !== "replaced" && change !== "removed") return [];
+  return [`  last changed by ${user} at ${timeText(atMs)}${comment ? `: ${comment}` : ""}`];
 }
 
 function describeSecret(
@@ -149,7 +195,7 @@ function scheduleText(
     ...unreached.length > 0 ? [`unreachable: ${names(unreached)}`] : [],
     ...silenced.length > 0 ? [`silenced: ${names(silenced)}`] : [],
     ...state ? [describeState(schedule, state)] : [],
-    ...change !== "unchanged" && draft && !runsAtOnce(draft)
+    ...change !== "unchanged" && draft?.timing.type === "cron"
       ? ["it is only stored now, and runs at its scheduled time"]
       : [],
   ];
@@ -161,6 +207,7 @@ function scheduleText(
   return `${
     paint(proseText(printable(head), options), { style: "bold", color: options.color })
   }\n` +
+    linesText(describeReplaced(preview), options) +
     differenceText(differences, options).replace(/^(?=.)/gm, "  ") +
     stepsText(steps, options) + linesText(notes.map((note) => `  ${note}`), options);
 }

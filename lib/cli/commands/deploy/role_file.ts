@@ -19,9 +19,9 @@ import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { deriveContext } from "../derived_context.ts";
 import { readIfFleet } from "../fleet_source.ts";
-import { type FleetFile, readFleetFile } from "../schedules/apply.ts";
-import { draftOf } from "../schedules/schedule_add.ts";
+import { type FleetFile, readFleetFile, readSchedule } from "../schedules/apply.ts";
 import { type ClusterFacts, readCluster, readStored } from "../schedules/schedule_plan.ts";
+import { locateArgument } from "../schedules/origins.ts";
 
 /** A file, and the state of the cluster for which it is meant. */
 export interface DeployInput {
@@ -70,9 +70,9 @@ export async function readWanted(
   const settings = { ...completeSettings(context.settings, existing), files: [path] };
   checkScheduleFlags(new Set(["file", ...listGivenFlags(settings)]));
   const own = deriveContext(context, { settings });
-  const draft = await draftOf(own, name);
-  const wanted = draft && [{ context: own, place: shownPath(path), draft }];
-  return wanted && { file: { wanted, listsAllSchedules: false }, ...state };
+  const wanted = await readSchedule(own, { name, place: shownPath(path) });
+  const origin = await locateArgument(context);
+  return wanted && { file: { wanted: [wanted], listsAllSchedules: false, origin }, ...state };
 }
 
 /**

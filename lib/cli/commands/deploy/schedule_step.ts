@@ -34,7 +34,7 @@ import {
 import { listRefusals, withStage } from "../schedules/schedule_rollout.ts";
 import { type MemberStage, runStages } from "../schedules/stage_loop.ts";
 import { findOldFailures, orderMembers } from "./canary.ts";
-import { printProgress, showProgress } from "./deploy_output.ts";
+import { printOriginals, printProgress, showProgress } from "./deploy_output.ts";
 import { DeploymentFailed, type DeploymentJudge, type JudgedStage } from "./judge.ts";
 import { listNames } from "./plan_output.ts";
 import { hasNewDefinition, withPlaceholders, withStagedMark } from "./planned_versions.ts";
@@ -42,6 +42,8 @@ import type { SchedulePreview } from "./preview.ts";
 import { type DeploymentSession, Overtaken } from "./session.ts";
 import { isChange, isSilenced } from "./steps.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
+import { Interrupted } from "../interrupted.ts";
+import { printable } from "../../../base/printable.ts";
 
 /** The pause between two inspections of a watched stage. */
 const WATCH_INTERVAL_MS = 10_000;
@@ -178,6 +180,7 @@ export class ScheduleStep {
     if (able.length === 0) return "untried";
     const title = isFirst && able.length === 1 ? "canary" : `stage ${number}`;
     running.session.announce(`${title} of ${name}: ${listNames(able, context)}`);
+    await running.session.noteStage(this.#index, able);
     for (const node of able) this.#reached.add(node);
     const runsBefore = await this.#start(running, able, isLast);
     const ends = isLast ? "step" : "stage";
@@ -195,13 +198,28 @@ export class ScheduleStep {
     const nodes = able.filter((node) => !untried.includes(node));
     if (nodes.length === 0) return "untried";
     for (const node of nodes) judge.changed.add(node);
+    printOriginals(context, name, members);
     await judge.inspect({ ...stage, nodes });
     const hasRestarted = members.some((member) => findProgress(member, name)?.hasRestarted);
     const { watchMs = isFirst && hasRestarted ? CANARY_WATCH_MS : 0 } = context.settings;
     if (watchMs > 0 && (isFirst || !isLast)) {
       await this.#watch(running, { ...stage, nodes }, watchMs);
     }
+    if (isFirst && context.settings.confirmsCanary) await this.#confirm(judge, { ...stage, nodes });
     return "passed";
+  }
+
+  async #confirm(judge: DeploymentJudge, stage: JudgedStage): Promise<void> {
+    const { context, name } = this.plan;
+    const question = `Schedule ${name} has passed on ${
+      printable(listNames(stage.nodes, context))
+    }. Continue? Otherwise it is rolled back.`;
+    // The canary may have failed while the question was waiting.
+    if (await context.confirm!(question)) return await judge.inspect(stage);
+    if (context.interrupted.aborted) throw new Interrupted();
+    const reason = "the operator has rejected it";
+    const failures = stage.nodes.map((node) => ({ node, reason, summary: reason }));
+    throw new DeploymentFailed({ failures, from: this.#index });
   }
 
   /** Makes members run the version. Resolves with their earlier runs, if those have the same entry. */

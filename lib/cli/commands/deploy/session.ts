@@ -3,7 +3,7 @@
  * @module
  */
 import { UnreachableError } from "../../../base/errors.ts";
-import { encodeMessage } from "../../../base/msgpack_codec.ts";
+import { encodeMessage, tryDecode } from "../../../base/msgpack_codec.ts";
 import {
   DEPLOYMENT,
   type Deployment,
@@ -24,6 +24,8 @@ const RENEW_MS = DEPLOYMENT_LEASE_MS / 5;
 const RETRY_MS = 1_000;
 /** How long a client that ends waits for the release of its lease. */
 const RELEASE_MS = 2_000;
+/** The record names this many stages of a schedule, and this many members of each. */
+const [STAGES_NOTED, NODES_NOTED] = [50, 10];
 
 /** Someone else has changed or paused a schedule, so its deployment neither continues nor rolls it back. */
 export class Overtaken extends Error {
@@ -49,8 +51,11 @@ export class EndedElsewhere extends Error {
 }
 
 /** The deployments that have a client or a stage, and the newest one, which comes first. */
-export async function readOpenDeployments(context: CommandContext): Promise<DeploymentView[]> {
-  const replies = await apiOf(context).replies({ type: "open_deployments" });
+export async function readOpenDeployments(
+  context: CommandContext,
+  { all = false } = {},
+): Promise<DeploymentView[]> {
+  const replies = await apiOf(context).replies({ type: "open_deployments", all });
   return replies.flatMap((reply) => reply.type === "deployment" ? [reply.view] : []);
 }
 
@@ -62,6 +67,11 @@ export async function writeDeployment(
 ): Promise<void> {
   const [key, value] = [deployment.id, encodeMessage(DEPLOYMENT, deployment)];
   const current = await apiOf(context).entry(DEPLOYMENTS, key);
+  const stored = current.entry?.value && tryDecode(DEPLOYMENT, current.entry.value);
+  const advances = deployment.state === "running" || deployment.state === "committed";
+  if (stored && advances && ![deployment.state, "running"].includes(stored.state)) {
+    throw new EndedElsewhere(stored);
+  }
   await writerOf(context, signer).write(current, {
     collection: DEPLOYMENTS,
     key,
@@ -115,9 +125,20 @@ export class DeploymentSession implements AsyncDisposable {
 
   /** Changes and stores the record. */
   async write(change: Partial<Deployment> = {}): Promise<void> {
-    const deployment = { ...this.#deployment, ...change };
+    const { endedAtMs = change.state && Math.floor(this.context.clock.wallMs()) } =
+      this.#deployment;
+    const deployment = { ...this.#deployment, ...change, endedAtMs };
     await writeDeployment(this.context, deployment, this.signer);
     this.#deployment = deployment;
+  }
+
+  /** Adds a stage to the record, for those who watch the deployment. */
+  async noteStage(index: number, nodes: readonly string[]): Promise<void> {
+    const { steps, state } = this.#deployment;
+    const { stages = [], ...step } = steps[index]!;
+    if (state === "aborted" || stages.length >= STAGES_NOTED) return;
+    const stage = { count: nodes.length, nodes: nodes.slice(0, NODES_NOTED) };
+    await this.write({ steps: steps.with(index, { ...step, stages: [...stages, stage] }) });
   }
 
   /** Reads the deployment as it is now. */

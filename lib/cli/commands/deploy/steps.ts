@@ -2,9 +2,9 @@
  * Turns the results of a dry run on one member into the steps of a plan.
  * @module
  */
-import { hiddenCheck } from "../../../checks/fields/private_fields.ts";
+import { checkForViewers, hiddenCheck } from "../../../checks/fields/private_fields.ts";
 import { findServiceTraits, listRestarted } from "../../../checks/repairs/restarts.ts";
-import { actionText } from "../../../checks/repairs/traits.ts";
+import { actionText, findRepair } from "../../../checks/repairs/traits.ts";
 import { findWaiting } from "../../../model/change_groups.ts";
 import { type Check, type CheckResult, isSettled } from "../../../model/check.ts";
 import { withoutMemberValues } from "../../../model/member_values.ts";
@@ -34,6 +34,8 @@ export interface MemberDryRun {
   readonly isAdmin: boolean;
   /** Whether an earlier schedule has a repair that was not planned. Such a repair might create anything. */
   readonly followsUnplanned: boolean;
+  /** Whether an earlier schedule changes the member. */
+  readonly followsChange?: boolean;
   /** Whether a check differs from the version that the member runs. */
   isNew(check: string): boolean;
 }
@@ -78,9 +80,17 @@ export function listSteps(run: MemberDryRun): PlanStep[] {
     const outcome = results.get(name)?.outcome;
     return outcome?.status !== "skipped" || !outcome.planned;
   };
+  const classes = new Map(checks.map((it) => [it.name, it.skip ? undefined : classify(it, run)]));
+  const following = findWaiting(
+    checks,
+    classes.keys().filter((it) => classes.get(it)?.kind === "change"),
+  );
   return checks.flatMap((check): PlanStep[] => {
     const subject = { node, schedule, check: check.name };
-    const found = check.skip ? undefined : classify(check, run);
+    const found = classes.get(check.name) ??
+      (following.has(check.name) || run.followsChange && run.isNew(check.name)
+        ? describePossible(check, run)
+        : undefined);
     if (found === undefined) return [];
     const introduced = run.isNew(check.name) || adapted.withNewSecret.has(check.name);
     const services = found.kind === "change" ? listRestarted(checks, check).filter(applies) : [];
@@ -132,6 +142,43 @@ function classify(
   if (status === "skipped") return repairs ? { kind: "unknown", description } : undefined;
   if (repairs) return { kind: status === "error" ? "impossible" : "change", description };
   return status === "warning" ? undefined : { kind: "failing", description };
+}
+
+/** A check that passes now may fail after the changes before it. Only a built-in repair can foresee that. */
+function describePossible(
+  check: Check,
+  { isAdmin }: MemberDryRun,
+): Pick<PlanStep, "kind" | "description"> | undefined {
+  if (check.skip || check.action === undefined || findRepair(check) !== undefined) return undefined;
+  return {
+    kind: "unknown",
+    description: `after the changes before it, it may run: ${showAction(check, isAdmin)}`,
+  };
+}
+
+/** The steps of a job with an interval, which starts at once on a member that has not run it lately. */
+export function listJobSteps(
+  checks: readonly Check[],
+  nodes: readonly string[],
+  isAdmin: boolean,
+): PlanStep[] {
+  return checks.filter(({ skip, action }) => !skip && action !== undefined).flatMap((check) => {
+    const description = `without a canary, it may run at once: ${showAction(check, isAdmin)}`;
+    return nodes.map((node) => ({
+      node,
+      check: check.name,
+      kind: "unknown",
+      description,
+      restarts: [],
+      introduced: true,
+    }));
+  });
+}
+
+function showAction(check: Check, isAdmin: boolean): string {
+  return withoutMemberValues(
+    actionText(isAdmin ? hiddenCheck(check) : checkForViewers(check)) ?? "",
+  );
 }
 
 function findDetails({ action }: CheckResult): Pick<PlanStep, "details"> {

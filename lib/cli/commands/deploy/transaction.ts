@@ -37,6 +37,7 @@ import {
   readOpenDeployments,
   writeDeployment,
 } from "./session.ts";
+import { storeVersions } from "./stored_versions.ts";
 
 /** How long the system has to recover after a rollback, for example until a load balancer has noticed. */
 const RECOVERY_MS = 15_000;
@@ -77,8 +78,8 @@ export class DeployTransaction {
     return this.#steps.findLast(({ state }) => state === "staged")?.plan.name;
   }
 
-  /** `isStale`: whether time has passed since the plan. Rejects with `DeploymentCollision` and `Overtaken`. */
-  async run({ isStale }: { readonly isStale: boolean }): Promise<Result> {
+  /** Rejects with `DeploymentCollision` and `Overtaken`. */
+  async run(): Promise<Result> {
     const [context, steps, { signer, secrets }] = [this.#context, this.#steps, this.#compared];
     if (!steps.some(hasWork) && secrets?.isUnchanged !== false) return await this.#resend();
     const changing = new Set(steps.flatMap(({ order }) => order));
@@ -87,11 +88,12 @@ export class DeployTransaction {
     await using session = new DeploymentSession(context, signer, deployment);
     const running = { session, steps, judge: new DeploymentJudge(session) };
     await this.#begin(session);
+    await storeVersions(session, plans);
     try {
       await this.#takeOver(running);
       await running.judge.prepare([...changing], { withObservers: changing.size > 0 });
       await secrets?.set();
-      if (!await this.#runSteps(running, isStale)) {
+      if (!await this.#runSteps(running)) {
         await this.#abort(running, { from: this.#turn, cause: "no member could test a schedule" });
         return "incomplete";
       }
@@ -149,12 +151,12 @@ export class DeployTransaction {
   }
 
   /** Resolves with false if it has stopped at a new version that no member could test. */
-  async #runSteps(running: RunningDeployment, isStale: boolean): Promise<boolean> {
+  async #runSteps(running: RunningDeployment): Promise<boolean> {
     const [context, steps, { session, judge }] = [this.#context, this.#steps, running];
-    let hasChanged = isStale || this.#compared.secrets?.isUnchanged === false;
+    let hasChanged = this.#compared.secrets?.isUnchanged === false;
     for (const [index, step] of steps.entries()) {
       this.#turn = index;
-      // Earlier changes, or the time since the plan, may affect what this step changes.
+      // Earlier changes may affect what this step changes.
       if (hasChanged && hasWork(step) && step.preview.results.size > 0) {
         const [edits, hasSecrets] = [[this.#compared.edits[index]!], false];
         step.preview =

@@ -10,13 +10,8 @@ import { SharedVariables } from "../../../language/variables/near_misses.ts";
 import { matchesPattern } from "../../../model/node_patterns.ts";
 import { SCHEDULES_MAX } from "../../../schedules/definition.ts";
 import type { ApplyRecord } from "../../../status/records/schedule_records.ts";
-import { parseFleetFile, parseFleetSecrets } from "../../fleet_file.ts";
-import {
-  fileDifferences,
-  hasFileContent,
-  listCoveringChecks,
-  sharedPathWarnings,
-} from "../../managed_files.ts";
+import { parseFleetFile, parseFleetName, parseFleetSecrets } from "../../fleet_file.ts";
+import { fileDifferences, listCoveringChecks, sharedPathWarnings } from "../../managed_files.ts";
 import { printOutput } from "../../output.ts";
 import {
   changeRecord,
@@ -26,10 +21,10 @@ import {
   type ScheduleChange,
 } from "../../schedule_output.ts";
 import { type Signer, signerOf } from "../../signed_submission.ts";
-import { warn } from "../../safety_checks.ts";
+import { askOrWarn, warn } from "../../safety_checks.ts";
 import { invalidChecks, printWarning } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
-import { checkScheduleGuard } from "../guard.ts";
+import { checkScheduleGuard, requireOfAll } from "../guard.ts";
 import {
   checkSameTags,
   checkTarget,
@@ -64,6 +59,15 @@ import {
 import { awaitCopies } from "./content_copies.ts";
 import { withFirstResults } from "./first_results.ts";
 import { folderDifferences } from "./folder_differences.ts";
+import {
+  type FileOrigin,
+  findRecordedOrigin,
+  listMistakes,
+  locateArgument,
+  recordOrigins,
+} from "./origins.ts";
+import type { GivenVariables } from "../../../language/files/load.ts";
+import { hasFileContent } from "../../../schedules/file_difference.ts";
 
 /** A schedule of a fleet file, with its checks. */
 export interface Wanted {
@@ -72,6 +76,7 @@ export interface Wanted {
   /** For messages. */
   readonly place: ValueSource;
   readonly draft: Draft;
+  readonly variables?: GivenVariables | undefined;
 }
 
 /** The change of one schedule; `members` get it in stages. */
@@ -88,6 +93,11 @@ export interface FleetFile {
   readonly secrets?: readonly FleetSecret[] | undefined;
   /** False if `-prune` must not remove the schedules that are missing from it, as for a role. */
   readonly listsAllSchedules: boolean;
+  readonly origin?: FileOrigin;
+  /** The schedules that `-only` has left out. */
+  readonly omitted?: readonly Wanted[] | undefined;
+  /** If the schedules are stored versions, and come from no file: the command that has chosen them. */
+  readonly rollback?: string;
 }
 
 /** How a cluster is to change for a fleet file. */
@@ -108,21 +118,42 @@ export async function readFleetFile(
   const { argument = "" } = context.settings;
   const wanted = await readFleet(context, argument, source);
   if (wanted === undefined) return undefined;
+  const fleet = await parseFleetName(shownPath(argument), source);
   const listed = await parseFleetSecrets(shownPath(argument), source, (it) => warn(context, it));
-  const secrets = listed && await readFleetSecrets(context, listed.secrets);
-  return { wanted, secrets, listsAllSchedules: !listed?.areAlone };
+  const secrets = listed && await readFleetSecrets(context, listed.secrets, fleet);
+  const origin = { ...await locateArgument(context), fleet };
+  return { wanted, secrets, origin, listsAllSchedules: !listed?.areAlone };
+}
+
+/** Reads the checks of one schedule. Errors are handled as in `draftOf`. */
+export async function readSchedule(
+  context: CommandContext,
+  { name, place }: { readonly name: string; readonly place: ValueSource },
+): Promise<Wanted | undefined> {
+  let variables: GivenVariables | undefined;
+  const onVariables = (given: GivenVariables) => void (variables = given);
+  const loadChecks: CommandContext["loadChecks"] = (options) =>
+    context.loadChecks({ ...options, onVariables });
+  const draft = await draftOf(deriveContext(context, { loadChecks }), name);
+  return draft && { context, place, draft, variables };
 }
 
 /** Compares a file with the cluster. If it `isDeployed`, `deploy` chooses the stages. Raises `UsageError`. */
 export async function compareFleet(
   context: CommandContext,
-  { wanted, secrets: values, listsAllSchedules }: FleetFile,
+  { wanted, secrets: values, listsAllSchedules, origin }: FleetFile,
   cluster: ClusterFacts,
   { isDeployed = false } = {},
 ): Promise<FleetChange> {
-  const prunes = context.settings.prunes && listsAllSchedules;
+  const fleet = origin?.fleet;
+  if (fleet !== undefined) requireOfAll(cluster.members, "deployments", "name");
+  const isOwn = ({ name }: { readonly name: string }) =>
+    listsAllSchedules &&
+    (fleet === undefined || findRecordedOrigin(cluster, name)?.fleet === fleet);
+  const isPruned = (schedule: { readonly name: string }) =>
+    context.settings.prunes && isOwn(schedule);
   const names = wanted.map(({ draft }) => draft.name);
-  const kept = prunes ? [] : cluster.schedules;
+  const kept = cluster.schedules.filter((each) => !isPruned(each));
   const schedules = [...wanted.map(({ draft }) => draft), ...kept];
   for (const { place, draft } of wanted) {
     withSource(place, () => checkScheduleGuard(draft, schedules, cluster.members));
@@ -133,14 +164,20 @@ export async function compareFleet(
   for (const { name } of cluster.schedules) {
     if (!names.includes(name)) unlisted.push(await readStored(context, name, cluster));
   }
-  const removals = prunes ? unlisted.map((stored) => planRemoval(context, stored)) : [];
-  const staying = prunes ? [] : unlisted;
+  const removals = unlisted.filter(isPruned).map((stored) => planRemoval(context, stored));
+  const staying = unlisted.filter((each) => !isPruned(each));
   const remaining = [
     ...plans.map(({ name, next }) => ({ name, ...next.present! })),
     ...staying.flatMap(({ name, versions: { present } }) => present ? { name, ...present } : []),
   ];
   const secrets = values &&
-    await planFleetSecrets(context, values, { ...cluster, signer, remaining, stages: isDeployed });
+    await planFleetSecrets(context, values, {
+      ...cluster,
+      signer,
+      remaining,
+      fleet,
+      stages: isDeployed,
+    });
   const writes = plans.map((plan) => secrets?.bind(plan) ?? plan).map((plan): FleetStep => {
     // Do not sign a trusted schedule again: several operators may apply one file, each with another trusted
     // key.
@@ -154,7 +191,7 @@ export async function compareFleet(
     return { ...step, plan: { ...step.plan, otherChecks, remaining } };
   });
   for (const warning of sharedPathWarnings(remaining, cluster.members)) warn(context, warning);
-  const others = listsAllSchedules ? staying.map(({ name }) => name) : [];
+  const others = staying.filter(isOwn).map(({ name }) => name);
   return { steps, secrets, signer, unlisted: others };
 }
 
@@ -170,6 +207,7 @@ export async function planApply(context: CommandContext): Promise<PlannedChange>
   if (showsFiles && steps.some(({ plan }) => plan.next.present && plan.current.hidden)) {
     throw new UsageError("flag -diff needs an admin token: leave it out");
   }
+  await askOrWarn(context, listMistakes(file, steps.map(({ plan }) => plan), cluster));
   const staged = steps.filter(({ members }) => members.length > 0);
   return {
     needs: dryRun ? undefined : "admin",
@@ -185,6 +223,12 @@ export async function planApply(context: CommandContext): Promise<PlannedChange>
       const changes = await sendSteps(context, steps, signer);
       // A schedule that was rolled back may still use the secrets, so prune them only after a success.
       if (!changes.some(({ failures }) => failures)) await secrets?.prune();
+      // Without a name, `apply` only keeps the origins of deployed schedules current.
+      const plans = steps.map(({ plan }) => plan).filter(({ name }, at) =>
+        !dryRun && changes[at] && !changes[at].failures &&
+        (file.origin?.fleet ?? findRecordedOrigin(cluster, name))
+      );
+      await recordOrigins(context, file, { plans, cluster, signer });
       await printNextRuns(context, changes);
       // Wait only after all are sent, since the checks of one schedule may need the repairs of a later one.
       await Promise.all(changes.map((change, index) => awaitCopies(steps[index]!.plan, change)));
@@ -414,8 +458,8 @@ export async function readFleet(
       settings: { ...context.settings, ...settings, rollout, watchMs },
       loadChecks: (options) => context.loadChecks({ ...options, sharedVariables }),
     });
-    const draft = await withSource(place, () => draftOf(own, name));
-    if (draft !== undefined) wanted.push({ context: own, place, draft });
+    const read = await withSource(place, () => readSchedule(own, { name, place }));
+    if (read !== undefined) wanted.push(read);
   }
   if (wanted.length < listed.length) return undefined;
   for (const each of sharedVariables.listWarnings()) printWarning(context, shownPath(path), each);

@@ -24,7 +24,7 @@ import {
   type ScheduleChange,
 } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
-import { mistypedCondition, refuseOrWarn, warn } from "../../safety_checks.ts";
+import { askOrWarn, mistypedCondition, refuseOrWarn, warn } from "../../safety_checks.ts";
 import { timeZoneWarning } from "../../time_zones.ts";
 import { invalidChecks, readChecks } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
@@ -38,6 +38,8 @@ import { awaitCopies } from "./content_copies.ts";
 import { withFirstResults } from "./first_results.ts";
 import { describeMissingReceiver } from "../../../status/receiver_model.ts";
 import { apiOf } from "../daemon_replies.ts";
+import type { Target } from "../../../model/target.ts";
+import { quoteWord } from "../../../base/quote.ts";
 
 /** Adds the schedule `name`. Returns the exit code. */
 export async function addSchedule(context: CommandContext, name: string): Promise<number> {
@@ -50,6 +52,7 @@ export async function addSchedule(context: CommandContext, name: string): Promis
   await reviewChecks(context, draft, facts.members);
   checkScheduleGuard(draft, facts.schedules, facts.members);
   const plan = withSignature(await planChange(context, draft, facts), signer);
+  await askOrWarn(context, describeSpread(draft, facts.versions.present?.target));
   const members = stagedMembers(plan, facts);
   await uploadContents(context, draft.checks);
   const change = await carryOut(plan, { members, signer });
@@ -59,6 +62,18 @@ export async function addSchedule(context: CommandContext, name: string): Promis
   await awaitCopies(plan, change);
   const awaited = await withFirstResults(plan, change);
   return context.settings.output === "text" ? changeStatus(awaited) : printChange(context, awaited);
+}
+
+/** The warning for a schedule that loses its target because the flags name none. */
+function describeSpread({ name, target }: Draft, { where, nodes }: Target = {}): string[] {
+  if ((target.where ?? target.nodes) || !(where ?? nodes)) return [];
+  const flags = [
+    where && `-target ${quoteWord(where)}`,
+    nodes && `-nodes ${quoteWord(nodes.join())}`,
+  ].filter(Boolean).join(" ");
+  return [
+    `schedule ${name} spreads to all members: repeat ${flags} to keep its target, or give -nodes '*'`,
+  ];
 }
 
 /** On a terminal, says when the written schedules run next, and whether their failures would alert nobody. */

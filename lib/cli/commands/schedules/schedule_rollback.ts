@@ -6,7 +6,11 @@
 import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import { supports } from "../../../base/features.ts";
 import { findVersion } from "../../../model/secret_versions.ts";
-import { decodeDefinition, hasNamedArbiters } from "../../../schedules/definition.ts";
+import {
+  decodeDefinition,
+  type Definition,
+  hasNamedArbiters,
+} from "../../../schedules/definition.ts";
 import { printChange } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";
@@ -55,7 +59,10 @@ export async function rollBack(context: CommandContext, name: string): Promise<n
     const isIncomplete = ended.recoveries.values().some(({ failures }) => failures.length > 0);
     return status || (isIncomplete ? EXIT_STATUS.failed : EXIT_STATUS.ok);
   }
-  await warnOfChangedSecrets(plan, facts);
+  const { present: definition } = plan.next;
+  if (definition && plan.change.change !== "unchanged") {
+    await warnOfChangedSecrets(context, { name, definition }, facts);
+  }
   const change = await carryOut(plan, { members, signer });
   if (change.failures) {
     warn(
@@ -70,11 +77,12 @@ export async function rollBack(context: CommandContext, name: string): Promise<n
  * Warns if a secret has changed. A rollback keeps secrets, so it may pair an old certificate with a new
  * key.
  */
-async function warnOfChangedSecrets(
-  { context, name, change, next: { present } }: Plan,
+export async function warnOfChangedSecrets(
+  context: CommandContext,
+  { name, definition: present }: { readonly name: string; readonly definition: Definition },
   { members }: ClusterFacts,
 ): Promise<void> {
-  if (change.change === "unchanged" || present?.secrets === undefined) return;
+  if (present.secrets === undefined) return;
   if (!members.some((member) => member.self && supports(member, "secrets"))) return;
   const names = present.secrets.map((each) => each.name);
   for (const { name: secret, version } of await readCurrentVersions(context, names)) {
@@ -95,7 +103,7 @@ function isStagedRollback({ versions: { stage, previous } }: Stored): boolean {
     .every(({ check, name }) => check === undefined && name === "arbiters");
 }
 
-/** Plans to restore the previous version. It keeps the current automatic voters: the old ones may be gone. */
+/** Plans to restore the previous version. */
 function restoring(context: CommandContext, facts: ClusterFacts & Stored): Plan {
   const { name, versions: { present, previous, previousNumber } } = facts;
   if (present === undefined) throw unknownSchedule(name, facts.schedules);
@@ -106,11 +114,7 @@ function restoring(context: CommandContext, facts: ClusterFacts & Stored): Plan 
     );
   }
   const definition = decodeDefinition(previous);
-  const arbiters = hasNamedArbiters(definition)
-    ? definition.brakes.arbiters
-    : hasNamedArbiters(present)
-    ? [AUTO]
-    : undefined;
+  const arbiters = chooseArbiters(definition, present);
   const settings = { ...context.settings, arbiters };
   const plan = planOf(
     { ...context, settings },
@@ -120,4 +124,13 @@ function restoring(context: CommandContext, facts: ClusterFacts & Stored): Plan 
   if (plan.change.change === "unchanged") return plan;
   const change = { ...plan.change, change: "rolled_back", restores: previousNumber } as const;
   return { ...plan, change, next: { ...plan.next, isRollback: true } };
+}
+
+/** The value of `-arbiters` for a restored version. Automatic voters stay, since the old ones may be gone. */
+export function chooseArbiters(
+  restored: Definition,
+  present: Definition,
+): readonly string[] | undefined {
+  if (hasNamedArbiters(restored)) return restored.brakes.arbiters;
+  return hasNamedArbiters(present) ? [AUTO] : undefined;
 }

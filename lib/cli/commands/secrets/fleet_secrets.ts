@@ -164,8 +164,10 @@ function listCompanions(
 export async function readFleetSecrets(
   context: CommandContext,
   listed: readonly ListedSecret[],
+  fleet?: string,
 ): Promise<FleetSecret[]> {
-  const { argument: fleetFile, dryRun } = context.settings;
+  const { argument, dryRun } = context.settings;
+  const fleetFile = fleet ?? argument;
   const secrets: FleetSecret[] = [];
   for (const { name, place, target, ...source } of listed) {
     const value = await withSource(place, () => readSource(context, source)).catch((error) => {
@@ -182,11 +184,13 @@ export async function readFleetSecrets(
 export async function planFleetSecrets(
   given: CommandContext,
   wanted: readonly FleetSecret[],
-  { members, signer, remaining, stages }: {
+  { members, signer, fleet, remaining, stages }: {
     members: readonly MemberInfo[];
     signer: Signer | undefined;
     /** Whether a changed value is only staged at first. */
     stages?: boolean;
+    /** The `name` of the file. `-prune` then removes only the secrets that came from that name. */
+    fleet?: string | undefined;
     /** The schedules that the cluster has afterwards. */
     remaining: readonly { readonly name: string; readonly checks: readonly Check[] }[];
   },
@@ -206,7 +210,8 @@ export async function planFleetSecrets(
   }
   // A removed value cannot be recovered, so prune only the secrets that a fleet file has set.
   const pruned = existing.filter(({ name, fleetFile }) =>
-    given.settings.prunes && fleetFile !== undefined && !wanted.some((each) => each.name === name)
+    given.settings.prunes && fleetFile !== undefined && fleetFile === (fleet ?? fleetFile) &&
+    !wanted.some((each) => each.name === name)
   );
   for (const { name } of pruned) {
     const users = remaining.filter(({ checks }) => namesSecret(checks, name));

@@ -15,6 +15,7 @@ import { counted, describeTarget, numberText } from "../model/words.ts";
 import { BatchLink, Card, Caution, Heading, Loaded, Some } from "../parts/layout.tsx";
 import { Badge, Mark } from "../parts/marks.tsx";
 import { Elapsed } from "../parts/time.tsx";
+import { isPlanStep } from "../../../status/records/plan_steps.ts";
 
 /** A report has all outputs, so the overview reads it at most this often. */
 const PHASES_PAUSE_MS = 3_000;
@@ -27,10 +28,15 @@ export function BatchesView(): VNode {
       <Heading title="Batches" />
       <Loaded resource={resource}>
         {({ batches, more }) =>
-          batches.length === 0 ? <FirstBatch /> : (
+          batches.every(isPlanStep) ? <FirstBatch /> : (
             <>
               <div class="card rows">
-                <Some of={batches.toSorted((a, b) => a.batch < b.batch ? 1 : -1)} first={50}>
+                <Some
+                  of={batches.filter((it) => !isPlanStep(it)).sort((a, b) =>
+                    a.batch < b.batch ? 1 : -1
+                  )}
+                  first={50}
+                >
                   {(batch) => <Row key={batch.batch} batch={batch} />}
                 </Some>
               </div>

@@ -68,9 +68,9 @@ export class FileDeployment {
     }));
   }
 
-  /** `isStale`: whether time has passed since the plan. */
-  async run({ isStale }: { readonly isStale: boolean }): Promise<DeployRecord["result"]> {
-    const result = await this.#run(isStale);
+  /** Deploys the schedules in order. */
+  async run(): Promise<DeployRecord["result"]> {
+    const result = await this.#run();
     await Promise.all(this.#schedules.map((schedule) => schedule.discardBackups()));
     return result;
   }
@@ -82,7 +82,7 @@ export class FileDeployment {
     )?.record.schedule;
   }
 
-  async #run(isStale: boolean): Promise<DeployRecord["result"]> {
+  async #run(): Promise<DeployRecord["result"]> {
     const context = this.#context;
     const { secrets, signer, edits } = this.#compared;
     await secrets?.set();
@@ -92,7 +92,7 @@ export class FileDeployment {
       const hasWork = edit.plan.change.change !== "unchanged" || steps.length > 0;
       // Plan this schedule again: earlier changes, or the time since the plan, may affect what it would
       // change.
-      if ((hasChanged || isStale) && hasWork && results.size > 0) {
+      if (hasChanged && hasWork && results.size > 0) {
         const [preview] = await this.#preview([edit], { hasSecrets: false });
         this.#schedules[index] = new ScheduleDeployment(preview!, signer);
       }

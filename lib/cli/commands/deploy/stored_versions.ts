@@ -1,0 +1,80 @@
+/**
+ * Stores the old and the new versions of a deployment, and reads them for a rollback.
+ * @module
+ */
+import { UsageError } from "../../../base/errors.ts";
+import { VALUE_MAX_BYTES } from "../../../cluster/replication/entry.ts";
+import {
+  decodeStoredVersion,
+  encodeStoredVersion,
+  makeVersionKey,
+  VERSIONS,
+} from "../../../deployments/versions.ts";
+import { listContents } from "../../../model/content.ts";
+import type { Definition } from "../../../schedules/definition.ts";
+import { warn } from "../../safety_checks.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { writerOf } from "../entries.ts";
+import type { Plan, Stored } from "../schedules/schedule_plan.ts";
+import type { DeploymentSession } from "./session.ts";
+import { VERSIONS_STORED } from "../../../deployments/record.ts";
+
+/** The key of a version of a stored schedule. */
+export function findKey({ name, current }: Stored, definition: Definition): string {
+  return makeVersionKey(name, current.entry?.removals ?? 0, definition);
+}
+
+/** Stores the versions that the record names and the cluster lacks. Without room, the deployment goes on. */
+export async function storeVersions(
+  { context, signer, deployment }: DeploymentSession,
+  plans: readonly Plan[],
+): Promise<void> {
+  for (const [index, { name, versions, next }] of plans.entries()) {
+    const { oldKey, newKey } = deployment.steps[index]!;
+    for (const [key, definition] of new Map([[oldKey, versions.present], [newKey, next.present]])) {
+      const current = key && await apiOf(context).entry(VERSIONS, key);
+      if (!key || !current || current.entry !== undefined) continue;
+      const value = encodeStoredVersion(definition!);
+      try {
+        if (value.length > VALUE_MAX_BYTES) throw new UsageError("it is too large");
+        await writerOf(context, signer).write(current, { collection: VERSIONS, key, value });
+      } catch (error) {
+        if (!(error instanceof UsageError)) throw error;
+        warn(
+          context,
+          `a version of schedule ${name} is not stored for "gcheck rollback": ${error.message}`,
+        );
+      }
+    }
+  }
+}
+
+/** Reads a version. Raises `UsageError` if it, or one of its artifacts, is gone. */
+export async function readVersion(
+  context: CommandContext,
+  stored: Stored,
+  key: string,
+): Promise<Definition> {
+  const api = apiOf(context);
+  const refuse = (why: string) =>
+    new UsageError(
+      `cannot restore schedule ${stored.name}: ${why}; deploy its old files instead; nothing was sent`,
+    );
+  const definition = decodeStoredVersion((await api.entry(VERSIONS, key)).entry);
+  if (definition === undefined || findKey(stored, definition) !== key) {
+    throw refuse(
+      `that version is gone, since only the last ${VERSIONS_STORED} are stored, until the schedule is removed`,
+    );
+  }
+  for (const check of definition.checks) {
+    for (const { list: root } of listContents([check])) {
+      const { complete, isHere } = await api.ask({ type: "content_copies", root });
+      if (isHere || complete.length > 0) continue;
+      throw refuse(
+        `no member that is up still has the files of check ${JSON.stringify(check.name)}`,
+      );
+    }
+  }
+  return definition;
+}

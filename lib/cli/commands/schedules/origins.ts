@@ -1,0 +1,115 @@
+/**
+ * Records the file that each schedule came from, and finds the likely mistakes that this reveals.
+ * @module
+ */
+import { equals } from "@std/bytes";
+import { UsageError } from "../../../base/errors.ts";
+import { encodeMessage } from "../../../base/msgpack_codec.ts";
+import { ORIGIN, ORIGINS } from "../../../deployments/origins.ts";
+import type { ScheduleOrigin } from "../../../status/schedule_model.ts";
+import { warn } from "../../safety_checks.ts";
+import type { Signer } from "../../signed_submission.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { writerOf } from "../entries.ts";
+import { findMissingSupport } from "../guard.ts";
+import type { ClusterFacts, Draft, Plan } from "./schedule_plan.ts";
+import type { GivenVariables } from "../../../language/files/load.ts";
+
+/** Where a deployed file is. */
+export interface FileOrigin {
+  /** Relative to the top of its git checkout, so that it is the same for all operators. Otherwise absolute. */
+  readonly path: string;
+  readonly commit?: string | undefined;
+  /** The `name` of a fleet file. */
+  readonly fleet?: string | undefined;
+}
+
+interface SentFile {
+  readonly origin?: FileOrigin;
+  readonly wanted: readonly {
+    readonly draft: Draft;
+    readonly variables?: GivenVariables | undefined;
+  }[];
+}
+
+type Cluster = Pick<ClusterFacts, "schedules" | "members">;
+
+/** The origin of the file that the argument names. */
+export async function locateArgument(
+  { locateFile, settings: { argument: path = "" } }: CommandContext,
+): Promise<FileOrigin> {
+  return await locateFile?.(path) ?? { path };
+}
+
+/** The origin that the cluster has recorded for a schedule. */
+export function findRecordedOrigin(
+  { schedules }: Cluster,
+  name: string,
+): ScheduleOrigin | undefined {
+  return schedules.find((each) => each.name === name)?.origin;
+}
+
+/** What the changes would do that the operator has probably not intended. */
+export function listMistakes(
+  { origin: own, wanted }: SentFile,
+  plans: readonly Plan[],
+  cluster: Cluster,
+): string[] {
+  return plans.flatMap(({ name, change: { change } }) => {
+    const last = findRecordedOrigin(cluster, name);
+    if (own === undefined || last === undefined || change === "unchanged") return [];
+    const isForeign = own.fleet && last.fleet ? own.fleet !== last.fleet : own.path !== last.path;
+    const source = `${last.path}${last.fleet ? ` (${last.fleet})` : ""}`;
+    const given = wanted.find(({ draft }) => draft.name === name)?.variables;
+    const missing = last.variables.filter((each) =>
+      given?.used.has(each) && !given.names.includes(each)
+    );
+    return [
+      ...isForeign
+        ? [
+          `${
+            change === "removed" ? "-prune removes" : "this replaces"
+          } schedule ${name}, which came from another file: ${source}`,
+        ]
+        : [],
+      ...missing.length > 0
+        ? [
+          `schedule ${name} was last deployed with variables that are not given now: ${
+            missing.join(", ")
+          }`,
+        ]
+        : [],
+    ];
+  });
+}
+
+/** Records the origin of the schedules that were sent, where it has changed. */
+export async function recordOrigins(
+  context: CommandContext,
+  { origin, wanted }: SentFile,
+  { plans, cluster, signer }: {
+    plans: readonly Plan[];
+    cluster: Cluster;
+    signer: Signer | undefined;
+  },
+): Promise<void> {
+  if (origin === undefined || findMissingSupport(cluster.members, "deployments")) return;
+  for (const { name: key, current: { entry } } of plans.filter(({ next }) => next.present)) {
+    const { names = [], used } = wanted.find(({ draft }) => draft.name === key)?.variables ?? {};
+    const variables = names.filter((name) => used?.has(name)).sort();
+    const value = encodeMessage(ORIGIN, { ...origin, variables, removals: entry?.removals ?? 0 });
+    const last = findRecordedOrigin(cluster, key);
+    if (last !== undefined && equals(value, encodeMessage(ORIGIN, last))) continue;
+    try {
+      const current = await apiOf(context).entry(ORIGINS, key);
+      await writerOf(context, signer).write(current, { collection: ORIGINS, key, value });
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      return warn(
+        context,
+        `cannot record the file that schedule ${key} came from: ${error.message}`,
+      );
+    }
+  }
+}

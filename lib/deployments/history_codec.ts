@@ -1,0 +1,35 @@
+/**
+ * The encoding of `DeploymentRecord` in replies.
+ * @module
+ */
+import { PATH_MAX_BYTES } from "../base/limits.ts";
+import { type Codec, list, oneOf, optional, record, text } from "../base/msgpack_codec.ts";
+import { SCHEDULE_NAME } from "../model/schedule_codec.ts";
+import type {
+  DeploymentRecord,
+  DeploymentScheduleRecord,
+} from "../status/records/deployment_records.ts";
+import { STAGE } from "./record.ts";
+
+const TEXT = text({ max: PATH_MAX_BYTES });
+
+/** A map with the fields of the JSON record. */
+export const DEPLOYMENT_RECORD: Codec<DeploymentRecord> = record<DeploymentRecord>({
+  id: TEXT,
+  started_at: TEXT,
+  ended_at: optional(TEXT),
+  user: optional(TEXT),
+  token: optional(TEXT),
+  source: TEXT,
+  commit: optional(TEXT),
+  comment: optional(TEXT),
+  outcome: oneOf(["running", "abandoned", "continued", "deployed", "aborted"]),
+  cause: optional(TEXT),
+  schedules: list(record<DeploymentScheduleRecord>({
+    schedule: SCHEDULE_NAME,
+    change: oneOf(["added", "replaced", "removed", "unchanged"]),
+    state: oneOf(["waiting", "staged", "deployed", "rolled_back", "skipped"]),
+    stages: optional(list(STAGE)),
+    diff: optional(list(TEXT)),
+  })),
+});

@@ -1,0 +1,103 @@
+/**
+ * The stored versions of schedules, to which `gcheck rollback` returns. Each is stored once, under a hash that
+ * the records of deployments name. They are signed like the schedules themselves.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { bytes, count, encodeMessage, list, row, text, tryDecode } from "../base/msgpack_codec.ts";
+import { type Entry, VALUE_MAX_BYTES } from "../cluster/replication/entry.ts";
+import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_map.ts";
+import type { Replication } from "../cluster/replication/replication.ts";
+import { type ContentName, listContents } from "../model/content.ts";
+import type { Catalog } from "../schedules/catalog.ts";
+import {
+  decodeDefinition,
+  type Definition,
+  encodeDefinition,
+  hasNamedArbiters,
+} from "../schedules/definition.ts";
+import { pack } from "../schedules/packing.ts";
+import { isDeployed, VERSIONS_STORED } from "./record.ts";
+import type { DeploymentStore } from "./store.ts";
+
+/** The collection of the versions. */
+export const VERSIONS = "schedule_versions";
+/** How many other versions are stored, so that the diff of a failed deployment can be shown. */
+const FAILED_STORED = 3;
+
+interface StoredVersion {
+  /** Listed apart, so that a daemon need not decode the definition to keep them. */
+  readonly contents: readonly ContentName[];
+  readonly definition: Uint8Array;
+}
+
+const STORED = row<StoredVersion>({
+  contents: list(row<ContentName>({ list: text({ max: 128 }), size: count() })),
+  definition: bytes({ max: VALUE_MAX_BYTES }),
+});
+
+/**
+ * The key of a version. It covers what the operator has written, and not what sending adds, so a restored
+ * version has its old key. `removals` is that of the schedule's entry: a removal ends all its versions.
+ */
+export function makeVersionKey(name: string, removals: number, definition: Definition): string {
+  const { mark: _mark, secrets: _secrets, choice: _choice, brakes, ...written } = definition;
+  const arbiters = hasNamedArbiters(definition) ? brakes.arbiters : [];
+  const encoded = encodeDefinition({ ...written, brakes: { ...brakes, arbiters } });
+  return `${name}/${removals}/${createHash("sha256").update(encoded).digest("hex").slice(0, 32)}`;
+}
+
+/** The value of a version's entry. It may be too large for one. */
+export function encodeStoredVersion(definition: Definition): Uint8Array {
+  const contents = listContents(definition.checks);
+  return encodeMessage(STORED, { contents, definition: pack(encodeDefinition(definition)) });
+}
+
+/** The version in an entry, if there is one. Raises `WireError`. */
+export function decodeStoredVersion(entry: Entry | undefined): Definition | undefined {
+  const stored = entry?.value && tryDecode(STORED, entry.value);
+  return stored && decodeDefinition(stored.definition);
+}
+
+/** The artifacts of the version in an entry. */
+export function listStoredContents({ value }: Entry): readonly ContentName[] {
+  return (value && tryDecode(STORED, value))?.contents ?? [];
+}
+
+/** Opens the map, which deletes the versions that are no longer needed. Raises `StoreError`. */
+export function openVersions(
+  replication: Pick<Replication, "map">,
+  store: DeploymentStore,
+  catalog: Catalog,
+): ReplicatedMap {
+  let needed: Set<string> | undefined;
+  store.onChange(() => needed = undefined);
+  catalog.onChange(() => needed = undefined);
+  return replication.map({
+    name: VERSIONS,
+    maxKeys: KEYS_MAX,
+    byOperators: true,
+    refusal: ({ value }) => value && tryDecode(STORED, value) ? undefined : "it is not a version",
+    needs: (key) => (needed ??= listNeeded(store, catalog)).has(key),
+  });
+}
+
+function listNeeded(store: DeploymentStore, catalog: Catalog): Set<string> {
+  const steps = store.all().flatMap((deployment) =>
+    deployment.steps.map((step) => ({ ...step, hasPassed: isDeployed(deployment, step.schedule) }))
+  );
+  return new Set(
+    Map.groupBy(steps, (it) => it.schedule).entries().flatMap(([name, own]) => {
+      const prefix = `${name}/${catalog.entry(name)?.removals ?? 0}/`;
+      const select = (keys: readonly (string | undefined)[], max: number) =>
+        [...new Set(keys)].flatMap((key) => key?.startsWith(prefix) ? key : []).slice(0, max);
+      return [
+        ...select(
+          own.flatMap((it) => it.hasPassed ? [it.newKey, it.oldKey] : it.oldKey),
+          VERSIONS_STORED,
+        ),
+        ...select(own.flatMap((it) => it.hasPassed ? [] : it.newKey), FAILED_STORED),
+      ];
+    }),
+  );
+}

@@ -1,0 +1,152 @@
+/**
+ * The list of deployments, and one deployment with its stages and its diff.
+ * @module
+ */
+import type {
+  DeploymentRecord,
+  DeploymentScheduleRecord,
+  DeploymentsRecord,
+} from "../../../status/records/deployment_records.ts";
+import { Fragment, h, type VNode } from "../../../std/preact.ts";
+import { useResource } from "../data/resource.ts";
+import { href } from "../data/route.ts";
+import { useShell } from "../data/shell.ts";
+import type { Tone } from "../model/tones.ts";
+import { Card, Empty, Fields, Heading, Loaded, Members, Some } from "../parts/layout.tsx";
+import { Badge } from "../parts/marks.tsx";
+import { Difference } from "../parts/results.tsx";
+import { Elapsed } from "../parts/time.tsx";
+
+type State = DeploymentRecord["outcome"] | DeploymentScheduleRecord["state"];
+
+const TONES: Readonly<Record<State, Tone>> = {
+  running: "busy",
+  staged: "busy",
+  waiting: "skipped",
+  skipped: "skipped",
+  continued: "skipped",
+  abandoned: "warning",
+  deployed: "pass",
+  aborted: "fail",
+  rolled_back: "fail",
+};
+
+/** The view `#/deployments`. */
+export function DeploymentsView(): VNode {
+  return (
+    <>
+      <Heading title="Deployments" />
+      <Loaded resource={useResource<DeploymentsRecord>("deployments", ["schedules"])}>
+        {({ deployments }) =>
+          deployments.length === 0
+            ? (
+              <Empty>
+                No deployment yet. <code>gcheck deploy FILE</code> makes one.
+              </Empty>
+            )
+            : (
+              <div class="card rows">
+                <Some of={deployments} first={50}>
+                  {(each) => <Row key={each.id} record={each} />}
+                </Some>
+              </div>
+            )}
+      </Loaded>
+    </>
+  );
+}
+
+/** The view `#/deployments/ID`. */
+export function DeploymentView({ id }: { id: string }): VNode {
+  const resource = useResource<DeploymentRecord>(`deployments/${encodeURIComponent(id)}`, [
+    "schedules",
+  ]);
+  const { comment, source, outcome } = resource.data ?? {};
+  return (
+    <>
+      <Heading
+        title={comment ?? source ?? id}
+        kind={`Deployment ${id}`}
+        badge={outcome && <StateBadge state={outcome} />}
+      />
+      <Loaded resource={resource}>
+        {(record) => (
+          <>
+            {record.cause && (
+              <Card title="Cause">
+                <p class="lines padded">{record.cause}</p>
+              </Card>
+            )}
+            <Fields
+              of={{
+                Source: record.source,
+                Commit: record.commit,
+                By: record.user,
+                Token: record.token,
+                Started: (
+                  <>
+                    <Elapsed at={record.started_at} /> ago
+                  </>
+                ),
+              }}
+            />
+            {record.schedules.map((each) => <Step key={each.schedule} step={each} />)}
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+function Row({ record }: { record: DeploymentRecord }): VNode {
+  const { id, comment, source, user, commit, cause, schedules } = record;
+  const facts = [user, comment && source, commit, schedules.map((it) => it.schedule).join(", ")];
+  return (
+    <div class="summary">
+      <div class="lines">
+        <h2 class="one-line">
+          <a href={href({ view: "deployments", name: id })}>{comment ?? source}</a>
+        </h2>
+        <p class="muted">
+          <code>{id}</code> · <Elapsed at={record.started_at} /> ago ·{" "}
+          {facts.filter(Boolean).join(" · ")}
+        </p>
+        {cause && <p>{cause}</p>}
+      </div>
+      <div class="inline">
+        <StateBadge state={record.outcome} />
+      </div>
+    </div>
+  );
+}
+
+function Step(
+  { step: { schedule, change, state, stages = [], diff } }: { step: DeploymentScheduleRecord },
+): VNode {
+  const isAdmin = useShell().session.role === "admin";
+  const note = change === "removed"
+    ? "This removes the schedule."
+    : !isAdmin
+    ? "Log in with an admin token to see the diff."
+    : !diff && "This version is no longer stored.";
+  return (
+    <Card title={`Schedule ${schedule}`} aside={<StateBadge state={state} />}>
+      <div class="lines padded">
+        {stages.map(({ count, nodes }, index) => (
+          <p class="inline" key={index}>
+            <span class="muted">
+              {index === 0 && count === 1 ? "Canary" : `Stage ${index + 1}`}
+            </span>
+            <Members names={nodes} />
+            {count > nodes.length && <span class="muted">of {count}</span>}
+          </p>
+        ))}
+        {note ? <p class="muted">{note}</p> : diff!.length > 0 && <Difference lines={diff!} />}
+      </div>
+    </Card>
+  );
+}
+
+function StateBadge({ state }: { state: State }): VNode {
+  return <Badge tone={TONES[state]} label={state.replace("_", " ")} />;
+}

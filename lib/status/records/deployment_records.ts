@@ -1,0 +1,59 @@
+/**
+ * What `gcheck deployments` prints as JSON.
+ * @module
+ */
+import type { Integer, Time } from "./json_types.ts";
+
+/** The last deployments. */
+export interface DeploymentsRecord {
+  /** At most 100, the newest first. */
+  readonly deployments: readonly DeploymentRecord[];
+}
+
+/** One run of `gcheck deploy` or `gcheck rollback`. */
+export interface DeploymentRecord {
+  /** The short id, which `gcheck deployments` and `rollback -to` take. */
+  readonly id: string;
+  readonly started_at: Time;
+  readonly ended_at?: Time;
+  /** The local user who ran `gcheck`. */
+  readonly user?: string;
+  /** The name of the token. Absent if the daemon's own token was used. */
+  readonly token?: string;
+  /** The deployed file, or the command of a rollback. */
+  readonly source: string;
+  /** The git commit of that file, with `-dirty` if its checkout had uncommitted changes. */
+  readonly commit?: string;
+  readonly comment?: string;
+  /**
+   * `abandoned`: it is unfinished, and has no client. `continued`: a later deployment has taken it over.
+   * `aborted`: all or some of its schedules were rolled back.
+   */
+  readonly outcome: "running" | "abandoned" | "continued" | "deployed" | "aborted";
+  /** Why it was aborted. */
+  readonly cause?: string;
+  /** The schedules that it changes or repairs, in the order of the file. */
+  readonly schedules: readonly DeploymentScheduleRecord[];
+}
+
+/** One schedule of a deployment. */
+export interface DeploymentScheduleRecord {
+  readonly schedule: string;
+  readonly change: "added" | "replaced" | "removed" | "unchanged";
+  /** `skipped`: the deployment has ended before the schedule's turn. */
+  readonly state: "waiting" | "staged" | "deployed" | "rolled_back" | "skipped";
+  /** The first 50 stages. Only in the record of a single deployment. */
+  readonly stages?: readonly DeploymentStageRecord[];
+  /**
+   * The lines of a diff of its settings, checks and files, without confidential ones. Only in the record of a
+   * single deployment, for `admin`, and while both versions are stored.
+   */
+  readonly diff?: readonly string[];
+}
+
+/** The members that got a version together. */
+export interface DeploymentStageRecord {
+  readonly count: Integer;
+  /** The first ten of them. */
+  readonly nodes: readonly string[];
+}

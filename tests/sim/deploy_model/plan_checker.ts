@@ -1,0 +1,36 @@
+/**
+ * Assertion 6 of the model: a deploy does what its plan says, and nothing else.
+ * @module
+ */
+import type { Violation } from "./checker.ts";
+import type { Trace } from "./trace.ts";
+
+/** Compares the first command of a round with its plan, unless something else has changed the hosts. */
+export function* checkPlan({ commands: [first], before, facts }: Trace): Generator<Violation> {
+  const { output, end } = first!;
+  if (end === undefined || facts.some(({ type }) => type === "disturbance")) return;
+  const [certain, possible] = [new Set<string>(), new Set<string>()];
+  let nodes: string[] = [];
+  for (const { text } of output) {
+    if (text.startsWith("  on ")) nodes = text.match(/n\d+/g)!;
+    const [, sign] = /^ {4}([~?]) /.exec(text) ?? [];
+    const subjects = sign && text.match(/\/srv\/[^\s,]+|(?<=restart )\w+|(?<=migrate )schema/g);
+    for (const node of nodes) {
+      for (const it of subjects || []) (sign === "~" ? certain : possible).add(`${node} ${it}`);
+    }
+  }
+  const done = new Set([
+    ...facts.map(({ node, schedule }) => `${node} ${schedule}`),
+    ...end.services.flatMap(({ node, schedule, files }, at) => {
+      const old = before.services[at]!.files;
+      return Object.keys({ ...old, ...files }).filter((name) => old[name] !== files[name])
+        .map((name) => `${node} /srv/${schedule}/${name}`);
+    }),
+  ]);
+  for (const detail of done.difference(certain.union(possible))) {
+    yield { assertion: 6, rule: "does what it has not planned", detail };
+  }
+  for (const detail of end.code === 0 ? certain.difference(done) : []) {
+    yield { assertion: 6, rule: "plans what it does not do", detail };
+  }
+}
