@@ -75,11 +75,7 @@ export function introHelp(): string {
  */
 export function overviewHelp(): string {
   const [acting = {}, ...others] = Object.values<Commands>(COMMAND_GROUPS);
-  const parts: [heading: string, Commands][] = [
-    [`${ABOUT}. Start with a *:`, acting],
-    ["Monitor the servers, and manage the cluster:", Object.assign({}, ...others)],
-  ];
-  const groups = parts.flatMap(([heading, commands]) => {
+  const groups = [acting, Object.assign({}, ...others) as Commands].flatMap((commands) => {
     const cells = Object.entries(commands).filter(([name]) => !IN_USAGE.includes(name))
       .map(([name, { brief }]) => {
         const mark = FIRST_COMMANDS.includes(name) ? "*" : " ";
@@ -87,13 +83,10 @@ export function overviewHelp(): string {
       });
     const rows = Math.ceil(cells.length / 2);
     const left = cells.slice(0, rows);
-    return [
-      heading,
-      ...left.map((cell, row) => (cell + (cells[rows + row] ?? "")).trimEnd()),
-    ];
+    return left.map((cell, row) => (cell + (cells[rows + row] ?? "")).trimEnd());
   });
   const more = "more: gcheck help COMMAND|topics, gcheck version";
-  return [...groups, `Usage: ${USAGE}; ${more}`, ""].join("\n");
+  return [`${ABOUT}. Start with a *:`, ...groups, `Usage: ${USAGE}; ${more}`, ""].join("\n");
 }
 
 /** All flags, for `gcheck help flags` and the manual page. Each has a note on the commands in which it differs. */

@@ -38,6 +38,19 @@ const SCHEDULE = {
 const GOOD: readonly [string[], Partial<ClientSettings>][] = [
   [["list-members"], {}],
   [["members"], {}],
+  [["deploy", "f", "-only=a,b", "-only=c", "-ignore=a/b", "-judge-all", "-confirm-canary"], {
+    command: "deploy",
+    argument: "f",
+    onlySchedules: ["a", "b", "c"],
+    ignored: ["a/b"],
+    judgesAll: true,
+    confirmsCanary: true,
+  }],
+  [["rollback", "web", "-to=4f9k2xq"], {
+    command: "rollback",
+    argument: "web",
+    rollsBackTo: "4f9k2xq",
+  }],
   [["deploy", "f.yaml", "-yes"], { command: "deploy", argument: "f.yaml", isConfirmed: true }],
   [["secret", "set", "tab", "-binary", "-nodes=a"], {
     command: "secret",

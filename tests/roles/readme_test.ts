@@ -1,7 +1,7 @@
 /** Types the role and the bad change of the README on two bare members, with the real nginx. */
 import { assert, assertEquals } from "@std/assert";
 import { missingForContainer } from "../support/hosts/container.ts";
-import { isOutput, stepsOf } from "../support/hosts/document.ts";
+import { isOutput, stepsOf, withoutWaits } from "../support/hosts/document.ts";
 import { startDaemon } from "../support/hosts/roles.ts";
 import { bootHosts, WAIT } from "../support/hosts/service_hosts.ts";
 import { eventually } from "../support/process.ts";
@@ -59,7 +59,7 @@ Deno.test(`the README shows what its role does${missing ? ` (needs ${missing})` 
     });
     await using session = new TerminalSession(line);
     const { screen } = await session.ended(3 * WAIT.timeoutMs);
-    const actual = screen.trimEnd().split("\n");
+    const actual = withoutWaits(screen.trimEnd().split("\n"));
     if (!isOutput(toWords(actual), toWords(output))) {
       wrong.push(`$ ${command}\n${screen}`);
     }

@@ -15,6 +15,7 @@ import {
   ShownIds,
   stepsOf,
   withOutput,
+  withoutWaits,
 } from "../../support/hosts/document.ts";
 import { DocumentHosts, writeTools } from "../../support/hosts/document_hosts.ts";
 import { missingForNetwork, TestNetwork } from "../../support/hosts/namespaces.ts";
@@ -69,7 +70,7 @@ async function runPage(path: string, { steps, network, tools }: {
     const isTyped = path.startsWith("docs/guide/") && step.output !== undefined &&
       /\bgcheck /.test(command);
     const actual = isTyped
-      ? await hosts.type(command, { host: step.host ?? DEFAULT_HOST })
+      ? withoutWaits(await hosts.type(command, { host: step.host ?? DEFAULT_HOST }))
       : await outputOf({ ...step, command }, hosts);
     ids.learn(actual, step.output ?? []);
     if (isOutput(actual, step.output ?? [])) continue;

@@ -111,6 +111,11 @@ export function withoutVarying(line: string): string {
   return replaced.trimEnd();
 }
 
+/** Drops the lines that `deploy` prints only if a member takes long. */
+export function withoutWaits(lines: readonly string[]): string[] {
+  return lines.filter((line) => !line.startsWith("  waiting for "));
+}
+
 /** Whether a real output is the one that a page shows. */
 export function isOutput(actual: readonly string[], shown: readonly string[]): boolean {
   const [first, ...rest] = shown;

@@ -330,6 +330,7 @@ export class DeployTransaction {
     }
     const { clock, timers, interrupted } = this.#context;
     for (const node of this.#steps.flatMap(({ record }) => record.reached)) judge.changed.add(node);
+    let hasExplained = false;
     for (const deadlineMs = clock.nowMs() + RECOVERY_MS;; await pause(1_000, timers, interrupted)) {
       try {
         await judge.inspect({ step: this.#turn, nodes: [], ends: "abandoned" });
@@ -337,6 +338,8 @@ export class DeployTransaction {
       } catch (error) {
         if (!(error instanceof DeploymentFailed)) throw error;
         if (clock.nowMs() >= deadlineMs) return error.failures;
+        if (hasExplained) continue;
+        hasExplained = true;
         const [{ node, schedule, check }] = error.failures as [DeployFailure];
         this.#context.printError(
           `${printable(`  waiting for ${node}: ${schedule}/${check} still fails`)}\n`,
