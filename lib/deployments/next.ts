@@ -133,6 +133,12 @@ export function describeCause([first]: readonly DeployFailure[]): string {
   return truncateUtf8(summary ? `${head}: ${summary}` : head, CAUSE_MAX_BYTES).text;
 }
 
+/** The index of the last step that shares a new secret with a step; -1 if that has none. */
+export function findLastSharer({ steps }: Deployment, step: number): number {
+  const shared = steps[step]?.secrets ?? [];
+  return steps.findLastIndex(({ secrets }) => secrets.some((name) => shared.includes(name)));
+}
+
 interface State {
   /** `outdated`: its report is not about the awaited run yet. */
   readonly type: "done" | "busy" | "outdated" | "untried" | "lost";
@@ -181,9 +187,8 @@ function findTransition(
 ): Transition {
   if (round === undefined) return before;
   const { steps } = deployment;
-  const shared = steps[step]?.secrets ?? [];
   const later = [
-    steps.findLastIndex(({ secrets }) => secrets.some((name) => shared.includes(name))),
+    findLastSharer(deployment, step),
     ...found.map(({ schedule }) => findStepIndex(deployment, schedule)),
   ].filter((index) => index > step && steps[index]!.isChanged);
   return {

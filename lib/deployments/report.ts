@@ -23,7 +23,7 @@ export interface ReportQuery {
   readonly id: string;
   /** Whether the deployment changes this member, or is about to. It then runs all its schedules for it. */
   readonly isChanged: boolean;
-  /** A schedule to report on, beside those that the deployment has staged on the member. */
+  /** A schedule to report on, beside those that are staged on the member. An inspection covers only this one. */
   readonly schedule?: string | undefined;
   /** A new number starts a new inspection. */
   readonly round?: number | undefined;

@@ -46,11 +46,11 @@ export class Reporter {
   }
 
   /** Starts the inspection that a query asks for, unless one is running. Resolves when that has ended. */
-  inspect({ round, prepares, isChanged }: ReportQuery): Promise<void> {
+  inspect({ round, prepares, isChanged, schedule }: ReportQuery): Promise<void> {
     if (round === undefined || round === this.#inspected.round) return Promise.resolve();
     return this.#inspecting ??= (async () => {
       if (prepares) await this.#inspector.prepare(isChanged);
-      const regressions = prepares ? [] : await this.#inspector.inspect(isChanged);
+      const regressions = prepares ? [] : await this.#inspector.inspect(isChanged, schedule);
       for (const { watch } of this.#passed.values()) await watch.poll();
       this.#inspected = { round, regressions };
     })().finally(() => this.#inspecting = undefined);

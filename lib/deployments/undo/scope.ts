@@ -30,9 +30,9 @@ export function isReverted(entry: UndoEntry, old: readonly Check[]): boolean {
   return replaced.length > 0 || isFolder && !added.some((each) => isWithin(path, each));
 }
 
-/** The old checks whose actions must follow the restore of an entry. */
+/** The old checks whose actions must follow the restore of an entry. A detached one may be a reboot. */
 export function listOldActions({ path }: UndoEntry, old: readonly Check[]): Check[] {
-  return listManagers(path, old).filter(followingAction);
+  return listManagers(path, old).filter((check) => followingAction(check) && !check.detach);
 }
 
 /** The old checks of an entry's path that a service subscribes to. */

@@ -163,6 +163,8 @@ Deno.test("a question takes at most 4 round trips, and a change 6, on one connec
     ["status -v -nodes n0,n1", QUESTION],
     ["status -v -nodes n*", FOLLOW_UP],
     ["history", QUESTION],
+    ["deployments", QUESTION],
+    ["rollback -to nothing", FOLLOW_UP, 2],
     ["history none -nodes n1", QUESTION],
     ["results", QUESTION],
     ["results -nodes nobody", QUESTION, 2],

@@ -78,7 +78,7 @@ export async function startLab(size: number, { isKeyed = false, settings = {} } 
     /** Runs a command, and rejects unless it has this exit status. Resolves with all that it has printed. */
     async run(line: string, expected = 0, options = {}): Promise<string> {
       const { status, stdout, stderr } = await gcheck(line, options);
-      if (status === expected) return stdout + stderr;
+      if (status === expected) return line.includes("-o json") ? stdout : stdout + stderr;
       throw new Error(`${line} exits with ${status}, expected ${expected}:\n${stdout}${stderr}`);
     },
     /** The text of a file on each member. */

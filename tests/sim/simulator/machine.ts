@@ -110,6 +110,9 @@ export class WorldMachine extends FakeHost {
   }
 
   override runShell(command: string, options: ShellOptions): Promise<ShellResult> {
+    if (isArchiving(command)) {
+      return Promise.resolve({ end: { type: "exited", code: 0 }, output: "", droppedBytes: 0 });
+    }
     const name = /^repair (\S+)$/.exec(command)?.[1];
     if (name === undefined) return super.runShell(command, options);
     const time = this.#time;
@@ -169,4 +172,9 @@ export function mostAtOnce(repairs: readonly Repair[]): number {
   const nodesAt = (atMs: number) =>
     new Set(repairs.filter((r) => r.startMs <= atMs && atMs < r.endMs).map(({ node }) => node));
   return Math.max(0, ...repairs.map(({ startMs }) => nodesAt(startMs).size));
+}
+
+/** Whether a command saves the original of a file. That copy is not simulated. */
+export function isArchiving(command: string): boolean {
+  return command.includes("archive=$1");
 }

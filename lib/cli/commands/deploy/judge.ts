@@ -5,6 +5,7 @@
 import {
   type DeployDecision,
   type DeployFailure,
+  findLastSharer,
   next,
   NO_TRANSITION,
   type Participant,
@@ -46,6 +47,8 @@ export class DeploymentJudge {
   readonly #warned = new Set<string>();
   #transition = NO_TRANSITION;
   #round: number;
+  /** Whether the last inspection has covered only the schedule of its stage. */
+  #isPartial = false;
 
   /** The members that the deployment has changed so far. */
   readonly changed: Set<string> = new Set();
@@ -61,7 +64,7 @@ export class DeploymentJudge {
 
   /** Whether a failure is still excused, and must be judged before the commit. */
   get isInTransition(): boolean {
-    return this.#transition.since.size > 0;
+    return this.#transition.since.size > 0 || this.#isPartial;
   }
 
   /** The first step that has not passed when `step` begins. A step whose failures are still excused has not. */
@@ -99,6 +102,18 @@ export class DeploymentJudge {
 
   /** Compares the changed members and the observers with their baselines. */
   async inspect(stage: JudgedStage): Promise<void> {
+    // Until all have the new secret, the other schedules may fail. Running them would only prolong that.
+    this.#isPartial = stage.nodes.length > 0 &&
+      findLastSharer(this.#session.deployment, stage.step) > stage.step;
+    if (this.#isPartial) {
+      const { transition: { until } } = await this.#decide(
+        stage,
+        { round: ++this.#round },
+        assignPart(stage.nodes, "stage"),
+      );
+      this.#transition = { ...this.#transition, until };
+      return;
+    }
     const parts = [
       this.#observers,
       assignPart(this.changed, "changed"),
@@ -143,7 +158,8 @@ export class DeploymentJudge {
     wanted: Pick<Situation, "awaited" | "round">,
     parts: ReadonlyMap<string, Participant["part"]>,
   ): Promise<Passed> {
-    const { schedule } = wanted.awaited && this.#session.deployment.steps[step] || {};
+    const { schedule } =
+      (wanted.awaited || this.#isPartial) && this.#session.deployment.steps[step] || {};
     const order = { parts, definition, query: { schedule, round: wanted.round } };
     const known = { step, ends, thresholds: this.thresholds, transition: this.#transition };
     const decision = await pollMembers(this.#session, order, (members, view) => {

@@ -10,6 +10,7 @@ import type { Schedule } from "../time.ts";
 import { KILLED, type Program, type ProgramCall, runScript } from "./shell.ts";
 import { journalctl, systemctl } from "./systemctl.ts";
 import { Systemd, UNIT_FOLDER } from "./systemd.ts";
+import { isArchiving } from "../machine.ts";
 
 /** The time that a script or an order of the writer takes to start. */
 const SPAWN_MS = 20;
@@ -101,7 +102,9 @@ export class SimulatedLinux {
         const output = "mktemp: No space left on device\n";
         return { end: { type: "exited", code: 1 }, output, droppedBytes: 0 };
       }
-      if (/^(?:write-files|repair) /.test(command)) return await runShell(command, options);
+      if (/^(?:write-files|repair) /.test(command) || isArchiving(command)) {
+        return await runShell(command, options);
+      }
       const processes = new AbortController();
       running.set(processes, options.id);
       return await this.#runAction(command, options, { processes, report })
