@@ -50,6 +50,8 @@ const ARGUMENTS = {
   "plan": "@/fleet.json",
   // An admin must not replace the schedule that the other roles read meanwhile.
   "deploy": "@/other.json -name=other -nodes=nobody",
+  "deployments": "",
+  "rollback": "files -dry-run",
   "apply": "@/fleet.json -dry-run",
   "status": ["", "-nodes=a"],
   "history": "",
@@ -95,7 +97,13 @@ function commandLines(batches: readonly string[]): string[] {
 
 /** The method and the path of each route, once for each thing that it can name. */
 function requests(batches: readonly string[]): [string, string][] {
-  const keys = { members: ["a"], schedules: ["files"], batches, silences: ["none"] };
+  const keys = {
+    members: ["a"],
+    schedules: ["files"],
+    batches,
+    silences: ["none"],
+    deployments: ["none"],
+  };
   const routes = ROUTES.flatMap(({ method, path }) =>
     (path.includes("{") ? keys[path.split("/")[1]] : [""])
       .map((key) => [method, `api/v1${path.replace(/\{\w+\}/, key)}`])

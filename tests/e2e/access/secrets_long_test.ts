@@ -36,6 +36,7 @@ function everyField(url: string): Record<string, unknown> {
       !/^(source|template|script|warn|repair|validate|create|replace_link)$/.test(name) &&
       // The client refuses these without a repair, or without the name of a check.
       !/^(system|create_home|end_processes|recommends|(reload|restart)_after)$/.test(name) &&
+      name !== "allow_downgrade" &&
       !(type === "package" && name === "content") &&
       !(type === "directory_equals" && /^(content|exclude|(file|directory)_mode)$/.test(name))
     );

@@ -266,6 +266,15 @@ Deno.test("the API shows and steers a cluster", (t) =>
       assertEquals(cluster.node(1).events.all.filter(({ event }) => event === "failed"), []);
     });
 
+    await t.step("deployments are those of gcheck", async () => {
+      const role = cluster.writeChecks("app.json", { root: { type: "file_exists", path: "/" } });
+      await gcheck("deploy", role, "-nodes=n00", "-every=24h");
+      const listed = await api.ok("GET", "/deployments");
+      assertEquals(listed, await gcheck("deployments"));
+      const [{ id }] = listed.deployments;
+      assertEquals(await api.ok("GET", `/deployments/${id}`), await gcheck("deployments", id));
+    });
+
     await t.step("a member that leaves is announced, and so is the daemon's stop", async () => {
       await announced("members", () => cluster.node(1).leave());
       await eventually(async () => {

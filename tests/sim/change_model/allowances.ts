@@ -11,6 +11,7 @@ export const ALLOWANCES = {
     "1, 2: pass in a run during which an operator or a batch has changed the host",
   "host fault": "2: keep a bad file while its daemon is down or its disk cannot be written",
   "edited": "2: keep its files after an edit by hand, and leave them unread if the editor has",
+  "partial change": "2: make the good part of a change while the bad file is silenced",
   "late failure": "2: keep files with which the service was stable during the verification",
   "disturbed attempt": "3: try a change whose earlier attempt a fault or an operator has disturbed",
   "batch": "3: try a change because a batch says so, or after only a batch has tried it",

@@ -299,6 +299,10 @@ class Checker {
     if (this.#allow("late failure", hasEffect(old.files, "late") && (isOld || works(state)))) {
       return undefined;
     }
+    const isSilenced = this.#isDisturbed(["silence"], startMs, atMs, node);
+    if (this.#allow("partial change", isSilenced && !isBad(files) && isRunningWithFiles(state))) {
+      return undefined;
+    }
     return "does not return to the old state";
   }
 

@@ -159,10 +159,19 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
 
 /** The commands that neither change nor read schedules and holds in a way of their own. */
 export const UNRELATED: readonly string[] = [
-  ...["results", "fetch", "schedule export", "ui", "list-members", "facts", "render"],
+  ...[
+    "results",
+    "deployments",
+    "fetch",
+    "schedule export",
+    "ui",
+    "list-members",
+    "facts",
+    "render",
+  ],
   ...["add", "validate", "local-check", "convert", "keygen", "completion", "help", "version"],
   // These have a model of their own, in `deploy_model`.
-  ...["plan", "deploy"],
+  ...["plan", "deploy", "rollback"],
   // To a schedule it is a `secret set`.
   ...["secret rollback"],
   // The faults shut down and start the members.
