@@ -17,7 +17,7 @@ export type Degradation = keyof typeof DEGRADATIONS;
 export function describeDegradations(
   { degraded = [], stale }: {
     readonly degraded?: readonly string[] | undefined;
-    readonly stale: boolean;
+    readonly stale?: boolean | undefined;
   },
 ): string[] {
   return (stale ? [] : degraded).map((name) =>

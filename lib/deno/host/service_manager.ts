@@ -33,9 +33,9 @@ export interface ServiceManager {
  * before the permissions for the environment and the C library are revoked.
  */
 export function openServiceManager(): ServiceManager | undefined {
-  const path = readVariable("NOTIFY_SOCKET");
-  const calls = path ? openCLibrary(SYMBOLS) : undefined;
-  if (path === undefined || calls === undefined) return undefined;
+  const calls = openCLibrary(SYMBOLS);
+  const path = calls && readVariable("NOTIFY_SOCKET");
+  if (!path || calls === undefined) return undefined;
   const watchdogMs = Number(readVariable("WATCHDOG_USEC")) / 1_000;
   const encoder = new TextEncoder();
   // A `sockaddr_un`, little-endian. "@" begins a name in the abstract namespace.
