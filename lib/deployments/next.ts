@@ -97,7 +97,8 @@ export function next(deployment: Deployment, situation: Situation): DeployDecisi
   const transition = findTransition(deployment, situation, found);
   const open = found.filter((each) => !isExcused(each, deployment, { ...situation, transition }));
   const { certain, doubtful } = weigh(open, deployment, situation);
-  const isInFile = (each: Failure) => findStepIndex(deployment, each.schedule) >= 0;
+  const isInFile = (each: Failure) =>
+    findStepIndex(deployment, each.schedule) >= 0 || deployment.siblings?.includes(each.schedule);
   const counting = certain.filter((each) => deployment.judgesAll || isInFile(each));
   const lost = select("lost").map(({ node, lost }) => ({ node, schedule, reason: lost! }));
   const waits = Array.from(states).flatMap(([{ node }, { activity }]) =>

@@ -82,6 +82,8 @@ export interface Deployment {
   readonly observers: readonly Observers[];
   /** The values of `-ignore`. */
   readonly ignored: readonly string[];
+  /** The schedules of the same file that are not deployed now. Their failures count too. */
+  readonly siblings?: readonly string[] | undefined;
   /** Whether failures in schedules outside the file count. */
   readonly judgesAll: boolean;
   /** The abandoned deployments whose stages and baselines it has taken over. */
@@ -125,6 +127,7 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
   secrets: NAMED_VERSIONS,
   observers: list(row<Observers>({ schedule: SCHEDULE_NAME, nodes: list(MEMBER) })),
   ignored: list(text({ max: 2 * CHECK_NAME_MAX_BYTES })),
+  siblings: optional(list(SCHEDULE_NAME)),
   judgesAll: boolean,
   continues: list(TOKEN),
   turn: count(),

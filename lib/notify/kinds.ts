@@ -153,7 +153,7 @@ const KINDS: Readonly<Record<AlertKind | "halt", KindRules>> = {
     endedBy: "age",
     listsNews: true,
     isUndivided: true,
-    problem: "has ended a deployment that began on",
+    problem: "has finished deploying, with the canary",
     recovery: "has no recent deployment",
     topic: " about its deployments",
   },

@@ -25,7 +25,7 @@ while True:
     head = query[:2] + bytes.fromhex("8580 0001 0001 0000 0000") + query[12:query.index(0, 12) + 5]
     server.sendto(head + bytes.fromhex("c00c 0001 0001 0000003c 0004 7f000001"), client)`;
 
-const FIXTURE = `mkdir /lab; cd /lab
+const FIXTURE = `mkdir /lab; cd /lab; useradd -r homeless
   echo '127.0.0.1 localhost web-1' >/etc/hosts
   rm -f /etc/resolv.conf; echo 'nameserver 127.0.0.1' >/etc/resolv.conf
   python3 -c '${NAME_SERVER}' >/dev/null 2>&1
@@ -74,10 +74,11 @@ const SESSION = [
   "list-members --json",
   "facts",
   "ui",
-  ...["package bash", "service dbus", "user daemon", "group daemon", "file /etc/hosts"].map((
-    thing,
-  ) => `add -repair -nodes web-1 -file made.yaml ${thing}`),
-  "local-check made.yaml",
+  ...["package bash", "service dbus", "user daemon homeless", "group daemon", "file /etc/hosts"]
+    .map((
+      thing,
+    ) => `add -repair -nodes web-1 -file made.yaml ${thing}`),
+  "plan made.yaml -nodes web-1 | grep -x 'Plan: 1 schedule to add.'",
   "tags set role=web",
   "tags unset role",
   "render -nodes web-1 -file web.yaml motd",

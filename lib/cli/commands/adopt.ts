@@ -66,7 +66,14 @@ export async function adopt(
     const check = word === "file"
       ? await adoptFile(context, { name, fields }, { node, signer })
       : { name, fields };
-    adopted.push({ ...check, fields: { ...check.fields, repair: true } });
+    adopted.push({
+      ...check,
+      fields: {
+        ...check.fields,
+        ...await lacksHome(context, found, { node, signer }) && { create_home: false },
+        repair: true,
+      },
+    });
   }
   return adopted;
 }
@@ -87,6 +94,18 @@ async function chooseMember(context: CommandContext): Promise<string> {
 interface AskedMember {
   readonly node: string;
   readonly signer: Signer | undefined;
+}
+
+/** A repair creates the home of a user by default, and many system users have none. */
+async function lacksHome(
+  context: CommandContext,
+  { home }: FieldValues,
+  { node, signer }: AskedMember,
+): Promise<boolean> {
+  if (home === undefined) return false;
+  const check = makeDescribingCheck({ word: "file", named: String(home) });
+  const results = await dryRunOn(context, { checks: [check], nodes: [node], signer });
+  return results.get(node)?.get(check.name)?.outcome.status !== "warning";
 }
 
 async function adoptFile(

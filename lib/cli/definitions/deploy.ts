@@ -240,6 +240,10 @@ export const DEPLOY_COMMANDS = {
         unset: "the version before the current one",
         meaning: "Restore the versions of this deployment from `gcheck deployments`.",
       },
+      "dry-run": {
+        ...SHARED_FLAGS["dry-run"],
+        meaning: "Only show the plan, as `gcheck plan` does.",
+      },
       ...ROLLING,
       ...shared("comment", "sign", "v"),
       ...ASKING,

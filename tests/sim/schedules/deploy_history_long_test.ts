@@ -29,6 +29,7 @@ Deno.test("each rollback goes further back, and -to is idempotent", async () => 
   using lab = await withReleases(["one", "two", "three"]);
   const [three] = await lab.list();
   const after = async (line, ...more) => (await lab.run(line, ...more), lab.running());
+  assertMatch(await lab.run("rollback app -dry-run"), /^rollback app to \w+ \(two\)[^]*\+two/);
   assertEquals(await after("rollback", 2), "three");
   assertEquals(await after("rollback", 0, typing(() => true)), "two");
   assertEquals([await after("rollback app"), await after("rollback app", 2)], ["one", "one"]);
@@ -174,8 +175,25 @@ Deno.test("likely mistakes are named, and a fleet file with a name prunes only i
   for (const [name, schedule] of [["production", "b"], ["staging", "c"], ["staging", "d"]]) {
     files["fleet.json"] = fleet(name, schedule);
     await run(`${schedule === "c" ? "apply" : "deploy"} fleet.json -prune`);
+    await run(`deploy ${schedule}.json`);
   }
   const list = async (noun) =>
     JSON.parse(await run(`${noun} list -o json`))[`${noun}s`].map(({ name }) => name);
   assertEquals([await list("schedule"), await list("secret")], [["a", "b", "d"], ["b", "d"]]);
+});
+
+Deno.test("-only and rollback also judge the other schedules of the file", async () => {
+  using lab = await startLab(1);
+  const { files, run } = lab;
+  files["fleet.json"] = fleetOf({ app: {}, watch: {} });
+  for (const word of ["one", "two"]) {
+    files["app.json"] = { conf: managed("/srv/conf", word) };
+    files["watch.json"] = { ok: { type: "file_contains", path: "/srv/conf", check: word } };
+    await run("deploy fleet.json");
+  }
+  files["app.json"].conf.content = "three";
+  for (const line of ["rollback app", "deploy fleet.json -only app"]) {
+    assertStringIncludes(await run(line, 1), "check watch/ok");
+    assertEquals(lab.texts("/srv/conf"), ["two"]);
+  }
 });

@@ -18,6 +18,7 @@ import { selectMembers } from "../secrets/secret_plan.ts";
 import type { FileComparison } from "./file_comparison.ts";
 import { isSilenced } from "./steps.ts";
 import { findKey } from "./stored_versions.ts";
+import { findRecordedOrigin } from "../schedules/origins.ts";
 
 /** The most unchanged members that run the checks of one schedule for the judge. */
 const OBSERVERS_MAX = 3;
@@ -73,12 +74,23 @@ export function makeDeployment(
     secrets,
     observers: chooseObservers(compared, changing),
     ignored,
+    siblings: listSiblings(compared),
     judgesAll,
     continues: continued.flatMap(({ id, continues }) => [...continues, id]),
     turn: 0,
     state: "running",
     rolledBack: [],
   };
+}
+
+function listSiblings(
+  { file: { wanted, omitted, rollback }, facts }: FileComparison,
+): string[] | undefined {
+  if (rollback === undefined) return omitted?.map(({ draft }) => draft.name);
+  const paths = wanted.map(({ draft }) => findRecordedOrigin(facts, draft.name)?.path);
+  return facts.schedules.filter(({ origin }) => origin && paths.includes(origin.path)).map((it) =>
+    it.name
+  );
 }
 
 function chooseObservers({ facts }: FileComparison, changing: ReadonlySet<string>): Observers[] {

@@ -27,6 +27,11 @@ export async function planPlan(given: CommandContext): Promise<PlannedChange> {
   const context = deriveContext(given, { settings: { ...given.settings, dryRun: true } });
   const compared = await compareFile(context);
   if (compared === undefined) return planNothing(invalidChecks(context));
+  return planPreview(context, compared);
+}
+
+/** Plans to show what deploying would do. */
+export function planPreview(context: CommandContext, compared: FileComparison): PlannedChange {
   return {
     isUnchanged: true,
     async send() {

@@ -153,10 +153,11 @@ function countSteps(
 
 /** Lets the operator notice that a colleague has deployed since the checkout was updated. */
 function describeReplaced(
-  { plan: { current: { entry }, change: { change } } }: SchedulePreview,
+  { plan: { current: { entry }, versions, change: { change } } }: SchedulePreview,
 ): string[] {
   const { user = "another operator", atMs, comment } = entry?.author ?? {};
   if (atMs === undefined || change !== "replaced" && change !== "removed") return [];
+  if (versions.isRollback) return [`  last rolled back by ${user} at ${timeText(atMs)}`];
   return [`  last changed by ${user} at ${timeText(atMs)}${comment ? `: ${comment}` : ""}`];
 }
 

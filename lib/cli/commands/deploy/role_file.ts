@@ -71,7 +71,7 @@ export async function readWanted(
   checkScheduleFlags(new Set(["file", ...listGivenFlags(settings)]));
   const own = deriveContext(context, { settings });
   const wanted = await readSchedule(own, { name, place: shownPath(path) });
-  const origin = await locateArgument(context);
+  const origin = { ...await locateArgument(context), isRole: true };
   return wanted && { file: { wanted: [wanted], listsAllSchedules: false, origin }, ...state };
 }
 

@@ -23,11 +23,16 @@ import { compareInput } from "./file_comparison.ts";
 import { readState } from "./role_file.ts";
 import { readOpenDeployments } from "./session.ts";
 import { findKey, readVersion } from "./stored_versions.ts";
+import { planPreview } from "./plan.ts";
+import { printProgress } from "./deploy_output.ts";
+import { truncateUtf8 } from "../../../base/utf8.ts";
+
+const SOURCE_BYTES = 200;
 
 /** Plans the command. Raises each usage error before anything is sent. */
 export async function planRollback(context: CommandContext): Promise<PlannedChange> {
   const { argument: name, rollsBackTo: id } = context.settings;
-  if (name === undefined && id === undefined && !context.interactive) {
+  if (name === undefined && id === undefined && !context.interactive && !context.settings.dryRun) {
     throw refuse("without a terminal, rollback needs a SCHEDULE or -to ID");
   }
   const state = await readState(context, []);
@@ -47,10 +52,29 @@ export async function planRollback(context: CommandContext): Promise<PlannedChan
   for (const [schedule, key] of keys) {
     wanted.push(await restore(context, cluster, { schedule, key }));
   }
-  const rollback = ["rollback", name, id && `-to ${id}`].filter(Boolean).join(" ");
-  return planCompared(
-    context,
-    await compareInput(context, { ...state, file: { wanted, listsAllSchedules: false, rollback } }),
+  const restored = id === undefined ? findRelease(all, keys) : findById(all, id);
+  const goal = restored &&
+    `to ${shortenId(restored.id)} (${restored.author.comment ?? restored.source})`;
+  const rollback =
+    truncateUtf8(["rollback", name, goal].filter(Boolean).join(" "), SOURCE_BYTES).text;
+  const compared = await compareInput(context, {
+    ...state,
+    file: { wanted, listsAllSchedules: false, rollback },
+  });
+  if (restored) printProgress(context, rollback);
+  return (context.settings.dryRun ? planPreview : planCompared)(context, compared);
+}
+
+/** The last `deploy` that has brought one of these versions. */
+function findRelease(
+  all: readonly Deployment[],
+  keys: ReadonlyMap<string, string>,
+): Deployment | undefined {
+  return all.find((each) =>
+    !each.isRollback &&
+    each.steps.some(({ schedule, newKey, isChanged }) =>
+      isChanged && newKey && newKey === keys.get(schedule) && isDeployed(each, schedule)
+    )
   );
 }
 

@@ -23,6 +23,8 @@ export interface FileOrigin {
   readonly commit?: string | undefined;
   /** The `name` of a fleet file. */
   readonly fleet?: string | undefined;
+  /** A role that is deployed alone does not take its schedule out of a fleet file with a name. */
+  readonly isRole?: boolean;
 }
 
 interface SentFile {
@@ -100,6 +102,7 @@ export async function recordOrigins(
     const variables = names.filter((name) => used?.has(name)).sort();
     const value = encodeMessage(ORIGIN, { ...origin, variables, removals: entry?.removals ?? 0 });
     const last = findRecordedOrigin(cluster, key);
+    if (origin.isRole && last?.fleet !== undefined) continue;
     if (last !== undefined && equals(value, encodeMessage(ORIGIN, last))) continue;
     try {
       const current = await apiOf(context).entry(ORIGINS, key);
