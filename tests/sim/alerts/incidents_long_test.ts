@@ -7,6 +7,8 @@ import { WEBHOOK } from "../simulator/web_server.ts";
 const MINUTE = 60_000;
 const FAILS = "[CRITICAL] base/disk fails on n1: /checks/disk does not exist";
 const FAILED = FAILS.replace("fails", "failed");
+const DEGRADED = "[WARNING] the cluster has a degraded daemon on n1: the daemon cannot write its " +
+  "state, so it cannot repair; its disk may be full or read-only";
 const FULL = ({ sql }) => /INSERT/.test(sql) && /record/.test(sql) ? "disk is full" : undefined;
 const NOTES = / for \d+[sm](?=:)|, \w+ after it began|(?<=again) after \w+| \(cluster \w+\)/g;
 const RESOLVED = "[RESOLVED] base/disk no longer fails on n1";
@@ -31,7 +33,7 @@ Deno.test("a restart on a full disk is no recovery, and is not green", async () 
   n1.break("disk");
   await world.passUntil(() => world.web.notifications.length > 0, 4 * MINUTE);
   // A sender that is stopped before it has the answer of the receiver sends the message again.
-  assertEquals(await world.after(1_000), [FAILS]);
+  assertEquals(await world.after(1_000), [FAILS, DEGRADED]);
   await n1.start();
   assertEquals(await world.after(40_000), []);
   assertEquals((await n0.status()).members[1].standing, "unknown");
@@ -242,10 +244,9 @@ for (const hasDisk of [true, false]) {
       await n1.daemon.schedules.stop(0);
       await world.pass(5_000);
     }
-    assertMatch(
-      (await world.after(0)).join("|"),
-      /^\[CRITICAL] base is overdue on n1[^|]*$/,
-    );
+    const messages = await world.after(0);
+    assertMatch(messages.pop(), /^\[CRITICAL] base is overdue on n1/);
+    assertEquals(messages, hasDisk ? [] : [DEGRADED]);
     if (hasDisk) assertEquals((await world.daemons[0].status()).members[1].standing, "overdue");
     await n1.start({ receivers: [] });
     assertEquals(await world.after(MINUTE), ["[RESOLVED] base is no longer overdue on n1"]);
