@@ -165,7 +165,10 @@ export class Member {
   }
 
   /** Records an outage from now until the returned function is called. */
-  outage(kind: Outage["kind"], cut: Pick<Outage, "side" | "isIsolated"> = {}): () => void {
+  outage(
+    kind: Outage["kind"],
+    cut: Pick<Outage, "side" | "isIsolated" | "isStarved"> = {},
+  ): () => void {
     const outage: Outage = { node: this.name, kind, fromMs: Date.now(), ...cut };
     this.#lab.evidence.outages.push(outage);
     return () => void (outage.untilMs ??= Date.now());

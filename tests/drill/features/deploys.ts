@@ -16,6 +16,8 @@ import { signed } from "./trust.ts";
  */
 export function deploys(lab: Lab): Feature {
   let wanted = "good 1";
+  /** The members that had a release when a round began. A rollback must not leave them without one. */
+  const served = new Set<Member>();
   const read = (member: Member) =>
     existsSync(member.file("release")) ? Deno.readTextFileSync(member.file("release")) : "nothing";
   const command = (content: string) => {
@@ -35,6 +37,7 @@ export function deploys(lab: Lab): Feature {
       await deploy();
     },
     async disturb(round) {
+      for (const member of lab.running) if (read(member) !== "nothing") served.add(member);
       const bad = `bad ${round}`;
       await using client = lab.running[0]!.startClient(command(bad));
       const findCanary = () => lab.members.find((member) => read(member) === bad);
@@ -53,7 +56,7 @@ export function deploys(lab: Lab): Feature {
       const isReachable = ({ name }: Member) =>
         !lab.evidence.outages.some(({ node, untilMs }) => node === name && untilMs === undefined);
       return lab.running.filter((member) => isReachable(member) && read(member) !== wanted)
-        .filter((member) => wanted === "good 2" || read(member) !== "nothing")
+        .filter((member) => wanted === "good 2" || served.has(member) || read(member) !== "nothing")
         .map((member) => `${member.name} has the release "${read(member)}", not "${wanted}"`);
     },
   };

@@ -19,7 +19,7 @@ export function starvation(lab: Lab): Feature {
       const totalMs = runQueueMs(pid);
       if (totalMs - (waitedMs.get(pid) ?? Infinity) > STARVED_MS) {
         lab.log("timeline", `${new Date().toISOString()} ${member.name} lacks processor time`);
-        member.outage("cut")();
+        member.outage("cut", { isStarved: true })();
       }
       waitedMs.set(pid, totalMs);
     }

@@ -44,6 +44,8 @@ export interface Outage extends Episode {
   readonly side?: readonly string[];
   /** Of `cut`: it reaches no receiver either, so what it sends it sends after its return. */
   readonly isIsolated?: boolean;
+  /** Of `cut`: its cause is a lack of processor time. */
+  readonly isStarved?: boolean;
 }
 
 /**

@@ -272,13 +272,10 @@ Deno.test("the judge finds actions that ran twice, unasked or not at all", () =>
   ]);
 });
 
-Deno.test("the judge accepts a degraded daemon only with a full disk or a stall", () => {
+Deno.test("the judge accepts a degraded daemon only with a full disk or a lack of processor time", () => {
   const notices = [notice(20, "firing", ["a"], { kind: "daemon_degraded", about: "" })];
-  const count = (node, kind) => verdict({ notices, outages: [{ node, kind, fromMs: 10 }] }).length;
-  assertEquals([count("a", "full"), count("a", "cut"), count("a", "narrow"), count("b", "full")], [
-    0,
-    0,
-    1,
-    1,
-  ]);
+  const count = (node, kind, more) =>
+    verdict({ notices, outages: [{ node, kind, fromMs: 10, ...more }] }).length;
+  assertEquals([count("a", "full"), count("a", "cut", { isStarved: true })], [0, 0]);
+  assertEquals([count("a", "cut"), count("a", "narrow"), count("b", "full")], [1, 1, 1]);
 });

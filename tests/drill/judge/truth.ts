@@ -121,7 +121,9 @@ export class Truth {
     if (DOWN_KINDS.includes(kind) || kind === "member_overdue") return this.absences(node);
     if (kind === "member_drained") return this.holds(item, "drains");
     if (kind === "daemon_degraded") {
-      return outages.filter((each) => each.node === node && ["full", "cut"].includes(each.kind))
+      return outages.filter((each) =>
+        each.node === node && (each.kind === "full" || each.isStarved)
+      )
         .map(({ fromMs, untilMs = Infinity }) => ({ fromMs, untilMs: untilMs + DEGRADED_MS }));
     }
     // An arbiter without room cannot vote.
