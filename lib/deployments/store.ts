@@ -155,13 +155,14 @@ export class DeploymentStore {
     const id = readId(changed);
     const signed = readDeployment(this.#records.get(id));
     if (signed === undefined) return;
-    if (!this.#leases.has(id) || changed === this.#notes.get(id)) {
-      const ageMs = this.#clock.wallMs() - (readNote(this.#notes.get(id)) ?? signed.author).atMs;
+    const [renewal, lease] = [this.#notes.get(id), this.#leases.get(id)];
+    if (lease === undefined || changed === renewal) {
+      const ageMs = this.#clock.wallMs() - (readNote(renewal) ?? signed.author).atMs;
+      const counter = renewal?.counter ?? 0;
       // Only a series of renewals proves that a client is there, whatever its daemon's clock says.
-      const isOld = ageMs > SKEW_MS &&
-        (this.#notes.get(id)?.counter ?? 0) !== this.#leases.get(id)?.next;
-      const next = (this.#notes.get(id)?.counter ?? 0) + 1;
-      this.#leases.set(id, { renewedAtMs: this.#clock.nowMs() - (isOld ? ageMs : 0), next });
+      const isOld = ageMs > SKEW_MS && counter !== lease?.next;
+      const renewedAtMs = this.#clock.nowMs() - (isOld ? ageMs : 0);
+      this.#leases.set(id, { renewedAtMs, next: counter + 1 });
     }
     const deployment = this.#withAborts(signed);
     this.#deployments.set(id, deployment);

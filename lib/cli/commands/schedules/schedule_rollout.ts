@@ -9,11 +9,7 @@ import { firstReleaseWith, supports } from "../../../base/features.ts";
 import { rendezvous } from "../../../base/rendezvous.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import { diffDefinitions } from "../../../schedules/difference.ts";
-import {
-  type DefinitionVersions,
-  encodeVersions,
-  type StagedVersion,
-} from "../../../schedules/versions.ts";
+import type { DefinitionVersions, StagedVersion } from "../../../schedules/versions.ts";
 import { listAwaited } from "../../../status/fleet/awaited_runs.ts";
 import type { MemberStatus } from "../../../status/fleet_model.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
@@ -133,11 +129,6 @@ async function awaitPresentVersion(
 export function withStage(plan: Plan, stage: StagedVersion): DefinitionVersions {
   const { present, previous, previousNumber } = plan.versions;
   return { present, previous, previousNumber, presentNumber: findPresentNumber(plan), stage };
-}
-
-/** The entry for one stage of a change. Raises `UsageError`. */
-export function encodeStage(plan: Plan, stage: StagedVersion): Uint8Array {
-  return encodeVersions(withStage(plan, stage));
 }
 
 /** The members that refuse a version. */

@@ -12,7 +12,7 @@ import type {
 import type { CommandContext } from "../../context.ts";
 import { printNextRuns } from "../../schedules/schedule_add.ts";
 import { readStored } from "../../schedules/schedule_plan.ts";
-import { describeResult, failureText, printProgress } from "../deploy_output.ts";
+import { describeResult, printFailures, printProgress } from "../deploy_output.ts";
 import { Overtaken } from "../session.ts";
 import { type FileComparison, previewAgain } from "../file_comparison.ts";
 import type { ScheduleEdit, SchedulePreview } from "../preview.ts";
@@ -90,8 +90,7 @@ export class FileDeployment {
     for (const [index, edit] of edits.entries()) {
       const { steps, results } = this.#schedules[index]!.preview;
       const hasWork = edit.plan.change.change !== "unchanged" || steps.length > 0;
-      // Plan this schedule again: earlier changes, or the time since the plan, may affect what it would
-      // change.
+      // Earlier changes may affect what this schedule changes.
       if (hasChanged && hasWork && results.size > 0) {
         const [preview] = await this.#preview([edit], { hasSecrets: false });
         this.#schedules[index] = new ScheduleDeployment(preview!, signer);
@@ -141,9 +140,7 @@ export class FileDeployment {
     const { record, record: { result, failures } } = schedule;
     if (result === "failed") {
       this.#corrections.set(plan.name, { result, failures });
-      if (context.settings.output === "text") {
-        context.print(failureText("failed", failures, context));
-      }
+      printFailures(context, "failed", failures);
       return false;
     }
     const line = describeResult(record, schedule.preview);
@@ -163,10 +160,8 @@ export class FileDeployment {
     const context = this.#context;
     const { record } = last;
     const isFailure = record.result === "failed";
-    if (isFailure && context.settings.output === "text") {
-      context.print(failureText("failed", record.failures, context));
-    }
-    if (!isFailure) printProgress(context, describeResult(record, last.preview)!);
+    if (isFailure) printFailures(context, "failed", record.failures);
+    else printProgress(context, describeResult(record, last.preview)!);
     const { together, secrets } = this.#findTogether(last);
     const current = this.#compared.facts.secrets.map(({ secret }) => secret)
       .filter(({ name }) => secrets.includes(name));

@@ -5,6 +5,7 @@
 import {
   findKeptPath,
   followingAction,
+  isPurging,
   keepsAbsent,
   listSubjects,
 } from "../../../../checks/repairs/traits.ts";
@@ -161,7 +162,7 @@ async function findPurged(
 
 /** A hint on where to find the content that a step removed or overwrote; empty if that is not known. */
 function locateCopy({ node, details = "" }: PlanStep, check: Check): string {
-  if ("purge" in check.fields) {
+  if (isPurging(check)) {
     return "; the member keeps purged files in purged/ of its state directory";
   }
   return findKeptPath(check)?.extent === "file" && /^-/m.test(details)

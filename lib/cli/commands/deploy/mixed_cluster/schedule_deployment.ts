@@ -10,9 +10,8 @@ import { supports } from "../../../../base/features.ts";
 import type { MemberReceipt } from "../../../../api/message_parts.ts";
 import { resolveRollout, sizeOfStage } from "../../../../model/stage_sizes.ts";
 import { findVersion, type NamedVersion } from "../../../../model/secret_versions.ts";
-import { DEFINITIONS } from "../../../../schedules/definition.ts";
 import { diffDefinitions } from "../../../../schedules/difference.ts";
-import { encodeVersions } from "../../../../schedules/versions.ts";
+import { type DefinitionVersions, withoutStage } from "../../../../schedules/versions.ts";
 import { runsAtOnce } from "../../../../schedules/timing.ts";
 import { sortNames } from "../../../../status/name_list.ts";
 import { isUp } from "../../../../status/read_model.ts";
@@ -22,7 +21,6 @@ import { CANARY_WATCH_MS, DEPLOY_STAGES } from "../../../definitions/deploy.ts";
 import type { Signer } from "../../../signed_submission.ts";
 import type { CommandContext } from "../../context.ts";
 import { apiOf } from "../../daemon_replies.ts";
-import { writerOf } from "../../entries.ts";
 import { awaitCopies } from "../../schedules/content_copies.ts";
 import {
   type Plan,
@@ -30,7 +28,7 @@ import {
   warnOfForeignVersion,
   writePlan,
 } from "../../schedules/schedule_plan.ts";
-import { encodeStage, failuresBefore, listRefusals } from "../../schedules/schedule_rollout.ts";
+import { failuresBefore, listRefusals, withStage } from "../../schedules/schedule_rollout.ts";
 import { type AddedFile, findAddedFiles, type MemberGroup } from "./added_files.ts";
 import { Backups } from "./backups.ts";
 import { findOldFailures, orderMembers } from "../canary.ts";
@@ -45,6 +43,7 @@ import { watchMembers } from "./watch.ts";
 import { printProgress } from "../deploy_output.ts";
 import { hasNewDefinition, withPlaceholders, withStagedMark } from "../planned_versions.ts";
 import { Overtaken } from "../session.ts";
+import { writeVersions } from "../../schedules/schedule_entry.ts";
 
 /** The deployment of one schedule. */
 export class ScheduleDeployment {
@@ -158,7 +157,7 @@ export class ScheduleDeployment {
    */
   async dropPlaceholders(): Promise<void> {
     if (this.preview.placeholders.length > 0) {
-      await this.#write(encodeVersions(this.#finalVersions));
+      await this.#write(this.#finalVersions);
     }
   }
 
@@ -174,7 +173,7 @@ export class ScheduleDeployment {
    * given them staged versions.
    */
   async rollBack(current: readonly NamedVersion[]): Promise<void> {
-    const { name, versions: { present: old, previous, previousNumber, stage } } = this.#plan;
+    const { name, versions: { present: old, stage } } = this.#plan;
     const secrets = old?.secrets?.map(({ name, version }) => (
       { name, version: Math.min(version, findVersion(current, name) ?? version) }
     ));
@@ -199,7 +198,7 @@ export class ScheduleDeployment {
       const first = planRollbackStage(this.preview, group, { files: this.#addedFiles, backups });
       if (first === undefined) continue;
       const staged = { definition: first.definition, nodes: group.nodes };
-      await this.#write(encodeStage(this.#plan, staged));
+      await this.#write(withStage(this.#plan, staged));
       const found = await awaitBack({ ...staged, isStaged: true });
       failures.push(...found);
       for (const node of group.nodes) stages.set(node, first);
@@ -212,9 +211,7 @@ export class ScheduleDeployment {
         if (found.length === 0 && paths !== "") printProgress(context, `  ${verb} ${paths}`);
       }
     }
-    await this.#write(
-      present && encodeVersions({ present, previous, previousNumber, isRollback: true }),
-    );
+    await this.#write(withoutStage({ ...this.#plan.versions, present }));
     if (present && runsAtOnce(present) && failures.length === 0) {
       const { members } = await apiOf(context).status();
       // A member that only the failed version targets has nothing to run.
@@ -270,7 +267,7 @@ export class ScheduleDeployment {
       if (isStaged) await this.#backups.save(added);
       const receipts = isStaged
         ? await this.#write(
-          encodeStage(this.#plan, { definition: next.present!, nodes: [...nodes] }),
+          withStage(this.#plan, { definition: next.present!, nodes: [...nodes] }),
         )
         : [];
       for (const { node, state } of receipts) {
@@ -343,10 +340,10 @@ export class ScheduleDeployment {
     return listRefusals(change.receipts ?? []);
   }
 
-  async #write(value: Uint8Array | undefined): Promise<readonly MemberReceipt[]> {
+  async #write(versions: DefinitionVersions): Promise<readonly MemberReceipt[]> {
     const current = await this.#requireOwnEntry();
-    const { entry, receipts } = await writerOf(this.#context, this.#signer)
-      .write(current, { collection: DEFINITIONS, key: this.#plan.name, value });
+    const stored = { name: this.#plan.name, current };
+    const { entry, receipts } = await writeVersions(this.#context, stored, versions, this.#signer);
     this.#current = { ...current, entry };
     return receipts;
   }
