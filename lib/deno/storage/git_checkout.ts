@@ -9,6 +9,7 @@ import { runHelper } from "../host/helper.ts";
 /** git reads only a checkout of this user, or of the one who has called sudo. It writes nothing. */
 const SCRIPT = `export GIT_OPTIONAL_LOCKS=0 SUDO_UID="$2"; cd "$1" || exit
 git rev-parse --show-prefix --short HEAD || exit
+git cat-file -e "HEAD:./$3" 2>/dev/null || echo untracked
 git -c core.fsmonitor= status --porcelain --untracked-files=no | head -n 1`;
 
 /** The path within the checkout, and the commit. Outside one, or without git, the absolute path. */
@@ -20,7 +21,7 @@ export async function locateFile(
   const path = resolve(typed);
   try {
     const { code, stdout } = await runHelper(SCRIPT, {
-      args: [dirname(path), sudoUserId],
+      args: [dirname(path), sudoUserId, basename(path)],
       outputLimitBytes: 16_384,
     });
     const [prefix, commit = "", changed] = new TextDecoder().decode(stdout).split("\n");
