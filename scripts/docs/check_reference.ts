@@ -75,7 +75,7 @@ function describeFields({ name, fields, atLeastOneOf, addition, needsProcesses }
     atLeastOneOf && `At least one of \`${atLeastOneOf.join("`, `")}\` is required.`,
     "The check also takes the [fields of every check](../check-types.md#fields-of-every-check).",
     "The types in parentheses are explained under [Field types](../check-types.md#field-types), " +
-    "and the difference between fail and error under [Outcomes](../../guide/checks.md#outcomes).",
+    "and the difference between fail and error under [Outcomes](../../guide/roles.md#outcomes).",
     Object.values(fields).some(({ kind }) => kind.name.includes("matcher")) &&
     "A [matcher](../check-types.md#matchers) is either the expected value itself, or a " +
       "condition such as `{ not: 0 }`.",
@@ -88,7 +88,7 @@ function describeFields({ name, fields, atLeastOneOf, addition, needsProcesses }
   const withoutRepair = [
     "## Repair",
     "This type has no built-in repair. To fix a failure automatically, give the check an " +
-    "[`action`](../../guide/checks.md#actions).",
+    "[`action`](../../guide/roles.md#actions).",
   ];
   return [
     "## Fields",

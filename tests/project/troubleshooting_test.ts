@@ -1,5 +1,5 @@
 /**
- * Each message that docs/guide/troubleshooting.md quotes is one that the programs or scripts can
+ * Each message that docs/reference/troubleshooting.md quotes is one that the programs or scripts can
  * print.
  */
 import { assertEquals, assertGreater } from "@std/assert";
@@ -27,7 +27,7 @@ Deno.test("each message of the troubleshooting page is in the source", () => {
     ...["lib", "scripts", "packaging"].flatMap((f) => [...sources(f)]),
   ];
   const source = paths.map(textOf).join("\n");
-  const page = Deno.readTextFileSync(join(ROOT, "docs/guide/troubleshooting.md"));
+  const page = Deno.readTextFileSync(join(ROOT, "docs/reference/troubleshooting.md"));
   const firstCells = page.match(/^\| (?!message |---).*? \|/gm) ?? [];
   assertGreater(firstCells.length, 0);
   assertEquals(firstCells.filter((cell) => !cell.includes("`")), []);

@@ -28,9 +28,18 @@ const SELECTED = Deno.args.filter((arg) => arg.endsWith(".md"));
 /** The host of a prompt without a name. */
 const DEFAULT_HOST = "web-1";
 const MAX_HOSTS = 5;
+/** Begins a part of a page that does not depend on the commands before it. */
+const NEW_HOSTS = "<!-- new hosts -->";
 
 const PAGES = pagesIn(ROOT)
-  .map((path) => ({ path, steps: stepsOf(Deno.readTextFileSync(ROOT + path)) }))
+  .flatMap((path) => {
+    const parts = Deno.readTextFileSync(ROOT + path).split(NEW_HOSTS);
+    // The last part runs first, so that `--update` does not move the lines of the others.
+    return parts.map((part, index) => {
+      const linesBefore = parts.slice(0, index).join("").replace(/.+/g, "");
+      return { path, steps: stepsOf(linesBefore + part) };
+    }).reverse();
+  })
   .filter(({ steps }) => steps.some(({ type }) => type === "command"));
 
 const missing = await missingForNetwork();

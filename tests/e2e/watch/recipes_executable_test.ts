@@ -5,7 +5,7 @@ import { ApiClient, type Json, ownToken } from "../../support/http_client.ts";
 import { eventually } from "../../support/process.ts";
 
 const patience = { timeoutMs: PATIENCE_MS };
-const MANUAL = new URL("../../../docs/guide/receivers.md", import.meta.url);
+const MANUAL = new URL("../../../docs/guide/alerts.md", import.meta.url);
 const bytes = (text: string) => new TextEncoder().encode(text).length;
 const isText = (value: unknown, max: number) =>
   typeof value === "string" && value.length > 0 && value.length <= max;
@@ -84,7 +84,7 @@ Deno.test("each recipe brings cause, advice and link to its service", async (t) 
       }
     },
   );
-  const recipes = Deno.readTextFileSync(MANUAL).split("\n## Recipes\n")[1]!
+  const recipes = Deno.readTextFileSync(MANUAL).split("## Recipes\n")[1]!
     .match(/(?<=```yaml\nnotify:\n)[^`]+/g)!.join("")
     .replaceAll("webhook: https://", `webhook: http://127.0.0.1:${server.addr.port}/`);
   assertEquals(recipes.match(/webhook: http:\/\/127\.0\.0\.1:/g)!.length, read.size);
