@@ -5,8 +5,8 @@
 import { dirname, join } from "@std/path";
 import { filesBelow } from "./pages.ts";
 
-/** The one page of `docs/design` that is for users too. */
-const PERFORMANCE = "docs/design/performance.md";
+/** The pages of `docs/design` that are for users too. */
+const FOR_USERS = ["docs/design/performance.md", "docs/design/threat-model.md"];
 
 /** The paths of the packaged pages, schemas and examples, in the project at `root`. */
 export function packagedDocuments(root: string): string[] {
@@ -15,7 +15,7 @@ export function packagedDocuments(root: string): string[] {
     "SECURITY.md",
     "CHANGELOG.md",
     ...filesBelow(root, "docs").filter((path) =>
-      !path.startsWith("docs/design/") || path === PERFORMANCE
+      !path.startsWith("docs/design/") || FOR_USERS.includes(path)
     ),
     ...filesBelow(root, "examples"),
   ];

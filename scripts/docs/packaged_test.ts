@@ -6,9 +6,10 @@ import { packagedDocuments, withoutDeadLinks } from "./packaged.ts";
 const ROOT = fromFileUrl(new URL("../../", import.meta.url));
 const documents = packagedDocuments(ROOT);
 
-Deno.test("a package has the figures, and no other design note", () => {
+Deno.test("a package has the figures and the threat model, and no other design note", () => {
   assertEquals(documents.filter((path) => path.includes("design/")), [
     "docs/design/performance.md",
+    "docs/design/threat-model.md",
   ]);
 });
 

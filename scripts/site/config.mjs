@@ -133,7 +133,7 @@ const tokenizeQuery = (text) => text.split(/[^\p{L}\p{N}_]+/u);
  * contributors lower. Its source is sent to the browser.
  */
 const boostDocument = (id) => {
-  if (/\/(ARCHITECTURE|CHANGELOG|CONTRIBUTING|design\/(?!performance))/.test(id)) return 0.2;
+  if (/\/(ARCHITECTURE|CHANGELOG|CONTRIBUTING|design\/(?!performance|threat))/.test(id)) return 0.2;
   if (id.includes("/reference/output")) return 0.5;
   return id.includes("/guide/") ? 1.3 : 1;
 };

@@ -11,7 +11,7 @@ import { SourceText, valueOf } from "../../lib/data_formats/source.ts";
 import { formatProblem } from "../../lib/language/parse.ts";
 import { CHECK_TYPES } from "../../lib/checks/registry.ts";
 import { withCluster } from "../../lib/cli/access/clusters.ts";
-import { type ClientSettings } from "../../lib/cli/client_flags.ts";
+import type { ClientSettings } from "../../lib/cli/client_flags.ts";
 import { parseClientArguments } from "../../lib/cli/client_settings.ts";
 import { parseFleetFile, parseFleetSecrets } from "../../lib/cli/fleet_file.ts";
 import { parseDocument } from "../../lib/config/config_file.ts";
@@ -28,6 +28,7 @@ import {
 const ROOT = fromFileUrl(new URL("../../", import.meta.url));
 const read = (path: string) => Deno.readTextFileSync(ROOT + path);
 const PAGES = [...pagesIn(ROOT), "SECURITY.md"].filter((path) => !path.startsWith("docs/design/"))
+  .concat("docs/design/threat-model.md")
   .map((path) => ({ path, text: read(path) }));
 
 /** Files by their paths. */

@@ -71,7 +71,7 @@ testRelease("the .rpm, the tarball and install.sh each end with a service", asyn
       for file in doc/gossipcheck/examples/*.yaml; do gcheck validate $file || exit; done
       test -s doc/gossipcheck/examples/fleet/checks/web.yaml
       test -s doc/gossipcheck/docs/guide/tutorial.md
-      test "$(ls doc/gossipcheck/docs/design)" = performance.md`);
+      test "$(ls doc/gossipcheck/docs/design | xargs)" = "performance.md threat-model.md"`);
     for (const [name, beside] of [["third-party-licences"], ["copyright", "LICENSE"]]) {
       await host.sh(`cmp ${prefix}/share/doc/gossipcheck/${name} /srv/assets/${beside ?? name}`);
     }

@@ -199,14 +199,14 @@ Deno.test("a node that may start no process still decides checks of files", asyn
   assertStringIncludes(JSON.stringify(answer.result("n00", "mended")), "-no-actions");
 });
 
-Deno.test("SECURITY.md says of every permission what it is for, and of none that is not asked for", () => {
+Deno.test("the threat model says of every permission what it is for, and of none that is not asked for", () => {
   const { permissions } = JSON.parse(Deno.readTextFileSync(join(PROJECT, "deno.json")));
   const asked = ["gossipcheckd", "gcheck"].flatMap((program) =>
     Object.entries(permissions[program]).flatMap(([name, value]) =>
       (Array.isArray(value) ? value : [""]).map((what) => `${program} ${name} ${what}`.trimEnd())
     )
   );
-  const rows = Deno.readTextFileSync(join(PROJECT, "SECURITY.md"))
+  const rows = Deno.readTextFileSync(join(PROJECT, "docs/design/threat-model.md"))
     .matchAll(/^\| `(gossipcheckd|gcheck)` +\| ([^|]+)\| [^|]*\S[^|]*\| [^|]*\S[^|]*\|$/gm);
   const told = [...rows].flatMap(([, program, cell = ""]) => {
     const [name, ...what] = [...cell.matchAll(/`([^`]+)`/g)].map((match) => match[1]);
