@@ -99,6 +99,8 @@ Deno.test("what an origin knows of refusals survives its restart", async () => {
   const file = cluster.writeChecks("root.json", { root: { type: "file_exists", path: "/" } });
   const before = await cluster.check(file);
   assertEquals(before.states, { done: ["n1"], refused: ["n2"] });
+  // A refusal is shown before it is on disk. The next batch is stored after it.
+  await cluster.check(file);
   await cluster.origin.kill();
   await cluster.restart(0);
   const after = await cluster.results(

@@ -78,7 +78,8 @@ Deno.test("a node that stands still for the burst runs the batch once when it go
       "-output=json",
       "check",
     ]);
-    assertEquals(sent.code, 0, sent.stderr);
+    // The sleeper may already be suspect when the client has started.
+    assertEquals(sent.code, sent.stderr.includes("unreached") ? 3 : 0, sent.stderr);
     const { batch } = JSON.parse(sent.stdout) as { batch: string };
     await stamped(cluster, cluster.names.length - 1);
     assertEquals(cluster.stamps(), cluster.names.filter((name) => name !== sleeper.name));

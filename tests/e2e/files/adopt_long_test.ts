@@ -53,7 +53,8 @@ Deno.test("a hand-made server is adopted, changed and rolled back", async (test)
     await gcheck("token create viewer -role=view -out=@view.token");
     const read = async (words) => JSON.parse(await gcheck(`deployments -o=json ${words}`));
     const { deployments: [{ id, commit }] } = await read("-token-file=@view.token");
-    assertEquals(commit, await sh("git -C role rev-parse --short HEAD"));
+    // The role itself is not committed.
+    assertEquals(commit, `${await sh("git -C role rev-parse --short HEAD")}-dirty`);
     assertEquals((await read(`${id} -token-file=@view.token`)).schedules[0].diff, []);
     assertMatch((await read(id)).schedules[0].diff.join(), /it is large/);
     await gcheck("rollback app -token-file=@view.token", 4);

@@ -110,9 +110,12 @@ async function install(host: Container, programs: Programs): Promise<void> {
   }
 }
 
-/** The JSON of the status. */
-export async function readStatus(host: Container, flags = "") {
-  return JSON.parse(await host.sh(`gcheck status -output json ${flags} || :`));
+/** The JSON of the status. The client of 0.7.0 gives up on a busy daemon, so this asks again. */
+export function readStatus(host: Container, flags = "") {
+  return eventually(
+    async () => JSON.parse(await host.sh(`gcheck status -output json ${flags} || :`)),
+    WAIT,
+  );
 }
 
 /** Waits until each host has had a new run of its schedules with an interval, and no repair runs. */

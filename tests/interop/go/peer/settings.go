@@ -107,9 +107,8 @@ func (s settings) memberlistConfig() *memberlist.Config {
 // Otherwise each of five hundred joins is told a dozen times by each of five hundred members, and on
 // a busy machine they drown in it and take each other for dead.
 func calm(config *memberlist.Config) {
-	config.ProbeInterval = 30 * time.Second
-	config.GossipInterval = time.Second
-	config.GossipNodes = 1
+	config.ProbeInterval = time.Hour
+	config.GossipInterval = time.Hour
 	config.RetransmitMult = 1
 	config.PushPullInterval = 0
 }
