@@ -12,3 +12,9 @@ export function seeds(count: number): number[] {
   const length = Math.max(1, Math.round(count * percent / 100));
   return Array.from({ length }, (_, index) => index + 1);
 }
+
+/** The same share of a list of inputs, spread evenly. */
+export function sample<T>(inputs: readonly T[]): T[] {
+  const { length } = seeds(inputs.length);
+  return inputs.filter((_, index) => index * length % inputs.length < length);
+}

@@ -11,6 +11,7 @@ import { inTemporaryFolder } from "../support/temporary_folder.ts";
 import { beside, CAN_ISOLATE, isolated, writeCheckFiles } from "./check_files.ts";
 import { PATIENT } from "./fleet.ts";
 import { CURRENT, type Programs, running, testLastRelease, testRelease } from "./programs.ts";
+import { sample } from "../support/seeds.ts";
 
 /** Exit status of `gcheck` for a text that is no check file, or that needs variables. */
 const BAD_FILE = 2;
@@ -27,7 +28,7 @@ testLastRelease(
     await inTemporaryFolder(async (folder) => {
       await using oldNode = await start(release);
       await using newNode = await start(CURRENT);
-      for (const name of writeCheckFiles(release, folder)) {
+      for (const name of sample(writeCheckFiles(release, folder))) {
         const path = join(folder, name);
         await test.step(name, async () => {
           const atNew = await send(release, newNode, path);

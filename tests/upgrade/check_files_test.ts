@@ -16,6 +16,7 @@ import {
 import { testRecordedOutput } from "./records.ts";
 import { RELEASES, releasesSince } from "./releases.ts";
 import { assertStillStated, parseOutput, statementsOf, VARYING } from "./statements.ts";
+import { sample } from "../support/seeds.ts";
 
 /** What commands of checks print, such as free space, varies as well. */
 const MEASURED = new RegExp(`${VARYING.source}|\\]\\.(output|line)$`);
@@ -27,7 +28,7 @@ const LAST = RELEASES.at(-1)!;
 
 testEachRelease("the check files of %s give the same outcomes", async (release, test) => {
   await inTemporaryFolder(async (folder) => {
-    for (const subject of await writeOwnFiles(release, folder)) {
+    for (const subject of sample(await writeOwnFiles(release, folder))) {
       await stepWithRetry(test, subject, async () => {
         const before = await localCheck(release, join(folder, subject));
         if (!before.includes(ACCEPTED)) return;
@@ -54,7 +55,7 @@ testRecordedOutput("the check files of %s give the same outcomes", {
   inTemporaryFolder(async (folder) => {
     writeCheckFiles(await sourcesOf(version), folder);
     const last = await programsOf(LAST.version);
-    for (const subject of accepted) {
+    for (const subject of sample(accepted)) {
       await stepWithRetry(test, subject, async () => {
         const ofLast = await localCheck(last, join(folder, subject));
         const before = ofLast.includes(ACCEPTED) ? ofLast : [ACCEPTED];

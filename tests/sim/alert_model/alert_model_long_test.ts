@@ -1,4 +1,4 @@
-import { seeds } from "../../support/seeds.ts";
+import { sample, seeds } from "../../support/seeds.ts";
 import { assertAgrees } from "./main.ts";
 import { drawStory } from "./story.ts";
 import { readStoredStories } from "./story_text.ts";
@@ -12,6 +12,6 @@ Deno.test("the receivers get what the model says, and nothing else", async (t) =
   }
 });
 
-for (const { rule, story } of readStoredStories()) {
+for (const { rule, story } of sample(readStoredStories())) {
   Deno.test(rule, async () => void await assertAgrees(story));
 }
