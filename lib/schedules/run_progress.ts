@@ -4,7 +4,7 @@
  * @module
  */
 import { type Check, type CheckResult, isSettled, isSuccess, resultOf } from "../model/check.ts";
-import { findWaiting } from "../model/change_groups.ts";
+import { findChangeGroups, findWaiting } from "../model/change_groups.ts";
 import type { HeldRepair } from "../status/schedule_model.ts";
 import type { Schedule } from "./catalog.ts";
 import { findDue } from "./jobs.ts";
@@ -119,10 +119,11 @@ export class RunProgress {
     this.#repaired = isSameVersion ? previous.#repaired : new Set();
     const blocked = withDependents(schedule.definition.checks, undecided.acting);
     for (const result of blocked.values()) this.markPending(result);
+    const taken = findTaken(schedule.definition.checks, undecided.names);
     this.checks = schedule.definition.checks.filter(({ name }) => !blocked.has(name))
-      .map((check) => looksOnly || undecided.names.has(check.name) ? withoutAction(check) : check);
+      .map((check) => looksOnly || taken.has(check.name) ? withoutAction(check) : check);
     this.#open = new Set(this.checks.map(({ name }) => name));
-    this.#own = looksOnly ? new Set() : this.#open.difference(undecided.names);
+    this.#own = looksOnly ? new Set() : this.#open.difference(taken);
     for (const name of this.#own) undecided.names.add(name);
   }
 
@@ -258,6 +259,13 @@ export class RunProgress {
       ...(resumed.length > 0 && { resumedAtMs: new Map(resumed) }),
     };
   }
+}
+
+/** The checks that are left to other runs. A service and its files are one change, which no two runs share. */
+function findTaken(checks: readonly Check[], undecided: ReadonlySet<string>): ReadonlySet<string> {
+  if (undecided.size === 0) return undecided;
+  return findChangeGroups(checks).filter(({ members }) => !members.isDisjointFrom(undecided))
+    .reduce((all, { members }) => all.union(members), undecided);
 }
 
 /** Whether a repair that is blocked for this reason is retried before the next run. */
