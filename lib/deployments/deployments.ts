@@ -66,6 +66,12 @@ export class Deployments {
         const deployment = this.#order.findRequester(name);
         return deployment && shortenId(deployment.id);
       },
+      tolerates: (deployed, name, check) => {
+        const deployment = host.store.get(host.catalog.findStage(deployed)?.deployment ?? "") ??
+          this.#order.findRequester(deployed);
+        const schedule = host.catalog.get(name);
+        return !!deployment && !!schedule && this.#reporter(deployment).tolerates(schedule, check);
+      },
       findWarnings: () => findWarnings(host),
       findGate: (name) => this.#undo.findGate(name),
       retain: (schedule, repair) => this.#undo.retain(schedule, repair),

@@ -29,8 +29,13 @@ const LOST_GUARD: Guard = { schedule: "", timeoutMs: 0 };
 
 /** What a `RepairDrain` needs of its node. */
 export interface DrainHost extends ChangeHost {
-  /** With `ignoresFiles`, the files that services subscribe to do not count, as after a rollback. */
-  readonly health: (schedule: string, ignoresFiles?: boolean) => HealthSource;
+  /**
+   * `repaired` names the schedule whose repairs are being verified. The files that services subscribe to then
+   * do not count, as after a rollback, and neither do the failures that its deployment tolerates.
+   */
+  readonly health: (schedule: string, repaired?: string) => HealthSource;
+  /** Whether the deployment of a schedule tolerates the failure of one of its checks. */
+  readonly isTolerated: (schedule: string, check: string) => boolean;
   /** Returns why a schedule does not run on this node; undefined if it does. */
   readonly whyNotRun: (schedule: string) => string | undefined;
   /** Returns the schedule if it applies to this node and the node is not stopping. */
@@ -232,11 +237,11 @@ export class RepairDrain {
    * `-healthy-timeout` to pass.
    */
   async #findFailure(results: readonly CheckResult[]): Promise<string | undefined> {
-    const { active, health, isAccepted } = this.#host;
+    const { active, health, isAccepted, isTolerated } = this.#host;
     const [guard, { checks = [] } = {}] = [this.#guard, active(this.#name)?.definition];
     if (guard === undefined) return `schedule ${this.#name} was changed or removed during a repair`;
     const open = withoutFollowed(results, checks).filter(({ check }) =>
-      !isAccepted?.(this.#name, check)
+      !isAccepted?.(this.#name, check) && !isTolerated(this.#name, check)
     );
     const repaired = new Set(checks.filter(({ action }) => action).map(({ name }) => name));
     const failed = open.filter(({ check }) => repaired.has(check))
@@ -249,7 +254,7 @@ export class RepairDrain {
       return `a repair of schedule ${this.#name} failed: ${check}: ${why}`;
     }
     const { schedule, timeoutMs } = guard;
-    const source = health(schedule, true);
+    const source = health(schedule, this.#name);
     if (!this.isChanging) {
       return schedule === this.#name ? healthProblem(open, checks) : source.check();
     }

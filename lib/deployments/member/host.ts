@@ -26,7 +26,7 @@ export interface DeploymentHost extends Pick<Runtime, "clock" | "timers" | "rand
     | "createRunContext"
     | "probe"
     | "runSoon"
-    | "isDraining"
+    | "findDrain"
     | "isNew"
     | "attach"
     | "isStopping"

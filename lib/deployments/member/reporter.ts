@@ -21,6 +21,7 @@ import { Inspector } from "./inspector.ts";
 import type { RecentRuns } from "./recent_runs.ts";
 import { ServiceWatch } from "./service_watch.ts";
 import type { StageUndo } from "../undo/stage_undo.ts";
+import { isUnderWay } from "../../drains/states.ts";
 
 type Outcome = Pick<ScheduleProgress, "phase" | "activity" | "failures">;
 
@@ -71,6 +72,11 @@ export class Reporter {
       schedules: await Promise.all(names.map((name) => this.#readProgress(name))),
       storeError: this.#inspector.storeError,
     };
+  }
+
+  /** As in `Inspector`. */
+  tolerates(schedule: Schedule, check: string): boolean {
+    return this.#inspector.tolerates(schedule, check);
   }
 
   /** To be called for each start and end of a repair. */
@@ -136,6 +142,8 @@ export class Reporter {
     if (failures.length > 0) return { phase: "finished", failures };
     const activity = this.#describeDrain(schedule, open);
     if (activity !== undefined) return { phase: "running", activity, failures };
+    const drained = watch || open.length > 0 ? [] : this.#judgeDrain(schedule);
+    if (drained.length > 0) return { phase: "finished", failures: drained };
     const hasTried = this.#inspector.isStaged(schedule) || this.#runs.of(name).repairs.size > 0;
     if (!watch && hasTried && !schedule.isWithdrawn) {
       const { runner, fill } = this.#host;
@@ -174,13 +182,22 @@ export class Reporter {
     return { final: final.length > 0 ? judge(counted) : [], open, isSilenced };
   }
 
+  /** A member that its repairs have left drained has not passed, whichever schedule `-healthy` names. */
+  #judgeDrain({ name, isWithdrawn }: Schedule): NewFailure[] {
+    const { state, failure } = this.#host.schedules.findDrain(name) ?? {};
+    const check = [...this.#runs.of(name).repairs.keys()].at(-1);
+    if (state !== "failed" || check === undefined || isWithdrawn) return [];
+    const summary = "the member stays drained";
+    return [{ schedule: name, check, reason: `${summary}: ${failure}`, summary }];
+  }
+
   /**
    * Says why a drained member has not finished. A check has `-healthy-timeout` to pass, unless it passed
    * before and depends on a service: that service has had its time to start.
    */
   #describeDrain({ name, definition }: Schedule, open: readonly NewFailure[]): string | undefined {
     const { checks, guard } = definition;
-    if (guard === undefined || !this.#host.schedules.isDraining(name)) return undefined;
+    if (guard === undefined || !isUnderWay(this.#host.schedules.findDrain(name))) return undefined;
     const served = findWaiting(checks, checks.filter(wantsRunningService).map((it) => it.name));
     if (open.some(({ check, isNew, isFlaky }) => served.has(check) && !isNew && !isFlaky)) return;
     const [failure] = open;

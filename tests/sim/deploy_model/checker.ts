@@ -118,8 +118,11 @@ function* checkReport(trace: Trace, command: Command): Generator<Violation> {
     if (!isTrue) yield { assertion: 3, rule: `says wrongly: not ${what}`, detail };
   }
   const detail = "schedule schema rolled back";
+  // While a command waits for a colleague's deploy, the migrations are the colleague's.
+  const { atMs: beganMs = command.startMs } =
+    command.output.find(({ text }) => !text.startsWith("waiting for the deploy")) ?? {};
   const isOwn = migrated.some(({ atMs, node }) =>
-    command.startMs < atMs && atMs < command.end?.atMs && !struck.includes(node)
+    beganMs < atMs && atMs < command.end?.atMs && !struck.includes(node)
   );
   if (isOwn && lines.includes(detail)) yield { assertion: 3, rule: "hides a migration", detail };
 }

@@ -1,6 +1,7 @@
 /** Written stories of the model of deployments, one for each way to go wrong, and some generated ones. */
 import { assertHolds } from "./main.ts";
 import { drawStory, type Round } from "./story.ts";
+import { seeds } from "../../support/seeds.ts";
 
 const dies = (skips = 0) => [{ kind: "client dies", at: "restart", skips }] as const;
 
@@ -55,5 +56,16 @@ for (const [name, round] of Object.entries(ROUNDS)) {
 }
 
 Deno.test("generated stories hold", async () => {
-  for (let seed = 1; seed <= 5; seed++) await assertHolds(drawStory(seed));
+  for (const seed of seeds(5)) await assertHolds(drawStory(seed));
 });
+
+const SEEDS = {
+  "a member that returns starts no release during its migration": 139,
+  "an old failure keeps no member drained": 88,
+  "a full member that lacks a secret is only left out": 84,
+  "the wait for a member that is cut off is explained in time": 148,
+};
+
+for (const [name, seed] of Object.entries(SEEDS)) {
+  Deno.test(name, () => assertHolds(drawStory(seed)));
+}

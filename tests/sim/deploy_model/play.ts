@@ -106,6 +106,13 @@ export class Player implements Estate {
       await this.#startSequel();
       if (!await this.#passUntil(hasEnded)) return;
     }
+    // Outside of a deployment's stages, -drain returns only a member that passes all its checks.
+    const isUnjudged =
+      trace.commands.some(({ line, end }) => line.startsWith("apply") || end!.code !== 0) ||
+      trace.facts.some(({ kind }) => kind === "new member");
+    if (isUnjudged && this.story.drains && this.story.failing === "app") {
+      await this.ask("accept app/old -for 1d -comment known");
+    }
     for (const end of this.#lasting) await end();
     let wrongAtMs = this.world.nowMs;
     await this.#passUntil(() => {

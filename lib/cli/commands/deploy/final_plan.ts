@@ -53,7 +53,7 @@ export function findResult(
   records: readonly DeployedScheduleRecord[],
   { secrets }: FileComparison,
 ): DeployRecord["result"] {
-  const statuses = secrets?.statuses ?? [];
+  const statuses = secrets?.listStatuses(records.flatMap((it) => it.left_out)) ?? [];
   const hasFailed = records.some(({ result }) => result === "failed");
   if (hasFailed || statuses.includes(EXIT_STATUS.failed)) return "failed";
   const isWhole = records.every(({ left_out: leftOut, state }) => leftOut.length === 0 && !state);

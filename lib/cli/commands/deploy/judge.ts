@@ -103,7 +103,7 @@ export class DeploymentJudge {
   /** Compares the changed members and the observers with their baselines. */
   async inspect(stage: JudgedStage): Promise<void> {
     // Until all have the new secret, the other schedules may fail. Running them would only prolong that.
-    this.#isPartial = stage.nodes.length > 0 &&
+    this.#isPartial = (stage.ends === "stage" || stage.ends === "step") &&
       findLastSharer(this.#session.deployment, stage.step) > stage.step;
     if (this.#isPartial) {
       const { transition: { until } } = await this.#decide(

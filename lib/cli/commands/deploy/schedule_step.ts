@@ -66,6 +66,11 @@ export class ScheduleStep {
   /** The members that were given the change, in that order. */
   readonly #reached = new Set<string>();
   readonly #leftOut = new Set<string>();
+  /**
+   * A watch that goes on beside the later steps. The system may be down until those have run, and the
+   * schedule has no further member that waiting would protect.
+   */
+  #openWatch: { readonly nodes: readonly string[]; readonly endMs: number } | undefined;
 
   readonly plan: Plan;
   /** The newest plan of what the step does to the members. */
@@ -146,6 +151,14 @@ export class ScheduleStep {
     return this.#reached.size > 0;
   }
 
+  /** Watches the canary for what is left of its time. `step` is the last one that has changed a member. */
+  async finishWatch(running: RunningDeployment, step: number): Promise<void> {
+    if (this.#openWatch === undefined) return;
+    const { nodes, endMs } = this.#openWatch;
+    const seconds = Math.ceil((endMs - this.plan.context.clock.nowMs()) / 1_000);
+    await this.#watch(running, { step, nodes, ends: "deployment" }, seconds * 1_000);
+  }
+
   /** Gives the final version to all members. */
   async store(): Promise<void> {
     const plan = { ...this.plan, current: await this.#requireOwnEntry(), isLeftBehindShown: true };
@@ -202,9 +215,9 @@ export class ScheduleStep {
     await judge.inspect({ ...stage, nodes });
     const hasRestarted = members.some((member) => findProgress(member, name)?.hasRestarted);
     const { watchMs = isFirst && hasRestarted ? CANARY_WATCH_MS : 0 } = context.settings;
-    if (watchMs > 0 && (isFirst || !isLast)) {
-      await this.#watch(running, { ...stage, nodes }, watchMs);
-    }
+    if (isFirst && isLast && judge.isInTransition) {
+      this.#openWatch = { nodes, endMs: context.clock.nowMs() + watchMs };
+    } else if (isFirst || !isLast) await this.#watch(running, { ...stage, nodes }, watchMs);
     if (isFirst && context.settings.confirmsCanary) await this.#confirm(judge, { ...stage, nodes });
     return "passed";
   }
@@ -254,6 +267,7 @@ export class ScheduleStep {
     stage: JudgedStage,
     durationMs: number,
   ): Promise<void> {
+    if (durationMs <= 0) return;
     const { context, context: { clock, timers, interrupted } } = this.plan;
     const members = listNames(stage.nodes, context);
     printProgress(context, `  watching ${members} for ${formatDuration(durationMs)}`);

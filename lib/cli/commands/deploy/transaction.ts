@@ -185,10 +185,11 @@ export class DeployTransaction {
       if (step.state !== "unsent") this.#pass(step);
       hasChanged ||= step.outcome.result !== "unchanged";
     }
+    this.#turn = Math.max(0, steps.findLastIndex(({ record }) => record.reached.length > 0));
     if (judge.isInTransition) {
-      this.#turn = Math.max(0, steps.findLastIndex(({ record }) => record.reached.length > 0));
       await judge.inspect({ step: this.#turn, nodes: [], ends: "deployment" });
     }
+    for (const step of steps) await step.finishWatch(running, this.#turn);
     return true;
   }
 

@@ -87,6 +87,18 @@ export class FleetSecrets {
     return Array.from(this.#done.values(), secretChangeStatus);
   }
 
+  /** As `statuses`, but a member that was left out, and lacks a value, counts like one that is down. */
+  listStatuses(leftOut: readonly string[]): number[] {
+    return Array.from(this.#done.values(), (done) => {
+      const members = done.secret.members.map((member) =>
+        member.state === "lacking" && leftOut.includes(member.node)
+          ? { ...member, state: "unreached" as const }
+          : member
+      );
+      return secretChangeStatus({ ...done, secret: { ...done.secret, members } });
+    });
+  }
+
   /** The plan of a schedule, with the versions that its secrets are going to have. */
   bind(plan: Plan): Plan {
     const planned = this.#writes.filter(({ version }) => version > 0).map((
