@@ -1,5 +1,5 @@
 /**
- * The pages in docs/reference/commands/ and the generated parts of docs/reference/gcheck.md, from the
+ * The pages in docs/reference/commands/ and the generated parts of gcheck.md and flags.md, from the
  * definitions of the commands of `gcheck`.
  * @module
  */
@@ -13,7 +13,7 @@ import { table } from "./references.ts";
 
 /** The commands that each page of the guide explains. */
 const GUIDES: Readonly<Record<string, readonly string[]>> = {
-  "[Plan and deploy](../../guide/deploy.md)": ["plan", "deploy"],
+  "[Plan and deploy](../../guide/deploy.md)": ["plan", "deploy", "deployments", "rollback"],
   "[Write check files](../../guide/roles.md#write-check-files)": [
     "check",
     "add",
@@ -32,7 +32,8 @@ const GUIDES: Readonly<Record<string, readonly string[]>> = {
   ],
   "[Manage secrets](../../guide/secrets.md)": ["secret"],
   "[Monitor with schedules](../../guide/schedules.md)": ["schedule", "status", "history"],
-  "[Keep a fleet file in git](../../guide/fleet-file.md)": ["apply", "deploy"],
+  "[Keep a fleet file in git](../../guide/fleet-file.md)": ["deploy"],
+  "[Send schedules without a plan](../deploys.md#send-schedules-without-a-plan-apply)": ["apply"],
   "[Silences and maintenance](../../guide/silences.md)": [
     "silence",
     "maintenance",
@@ -42,12 +43,7 @@ const GUIDES: Readonly<Record<string, readonly string[]>> = {
   "[Get alerts](../../guide/alerts.md)": ["notify"],
   "[Web UI](../../guide/web-ui.md)": ["ui"],
   "[Choose members](../../guide/targets.md)": ["list-members", "facts", "tags"],
-  "[Start a cluster](../../guide/cluster.md)": ["init", "join", "join-token"],
-  "[Add and retire members](../../guide/cluster.md#add-and-retire-members)": [
-    "join",
-    "leave",
-    "forget",
-  ],
+  "[Start a cluster](../../guide/cluster.md)": ["init", "join", "join-token", "leave", "forget"],
   "[Give access](../../guide/access.md)": ["token"],
   "[Secure the cluster](../../guide/access.md#secure-the-cluster)": ["keys", "keygen"],
   "[Templates](../templates.md)": ["render"],
@@ -69,10 +65,10 @@ const TERMS: Readonly<Record<string, string>> = {
   "fleet file": "fleet-file.md",
   "roll-outs?": "commands.md#roll-out-a-one-off-change",
   "silenced": "silences.md",
-  "receivers?": "alerts.md#configure-receivers",
+  "receivers?": "alerts.md#receivers",
   "tags and facts": "targets.md",
   "admin token": "access.md",
-  "repair limits": "schedules.md#repair-limits-drains-and-jobs",
+  "repair limits": "schedules.md#repair-limits",
   "health endpoints?": "../reference/metrics.md",
   "Goss files?": "../reference/goss.md",
 };
@@ -122,6 +118,48 @@ export function commonFlags(): string {
   return flagListMarkdown(Object.fromEntries(flags.filter(([, flag]) => flag.ignoredElsewhere)));
 }
 
+/** The names of a command's flags, without the common flags that it describes in the usual way. */
+function listOwnFlags({ flags }: Command): string[] {
+  const shared: ClientFlagTable = SHARED_FLAGS;
+  return Object.keys(flags).filter((name) =>
+    !shared[name]?.ignoredElsewhere || shared[name].meaning !== flags[name]!.meaning
+  );
+}
+
+function renderFlag({ flags }: Command, name: string): string {
+  return flagListMarkdown({ [name]: flags[name]! });
+}
+
+/** Maps each description of a flag to the commands that have it. */
+const FLAG_USES: ReadonlyMap<string, readonly { command: string; flag: string }[]> = Map.groupBy(
+  Object.entries<Command>(COMMANDS).flatMap(([name, command]) =>
+    listOwnFlags(command).map((flag) => ({ command: name, flag, text: renderFlag(command, flag) }))
+  ),
+  ({ text }) => text,
+);
+
+/** A section for each flag that several commands describe in the same words. */
+export function sharedFlags(): string {
+  const shared = [...FLAG_USES].filter(([, uses]) => uses.length > 1);
+  const byFlag = Map.groupBy(shared, ([, uses]) => uses[0]!.flag);
+  return [...byFlag.keys()].sort().flatMap((flag) => [
+    `## -${flag}\n`,
+    ...byFlag.get(flag)!.map(([text, uses]) =>
+      `For ${uses.map(({ command }) => `\`${command}\``).join(", ")}:\n\n${text}`
+    ),
+  ]).join("\n");
+}
+
+/** Describes those of `names` that only this command has, and links to the shared ones. */
+function listFlags(command: Command, names: readonly string[]): string {
+  const isShared = (name: string) => FLAG_USES.get(renderFlag(command, name))!.length > 1;
+  const links = names.filter(isShared).map((name) => `[\`-${name}\`](../flags.md#-${name})`);
+  return [
+    ...names.filter((name) => !isShared(name)).map((name) => renderFlag(command, name)),
+    links.length > 0 ? `\nShared with other commands: ${links.join(", ")}.` : "",
+  ].join("").trim();
+}
+
 /** The whole page of each command, by its path in the project. */
 export function commandPages(): Map<string, string> {
   return new Map(
@@ -153,24 +191,18 @@ function renderPage(name: string, command: Command): string {
 
 /** The command's own flags, in sections. A common flag is listed if the command describes it differently. */
 function describeFlags(command: Command): string[] {
-  const shared: ClientFlagTable = SHARED_FLAGS;
-  const own = Object.keys(command.flags).filter((name) =>
-    !shared[name]?.ignoredElsewhere || shared[name].meaning !== command.flags[name]!.meaning
-  );
+  const own = listOwnFlags(command);
   const sections = listSections(command, own);
-  const list = (names: readonly string[]) =>
-    flagListMarkdown(Object.fromEntries(names.map((name) => [name, command.flags[name]!])))
-      .trimEnd();
   return [
     "## Flags",
     `The command takes the [common flags](../gcheck.md#common-flags)${
       own.length > 0 ? " and the flags below" : ""
     }.`,
-    list(own.filter((name) => !sections.some(({ flags }) => flags.includes(name)))),
+    listFlags(command, own.filter((name) => !sections.some(({ flags }) => flags.includes(name)))),
     ...sections.flatMap(({ heading, introduction = "", flags }) => [
       `### ${heading}`,
       introduction,
-      list(flags),
+      listFlags(command, flags),
     ]),
   ];
 }

@@ -36,7 +36,7 @@ function buildSidebar() {
       section.matchAll(/^\| \[(.+?)\]\((.+?)\)/gm),
       ([, text, path]) => ({ text, link: posix.join("/docs", path), ...listChildren(path) }),
     );
-    return { text, items, collapsed: text === "Reference" || text === "Design" };
+    return { text, items, collapsed: /^(Reference|Rules|Design)/.test(text) };
   }).filter(({ items }) => items.length > 0);
 }
 

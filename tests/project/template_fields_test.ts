@@ -5,7 +5,7 @@ import { composeNotification } from "../../lib/notify/text/notification.ts";
 
 Deno.test("a template reads each documented field, also of an alert that lacks it", () => {
   const manual = Deno.readTextFileSync(
-    new URL("../../docs/guide/alerts.md", import.meta.url),
+    new URL("../../docs/reference/receivers.md", import.meta.url),
   );
   const example = JSON.parse(
     manual.split("## The JSON of a notification")[1].split(/```(?:json)?/)[1],

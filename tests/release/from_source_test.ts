@@ -91,7 +91,7 @@ for (const deno of ["deno", OLDEST_DENO]) {
     `${deno} install -g installs both programs as the manual says`,
     () =>
       inTemporaryFolder(async (folder) => {
-        const commands = Deno.readTextFileSync(`${PROJECT}docs/guide/install.md`)
+        const commands = Deno.readTextFileSync(`${PROJECT}docs/reference/install.md`)
           .match(/^deno install -g .*/gm) ?? [];
         assertEquals(commands.length, 2);
         const path = await mustRun(

@@ -124,8 +124,8 @@ testRelease("the .rpm, the tarball and install.sh each end with a service", asyn
   });
 
   await test.step("the steps for a node that only checks work with secrets in its files", async () => {
-    const [, steps] = /^## A member that only checks$[^]*?```console\n([^]*?)```/m
-      .exec(Deno.readTextFileSync(`${PROJECT}docs/guide/cluster.md`))!;
+    const [, steps] = /^## Run the daemon without root$[^]*?```console\n([^]*?)```/m
+      .exec(Deno.readTextFileSync(`${PROJECT}docs/reference/membership.md`))!;
     await host.sh(`cd /usr/local/share/gossipcheck; umask 077
       echo 'notify: [{name: ops, webhook: "http://127.0.0.1:9/x"}]' >/etc/gossipcheck/config.yaml
       echo 'tags: {zone: b}' >/etc/gossipcheck/config.d/zone.yaml

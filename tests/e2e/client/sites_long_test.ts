@@ -1,6 +1,6 @@
 /**
  * Two clusters of real daemons, 150 ms from the host `ops`: `eu` with TLS, and `shop` behind NAT,
- * through an SSH tunnel as in docs/guide/cluster.md. One client patches and watches them, also while
+ * through an SSH tunnel as in docs/reference/sites.md. One client patches and watches them, also while
  * the link is cut.
  */
 import { assertEquals, assertMatch } from "@std/assert";

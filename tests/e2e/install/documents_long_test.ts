@@ -1,6 +1,7 @@
 /**
  * Runs the commands of the user documents on hosts of their own, and compares the output with the
- * one that the document shows: that of a terminal in the guide, and that of a pipe elsewhere.
+ * one that the document shows: that of a terminal in the guide and on a page with the comment
+ * `output of a terminal`, and that of a pipe elsewhere.
  * `deno test -A tests/e2e/install/documents_long_test.ts -- --update`
  * writes the real output into the documents: read the difference. Paths after `--`, such as
  * `docs/guide/schedules.md`, select pages.
@@ -69,6 +70,8 @@ async function runPage(path: string, { steps, network, tools }: {
   const named = steps.flatMap((step) => step.type === "command" ? [step.host ?? DEFAULT_HOST] : []);
   const names = [...new Set([DEFAULT_HOST, ...named])].sort();
   await using hosts = await DocumentHosts.start(names, { network, tools });
+  const showsTerminal = path.startsWith("docs/guide/") ||
+    Deno.readTextFileSync(ROOT + path).includes("<!-- output of a terminal -->");
   const wrong: string[] = [];
   const ids = new ShownIds();
   const changes: { step: DocumentCommand; actual: readonly string[] }[] = [];
@@ -76,7 +79,7 @@ async function runPage(path: string, { steps, network, tools }: {
     if (step.type === "file") await hosts.write(step.name, step.content);
     if (step.type !== "command") continue;
     const command = ids.toReal(step.command);
-    const isTyped = path.startsWith("docs/guide/") && step.output !== undefined &&
+    const isTyped = showsTerminal && step.output !== undefined &&
       /\bgcheck /.test(command);
     const actual = isTyped
       ? withoutWaits(await hosts.type(command, { host: step.host ?? DEFAULT_HOST }))

@@ -9,7 +9,7 @@ import { eventually } from "../../support/process.ts";
 const KEY = new Uint8Array(32).fill(7).toBase64();
 const NAMES = ["one", "three", "two"];
 
-/** The flags of a node in each step of the procedure of docs/guide/access.md. */
+/** The flags of a node in each step of the procedure of docs/reference/access.md. */
 function stepsOf(keyringFile: string): readonly (readonly string[])[] {
   const withKey = (mode: string) => [`-keyring-file=${keyringFile}`, `-plaintext=${mode}`];
   return [[], withKey("send"), withKey("accept"), withKey("refuse")];

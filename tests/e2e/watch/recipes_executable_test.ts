@@ -5,7 +5,7 @@ import { ApiClient, type Json, ownToken } from "../../support/http_client.ts";
 import { eventually } from "../../support/process.ts";
 
 const patience = { timeoutMs: PATIENCE_MS };
-const MANUAL = new URL("../../../docs/guide/alerts.md", import.meta.url);
+const MANUAL = new URL("../../../docs/reference/receivers.md", import.meta.url);
 const bytes = (text: string) => new TextEncoder().encode(text).length;
 const isText = (value: unknown, max: number) =>
   typeof value === "string" && value.length > 0 && value.length <= max;

@@ -1,5 +1,5 @@
 /**
- * The model of `same`, from "Compare members with each other" in docs/guide/schedules.md: who differs
+ * The model of `same`, from "How members are compared" in docs/reference/schedules.md: who differs
  * from the majority, and whether that may begin an alert.
  * @module
  */

@@ -1,6 +1,6 @@
 /**
  * The first half of the model: which incidents exist, from the facts so far. It follows the manual
- * (docs/guide/alerts.md, silences.md and schedules.md), and knows nothing of
+ * (docs/reference/alerts.md, silences.md and schedules.md), and knows nothing of
  * senders.
  * @module
  */
