@@ -34,7 +34,7 @@ Deno.test("a change after which no other member can connect is rolled back", asy
   file.key.content = `${versions.key}\n`;
   const { stdout } = await member.gcheck("check role.json -nodes n0 -timeout 2m -v", { file });
   assertMatch(stdout, /no other member could open a connection/);
-  assertEquals(host.state, { files: FIRST_VERSIONS, loaded: FIRST_VERSIONS, hasWorker: true });
+  assertEquals(host.state, { files: FIRST_VERSIONS, loaded: FIRST_VERSIONS, hasCompanions: true });
 });
 
 Deno.test("a change waits for a service that is starting, up to the timeout of its check", async () => {

@@ -224,7 +224,8 @@ class Checker {
         : listVersions(state.files) !== listVersions(wanted) || !isRunningWithFiles(state)
         ? "does not get a good change"
         : run.failures.length > 0 && "fails after a good change";
-      const rule = problem || !state.hasWorker && works(state) && "leaves a dependent unit down";
+      const rule = problem ||
+        !state.hasCompanions && works(state) && "leaves a dependent unit down";
       const detail = `${describeState(state)}; ${run.failures.join("; ")}`;
       if (rule) {
         this.violations.push({ assertion: isBad(wanted) ? 2 : 4, atMs, node, rule, detail });
@@ -292,7 +293,8 @@ class Checker {
     const { node, files } = state;
     const old = this.#findLast("host", startMs, node)!;
     const isOld = listVersions(files) === listVersions(old.files);
-    if (isOld && isRunningWithFiles(state)) return undefined;
+    const isInstalling = !old.loaded && startMs === this.select("round")[0]!.atMs;
+    if (isOld && (isRunningWithFiles(state) || isInstalling && !state.loaded)) return undefined;
     // An edit of an earlier round may still be unread.
     const isEdited = this.#isDisturbed(EDITS, isRunningWithFiles(old) ? startMs : 0, atMs, node);
     if (this.#allow("edited", isEdited && works(state))) return undefined;
@@ -383,7 +385,9 @@ function isRunningWithFiles({ files, loaded }: HostState): boolean {
 }
 
 /** A state for people. */
-export function describeState({ files, loaded, hasWorker }: HostState): string {
+export function describeState({ files, loaded, hasCompanions }: HostState): string {
   const running = isRunningWithFiles({ files, loaded }) ? "them" : listVersions(loaded);
-  return `has ${listVersions(files)}, runs ${running}${hasWorker ? "" : ", no worker"}`;
+  return `has ${listVersions(files)}, runs ${running}${
+    hasCompanions ? "" : ", a companion is down"
+  }`;
 }

@@ -78,7 +78,7 @@ export class Player {
     const created = await this.gcheck(`token create reader -role ${story.role ?? "view"}`);
     this.#token = parseNamedToken(created.stdout.trim());
     await this.#setSecret();
-    await this.#sendSchedule();
+    if (!story.isNew) await this.#sendSchedule();
     if (story.hasAcceptedFinding) await this.gcheck("accept shop/release -for 180d -comment known");
     const kinds = story.rounds.flatMap(({ disturbances = [] }) =>
       disturbances.map((it) => it.kind)
@@ -244,7 +244,8 @@ export class Player {
     host.onCrash = () => this.#record({ type: "crash", node });
     host.onChange = (isByHand) => {
       const { state } = host;
-      const text = [listVersions(state.files), listVersions(state.loaded), state.hasWorker].join();
+      const text = [listVersions(state.files), listVersions(state.loaded), state.hasCompanions]
+        .join();
       if (this.#isNews(`host ${node}`, text)) {
         this.#record({ type: "host", node, isByHand, ...state });
       }

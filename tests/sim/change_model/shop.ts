@@ -25,6 +25,7 @@ export const SHOP_CHECKS: readonly string[] = [...PARTS, "runs", "answers"];
 
 /** A line of the confidential file that no check file has. */
 const OWN_LINE = "marked-own-line\n";
+const TIMER = `${UNIT_FOLDER}/backup.timer`;
 const MOUNT = "/srv";
 /** How long `validate`, a start and a reload take. */
 const STEP_MS = 300;
@@ -57,6 +58,15 @@ export function makeRole(layout: Layout, versions: Versions): Record<string, obj
         ? { reload_after: ["conf", "key", "private"], restart_after: "unit" }
         : { restart_after: PARTS },
     },
+    ...layout.hasTimer && {
+      timer: { ...file("unit", renderTimer(versions.unit)), path: TIMER },
+      ticks: {
+        type: "service",
+        name: "backup.timer",
+        repair: true,
+        restart_after: ["timer", "unit"],
+      },
+    },
   };
   const environment = layout.logsIn ? { PASSWORD: "{{secrets.db}}" } : undefined;
   return {
@@ -80,6 +90,7 @@ export class ShopHost {
   onChange: (isByHand: boolean) => void = () => {};
   readonly #layout: Layout;
   #loaded: Versions | undefined;
+  #isStuck = false;
   /** Makes the running service read other files. */
   #load: (files: Versions) => void = () => {};
   /** While the disk is not mounted: its entries by path. */
@@ -96,8 +107,11 @@ export class ShopHost {
       const link = { type: "symlink", mode: 0o777, linkTarget: findPath(layout, "unit") } as const;
       linux.folders.put(`${UNIT_FOLDER}/shop.service`, link);
     }
-    const worker = "[Unit]\nRequires=shop.service\n[Service]\nExecStart=sleep Infinity\n";
-    linux.write(`${UNIT_FOLDER}/worker.service`, worker);
+    const relation = layout.isPartOf ? "PartOf" : "Requires";
+    const worker = `[Unit]\n${relation}=shop.service\n[Service]\nExecStart=sleep Infinity\n`;
+    if (!layout.isNew) linux.write(`${UNIT_FOLDER}/worker.service`, worker);
+    if (layout.hasSocket) linux.write(`${UNIT_FOLDER}/shop.socket`, "[Socket]\nListenStream=80\n");
+    if (layout.hasTimer) linux.write(TIMER, renderTimer(FIRST_VERSIONS.unit));
     linux.programs["shop-validate"] = (call) => this.#tryFiles("validate", "refused", call);
     linux.programs["shop-prepare"] = (call) => this.#tryFiles("restart", "dies", call);
     linux.programs["shop-reload"] = (call) => this.#reload(call);
@@ -109,12 +123,16 @@ export class ShopHost {
       if (kinds.includes("write")) this.onMoment("write");
       if (kinds.includes("restore")) this.onMoment("rollback");
     };
-    void linux.systemd.boot();
+    const { systemd } = linux;
+    void systemd.boot().then(() => layout.isNew && systemd.stop(systemd.unit("shop")));
   }
 
   get state(): HostState {
-    const hasWorker = this.linux.systemd.unit("worker").isUp;
-    return { files: this.#readVersions(), loaded: this.#loaded, hasWorker };
+    const [{ systemd }, { isNew, hasSocket, hasTimer }] = [this.linux, this.#layout];
+    const hasCompanions = (isNew || systemd.unit("worker").isUp) &&
+      (!hasSocket || systemd.unit("shop.socket").isUp) &&
+      (!hasTimer || systemd.unit("backup.timer").isArmed);
+    return { files: this.#readVersions(), loaded: this.#loaded, hasCompanions };
   }
 
   get isMounted(): boolean {
@@ -179,6 +197,8 @@ export class ShopHost {
 
   async #reload(call: ProgramCall): Promise<number> {
     const status = await this.#tryFiles("restart", "dies", call);
+    this.#isStuck ||= status !== 0 && !!this.#layout.hangsInReload;
+    if (this.#isStuck) return await this.linux.sleep(Infinity, call.signal);
     if (status === 0) this.#load(this.#readVersions());
     return status;
   }
@@ -186,6 +206,7 @@ export class ShopHost {
   #serve(call: ProgramCall): Promise<number> {
     const { promise, resolve } = Promise.withResolvers<number>();
     let cancel = () => {};
+    this.#isStuck = false;
     const end = () => {
       cancel();
       call.signal.removeEventListener("abort", end);
@@ -234,11 +255,17 @@ function findPath({ isLinked }: Layout, part: Part): string {
   return `${isLinked ? `${MOUNT}/shop` : UNIT_FOLDER}/shop.service`;
 }
 
+function renderTimer(version: string): string {
+  return `# ${version}\n[Timer]\nOnCalendar=${version.endsWith("-dies") ? "dialy" : "daily"}\n`;
+}
+
 function renderFile(layout: Layout, part: Part, version: string): string {
   if (part === "private") return `${layout.editsLines ? OWN_LINE : ""}setting ${version}\n`;
   if (part !== "unit") return `${version}\n`;
   const head = `[Service]\nExecStartPre=shop-prepare ${version}\n`;
   if (layout.isOneshot) return `${head}Type=oneshot\nExecStart=shop-apply ${version}\n`;
   return `${head}ExecStart=shop-serve ${version}\n` +
-    `ExecReload=shop-reload\nRestart=${layout.restartsItself ? "on-failure" : "no"}\n`;
+    `ExecReload=shop-reload\nTimeoutStartSec=5\nRestart=${
+      layout.restartsItself ? "on-failure" : "no"
+    }\n`;
 }

@@ -94,6 +94,16 @@ export interface Story {
   readonly restartsItself?: boolean;
   /** Whether the file of its unit is linked from its own folder. */
   readonly isLinked?: boolean;
+  /** Whether its worker has `PartOf=`, in place of `Requires=`. */
+  readonly isPartOf?: boolean;
+  /** Whether a socket listens for it. */
+  readonly hasSocket?: boolean;
+  /** Whether the schedule also manages a timer, whose file has a typo if the unit `dies`. */
+  readonly hasTimer?: boolean;
+  /** Whether a reload that `dies` hangs, like each further one until a restart. */
+  readonly hangsInReload?: boolean;
+  /** Whether it has never run, and the first round adds the schedule. It then has no worker. */
+  readonly isNew?: boolean;
   /** Whether its health check logs in with the secret. */
   readonly logsIn?: boolean;
   /** Whether `private` is managed by `file_lines`, in place of `file_equals`. */
@@ -114,7 +124,7 @@ export function drawStory(seed: number): Story {
   const random = new SeededRandom(`changes ${seed}`);
   const size = random.pick([2, 3, 3]);
   const first = drawRound(random, size, undefined);
-  return {
+  const story = {
     seed,
     size,
     hasOutsider: random.chance(size === 2 ? 0.8 : 0.1),
@@ -127,6 +137,21 @@ export function drawStory(seed: number): Story {
     hasAcceptedFinding: random.chance(0.25),
     role: random.pick(["view", "operator", "check"]),
     rounds: [first, drawRound(random, size, first)],
+    isPartOf: random.chance(0.3),
+    hasSocket: random.chance(0.3),
+    hasTimer: random.chance(0.3),
+    hangsInReload: random.chance(0.5),
+  };
+  // After other failures, a first installation keeps its files, since nothing has worked before.
+  const canInstall = first.part !== "key" && ["fine", "refused"].includes(first.effect);
+  if (!canInstall || random.chance(0.7)) return story;
+  const installed = { part: first.part, effect: "fine" } as const;
+  const second = first.effect === "fine" ? story.rounds[1]! : installed;
+  return {
+    ...story,
+    isNew: true,
+    hasAcceptedFinding: false,
+    rounds: [{ ...first, disturbances: [] }, second],
   };
 }
 

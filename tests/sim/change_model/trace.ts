@@ -13,8 +13,8 @@ export interface HostState {
   readonly files: Versions;
   /** What the service has read; absent while it is down. */
   readonly loaded?: Versions | undefined;
-  /** Whether the unit that requires the service runs. */
-  readonly hasWorker: boolean;
+  /** Whether its worker runs, its socket listens and its timer is armed, as far as it has those. */
+  readonly hasCompanions: boolean;
 }
 
 /** A member is named by its host, whatever its daemon is called. */

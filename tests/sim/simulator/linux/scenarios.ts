@@ -139,6 +139,74 @@ export const SYSTEMD_SCENARIOS: Readonly<Record<string, SystemdScenario>> = {
       await g SubState running; await h SubState running; compare h`,
     lines: ["start h: exit 0", "h: active running success 0", "new"],
   },
+  "a unit with PartOf= follows each restart and stop, even a restart that fails": {
+    script: `
+      unit j '[Service]' "$runs" "ExecStartPre=/bin/sh -c '! test -e /run/j.bad'"
+      unit k '[Unit]' PartOf=j.service After=j.service '[Service]' "$runs"
+      try start j k; value j ConsistsOf; mark k
+      echo >/run/j.bad; try restart j; await k ActiveState active; compare k
+      rm /run/j.bad; try start j; try stop j; try start j; state k`,
+    lines: [
+      "start j k: exit 0",
+      "k.service",
+      "restart j: exit 1",
+      "new",
+      "start j: exit 0",
+      "stop j: exit 0",
+      "start j: exit 0",
+      "k: inactive dead success 0",
+    ],
+  },
+  "a socket fails with the start limit of its service, and does not start while that runs": {
+    script: `
+      unit l '[Service]' Restart=on-failure "$runs" "ExecStartPre=/bin/sh -c 'test -e /run/l.good'"
+      printf '%s\\n' '[Socket]' ListenStream=/run/l >/etc/systemd/system/l.socket
+      try start l.socket; value l TriggeredBy; try start l; await l ActiveState failed
+      value l.socket ActiveState; echo >/run/l.good; try reset-failed l; try start l
+      try start l.socket; try stop l; try start l.socket; value l.socket SubState`,
+    lines: [
+      "start l.socket: exit 0",
+      "l.socket",
+      "start l: exit 1",
+      "failed",
+      "reset-failed l: exit 0",
+      "start l: exit 0",
+      "start l.socket: exit 1",
+      "stop l: exit 0",
+      "start l.socket: exit 0",
+      "listening",
+    ],
+  },
+  "a timer that has loaded a bad file stays active, and waits again only after a restart": {
+    script: `
+      unit m '[Service]' "$runs"
+      at() { printf '%s\\n' '[Timer]' OnCalendar=$1 >/etc/systemd/system/m.timer; systemctl daemon-reload; }
+      at daily; try start m.timer; at dialy; value m.timer LoadState; try restart m.timer
+      at daily; value m.timer ActiveState; value m.timer SubState
+      try restart m.timer; value m.timer SubState`,
+    lines: [
+      "start m.timer: exit 0",
+      "bad-setting",
+      "restart m.timer: exit 1",
+      "active",
+      "elapsed",
+      "restart m.timer: exit 0",
+      "waiting",
+    ],
+  },
+  "a reload that hangs times out, and leaves its service running": {
+    script: `
+      unit n '[Service]' "$runs" 'ExecReload=/bin/sleep 600' TimeoutStartSec=2
+      try start n; try reload n; state n; value n ReloadResult; try restart n; value n ReloadResult`,
+    lines: [
+      "start n: exit 0",
+      "reload n: exit 1",
+      "n: active running success 0",
+      "timeout",
+      "restart n: exit 0",
+      "success",
+    ],
+  },
   "a linked unit keeps its old command until the units are reloaded": {
     script: `
       printf '%s\\n' '[Service]' "$runs" >/run/i.service; ln -s /run/i.service /etc/systemd/system/i.service

@@ -60,7 +60,7 @@ export async function systemctl(systemd: Systemd, call: ProgramCall): Promise<nu
       return await runJobs((each) => !each.isUp || systemd.restart(each));
     case "reload-or-restart":
       return await runJobs((each) =>
-        each.state[0] === "active" && each.settings?.ExecReload
+        ["active", "reloading"].includes(each.state[0]) && each.settings?.ExecReload
           ? systemd.reload(each)
           : systemd.restart(each)
       );
@@ -99,13 +99,16 @@ function describeUnit(systemd: Systemd, unit: SimulatedUnit): Record<string, unk
   return {
     Id: id,
     Type: settings?.Type ?? "simple",
-    LoadState: settings ? "loaded" : "not-found",
+    LoadState: unit.hasBadSetting ? "bad-setting" : settings ? "loaded" : "not-found",
     UnitFileState: settings && "enabled",
     FragmentPath: settings && `${UNIT_FOLDER}/${id}`,
     NeedDaemonReload: systemd.needsReload(unit) ? "yes" : "no",
     ActiveState: state[0],
     SubState: state[1],
     Result: unit.result,
+    ReloadResult: unit.reloadResult,
+    ConsistsOf: systemd.listParts(unit).map((each) => each.id).join(" "),
+    TriggeredBy: systemd.findSocket(unit)?.id,
     InvocationID: unit.invocation,
     NRestarts: unit.restarts,
     Requires: unit.requires.join(" "),

@@ -1,6 +1,7 @@
 /**
- * A small systemd: simple and oneshot services with `ExecStartPre=`, `ExecReload=`, `Restart=`, `RestartSec=` and
- * `Requires=`, the start limit, restart counters, invocation ids and a journal. Every unit is enabled.
+ * A small systemd: simple and oneshot services with `ExecStartPre=`, `ExecReload=`, `Restart=`, `RestartSec=`,
+ * `Requires=` and `PartOf=`, the timeout of a reload, the start limit, restart counters, invocation ids and a
+ * journal. Sockets and timers have their states, but start no service. Every unit is enabled.
  * `tests/oracles/simulated_systemd_test.ts` compares it with the real one.
  * @module
  */
@@ -26,6 +27,11 @@ export class SimulatedUnit {
   /** Its `ActiveState` and its `SubState`. */
   state: readonly [string, string] = ["inactive", "dead"];
   result = "success";
+  reloadResult = "success";
+  /** Ends a reload that is running. */
+  reloading = new AbortController();
+  /** For a timer: whether it is going to fire. */
+  isArmed = false;
   invocation = "";
   restarts = 0;
   /** When it has last become active, by the time of the world. */
@@ -44,9 +50,14 @@ export class SimulatedUnit {
     return this.settings?.Requires?.split(" ") ?? [];
   }
 
+  /** Whether systemd refuses its file. */
+  get hasBadSetting(): boolean {
+    return this.id.endsWith(".timer") && !!this.settings && this.settings.OnCalendar !== "daily";
+  }
+
   /** Whether it runs, or is about to. */
   get isUp(): boolean {
-    return this.state[0] === "active" || this.state[0] === "activating";
+    return ["active", "activating", "reloading"].includes(this.state[0]);
   }
 }
 
@@ -100,6 +111,17 @@ export class Systemd {
     return [...this.#units.values()].filter(({ requires }) => requires.includes(id));
   }
 
+  /** The units that are `PartOf=` one. */
+  listParts({ id }: SimulatedUnit): SimulatedUnit[] {
+    return [...this.#units.values()].filter(({ settings }) => settings?.PartOf === id);
+  }
+
+  /** The socket of a service. */
+  findSocket({ id }: SimulatedUnit): SimulatedUnit | undefined {
+    const socket = this.#units.get(`${id.replace(/\.service$/, "")}.socket`);
+    return socket?.settings && socket;
+  }
+
   /** As in systemd, only a later time of the file counts. */
   needsReload(unit: SimulatedUnit): boolean {
     const file = this.#host.folders.status(this.#host.follow(`${UNIT_FOLDER}/${unit.id}`));
@@ -115,7 +137,9 @@ export class Systemd {
     this.bootedMs = this.#host.time.nowMs;
     this.isBooted = true;
     this.reloadUnits();
-    for (const name of this.#host.folders.names(UNIT_FOLDER)) await this.start(this.unit(name));
+    const names = this.#host.folders.names(UNIT_FOLDER)
+      .sort((a, b) => Number(a.endsWith(".service")) - Number(b.endsWith(".service")));
+    for (const name of names) await this.start(this.unit(name));
   }
 
   /** Ends all units and their jobs at once. */
@@ -131,24 +155,36 @@ export class Systemd {
     return this.#enqueue(unit, () => unit.state[0] === "active" || this.#start(unit, 0));
   }
 
-  /** Also stops the units that require it. */
+  /** Also stops its parts, and the units that require it. */
   stop(unit: SimulatedUnit): Promise<boolean> {
+    unit.reloading.abort();
     return this.#enqueue(unit, () => this.#stop(unit));
   }
 
-  /** Also restarts the units that require it. They stay down if its start fails. */
+  /** Also restarts its parts, and the units that require it. The latter stay down if its start fails. */
   async restart(unit: SimulatedUnit, restarts = 0): Promise<boolean> {
     const dependents = this.listDependents(unit).filter(({ isUp }) => isUp);
-    const job = () => this.#stop(unit) && this.#start(unit, restarts);
-    if (!await this.#enqueue(unit, job)) return false;
-    for (const each of dependents) await this.start(each);
-    return true;
+    const parts = this.listParts(unit).filter(({ isUp }) => isUp);
+    const job = () => !unit.hasBadSetting && this.#stop(unit) && this.#start(unit, restarts);
+    unit.reloading.abort();
+    const hasStarted = await this.#enqueue(unit, job);
+    for (const each of [...parts, ...hasStarted ? dependents : []]) await this.start(each);
+    return hasStarted;
   }
 
   reload(unit: SimulatedUnit): Promise<boolean> {
     return this.#enqueue(unit, async () => {
       if (unit.state[0] !== "active" || !unit.settings?.ExecReload) return false;
-      return await this.#execute(unit, "ExecReload") === 0;
+      const reloading = unit.reloading = new AbortController();
+      const signal = AbortSignal.any([reloading.signal, unit.processes.signal]);
+      const timeoutMs = 1_000 * Number(unit.settings.TimeoutStartSec ?? 90);
+      const cancel = this.#host.time.after(timeoutMs, () => reloading.abort());
+      this.#enter(unit, "reloading", "reload");
+      const status = await this.#execute(unit, "ExecReload", signal);
+      cancel();
+      unit.reloadResult = signal.aborted ? "timeout" : status === 0 ? "success" : "exit-code";
+      if (unit.state[0] === "reloading") this.#enter(unit, "active", "running");
+      return unit.reloadResult === "success";
     });
   }
 
@@ -163,6 +199,9 @@ export class Systemd {
     const lines = folders.text(path)?.matchAll(/^(\w+)=(.*)/gm);
     unit.settings = lines && Object.fromEntries(lines.map(([, key, value]) => [key, value]));
     unit.modifiedMs = folders.status(path)?.modifiedMs ?? 0;
+    if (!unit.hasBadSetting || !unit.isArmed) return;
+    unit.isArmed = false;
+    this.#enter(unit, "active", "elapsed");
   }
 
   #enqueue(unit: SimulatedUnit, job: () => boolean | Promise<boolean>): Promise<boolean> {
@@ -171,7 +210,9 @@ export class Systemd {
 
   async #start(unit: SimulatedUnit, restarts: number): Promise<boolean> {
     const { time } = this.#host;
-    if (unit.settings === undefined) return false;
+    if (unit.settings === undefined || unit.hasBadSetting) return false;
+    const [name, kind] = unit.id.split(".");
+    if (kind === "socket" && this.unit(name!).isUp) return false;
     for (const name of unit.requires) if (!await this.start(this.unit(name))) return false;
     unit.processes.abort();
     const { signal } = unit.processes = new AbortController();
@@ -179,11 +220,19 @@ export class Systemd {
     unit.startsMs = unit.startsMs.filter((ms) => time.nowMs - ms < START_INTERVAL_MS);
     if (unit.startsMs.push(time.nowMs) > START_BURST) {
       if (unit.result === "success") unit.result = "start-limit-hit";
+      const socket = this.findSocket(unit);
+      if (socket?.isUp) this.#enter(socket, "failed", "failed");
       this.#enter(unit, "failed", "failed");
       return false;
     }
-    unit.result = "success";
+    unit.result = unit.reloadResult = "success";
     unit.invocation = (++this.#invocations).toString(16).padStart(32, "0");
+    if (kind === "socket" || kind === "timer") {
+      unit.isArmed = true;
+      unit.activeSinceMs = time.nowMs;
+      this.#enter(unit, "active", kind === "timer" ? "waiting" : "listening");
+      return true;
+    }
     this.#enter(unit, "activating", "start-pre");
     const status = await this.#execute(unit, "ExecStartPre");
     if (signal.aborted) return false;
@@ -203,7 +252,8 @@ export class Systemd {
   }
 
   #stop(unit: SimulatedUnit): true {
-    for (const each of this.listDependents(unit)) this.#stop(each);
+    for (const each of [...this.listDependents(unit), ...this.listParts(unit)]) this.#stop(each);
+    unit.isArmed = false;
     unit.processes.abort();
     if (unit.isUp) this.#enter(unit, "inactive", "dead");
     return true;
@@ -227,13 +277,12 @@ export class Systemd {
     });
   }
 
-  #execute(unit: SimulatedUnit, key: string): Promise<number> {
+  #execute(unit: SimulatedUnit, key: string, signal = unit.processes.signal): Promise<number> {
     const print = (output: string) => {
       for (const text of output.split("\n").filter(Boolean)) {
         this.journal.push({ unit: unit.id, wallMs: this.#host.wallMs(), text });
       }
     };
-    const { signal } = unit.processes;
     return this.#host.run(unit.settings?.[key] ?? "", { print, printError: print, signal });
   }
 
