@@ -14,6 +14,7 @@ export const ALLOWANCES = {
   "partial change": "2: make the good part of a change while the bad file is silenced",
   "late failure": "2: keep files with which the service was stable during the verification",
   "disturbed attempt": "3: try a change whose earlier attempt a fault or an operator has disturbed",
+  "fresh host": "3: try a change while it has no service to lose, because that has never passed",
   "batch": "3: try a change because a batch says so, or after only a batch has tried it",
   "alert of an absent member": "4: be reported as down within a minute of a crash or a partition",
   "alert of a faulty host": "4: be named in an alert within a minute of its own fault or edit",

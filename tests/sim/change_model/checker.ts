@@ -154,6 +154,10 @@ class Checker {
         it.version === version && retryMs < it.knownMs && it.knownMs < atMs
       );
       if (failed.length === 0) continue;
+      const hasPassed = this.select("run", node).some((it) =>
+        it.atMs < atMs && !it.failures.length
+      );
+      if (this.#allow("fresh host", !hasPassed)) continue;
       const isDuring = (kinds: readonly string[]) => (it: typeof failed[number]) =>
         this.#isDisturbed(kinds, it.fromMs, it.knownMs + JUST_MS, it.node);
       const isBatch = this.#isDisturbed(["batch"], atMs, atMs, node) ||

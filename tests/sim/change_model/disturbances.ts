@@ -35,7 +35,7 @@ export const DISTURBANCES: Readonly<Record<Disturbance["kind"], DisturbanceSteps
     end(host) {
       host.mount();
       void host.linux.run(
-        "systemctl daemon-reload; systemctl reset-failed shop; systemctl start worker",
+        `systemctl daemon-reload; systemctl reset-failed shop; ${START_ALL}`,
       );
     },
   },
@@ -110,6 +110,10 @@ function cutPower({ member, linux }: ShopHost, { world }: Player): void {
   linux.systemd.cutPower();
 }
 
+/** Starts what has failed for a missing disk. */
+const START_ALL = "systemctl -q is-failed shop.socket && systemctl stop shop && " +
+  "systemctl start shop.socket; systemctl start shop && systemctl start worker";
+
 function boot({ member, linux }: ShopHost): Promise<void> {
   void linux.systemd.boot();
   return member.start();
@@ -124,7 +128,7 @@ async function restart(host: ShopHost): Promise<void> {
   if (!linux.systemd.isBooted) return;
   const status = await linux.run("systemctl restart shop && systemctl start worker");
   if (status === 0 || host.isMounted) return;
-  await linux.run("until systemctl -q is-active shop; do sleep 1; done; systemctl start worker");
+  await linux.run("until systemctl -q is-active shop; do sleep 1; done; " + START_ALL);
 }
 
 function edit(host: ShopHost, player: Player): void {

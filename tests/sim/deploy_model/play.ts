@@ -177,6 +177,14 @@ export class Player implements Estate {
       context,
     });
     ended.then(({ status, stderr }) => {
+      // `apply` refuses to overwrite an entry that it has not read, and the operator does as it advises.
+      if (line.startsWith("apply") && stderr.includes("changed meanwhile; try again")) {
+        return void this.#due.push(() => {
+          this.trace.commands.splice(this.trace.commands.indexOf(command), 1);
+          host.end();
+          return this.start(line, source, user);
+        });
+      }
       print(stderr);
       end(status);
     }, (error) => world.fail(error));
