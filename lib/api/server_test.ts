@@ -197,7 +197,7 @@ Deno.test("silent clients make room for others, and lose their place after the h
     }
     told.push("client_connections_exhausted");
     assertEquals(served.events.filter((event) => event !== "client_gone"), told);
-    await served.time.pass(CLIENT_HANDSHAKE_TIMEOUT_MS);
+    await served.time.jump(CLIENT_HANDSHAKE_TIMEOUT_MS);
     await settle();
     assertEquals(served.server.connections, 0);
     for (const stream of silent) stream.close();

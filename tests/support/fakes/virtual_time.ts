@@ -68,6 +68,15 @@ export class VirtualTime implements Clock, Timers {
     this.#nowMs = untilMs;
   }
 
+  /** As `pass`, but promises settle only at the end. That is much faster for thousands of timers. */
+  jump(ms: number): Promise<void> {
+    this.#nowMs += ms;
+    for (const due of this.#due) {
+      if (due.atMs <= this.#nowMs && this.#due.delete(due)) due.callback();
+    }
+    return this.#settle();
+  }
+
   #next(): Due | undefined {
     let next: Due | undefined;
     // They are in the order in which they were set.
