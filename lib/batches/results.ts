@@ -1,5 +1,8 @@
 /**
  * Collects results at the origin: every member's progress and report, and which of them are durable.
+ *
+ * A result is final once the member and the origin have stored it. A result that a member could not store
+ * is provisional, and a later result replaces it.
  * @module
  */
 import type { NodeReport } from "./messages.ts";

@@ -1,5 +1,7 @@
 /**
  * What the pipeline needs to judge an action that takes its host down.
+ *
+ * If a stop or a reboot has interrupted a recheck, the next session repeats it once the boot has finished.
  * @module
  */
 import type { Check } from "../model/check.ts";

@@ -4,6 +4,12 @@
  * A new entry travels down a tree of the alive members in the order of their names. Anti-entropy
  * delivers the rest: a node compares digests with a peer when it starts, and with a random peer in
  * each round if it holds any entry. A cluster without entries sends nothing after its start.
+ *
+ * Invariants:
+ * - Versions are ordered by their removals, their counters and their hashes, and never by clocks. All
+ *   nodes therefore choose the same version.
+ * - A removal is a version too, and wins against a concurrent edit.
+ * - After a start, the maps may be out of date until `catch_up.ts` finds them current.
  * @module
  */
 import { MEMBER_RECORDS_MAX } from "../../base/cluster_size.ts";

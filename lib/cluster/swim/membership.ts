@@ -2,6 +2,12 @@
  * The membership machine: SWIM with Lifeguard, compatible with hashicorp memberlist v0.7.0. It does
  * no I/O: packets, stream messages, timers and commands are its methods, and all effects go through
  * `SwimEffects`.
+ *
+ * Invariants:
+ * - The incarnation number of this node never decreases.
+ * - A member that has left is listed as alive again only after it has announced its return itself.
+ * - A timer that fires late proves nothing: the node probes again before it decides.
+ * - Handling a probe, a gossip round or a packet never loops over all members.
  * @module
  */
 import type { Address } from "../../runtime/runtime.ts";

@@ -5,6 +5,14 @@
  * A message waits in the queue of its peer (`send_queue.ts`), is sent only if the peer can read it and
  * is known to be at its address, and travels in packets or on a stream (`link.ts`). `delivery.ts`
  * and `requests.ts` retry on top of that.
+ *
+ * Invariants:
+ * - Session ids and sequence numbers ensure that a message is delivered at most once, even if it is
+ *   replayed.
+ * - What must arrive is sent again, as a new message, until the application acknowledges it. Its handler
+ *   must therefore be idempotent.
+ * - A member is sent only the messages that its release can read.
+ * - Nothing is delivered between members of different clusters.
  * @module
  */
 import type { Address, Timers } from "../../runtime/runtime.ts";
