@@ -17,7 +17,7 @@ import type { TrustRuntime } from "../trust/trust.ts";
 import type { FolderThread, PieceFiles, ReadSmallFiles } from "../runtime/folders.ts";
 import type { SecretStore } from "../runtime/secret_store.ts";
 
-/** The settings of one daemon, without those that `main.ts` turns into its runtime. */
+/** The settings of one daemon, without those that `lib/startup` turns into its runtime. */
 export type DaemonOptions = Omit<
   DaemonSettings,
   | "stateDirectory"

@@ -1,0 +1,149 @@
+/**
+ * Builds the runtime of a real daemon from its settings.
+ * @module
+ */
+import type { DaemonSettings } from "../config/daemon_settings.ts";
+import type { DaemonRuntime } from "../daemon/settings.ts";
+import { readActionEnvironment, readVariables } from "../deno/process/action_environment.ts";
+import { RotatingFile } from "../deno/storage/append_file.ts";
+import { DenoDetachedActions } from "../deno/process/detached.ts";
+import { DenoHost } from "../deno/host/host.ts";
+import { readMachine } from "../deno/host/machine.ts";
+import { endActionsSync } from "../deno/process/marked_processes.ts";
+import { StderrLog } from "../deno/log.ts";
+import { DenoNetwork } from "../deno/net/network.ts";
+import { DenoTlsListener } from "../deno/net/tls_listener.ts";
+import { readTlsIdentity } from "../deno/net/tls_identity.ts";
+import { groupFiles } from "../deno/storage/group_file.ts";
+import { startHttpEngine } from "../deno/net/http_engine.ts";
+import { listPeers } from "../deno/net/peer_lists.ts";
+import { replaceSecretFile } from "../deno/storage/replace_secret.ts";
+import { readPage } from "../deno/startup/page_files.ts";
+import {
+  createSecretFile,
+  readRulesFile,
+  readSecretFile,
+  removeUnfinishedSecretFile,
+} from "../deno/storage/secret_file.ts";
+import { DenoClock, DenoRandom, DenoTimers } from "../deno/runtime.ts";
+import {
+  defaultStateDirectory,
+  DenoNodeDirectories,
+  nodeDirectory,
+  openNodeStore,
+} from "../deno/storage/state_directory.ts";
+import { AUDIT_FILES_KEPT } from "../base/limits.ts";
+import { secretDirectories, secretsReader } from "../deno/storage/secret_directories.ts";
+import { untilAnswered } from "../deno/host/until_answered.ts";
+import { join, resolve } from "@std/path";
+import { DenoFolderThread } from "../deno/host/folder_thread.ts";
+import { readSmallFilesBy } from "../deno/storage/small_files.ts";
+import { openPieceFiles } from "../deno/storage/piece_files.ts";
+import { PIECE_DIRECTORY } from "../runtime/folders.ts";
+import { READ_FILES, SERVE_WRITES, WRITE_FILES } from "../base/called_program.ts";
+import { ownCommand } from "../deno/startup/own_program.ts";
+import { openSecretStore } from "../deno/storage/secret_store.ts";
+import { SECRET_STORE_DIRECTORY } from "../runtime/secret_store.ts";
+import { canKeepState, STATE_NOT_KEPT } from "../deno/startup/state_permission.ts";
+import { readHostName, readUserId, readVariable } from "../deno/startup/own_process.ts";
+
+/** The directory of the state of all nodes; undefined if the state is kept in memory only. */
+export function chooseStateRoot(settings: DaemonSettings, log: StderrLog): string | undefined {
+  const { stateDirectory, bind, clientBind, keyringFile, encryptionKey } = settings;
+  if (stateDirectory === "none") return undefined;
+  const owner = { uid: readUserId(), variable: readVariable };
+  const root = resolve(stateDirectory ?? defaultStateDirectory(owner));
+  const needs = {
+    hosts: [bind, clientBind ?? bind].map(({ hostname }) => hostname),
+    hasKey: (keyringFile ?? encryptionKey) !== undefined,
+    isChosen: stateDirectory !== undefined,
+  };
+  if (canKeepState(root, needs)) return root;
+  log.write("warn", "state_not_kept", STATE_NOT_KEPT);
+  return undefined;
+}
+
+/** What actions get of the daemon's environment; warns of what they do not get. */
+function environmentOfActions(
+  { actionVariables }: DaemonSettings,
+  log: StderrLog,
+): Readonly<Record<string, string>> {
+  const { variables, ofLinker } = readActionEnvironment(actionVariables);
+  if (ofLinker.length > 0) {
+    const message = `actions run without ${ofLinker.join(", ")}, which this daemon has: set such ` +
+      "variables in the commands that need them";
+    log.write("warn", "environment_not_passed", message);
+  }
+  return variables;
+}
+
+/** The operating system interfaces of the daemon, on Deno. */
+export function createRuntime(
+  settings: DaemonSettings,
+  { log, openFilesMax, root }: {
+    readonly log: StderrLog;
+    readonly openFilesMax: number;
+    readonly root: string | undefined;
+  },
+): DaemonRuntime {
+  const environment = environmentOfActions(settings, log);
+  const timers = new DenoTimers();
+  const credentials = readVariable("CREDENTIALS_DIRECTORY");
+  const secrets = secretDirectories(settings.secretsDirectory, credentials);
+  return {
+    clock: new DenoClock(),
+    log,
+    random: new DenoRandom(),
+    timers,
+    network: new DenoNetwork(),
+    host: new DenoHost({
+      environment,
+      spareTimers: timers,
+      writerCommand: ownCommand(SERVE_WRITES),
+    }),
+    tls: {
+      readIdentity: readTlsIdentity,
+      listen: (local, identity) => new DenoTlsListener(local, identity),
+    },
+    groupFiles: groupFiles(),
+    listPeers,
+    startHttpEngine,
+    readPage,
+    readSecretFile,
+    replaceSecretFile,
+    createSecretFile,
+    removeUnfinishedSecretFile,
+    readRulesFile,
+    untilAnswered,
+    stateFile: ({ name, file }) =>
+      root === undefined ? undefined : join(nodeDirectory({ root, name }), file),
+    detachedActions: ({ name }) => {
+      if (root === undefined) return undefined;
+      const directory = join(nodeDirectory({ root, name }), "detached");
+      return new DenoDetachedActions({ directory, environment });
+    },
+    pieceFiles: ({ name }) =>
+      root === undefined
+        ? undefined
+        : openPieceFiles(join(nodeDirectory({ root, name }), PIECE_DIRECTORY)),
+    folderThread: new DenoFolderThread(),
+    writerCommand: ownCommand(WRITE_FILES),
+    endActions: endActionsSync,
+    readSmallFiles: readSmallFilesBy(ownCommand(READ_FILES)),
+    openAppendFile: (path) => new RotatingFile({ path, keep: AUDIT_FILES_KEPT }),
+    openStore: (options) => root === undefined ? undefined : openNodeStore({ root, ...options }),
+    ...(root === undefined
+      ? {}
+      : { nodeDirectories: new DenoNodeDirectories({ root }), machine: readMachine() }),
+    checkVariables: readVariables(settings.checkVariables),
+    secretDirectories: secrets,
+    readSecrets: secretsReader(secrets),
+    secretStore: ({ name }) =>
+      root === undefined
+        ? undefined
+        : openSecretStore(join(nodeDirectory({ root, name }), SECRET_STORE_DIRECTORY)),
+    hostname: readHostName(),
+    cores: navigator.hardwareConcurrency,
+    openFilesMax,
+  };
+}
