@@ -402,3 +402,6 @@ export const EVERY_MAX_MS: number = 7 * 24 * 3_600_000;
 export const SCHEDULE_COUNT_MAX = 1_000;
 /** The default of `-max-store-size`. */
 export const STORE_DEFAULT_BYTES: number = 10 * 2 ** 30;
+
+/** The most items that a one-line message names. It only counts the others. */
+export const NAMED_MAX = 5;

@@ -15,7 +15,7 @@ import type { MemberInfo } from "../status/read_model.ts";
 import type { LeftBehindRecord } from "../status/records/plan_records.ts";
 
 /** Without `-v`, a warning lists at most this many items. */
-const NAMED_MAX = 10;
+const NAMED_LEFTOVERS_MAX = 10;
 
 /** A schedule, as far as it decides what is managed on a member. */
 export interface TargetedChecks {
@@ -74,7 +74,7 @@ export function describeLeftBehind(
 ): string[] {
   const byMembers = Map.groupBy(left, ({ nodes = [] }) => foldNames(nodes).join(", "));
   return Array.from(byMembers, ([members, all]) => {
-    const named = all.slice(0, verbose ? undefined : NAMED_MAX)
+    const named = all.slice(0, verbose ? undefined : NAMED_LEFTOVERS_MAX)
       .map(({ subject, check }) => `${subject} (check ${check})`);
     const more = all.length > named.length ? ` and ${all.length - named.length} more (-v)` : "";
     const head = members && `no longer runs on ${members}, and so `;

@@ -22,7 +22,7 @@ import type { FileStatus, FileStatusCall, HostCall } from "../runtime/host.ts";
 import { FileReader, GENERATED, type ReadableHost, REPLACED_MEANWHILE } from "./file_reader.ts";
 
 /** Maximum number of files that a reason lists. */
-const NAMED_MAX = 3;
+const NAMED_FILES_MAX = 3;
 /** Files up to this size are small. */
 const SMALL_MAX_BYTES = 256 * 1024;
 /** Maximum number and total size of the small files in one group. */
@@ -109,9 +109,9 @@ export class ArchiveReader {
     }
     const hasFailed = this.#failures.length > 0;
     const all = hasFailed ? this.#failures : this.#notes;
-    const more = all.length > NAMED_MAX ? [`and ${all.length - NAMED_MAX} more`] : [];
+    const more = all.length > NAMED_FILES_MAX ? [`and ${all.length - NAMED_FILES_MAX} more`] : [];
     const { text } = truncateUtf8(
-      [...all.slice(0, NAMED_MAX), ...more].join("; "),
+      [...all.slice(0, NAMED_FILES_MAX), ...more].join("; "),
       REASON_MAX_BYTES,
     );
     const sha256 = this.#hash.digest("hex");

@@ -7,7 +7,7 @@
 import { createHash } from "node:crypto";
 import { CHECK, type Check, CHECK_RESULT, type CheckResult, isSettled } from "../model/check.ts";
 import { formatDuration } from "../base/duration.ts";
-import { CHECK_NAME_MAX_BYTES } from "../base/limits.ts";
+import { CHECK_NAME_MAX_BYTES, NAMED_MAX } from "../base/limits.ts";
 import {
   boolean,
   count,
@@ -28,8 +28,6 @@ import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
 
 /** Longest back-off. */
 const BACK_OFF_MAX_MS = 3_600_000;
-/** Maximum members that the reason of a halt names. */
-const NAMED_MAX = 5;
 
 /** Why a repair is blocked. */
 export interface RepairBlock {

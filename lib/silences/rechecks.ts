@@ -16,7 +16,7 @@ import { schedulesIn } from "./scope.ts";
 import type { Silences } from "./silences.ts";
 
 /** Maximum number of holds in a summary. Alerts under any further hold do not wait for a new run. */
-const NAMED_MAX = 32;
+const SUMMARY_HOLDS_MAX = 32;
 
 export interface RechecksOptions {
   /** The name of this node. */
@@ -49,7 +49,7 @@ export class Rechecks {
   /** The ids of the holds during which the current results may have been found. */
   heldBy(): string[] {
     const ended = Array.from(this.#rechecking, ({ id }) => id);
-    return [...new Set([...ended, ...this.#holding.keys()])].slice(0, NAMED_MAX).sort();
+    return [...new Set([...ended, ...this.#holding.keys()])].slice(0, SUMMARY_HOLDS_MAX).sort();
   }
 
   /** To be called when a silence or a drain may have begun or ended. */

@@ -5,7 +5,7 @@
 import type { Operation, ProgramOperation } from "../repairs/repair.ts";
 
 /** The maximum number of dependencies in the description of a repair. Its output lists all of them. */
-const NAMED_MAX = 4;
+const NAMED_DEPENDENCIES_MAX = 4;
 
 /** A line of `PACKAGE_SCRIPT` about one package: `a 1 (new)`, `a 1 -> 2` or `a 1 (removed)`. */
 const CHANGE = /^[\w.+:-]+ \S+ (?:-> \S+|\(new\)|\(removed\))$/gm;
@@ -63,10 +63,13 @@ export function withDependencies<T extends Operation>(
 ): T {
   if (dependencies.length === 0) return operation;
   const isNew = (change: string) => Number(change.endsWith(" (new)"));
-  const named = dependencies.toSorted((a, b) => isNew(a) - isNew(b)).slice(0, NAMED_MAX)
+  const named = dependencies.toSorted((a, b) => isNew(a) - isNew(b)).slice(
+    0,
+    NAMED_DEPENDENCIES_MAX,
+  )
     .map((change) => change.replace(" (new)", "")).join(", ");
-  const more = dependencies.length > NAMED_MAX
-    ? ` and ${dependencies.length - NAMED_MAX} more`
+  const more = dependencies.length > NAMED_DEPENDENCIES_MAX
+    ? ` and ${dependencies.length - NAMED_DEPENDENCIES_MAX} more`
     : "";
   const rest = `${isShared ? " in one transaction" : ""} with ${named}${more}`;
   return { ...operation, words: `${operation.words}${rest}`, done: `${operation.done}${rest}` };

@@ -14,7 +14,7 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { type FolderFindings } from "../content_access.ts";
+import type { FolderFindings } from "../content_access.ts";
 import { ACCOUNT, DIRECTORY_MODE, SOURCE_FILE_MODE } from "../fields/file_kinds.ts";
 import { countSteps, DONE, listPaths } from "../probes/folder_text.ts";
 import {
@@ -29,9 +29,7 @@ import { type RepairPlan, RepairRefusal } from "../repairs/repair.ts";
 import { keptAt } from "../repairs/wanted.ts";
 import { isSystemFolder, refuseDeletion } from "../repairs/system_folders.ts";
 import { SOURCE } from "../fields/url_source.ts";
-
-/** The maximum number of paths that a reason lists. */
-const NAMED_MAX = 5;
+import { NAMED_MAX } from "../../base/limits.ts";
 
 const FIELDS = {
   path: required(PATH, "Absolute path on the host. The check fails if it is a symbolic link."),

@@ -10,7 +10,7 @@
  * @module
  */
 import { HostError } from "../../base/errors.ts";
-import { PATH_MAX_BYTES } from "../../base/limits.ts";
+import { NAMED_MAX, PATH_MAX_BYTES } from "../../base/limits.ts";
 import { compileExclusions } from "../../base/path_patterns.ts";
 import { quote } from "../../base/quote.ts";
 import { FOLDER_ENTRIES_MAX, joinEntryPath } from "../../model/content.ts";
@@ -19,8 +19,6 @@ import type { SizedFile } from "../../runtime/url_files.ts";
 
 /** The same limit as in Linux. */
 const LINK_HOPS_MAX = 40;
-/** Maximum number of paths that an error lists. */
-const NAMED_MAX = 5;
 /** No set-ID or sticky bit, and only the owner may write, as with the umask 022. */
 const MODE_MASK = 0o755;
 

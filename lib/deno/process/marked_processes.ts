@@ -13,13 +13,12 @@
 import { createHash } from "node:crypto";
 import { errorText } from "../../base/errors.ts";
 import { END_GROUP, runHelper, runHelperSync } from "../host/helper.ts";
+import { NAMED_MAX } from "../../base/limits.ts";
 
 /** Hexadecimal digits of a mark: every shell can calculate with 52 bits. */
 const MARK_DIGITS = 13;
 /** Maximum length of the list of processes that still run. */
 const LIST_MAX_BYTES = 64 * 1024;
-/** Processes that a result names. */
-const NAMED_MAX = 5;
 /** Reported if no helper could list the processes. */
 const UNKNOWN = "perhaps some of its processes";
 

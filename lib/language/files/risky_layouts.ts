@@ -18,7 +18,7 @@ const RESTARTS = [
 ];
 const PLAIN_NAME = /^[A-Za-z_][\w.-]*$/;
 /** Maximum number of checks that a warning lists. */
-const NAMED_MAX = 20;
+const NAMED_CHECKS_MAX = 20;
 
 /** A warning about the action of a check. */
 export interface LayoutWarning {
@@ -58,8 +58,10 @@ export function findRiskyLayouts(checks: readonly Check[]): LayoutWarning[] {
     const isShared = files.some((one) => files.some((other) => runTogether(one, other)));
     if (!isShared && skipped === undefined) return [];
     const verb = same.every(({ isReload }) => isReload) ? "reload" : "restart";
-    const names = files.slice(0, NAMED_MAX).map(({ name }) => asYaml(name));
-    const line = `${verb}_after: [${names.join(", ")}${files.length > NAMED_MAX ? ", …" : ""}]`;
+    const names = files.slice(0, NAMED_CHECKS_MAX).map(({ name }) => asYaml(name));
+    const line = `${verb}_after: [${names.join(", ")}${
+      files.length > NAMED_CHECKS_MAX ? ", …" : ""
+    }]`;
     const risk = isShared
       ? `${verb}s ${
         quote(unit)

@@ -21,7 +21,7 @@ import { describeMembers, groupReasons, makeLink, summarizeAlert } from "../text
 
 const PREFIX = "gossipcheck_";
 /** The members that the description of a shared alert names. */
-const NAMED_MAX = 50;
+const NAMED_MEMBERS_MAX = 50;
 
 /** An alert of the status, or only its subject if the status no longer has it. */
 type About = AlertSubject & Partial<Alert>;
@@ -81,8 +81,8 @@ export function groupAlert(
     labels: makeLabels(alert, severity, cluster),
     generatorURL: makeLink(alert, incidents),
     get annotations() {
-      const news = makeNews(alert, severity, incidents.slice(0, NAMED_MAX));
-      const more = incidents.length > NAMED_MAX ? '; "gcheck status" shows all' : "";
+      const news = makeNews(alert, severity, incidents.slice(0, NAMED_MEMBERS_MAX));
+      const more = incidents.length > NAMED_MEMBERS_MAX ? '; "gcheck status" shows all' : "";
       const { summary } = makeAnnotations({ ...news, count: incidents.length });
       const annotations = makeAnnotations(news);
       return { ...annotations, summary, description: annotations.description + more };

@@ -2,16 +2,17 @@
  * The results of the checks of a service's change.
  * @module
  */
-import { ACTION_OUTPUT_MAX_BYTES, VALIDATE_OUTPUT_MAX_BYTES } from "../../base/limits.ts";
+import {
+  ACTION_OUTPUT_MAX_BYTES,
+  NAMED_MAX,
+  VALIDATE_OUTPUT_MAX_BYTES,
+} from "../../base/limits.ts";
 import { quote } from "../../base/quote.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { withShortReason } from "../../checks/outcomes.ts";
 import type { CheckResult } from "../../model/check.ts";
 import { reasonWithCodes } from "../../model/outcome_code.ts";
 import type { ChangeFailure, ChangeResult } from "./steps.ts";
-
-/** Maximum number of checks, and of steps, that a reason names. */
-const NAMED_MAX = 5;
 
 /** What `describeEnd` needs beside the result. */
 export interface EndParts {

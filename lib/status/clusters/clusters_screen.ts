@@ -10,7 +10,7 @@ import { type ClusterPart, qualifyName } from "./cluster_part.ts";
 import { joinReports } from "./joined_report.ts";
 
 /** The headline names at most this many clusters, and otherwise counts them. */
-const NAMED_MAX = 3;
+const NAMED_CLUSTERS_MAX = 3;
 
 /** The text and the exit code. The headline starts with the clusters that returned no status. */
 export function clustersOnScreen(
@@ -60,6 +60,6 @@ function sayOfClusters(
 ): string[] {
   const names = parts.filter(({ gap }) => gap?.state === state).map(({ cluster }) => cluster);
   if (names.length < 2) return names.map((name) => `cluster ${name} ${one}`);
-  const isNamed = names.length <= NAMED_MAX;
+  const isNamed = names.length <= NAMED_CLUSTERS_MAX;
   return [`${isNamed ? `clusters ${names.join(", ")}` : plural(names.length, "cluster")} ${many}`];
 }

@@ -26,15 +26,13 @@ import {
   type StagedPackage,
   stagePackage,
 } from "./package_file.ts";
+import { NAMED_MAX } from "../../../base/limits.ts";
 
 /** A package name. A trailing hyphen is rejected, because apt would then remove the package. */
 const ONE_NAME = /^\w[\w.+-]*(?<!-)(?::[a-z0-9_]+)?$/;
 
 /** A name, perhaps with wildcards, that is one word for a shell. */
 const PATTERN = /^[\w*?[][\w.+:*?[\]!^-]*$/;
-
-/** The most versions or providers that a refusal names. */
-const NAMED_MAX = 5;
 
 const RULES = {
   name: {

@@ -9,7 +9,7 @@ import type { Operation } from "../../repairs/repair.ts";
 import { type Wording, wording } from "../../repairs/steps.ts";
 
 /** The maximum number of key changes that a result lists. A dry run lists all of them. */
-const NAMED_MAX = 50;
+const NAMED_KEYS_MAX = 50;
 
 /** A user and its home directory. */
 export interface KeyOwner {
@@ -46,7 +46,9 @@ export function planKeys(
     content: { dropped, added: added.map((line) => Buffer.from(line).toString("latin1")) },
     [unusable.includes(`.ssh/${file}`) ? "set" : "ifNew"]: owned(0o600),
   });
-  const others = changes.length > NAMED_MAX ? [`and ${changes.length - NAMED_MAX} more`] : [];
+  const others = changes.length > NAMED_KEYS_MAX
+    ? [`and ${changes.length - NAMED_KEYS_MAX} more`]
+    : [];
   const operations: Operation[] = [
     makeHome({ name, home, homeMode }),
     { kind: "directory", ...inHome(".ssh"), ifNew: owned(0o700) },
@@ -60,7 +62,7 @@ export function planKeys(
   operations.push({
     ...edit("authorized_keys", missing.map(({ line }) => line)),
     words: changes.map(({ words }) => words).join(", "),
-    done: [...changes.slice(0, NAMED_MAX).map(({ done }) => done), ...others].join(", "),
+    done: [...changes.slice(0, NAMED_KEYS_MAX).map(({ done }) => done), ...others].join(", "),
   });
   return operations;
 }

@@ -8,9 +8,7 @@ import { type Login, NO_PASSWORD, type WantedLogin } from "./logins.ts";
 import { type OwnIds, removal, requireOther } from "../../repairs/accounts.ts";
 import { type Operation, RepairRefusal } from "../../repairs/repair.ts";
 import { wording } from "../../repairs/steps.ts";
-
-/** The most processes that the description of a step names. */
-const NAMED_MAX = 5;
+import { NAMED_MAX } from "../../../base/limits.ts";
 
 /**
  * Kills the processes of a user. Arguments: the user's name and id. Processes in containers are spared, since

@@ -11,9 +11,7 @@ import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { readStored } from "../schedules/schedule_plan.ts";
-
-/** A warning names this many checks. */
-const NAMED_MAX = 5;
+import { NAMED_MAX } from "../../../base/limits.ts";
 
 /** Warns of the checks that depend on those of a silence, and that it does not name. */
 export async function warnOfUnwatched(context: CommandContext, scope: SilenceScope): Promise<void> {

@@ -15,7 +15,7 @@ import { Badge } from "./marks.tsx";
 import { Remaining } from "./time.tsx";
 
 /** A request lists at most this many members. With more, it applies to all members. */
-export const NAMED_MAX = 20;
+export const REQUEST_MEMBERS_MAX = 20;
 
 /** The form of each kind but `ack`. */
 const FORMS = {
@@ -126,7 +126,7 @@ export function Acknowledge({ failures }: { failures: readonly MemberFailure[] }
   const open = failures.filter(needsAttention);
   if (open[0] === undefined) return null;
   const { schedule, check } = open[0].result;
-  const nodes = open.length <= NAMED_MAX ? open.map(({ node }) => node) : undefined;
+  const nodes = open.length <= REQUEST_MEMBERS_MAX ? open.map(({ node }) => node) : undefined;
   return (
     <Action
       right="silence"
@@ -141,7 +141,7 @@ export function Acknowledge({ failures }: { failures: readonly MemberFailure[] }
 
 /** Acknowledges that members are absent; nothing for none, or for too many to name. */
 export function AcknowledgeAbsence({ nodes }: { nodes: readonly string[] }): VNode | null {
-  if (nodes.length === 0 || nodes.length > NAMED_MAX) return null;
+  if (nodes.length === 0 || nodes.length > REQUEST_MEMBERS_MAX) return null;
   return (
     <Action
       right="silence"

@@ -20,7 +20,13 @@ import { JobRuns } from "../parts/jobs.tsx";
 import { Card, Empty, Fields, Heading, Loaded, Members, Output, Some } from "../parts/layout.tsx";
 import { Badge, Counts, Mark } from "../parts/marks.tsx";
 import { Reason, Remedies, Values } from "../parts/results.tsx";
-import { Acknowledge, NAMED_MAX, Silence, SilenceBadges, Silences } from "../parts/silences.tsx";
+import {
+  Acknowledge,
+  REQUEST_MEMBERS_MAX,
+  Silence,
+  SilenceBadges,
+  Silences,
+} from "../parts/silences.tsx";
 import { Since } from "../parts/time.tsx";
 import { RunNow, ScheduleNotice } from "./schedules.tsx";
 
@@ -50,7 +56,7 @@ export function CheckView(
   }).sort((a, b) => compareTones(a.tone, b.tone));
   const failures = failingChecks(nodes, silences).flatMap(({ failures }) => failures);
   const failing = failures.map(({ node }) => node);
-  const isNamed = failing.length > 0 && failing.length <= NAMED_MAX;
+  const isNamed = failing.length > 0 && failing.length <= REQUEST_MEMBERS_MAX;
   const scope = { schedule: name, check, ...isNamed && { nodes: failing } };
   const kind = (
     <>

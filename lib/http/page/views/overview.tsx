@@ -41,7 +41,7 @@ import { Reason, Remedies } from "../parts/results.tsx";
 import {
   Acknowledge,
   AcknowledgeAbsence,
-  NAMED_MAX,
+  REQUEST_MEMBERS_MAX,
   Silence,
   SilenceBadges,
   Silences,
@@ -326,7 +326,7 @@ function Absences(
                 </div>
                 {unseen.length > 0
                   ? <AcknowledgeAbsence nodes={unseen} />
-                  : nodes.length <= NAMED_MAX && <Silence scope={{ nodes }} />}
+                  : nodes.length <= REQUEST_MEMBERS_MAX && <Silence scope={{ nodes }} />}
               </div>
             );
           }}
