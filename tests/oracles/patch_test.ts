@@ -8,6 +8,7 @@ import {
 } from "../support/hosts/container_checks.ts";
 import { MAKE_DEBS } from "../support/hosts/packages.ts";
 import { startDaemon } from "../support/hosts/patching.ts";
+import { USE_BASH } from "../support/hosts/container.ts";
 
 const PENDING = { type: "updates", pending: 0 };
 
@@ -96,6 +97,7 @@ const RPM_MANAGERS = {
 for (const [manager, setup] of Object.entries(RPM_MANAGERS)) {
   containerTest(`patch works with ${manager}`, async (container) => {
     await container.sh(`${RPM_HOST} ${setup}`);
+    await container.sh(USE_BASH);
     const patch = await startDaemon(container);
     const first = await patch("-security");
     assertMatch(first, /fixed 1-1 -> 2-1\n/);

@@ -61,6 +61,9 @@ export async function missingForContainer(): Promise<string | undefined> {
   return code === 0 ? undefined : "the Debian packages debootstrap and systemd-container";
 }
 
+/** Makes bash the `/bin/sh` of a container, as on Red Hat and SUSE. */
+export const USE_BASH = "ln -sf bash /bin/sh";
+
 /** How a container starts. */
 export interface ContainerOptions {
   /** Whether systemd is its first process. Default false. */
@@ -99,6 +102,7 @@ export class Container implements AsyncDisposable {
     const container = new Container(supervisor);
     try {
       await eventually(() => container.#connect(boot), { timeoutMs: TIMEOUT_MS });
+      if (Deno.env.has("GOSSIPCHECK_WITH_BASH")) await container.sh(USE_BASH);
       return container;
     } catch (cause) {
       await container[Symbol.asyncDispose]();

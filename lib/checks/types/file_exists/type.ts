@@ -71,7 +71,7 @@ const NEWEST = `
   case $2 in */) type=-d ;; esac
   for name in \${2%/}; do
     case $name in .|..) continue ;; esac
-    [ $type "$name" ] && [ ! -L "$name" ] || continue
+    test "$type" "$name" && [ ! -L "$name" ] || continue
     if [ -z "$newest" ] || [ "$name" -nt "$newest" ]; then newest=$name; fi
   done
   printf %s "$newest"
