@@ -2,6 +2,14 @@
  * Relays forward messages between two members. They are used if two members cannot reach each other, and in
  * large clusters, where reports would otherwise arrive at the origin one by one. In the second case the
  * messages are _pooled_: everything for the same member within a short time is sent as one message.
+ *
+ * If 500 or more reports are expected, members send their reports through _relays_. These are about 30
+ * members, which are chosen anew for each batch. A relay collects reports for 20 ms on average, and then
+ * forwards them in one message. The origin's confirmations travel back in the same way.
+ *
+ * If a report is not confirmed within 300 ms, the member sends it again through another random relay.
+ * After 2 more seconds, it sends the report directly to the origin. No report is therefore lost if a relay
+ * dies.
  * @module
  */
 import type { NodeReference } from "../base/address.ts";

@@ -1,6 +1,20 @@
 /**
  * A day of a cluster in virtual time: nodes crash, restart, leave and join, packets are lost, and a
  * batch is sent each minute, with checks of what must hold.
+ *
+ * Every minute, 1 % of the nodes change:
+ * - Three nodes crash (`kill -9`), which the other members notice within 8 s. They restart within ten
+ *   minutes, with their stored state.
+ * - One node leaves for good.
+ * - One new node joins.
+ *
+ * Running a batch takes up to eight minutes, so nodes crash in the middle of a batch, and so do origins.
+ * The settings are the defaults, but the storage limits are lowered so that they are reached within a day.
+ * Each node keeps:
+ * - 200 batch ids and 100 batches;
+ * - the collected results of one batch that it has sent;
+ * - 1,000 sessions of other nodes;
+ * - undelivered results for 2 hours after their origin has left.
  * @module
  */
 import type { BatchId } from "../../lib/model/id.ts";

@@ -44,7 +44,7 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
     "command may run several times, even in a dry run, so it should not change " +
     "anything. The check ends when the command's shell exits; any background processes " +
     "keep running.",
-  comparedWith: { tools: ["dash 0.5.12"], notTried: ["bash or BusyBox as /bin/sh"] },
+  comparedWith: { tools: ["dash 0.5.12", "bash 5.2"], notTried: ["BusyBox as /bin/sh"] },
   fields: {
     command: required(
       COMMAND_LINE,

@@ -23,6 +23,9 @@ async function outcomesOf(...checks: readonly FieldValues[]): Promise<string[]> 
 
 Deno.test("a command is decided by its exit status, stdout and stderr", () =>
   inTemporaryFolder(async (folder) => {
+    const syntaxError = Deno.env.has("GOSSIPCHECK_WITH_BASH")
+      ? "eval: line 2: syntax error: unexpected end of file"
+      : '1: eval: Syntax error: end of file unexpected (expecting ")")';
     const both = "echo out; echo 'no such thing' >&2; exit 3";
     assertEquals(
       await outcomesOf(
@@ -50,8 +53,7 @@ Deno.test("a command is decided by its exit status, stdout and stderr", () =>
         "pass",
         "pass",
         "pass",
-        'fail: "(": status is 2 (gossipcheck-action: 1: eval: Syntax error: end of file ' +
-        'unexpected (expecting ")")), expected 0',
+        `fail: "(": status is 2 (gossipcheck-action: ${syntaxError}), expected 0`,
         "error: ProcessError: the shell of the command was ended by SIGKILL",
         `error: HostError: the working directory ${folder}/none does not exist`,
         'error: HostError: the user "nobody-at-all" does not exist',

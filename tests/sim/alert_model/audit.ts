@@ -3,6 +3,15 @@
  * must be expected, and every expectation must be met in its window of time. A window is as wide as
  * the rounds of a sender make it; only a change that is shorter than `notify-wait` may be told or not.
  * `allowances.ts` lists all such choices of a sender.
+ *
+ * `truth.ts` derives the expected incidents, and `audit.ts` compares the notifications with them.
+ * `times.ts` checks the start times, end times and durations that the notifications state. The model's
+ * inputs are the operator's commands, the outcomes of the runs, the repairs and their limits, the drains,
+ * and the times at which members are detected as down.
+ *
+ * A notification is due `notify-wait` after its cause. It may be up to 5 s late, because a sender works in
+ * periodic rounds. It may be another 40 s late while a sender stops or starts, or 15 s while any other
+ * member does. If a problem begins and ends within that window, the sender is free to report it or not.
  * @module
  */
 import { type Allowance, ALLOWANCES } from "./allowances.ts";

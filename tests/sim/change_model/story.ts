@@ -1,5 +1,23 @@
 /**
  * The stories of the model of changes, and their generator. A story is plain data.
+ *
+ * A story has two or three members with the service, and two rounds. A round is one change with up to two
+ * disturbances, such as a fault or an operator's intervention. Each disturbance begins at one step of the
+ * change: when it is sent, when the files are written, or during `validate`, the restart or the rollback.
+ * The round ends when the cluster has been in the right state for 15 s, or 7 minutes after the last
+ * disturbance. A story takes about a second of CPU time.
+ *
+ * - changed files: a configuration, a secret, a file with `secret: true`, and the unit, which may be
+ *   linked
+ * - effects: none; `validate` rejects the files; the service does not start; it does not answer; a crash
+ *   after 2 s or after 20 s
+ * - the service: `restart_after` or `reload_after`, `Restart=on-failure`, a health check that logs in with
+ *   the secret
+ * - the schedule: with or without `-drain`, and an accepted finding
+ * - faults: SIGKILL, a power cut, a partition, a renamed member; a disk that is full, read-only, missing
+ *   or mounted late; a full `/tmp`
+ * - operators: restarts and edits by hand, a silence, maintenance, the same change as a batch, another
+ *   schedule that drains, a correction, `-retry`
  * @module
  */
 import { SeededRandom } from "../simulator/time.ts";
