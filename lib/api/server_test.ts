@@ -197,7 +197,7 @@ Deno.test("silent clients make room for others, and lose their place after the h
     }
     told.push("client_connections_exhausted");
     assertEquals(served.events.filter((event) => event !== "client_gone"), told);
-    await served.time.jump(CLIENT_HANDSHAKE_TIMEOUT_MS);
+    for (let ms = 0; ms < CLIENT_HANDSHAKE_TIMEOUT_MS; ms += 50) await served.time.jump(50);
     await settle();
     assertEquals(served.server.connections, 0);
     for (const stream of silent) stream.close();

@@ -100,8 +100,26 @@ function* checkExit(trace: Trace, command: Command): Generator<Violation> {
   const isHit = trace.facts.some(({ kind, atMs, endMs }) =>
     MEMBER_FAULTS.includes(kind) && atMs > trace.commands[0]!.startMs && endMs + RETURN_MS > startMs
   );
-  if (end.code === 3 && isLeftOut || end.code === 1 && isHit) return;
+  if (end.code === 3 && isLeftOut || end.code === 1 && (isHit || isHarmful(trace, command))) return;
   yield { assertion: 4, rule: "a good command fails", detail };
+}
+
+/**
+ * Whether a good change would cause an outage now: it would drain the only web server that is up, or lock a
+ * member that cannot be changed out of its database.
+ */
+function isHarmful(trace: Trace, command: Command): boolean {
+  const { story: { drains, size }, old, wanted } = trace;
+  const failed = command.output.map(({ text }) => text).filter((it) => it.startsWith("failed on"));
+  const isLast = drains && listStruck(trace, command, MEMBER_FAULTS).length >= size - 1;
+  const frozen = old.db.key === wanted.db.key
+    ? []
+    : listStruck(trace, command, ["silence", "full disk"]);
+  return failed.length > 0 &&
+    failed.every((text) =>
+      isLast && text.includes("is queued") ||
+      frozen.some((node) => text.startsWith(`failed on ${node}:`) && text.includes("answers"))
+    );
 }
 
 /** From assertion 3: only a migration cannot be rolled back, and only a member with a fault does not recover. */
@@ -120,7 +138,7 @@ function* checkReport(trace: Trace, command: Command): Generator<Violation> {
   const detail = "schedule schema rolled back";
   // While a command waits for a colleague's deploy, the migrations are the colleague's.
   const { atMs: beganMs = command.startMs } =
-    command.output.find(({ text }) => !text.startsWith("waiting for the deploy")) ?? {};
+    command.output.find(({ text }) => !text.includes("waiting for the")) ?? {};
   const isOwn = migrated.some(({ atMs, node }) =>
     beganMs < atMs && atMs < command.end?.atMs && !struck.includes(node)
   );

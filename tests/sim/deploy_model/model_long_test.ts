@@ -64,6 +64,7 @@ const SEEDS = {
   "an old failure keeps no member drained": 88,
   "a full member that lacks a secret is only left out": 84,
   "the wait for a member that is cut off is explained in time": 148,
+  "a member that joins between two steps is no canary": 454,
 };
 
 for (const [name, seed] of Object.entries(SEEDS)) {

@@ -85,6 +85,7 @@ export class Player implements Estate {
 
   async play(round: Round, old: Source, wanted: Source): Promise<void> {
     const trace: Trace = this.trace = {
+      story: this.story,
       round,
       old,
       wanted,

@@ -3,7 +3,7 @@
  * @module
  */
 import { type Files, listFiles, type Source } from "./fleet.ts";
-import type { Disturbance, Round, ScheduleName } from "./story.ts";
+import type { Disturbance, Round, ScheduleName, Story } from "./story.ts";
 
 /** The truth about one service of one member. */
 export interface ServiceState {
@@ -49,6 +49,7 @@ export type Fact =
 
 /** The record of one round. */
 export interface Trace {
+  readonly story: Story;
   readonly round: Round;
   readonly old: Source;
   readonly wanted: Source;

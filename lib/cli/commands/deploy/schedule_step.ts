@@ -59,6 +59,11 @@ export interface RunningDeployment {
 export class ScheduleStep {
   readonly #index: number;
   readonly #signer: Signer | undefined;
+  /**
+   * The members that have answered the first plan. Others come last: their baselines are taken late, and
+   * excuse what an earlier step has broken.
+   */
+  readonly #present: ReadonlySet<string>;
   /** The entry as this client has last seen or written it. */
   #current: Plan["current"];
   /** The members in the stage of the entry. */
@@ -85,6 +90,7 @@ export class ScheduleStep {
   constructor(index: number, preview: SchedulePreview, signer: Signer | undefined) {
     this.#index = index;
     this.#signer = signer;
+    this.#present = new Set(preview.results.keys());
     this.#current = preview.plan.current;
     this.plan = preview.steps.some(isChange) ? withStagedMark(preview.plan) : preview.plan;
     this.preview = preview;
@@ -116,7 +122,8 @@ export class ScheduleStep {
     if (!runsAtOnce(preview.draft) || preview.state !== undefined) return [];
     const drifted = new Set(preview.steps.filter(isChange).map(({ node }) => node));
     return orderMembers(preview, findOldFailures(preview, new Map()))
-      .filter((node) => !leftOut.includes(node) && (this.#isNew || drifted.has(node)));
+      .filter((node) => !leftOut.includes(node) && (this.#isNew || drifted.has(node)))
+      .sort((a, b) => Number(this.#present.has(b)) - Number(this.#present.has(a)));
   }
 
   get #isNew(): boolean {
