@@ -146,7 +146,7 @@ const STYLE = `
   :root { --vp-layout-max-width: 1600px !important; }
   @media (max-width: 640px) {
     .vp-doc th, .vp-doc td { padding: 6px 8px !important; }
-    .vp-doc td:last-child { min-width: 12em; }
+    .vp-doc td + td { min-width: 12em; }
   }`;
 
 /** Returns the anchor that GitHub gives a heading. */
