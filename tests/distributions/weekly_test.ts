@@ -57,7 +57,7 @@ Deno.test({
     // Five weeks pass in minutes, which the limit of repairs in an hour would not allow.
     await origin.sh(
       `echo '${FILES["web.yaml"]}' >web.yaml; echo '${FILES["weekly.yaml"]}' >weekly.yaml
-      ${documented("schedule add web")}; ${documented("schedule add weekly")} -max-repairs 9`,
+      ${documented("deploy web")}; ${documented("deploy weekly")} -max-repairs 9`,
     );
 
     await using proxy = await Haproxy.start({

@@ -224,7 +224,7 @@ testRelease("hosts behind HAProxy are patched and rebooted without an outage", a
   await step("a weekly schedule patches and reboots, and loses no request", async () => {
     await onAll(newVersions(3));
     const file = stepsOf(PAGE).find((step) => step.name === "weekly.yaml")!;
-    await origin.sh(`echo '${file.content}' >${file.name}; ${documented("schedule add weekly")}`);
+    await origin.sh(`echo '${file.content}' >${file.name}; ${documented("deploy weekly")}`);
     await origin.sh(`systemd-run --quiet ${documented("schedule run")}`);
     await eventually(() => assertEquals(new Set(rebooted).size, 3), { timeoutMs: 300_000 });
     await serving(...hosts.all);
