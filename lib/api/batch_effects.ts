@@ -5,7 +5,7 @@
  */
 import type { BatchDescription } from "../model/description.ts";
 import type { MemberProgress } from "../model/progress.ts";
-import { findEffect, toEffectSource } from "../status/changes.ts";
+import { findEffect, isCopy, toEffectSource } from "../status/changes.ts";
 import { nodeResults } from "../status/node_results.ts";
 
 /** By report, so that each is decoded once. */
@@ -16,7 +16,7 @@ export function countEffects(
   parts: readonly MemberProgress[],
   { dryRun, command }: Partial<BatchDescription> = {},
 ): { readonly changes?: number } {
-  if (!dryRun && !command?.startsWith("copy ")) return {};
+  if (!dryRun && !isCopy(command)) return {};
   const changes = parts.reduce((sum, part) => sum + countReport(part, command), 0);
   return changes === 0 ? {} : { changes };
 }

@@ -24,6 +24,7 @@ import { decodeVersions, encodeVersions } from "../schedules/versions.ts";
 import type { Reply, ReplyOf } from "./protocol.ts";
 import { type Hiding, type Shape, VISIBILITY } from "./visibility.ts";
 import { type Coded, withoutStaleCodes } from "../model/outcome_code.ts";
+import { hidePrivateSpan } from "../model/private_span.ts";
 
 /** The hash at the start of a version or an id; a mark may follow it. */
 const ENTRY_HASH = new RegExp(`^[0-9a-f]{${2 * HASH_BYTES}}`);
@@ -79,6 +80,7 @@ export class ReplyFilter {
     }
     let result =
       (shape === VISIBILITY.Action ? withoutExcerpts(value as ActionTexts) : value) as Fields;
+    if (shape === VISIBILITY.Outcome) result = hidePrivateSpan(result);
     const change = (field: string, hide: (value: never) => unknown) => {
       if (result[field] === undefined) return;
       const hidden = hide(result[field] as never);

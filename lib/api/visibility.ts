@@ -105,7 +105,10 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   },
   SkipCounts: { open: "rollout_stopped cancelled expired not_targeted not_alive" },
   BatchEnd: { open: "reason reported" },
-  Rollout: { open: "stage stages failures maxFailures stopped paused objection" },
+  Rollout: {
+    open: "stage stages failures maxFailures stopped paused",
+    admin: { objection: "content" },
+  },
   Conflict: { open: "name", parts: { member: "Address", other: "Address" } },
   Progress: {
     open: "state node awayMs waitsFor phase phaseMs passed provisional memberState",
@@ -115,14 +118,14 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   Report: { open: "type notes", parts: { results: "Result", outcome: "Outcome", listing: "Keys" } },
   Keys: { open: "primary held" },
   Result: {
-    open: "check durationMs title description performance meta isUndone",
+    open: "check durationMs title description performance meta isUndone copy",
     parts: { outcome: "Outcome", action: "Action" },
     admin: { output: "output", validateOutput: "notice", errorLine: "all" },
   },
   // The codes contain only parts of the reason, and are dropped if one of those parts is redacted.
   Outcome: {
     open: "status planned accepted due tolerated noAction codes",
-    admin: { reason: "content" },
+    admin: { reason: "content", privateSpan: "all" },
   },
   // The excerpts are encoded in the output. Other roles get a notice instead.
   Action: {
@@ -131,7 +134,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     admin: { output: "difference" },
   },
   ActionEnd: {
-    open: "type code signal survivors name",
+    open: "type code signal survivors name blocked",
     admin: { reason: "content", command: "content", words: "content" },
   },
 

@@ -109,3 +109,10 @@ Deno.test("the codes of an outcome go if a text of theirs is hidden, and stay ot
   assertEquals(shown(`"stdin:${DIGEST}"`), { status: "fail", reason });
   assertEquals(shown('"true"').codes.length, 1);
 });
+
+Deno.test("the reason why a roll-out has paused quotes no file", () => {
+  const rollout = { objection: 'no longer passes: a: /f: content is "hunter2", expected "x"' };
+  assertEquals(new ReplyFilter().apply({ type: "state", state: { rollout } }).state.rollout, {
+    objection: 'no longer passes: a: /f: content is (hidden), expected "x"',
+  });
+});

@@ -34,6 +34,8 @@ export interface Codec<T> {
   decode(value: unknown, at: string): T;
   /** The properties of its object, of all its variants, or of its items; absent if it has none. */
   readonly properties?: readonly { readonly key: string; readonly codec: Codec<unknown> }[];
+  /** Set by `trailing`. */
+  readonly isTrailing?: boolean;
 }
 
 /** The type of the values of a codec. */
@@ -181,6 +183,11 @@ export function optional<T>(codec: Codec<T>): Codec<T | undefined> {
   };
 }
 
+/** Like `optional`, for the last item of a row. If the value is absent, the row ends before it. */
+export function trailing<T>(codec: Codec<T>): Codec<T | undefined> {
+  return { ...optional(codec), isTrailing: true };
+}
+
 /** A codec with a further check: `check` returns the decoded value, or raises `WireError`. */
 export function checked<T>(codec: Codec<T>, check: (value: T, at: string) => T): Codec<T> {
   return {
@@ -276,7 +283,11 @@ export function row<T extends object>(fields: Fields<T>): Codec<T> {
   const entries = entriesOf(fields);
   return {
     properties: entries,
-    encode: (value) => entries.map(({ key, codec }) => codec.encode(value[key])),
+    encode: (value) => {
+      const items = entries.map(({ key, codec }) => codec.encode(value[key]));
+      while (entries[items.length - 1]?.codec.isTrailing && items.at(-1) === null) items.pop();
+      return items;
+    },
     decode: (value, at) => {
       if (!Array.isArray(value)) throw malformed(at, "an array");
       return objectOf<T>(entries, { at, values: value });

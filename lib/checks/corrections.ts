@@ -17,6 +17,7 @@ import { type Check, isFailure, type Outcome } from "../model/check.ts";
 import { readTemplateText } from "../model/content.ts";
 import type { FactCorrection } from "../model/facts.ts";
 import { matchesTarget, type Target, type TargetedMember } from "../model/target.ts";
+import { deriveReason } from "../model/private_span.ts";
 import { listNamedFacts } from "./named_facts.ts";
 
 /** Marks a check with the release that sent its schedule, and with any corrected fact that changes it on this member. */
@@ -84,7 +85,12 @@ export function deferCorrection(
   // The advice comes first, since a long reason is cut at its end.
   const text = "the repair waits until the schedule is sent again";
   const reason = `${cause}, so ${text}: ${outcome.reason}`;
-  return { status: "warning", reason, noAction: true, codes: [{ type: "awaits_resend", text }] };
+  return {
+    status: "warning",
+    ...deriveReason(outcome, reason),
+    noAction: true,
+    codes: [{ type: "awaits_resend", text }],
+  };
 }
 
 /** Skips a check whose condition passes only because of a correction. Otherwise returns `undefined`. */

@@ -2,7 +2,9 @@
  * Outcomes and action results with reasons of limited length.
  * @module
  */
-import type { ActionResult, Outcome } from "../model/check.ts";
+import type { ActionObstacle, ActionResult, Outcome } from "../model/check.ts";
+import { ReasonError } from "../model/private_span.ts";
+import { heldReason } from "../model/reason_patterns.ts";
 import { explainPermission, GossipcheckError, HostError, TransientError } from "../base/errors.ts";
 import { REASON_MAX_BYTES } from "../base/limits.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
@@ -10,9 +12,11 @@ import { truncateUtf8 } from "../base/utf8.ts";
 const NOT_STARTED = { output: "", droppedBytes: 0, durationMs: 0 } as const;
 
 /** The result of an action that was not started. */
-export function refusedAction(reason: string): ActionResult {
+export function refusedAction(why: ActionObstacle): ActionResult {
+  const blocked = typeof why !== "string";
+  const reason = blocked ? heldReason(why.blockedBy) : why;
   const shortened = truncateUtf8(reason, REASON_MAX_BYTES).text;
-  return { end: { type: "refused", reason: shortened }, ...NOT_STARTED };
+  return { end: { type: "refused", reason: shortened, ...blocked && { blocked } }, ...NOT_STARTED };
 }
 
 /** The result of an action that a dry run does not start. */
@@ -29,6 +33,7 @@ export function errorOutcome(error: unknown): Outcome {
   const explained = error instanceof HostError ? error : explainPermission(error);
   const isKnown = error instanceof HostError || explained !== error;
   const reason = `${isKnown ? "" : "internal error: "}${messageOf(explained)}`;
+  if (error instanceof ReasonError) return { status: "error", reason, ...error.facts };
   return error instanceof TransientError ? transientOutcome(reason) : { status: "error", reason };
 }
 

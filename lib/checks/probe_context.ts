@@ -165,7 +165,7 @@ export type ProbeOutcome =
      */
     readonly correctedIn?: Release | undefined;
   }
-  & Pick<CheckResult, "performance" | "compared" | "parts" | "output" | "validateOutput">;
+  & Pick<CheckResult, "performance" | "compared" | "parts" | "output" | "validateOutput" | "copy">;
 
 /** An error in the fields of a check. */
 export interface FieldProblem {

@@ -44,15 +44,17 @@ import {
   taggedRow,
   text,
   tolerant,
+  trailing,
   type ValueType,
 } from "../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import { CONFINED_PATHS } from "./confined_paths.ts";
 import { type Excerpt, splitOutput, wholeOutput } from "./excerpts.ts";
 import type { FactCorrection } from "./facts.ts";
-import type { Coded } from "./outcome_code.ts";
 import { packCodes, PACKED_CODES, unpackCodes } from "./outcome_code_codec.ts";
 import { TARGET, type Target } from "./target.ts";
+import { locatePrivateSpan, makePrivateSpan, type ReasonFacts } from "./private_span.ts";
+import { isHeldReason } from "./reason_patterns.ts";
 
 /** The value of one field. The check's type validates it, because another node may send anything. */
 export type FieldValue =
@@ -178,6 +180,8 @@ export interface Check {
   };
   /** Why this node cannot run it; not sent. */
   readonly problem?: string;
+  /** For the outcome that has `problem` as its reason; not sent. */
+  readonly problemFacts?: ReasonFacts;
   /**
    * If the check uses secrets or variables of the daemon: the original check, and the values to fill in; not
    * sent.
@@ -221,7 +225,7 @@ export function listReferencedNames(
  *
  * The reason is one line. For some reasons, `codes` has the same information as data.
  */
-export type Outcome = Pick<Coded, "codes"> & PlainOutcome;
+export type Outcome = ReasonFacts & PlainOutcome;
 
 type PlainOutcome =
   | { readonly status: "pass"; readonly reason?: string }
@@ -258,7 +262,8 @@ export type Failure = Extract<Outcome, { readonly status: "fail" | "warning" }>;
  * - `aborted`: killed in the same way by `gcheck cancel` or by the daemon's stop.
  * - `interrupted`: it was running when the node went down, and its end is unknown. Its remaining processes
  *   were killed when the node came back, and it is never started again.
- * - `refused`: the policy, permissions or a cancellation did not let it start.
+ * - `refused`: the policy, permissions or a cancellation did not let it start. With `blocked`, it only waits,
+ *   for example for a repair limit or the end of a silence.
  * - `would_run`: in a dry run, the node would have started this command. `words` are the steps of a repair.
  * - `unknown`: the reporting node has a later version, which calls this end `name`.
  *
@@ -268,9 +273,12 @@ export type ActionEnd =
   | { readonly type: "exited"; readonly code: number }
   | { readonly type: "signaled"; readonly signal: string }
   | { readonly type: "timed_out" | "aborted" | "interrupted"; readonly survivors?: string }
-  | { readonly type: "refused"; readonly reason: string }
+  | { readonly type: "refused"; readonly reason: string; readonly blocked?: boolean }
   | { readonly type: "would_run"; readonly command: string; readonly words?: string }
   | { readonly type: "unknown"; readonly name: string };
+
+/** Why an action does not start: the reason of a refusal, or what blocks it for now. */
+export type ActionObstacle = string | { readonly blockedBy: string };
 
 /** The result of a failing check's action. */
 export interface ActionResult {
@@ -339,6 +347,8 @@ export interface CheckResult {
    * if a file of that service is confidential.
    */
   readonly errorLine?: string;
+  /** Set if the `copy` of a file has changed it, or would change it in a dry run. */
+  readonly copy?: "changed" | "planned";
 }
 
 /** What the command of a check wrote. */
@@ -481,12 +491,14 @@ const PROBED = {
   fields: dictionary(FIELD_VALUE),
 };
 
-type SentCheck = Omit<Check, "problem" | "meta" | "source" | "isOutputUnasked" | "sentWith"> & {
-  /** Makes earlier releases refuse the check. They would use the placeholder of a secret as its value. */
-  readonly hasSecrets?: boolean;
-  /** Also makes earlier releases refuse the check. They would not detach a command. */
-  readonly detachesCommand?: boolean;
-};
+type SentCheck =
+  & Omit<Check, "problem" | "problemFacts" | "meta" | "source" | "isOutputUnasked" | "sentWith">
+  & {
+    /** Makes earlier releases refuse the check. They would use the placeholder of a secret as its value. */
+    readonly hasSecrets?: boolean;
+    /** Also makes earlier releases refuse the check. They would not detach a command. */
+    readonly detachesCommand?: boolean;
+  };
 
 const CHECK_FIELDS: Fields<SentCheck> = {
   name: checkName,
@@ -561,9 +573,13 @@ export interface FieldName {
 /** The name of a field as it travels. */
 export const FIELD_NAME: Codec<FieldName> = row<FieldName>({ check: checkName, name: reason });
 
-type SentOutcome = PlainOutcome & { readonly codes?: ValueType | undefined };
+type SentOutcome = PlainOutcome & {
+  readonly codes?: ValueType | undefined;
+  /** Its start and its end. */
+  readonly privateSpan?: readonly number[] | undefined;
+};
 
-const codes = PACKED_CODES;
+const facts = { codes: PACKED_CODES, privateSpan: trailing(list(count(), 2)) };
 
 /**
  * The encoding of an outcome in a report. An outcome that only a later version knows is decoded as `error`.
@@ -571,25 +587,34 @@ const codes = PACKED_CODES;
 export const OUTCOME: Codec<Outcome> = tolerant(
   mapped<Outcome, SentOutcome>(
     taggedRow<SentOutcome, "status">("status", {
-      pass: { reason: optional(reason), codes },
-      warning: { reason, noAction: optional(boolean), codes },
-      fail: { reason, codes },
-      error: { reason, codes },
+      pass: { reason: optional(reason), ...facts },
+      warning: { reason, noAction: optional(boolean), ...facts },
+      fail: { reason, ...facts },
+      error: { reason, ...facts },
       skipped: {
         reason,
         planned: optional(boolean),
         accepted: optional(boolean),
         due: optional(boolean),
         tolerated: optional(boolean),
-        codes,
+        ...facts,
       },
-      repaired: { reason, codes },
+      repaired: { reason, ...facts },
     }),
     {
-      write: (outcome) => ({ ...outcome, codes: packCodes(outcome) }),
-      read: ({ codes: packed, ...outcome }) => {
+      write: (outcome) => ({
+        ...outcome,
+        codes: packCodes(outcome),
+        privateSpan: locatePrivateSpan(outcome),
+      }),
+      read: ({ codes: packed, privateSpan: span, ...outcome }) => {
         const codes = packed === undefined ? undefined : unpackCodes(packed, outcome.reason);
-        return codes ? { ...outcome, codes } : outcome;
+        const coded = codes ? { ...outcome, codes } : outcome;
+        if (span === undefined) return coded;
+        return {
+          ...coded,
+          privateSpan: makePrivateSpan(outcome.reason ?? "", span[0] ?? 0, span[1]),
+        };
       },
     },
   ),
@@ -603,7 +628,7 @@ const ACTION_END: Codec<ActionEnd> = tolerant(
     timed_out: { survivors: optional(reason) },
     aborted: { survivors: optional(reason) },
     interrupted: { survivors: optional(reason) },
-    refused: { reason },
+    refused: { reason, blocked: trailing(boolean) },
     would_run: { command: reason, words: optional(reason) },
     unknown: { name: text({ max: REASON_MAX_BYTES }) },
   }),
@@ -627,9 +652,14 @@ const ACTION_RESULT: Codec<ActionResult> = {
     ),
   decode: (value, at) => {
     const action = SENT_ACTION.decode(value, at);
-    return { ...action, ...splitOutput(action.output) };
+    return { ...action, end: markOlderBlock(action.end), ...splitOutput(action.output) };
   },
 };
+
+/** Up to release 0.7.0, only the prefix of its reason marks a blocked action. */
+function markOlderBlock(end: ActionEnd): ActionEnd {
+  return end.type === "refused" && isHeldReason(end.reason) ? { ...end, blocked: true } : end;
+}
 
 /** One check's result as it travels in a report. */
 export const CHECK_RESULT: Codec<CheckResult> = row<
@@ -657,4 +687,5 @@ export const CHECK_RESULT: Codec<CheckResult> = row<
   validateOutput: optional(text({ max: VALIDATE_OUTPUT_MAX_BYTES })),
   isUndone: optional(boolean),
   errorLine: optional(text({ max: ERROR_LINE_MAX_BYTES })),
+  copy: trailing(oneOf(["changed", "planned"])),
 });

@@ -6,8 +6,8 @@
  * such line first. A sender of alerts only notices that the words of the first quoted line have changed.
  * @module
  */
-import type { Coded, OutcomeCode } from "./outcome_code.ts";
-import { findCode, listQuotes, NO_NEWS } from "./reason_patterns.ts";
+import { carriedCodes, type Coded, type OutcomeCode } from "./outcome_code.ts";
+import { findCode, isLinesReason, listQuotes, NO_NEWS } from "./reason_patterns.ts";
 
 /** A number, an id with a digit, or the name of a day or month. */
 const VARYING =
@@ -68,6 +68,14 @@ export function findNews(outcome: Coded): string {
   const { text = "", news = "" } = findCode(outcome, "log_lines") ?? {};
   // Senders without codes find news only at the start of a reason, and all senders must agree.
   return outcome.reason?.startsWith(text) ? extractWords(news) : "";
+}
+
+/** Whether the outcome of a scheduled check reports lines, and not another problem of its log. */
+export function hasLines(outcome: Coded): boolean {
+  const { reason = "" } = outcome;
+  return carriedCodes(outcome)?.some(({ type, text }) =>
+    type === "log_lines" && reason.startsWith(text)
+  ) ?? isLinesReason(reason);
 }
 
 /** Appends to a reason the lines of an earlier, unreported reason that have different words. */

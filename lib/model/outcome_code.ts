@@ -64,10 +64,19 @@ export type CodeData =
 /** What the clause `text` of a reason says. */
 export type OutcomeCode = CodeData & { readonly text: string };
 
+/** The part of a reason that only the role `admin` may read; see `private_span.ts`. */
+export interface PrivateSpan {
+  /** The text that precedes it. */
+  readonly after: string;
+  /** In UTF-16 code units. */
+  readonly length: number;
+}
+
 /** An outcome, or its JSON record. */
 export interface Coded {
   readonly reason?: string | undefined;
   readonly codes?: readonly OutcomeCode[] | undefined;
+  readonly privateSpan?: PrivateSpan | undefined;
 }
 
 /** The codes that an outcome carries, if its reason still contains all of their strings. */
@@ -87,9 +96,9 @@ export function withoutStaleCodes<T extends Coded>(outcome: T): T {
   return rest as T;
 }
 
-/** Copies the reason and the codes of an outcome, for another outcome that is derived from it. */
+/** Copies the reason, the codes and the private span of an outcome, for one that is derived from it. */
 export function reasonWithCodes(
-  { reason = "", codes }: Coded,
+  { reason = "", codes, privateSpan }: Coded,
 ): Coded & { readonly reason: string } {
-  return { reason, ...codes && { codes } };
+  return { reason, ...codes && { codes }, ...privateSpan && { privateSpan } };
 }

@@ -6,9 +6,9 @@
 import type { Check, FieldValue, Probed } from "./check.ts";
 import { listForms } from "./member_values.ts";
 import { inArguments, inShellArguments } from "./password_arguments.ts";
+import { HIDDEN } from "./hidden.ts";
 
-/** Shown in place of a private value. */
-export const HIDDEN = "(hidden)";
+export { HIDDEN };
 
 /** A private value of a check. */
 export interface PrivateValue {

@@ -1,13 +1,13 @@
 /**
- * The only module that parses the product's own messages. Stored results, the records of alerts and older
- * members have no codes (`outcome_code.ts`), so these patterns, and the messages that they match, must not
- * change.
+ * Parses the product's own messages: for stored results and older members, which lack the facts that a
+ * current member sends as data, and for display. These patterns must not change. Older daemons apply them to
+ * the messages of this release too.
  * @module
  */
 import { type ErrorKind, NOT_SIGNED_BY } from "../base/errors.ts";
 import { DIFFERENCE, SERVICE_LOG_HEAD } from "./excerpts.ts";
 import { carriedCodes, type Coded, type OutcomeCode } from "./outcome_code.ts";
-import { HIDDEN } from "./passwords.ts";
+import { HIDDEN } from "./hidden.ts";
 import type { SilenceEdit } from "./silence_edit.ts";
 
 /** Precedes the cause of a loss in the reason of a log. */
@@ -85,8 +85,8 @@ function readClause(
   } as OutcomeCode;
 }
 
-/** Whether the reason in the record of an alert counts the lines of a log, for a schedule. */
-export function hasLines(reason: string): boolean {
+/** Whether a reason of an older member or sender counts the lines of a log, for a schedule. */
+export function isLinesReason(reason: string): boolean {
   return /^\d+ lines? within /.test(reason);
 }
 
@@ -108,10 +108,7 @@ export function splitLogLines(
   return { head, lines: JSON.parse(`[${quotes}]`), rest };
 }
 
-/**
- * The prefix of the reason if a repair limit or a silence blocks an action. Only this prefix distinguishes a
- * block from a refusal.
- */
+/** The prefix of the reason of a blocked action. Scripts and older releases test it instead of `blocked`. */
 const HELD = "held: ";
 
 /** Builds the reason of a blocked action. */
@@ -124,9 +121,9 @@ export function isHeldReason(reason: string): boolean {
   return reason.startsWith(HELD);
 }
 
-/** A reason of `heldReason` without its prefix; undefined for any other reason. */
-export function readHeldReason(reason: string): string | undefined {
-  return isHeldReason(reason) ? reason.slice(HELD.length) : undefined;
+/** The reason of a blocked action without its prefix, for display. */
+export function withoutHeldPrefix(reason: string): string {
+  return isHeldReason(reason) ? reason.slice(HELD.length) : reason;
 }
 
 /** A measured number that has crossed a threshold, such as the 3.40 in `load5 is 3.40, expected <2`. */
@@ -252,7 +249,8 @@ const DIGEST = /(?<=\b(?:stdin|script|folder):)[0-9a-f]{16,64}/g;
 
 /**
  * Hides the content of a file, its digest and its values in a reason or in the command of a result. This
- * applies to every role except `admin`, and to notifications.
+ * applies to every role except `admin`, and to notifications. It follows `hidePrivateSpan`, for the results
+ * of older members and for plain strings (see `embedReason`).
  */
 export function withoutContent(reason: string): string {
   if (!/content |stdin:|script:|folder:|validate |template /.test(reason)) return reason;

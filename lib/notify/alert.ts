@@ -51,6 +51,10 @@ export interface Incident {
    * Set if the incident has log lines and is suppressed. It is sent as a warning when the suppression ends.
    */
   readonly isSilenced?: true;
+  /** Set if its reason reports the lines of a log. */
+  readonly hasLines?: boolean | undefined;
+  /** Set if its reason has lines from the notification log, which a message must not cut. */
+  readonly hasStoredLines?: boolean | undefined;
   /** A hash of the wording of the log line, or the `news` of the check's state. A change causes an update. */
   readonly news?: number | undefined;
   /**

@@ -10,7 +10,7 @@
  *   missing.
  * - Each receiver has at most three senders, and other nodes do not read the status for it. During a
  *   partition, each side may have its own three. A node without receivers or a heartbeat sets no timer.
- * - Reasons pass through `withoutContent`, which removes what they quote from managed files. An alert may
+ * - Reasons lose their private spans, and so whatever they quote from managed files. An alert may
  *   still quote one line of a failed service's output (`errorLine`).
  * - The heartbeat is not called while the cluster cannot alert, for example because a receiver is down.
  * @module

@@ -259,7 +259,8 @@ function endCommand(task: Task, found: CheckResult, ended: EndedAction): CheckRe
     const text = revealed.output(ended.output);
     const { output, ...outcome } = findRepair(check)!
       .endCommand!(check.fields, { status: end.code, text });
-    return resultOf(check, { outcome: revealed.outcome(outcome), durationMs, output });
+    const result = resultOf(check, { outcome: revealed.outcome(outcome), durationMs, output });
+    return outcome.status === "pass" ? { ...result, copy: "changed" } : result;
   }
   const outcome: Outcome = end.type === "refused"
     ? stopping.aborted

@@ -15,10 +15,10 @@
 import { refusedAction, withShortReason } from "../checks/outcomes.ts";
 import { findKeptPath, findRepair } from "../checks/repairs/traits.ts";
 import { type Slot, Slots } from "../checks/slots.ts";
-import { type Check, type CheckResult, resultOf } from "../model/check.ts";
-import { heldReason } from "../model/reason_patterns.ts";
+import { type ActionObstacle, type Check, type CheckResult, resultOf } from "../model/check.ts";
 import { abortReason } from "../runtime/on_abort.ts";
 import {
+  type BeforeAction,
   type HostChange,
   HostChanges,
   type HostChangesOptions,
@@ -180,7 +180,7 @@ export class TaskClaims implements Disposable {
   }
 
   /** Registers the repair as a running change of the host. Resolves with a reason if it must not start. */
-  begin(beforeAction: Parameters<HostTurn["take"]>[0]): Promise<string | undefined> {
+  begin(beforeAction: BeforeAction<ActionObstacle>): Promise<ActionObstacle | undefined> {
     return this.#turn!.take(beforeAction);
   }
 
@@ -254,7 +254,7 @@ export class TaskClaims implements Disposable {
       const outcome = withShortReason({ status: "skipped", reason });
       const result = found === undefined
         ? resultOf(check, { outcome, durationMs: 0 })
-        : { ...found, action: refusedAction(heldReason(reason)) };
+        : { ...found, action: refusedAction({ blockedBy: reason }) };
       run.onWait?.(check, what, result);
     };
     return {

@@ -14,12 +14,13 @@ import { encodeUtf8, truncateUtf8 } from "../base/utf8.ts";
 import { RENDER_FILE } from "../checks/templates/computation.ts";
 import { type PackedTemplate, templateField, unpackTemplate } from "../checks/templates/packed.ts";
 import type { MemberListing, Rendering } from "../checks/templates/render.ts";
-import { messageOf } from "../checks/outcomes.ts";
+import { errorOutcome, messageOf } from "../checks/outcomes.ts";
 import { hasSameRendering, isInPlace } from "../checks/templates/in_place.ts";
 import { sha256Of } from "../checks/probes/command_input.ts";
 import { fillChecks, type NodeValues } from "../checks/variables/node.ts";
 import { type Part, writeTemplate } from "../checks/variables/template.ts";
 import type { Check, FieldValue, Probed } from "../model/check.ts";
+import { ReasonError } from "../model/private_span.ts";
 import type { Host } from "../runtime/host.ts";
 import { pause } from "../runtime/on_abort.ts";
 import type { Timers } from "../runtime/runtime.ts";
@@ -113,7 +114,9 @@ export class FileTemplates {
       };
       return fillChecks([rendered], values)[0]!;
     } catch (error) {
-      return { ...check, problem: truncateUtf8(messageOf(error), REASON_MAX_BYTES).text };
+      const { status: _status, reason: _reason, ...problemFacts } = errorOutcome(error);
+      const problem = truncateUtf8(messageOf(error), REASON_MAX_BYTES).text;
+      return { ...check, problem, problemFacts };
     }
   }
 
@@ -145,6 +148,7 @@ export class FileTemplates {
     );
     const parts = this.#kept.get(key) ??
       await this.#options.host.compute(RENDER_FILE, rendering, Infinity, { signal, timeoutMs });
+    if ("facts" in parts) throw new ReasonError(parts.message, parts.facts);
     if (JSON.stringify(parts).length <= KEPT_FILE_MAX_LENGTH) this.#kept.set(key, parts);
     return parts;
   }
@@ -177,7 +181,10 @@ export class FileTemplates {
       const members = listMembers();
       if (members !== undefined) return members;
       if (leftMs <= 0 || signal.aborted) {
-        return { refusal: "this member has not caught up with the others, so it lists none" };
+        return {
+          refusal: "this member has not caught up with the others, so it lists none",
+          isTransient: true,
+        };
       }
       await pause(CATCH_UP_POLL_MS, timers, signal);
     }

@@ -38,6 +38,9 @@ export interface HostChange {
   onWait(what: string | undefined): void;
 }
 
+/** Prepares a change. Resolves with the reason if it must not start. */
+export type BeforeAction<Why> = () => Promise<Why | undefined> | undefined;
+
 /** One change's claim on the lock. `wait` and `take` resolve with a reason if the change must not start. */
 export interface HostTurn extends Disposable {
   /** Whether it has had to wait: the host may have changed meanwhile. */
@@ -48,7 +51,7 @@ export interface HostTurn extends Disposable {
    * Takes the lock, and calls `beforeAction`, which may drain the node or get a lease. If `beforeAction`
    * resolves with a reason, the change must not start.
    */
-  take(beforeAction?: () => Promise<string | undefined> | undefined): Promise<string | undefined>;
+  take<Why = never>(beforeAction?: BeforeAction<Why>): Promise<Why | string | undefined>;
   /** Releases the lock. Disposal does the same. */
   release(): void;
 }
@@ -96,7 +99,7 @@ export class HostChanges {
   }
 
   /** Takes the lock before `beforeAction`, so that a reboot also waits for the drain of this change. */
-  async #takeShared(change: HostChange, beforeAction: Parameters<HostTurn["take"]>[0]) {
+  async #takeShared<Why>(change: HostChange, beforeAction?: BeforeAction<Why>) {
     return await this.#wait(change, () => this.#changes.add(change)) ?? await beforeAction?.();
   }
 
@@ -104,7 +107,7 @@ export class HostChanges {
    * Calls `beforeAction` twice. Another change may begin during the drain, and the lease may expire while the
    * reboot waits for that change.
    */
-  async #takeAlone(change: HostChange, beforeAction: Parameters<HostTurn["take"]>[0]) {
+  async #takeAlone<Why>(change: HostChange, beforeAction?: BeforeAction<Why>) {
     const refusal = await beforeAction?.();
     if (refusal !== undefined) return refusal;
     return await this.#wait(change, () => this.#reboots.add(change)) ?? await beforeAction?.();

@@ -13,6 +13,7 @@ import { describePlan } from "../checks/repairs/plan_text.ts";
 import { type RepairPlan, RepairRefusal } from "../checks/repairs/repair.ts";
 import { actionText, findRepair, shownAction } from "../checks/repairs/traits.ts";
 import type { ActionResult, CheckResult } from "../model/check.ts";
+import { deriveReason, embedReason } from "../model/private_span.ts";
 import type { Task } from "./task.ts";
 import { listUnwantedPackages } from "./unwanted_packages.ts";
 
@@ -51,7 +52,7 @@ export async function makePlan(
       if (task.followsChange) {
         return {
           status: "skipped",
-          reason: `it may pass after the changes before it: ${found.outcome.reason}`,
+          reason: `it may pass after the changes before it: ${embedReason(found.outcome)}`,
         };
       }
       return { status: "fail", reason: "the repair has no step for this" };
@@ -70,7 +71,12 @@ export async function makePlan(
   }
   if (status !== "error") return { result: { ...found, action: refusedAction(reason) } };
   const whole = `${found.outcome.reason}; cannot repair it: ${reason}`;
-  return { result: { ...found, outcome: withShortReason({ status, reason: whole }) } };
+  return {
+    result: {
+      ...found,
+      outcome: withShortReason({ status, ...deriveReason(found.outcome, whole) }),
+    },
+  };
 }
 
 /**

@@ -149,7 +149,10 @@ export async function unmetCondition(
   const { status, reason } = outcome;
   if (status === "skipped") return outcome;
   if (status !== "error" && onlyIf.passesOtherwise) return { status: "pass" };
-  return status === "error" ? { status, reason: `cannot decide only_if: ${reason}` } : {
+  if (status === "error") {
+    return { status, ...reasonWithCodes(outcome), reason: `cannot decide only_if: ${reason}` };
+  }
+  return {
     status: "skipped",
     ...reasonWithCodes(outcome),
     reason: `only_if is not met: ${reason}`,

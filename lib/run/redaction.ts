@@ -24,6 +24,7 @@ import { withoutStaleCodes } from "../model/outcome_code.ts";
 import { truncatePerformance } from "../model/performance.ts";
 import { withoutQuotedContent } from "../model/reason_patterns.ts";
 import { WITHHELD_WORDS } from "../model/replaced_file.ts";
+import { editReason, hidePrivateSpan } from "../model/private_span.ts";
 import {
   type Audience,
   findAudience,
@@ -138,10 +139,9 @@ export class RunRedactor {
     const openText = () => task.revealed.openText;
     const clean: Redact = (text, maxBytes) =>
       truncateUtf8(redact(text, values, { openText }), maxBytes).text;
-    const reason = outcome.reason && clean(outcome.reason, REASON_MAX_BYTES);
     return {
       ...result,
-      ...reason && { outcome: withoutStaleCodes({ ...outcome, reason }) },
+      outcome: withoutStaleCodes(editReason(outcome, (text) => clean(text, REASON_MAX_BYTES))),
       ...action && { action: redactAction(action, clean) },
       ...output && {
         output: {
@@ -224,10 +224,9 @@ function withoutConfidentialText(task: JudgedTask, whole: CheckResult): CheckRes
     };
   }
   if (outcome.reason !== undefined && hasContainedSecret(task)) {
-    result.outcome = withoutStaleCodes({
-      ...outcome,
-      reason: withoutQuotedContent(outcome.reason),
-    });
+    // The error of a template does not quote the file, so `admin` may read it.
+    const hidden = task.check.problem === undefined ? hidePrivateSpan(outcome) : outcome;
+    result.outcome = withoutStaleCodes(editReason(hidden, withoutQuotedContent));
   }
   return result;
 }

@@ -3,7 +3,7 @@
  * log.
  * @module
  */
-import type { Check, CheckResult } from "../model/check.ts";
+import type { ActionObstacle, Check, CheckResult } from "../model/check.ts";
 import type { OriginView } from "../checks/check_type.ts";
 import type { NamedVersion } from "../model/secret_versions.ts";
 import type { RecordedService } from "./change/states.ts";
@@ -170,7 +170,7 @@ export interface ChangeBrakes {
   /** Whether the last repair of a check has not helped. */
   hasFailedRepair(check: string): boolean;
   /** Returns the reason if a silence blocks the repair of a check. */
-  findSilence(check: string): string | undefined;
+  findSilence(check: string): ActionObstacle | undefined;
   /**
    * Call this in each run. Ends the blocks that no longer apply, and returns the cause if the change has had
    * a late failure on this member.
@@ -239,5 +239,5 @@ export interface Run extends RunContext {
    * Called just before an action starts, or before a `copy` changes a file. If it resolves with a reason, the
    * action is `refused` with that reason, and is not audited. Must not reject.
    */
-  beforeAction?(check: Check): Promise<string | undefined>;
+  beforeAction?(check: Check): Promise<ActionObstacle | undefined>;
 }

@@ -12,6 +12,7 @@ export interface EffectSource {
   readonly status: string;
   readonly action?: { readonly end: string } | undefined;
   readonly output?: string | undefined;
+  readonly copy?: ChangeEffect | undefined;
 }
 
 /** `changed`: a repair has succeeded, or a file was copied. `planned`: a dry run would do that. */
@@ -30,11 +31,12 @@ export interface ChangeCounts {
 }
 
 /** A result as `findEffect` needs it. */
-export function toEffectSource({ outcome, action, output }: CheckResult): EffectSource {
+export function toEffectSource({ outcome, action, output, copy }: CheckResult): EffectSource {
   return {
     status: outcome.status,
     action: action && { end: action.end.type },
     output: output?.text,
+    copy,
   };
 }
 
@@ -45,12 +47,14 @@ export function isCopy(command = ""): boolean {
 
 /** Whether a result is a change or a planned change. `command` is the command of its batch, if any. */
 export function findEffect(
-  { status, action, output = "" }: EffectSource,
+  { status, action, output = "", copy }: EffectSource,
   command?: string,
 ): ChangeEffect | undefined {
   if (status === "repaired") return "changed";
   if (action?.end === "would_run") return "planned";
-  return status === "pass" && isCopy(command) ? readCopyOutput(output) : undefined;
+  if (status !== "pass") return undefined;
+  // An older member reports a copy only in its output.
+  return copy ?? (isCopy(command) ? readCopyOutput(output) : undefined);
 }
 
 /** Counts the effects in the results of each member; undefined if there are none. */

@@ -4,12 +4,13 @@
  */
 import { actionLine } from "../model/action_line.ts";
 import { type CheckResult, endText } from "../model/check.ts";
+import { embedReason } from "../model/private_span.ts";
 
 /**
  * The reason of a failed check. If its action has failed too, the result starts with `describeActionError`.
  */
 export function describeFailure(result: CheckResult): string {
-  const [error, { reason = "" }] = [describeActionError(result), result.outcome];
+  const [error, reason] = [describeActionError(result), embedReason(result.outcome)];
   // The error comes first, because redacting a file's content removes the end of the reason.
   return error === undefined ? reason : `${error}; ${reason}`;
 }

@@ -19,6 +19,7 @@ import {
   isTolerated,
   type Outcome,
 } from "../model/check.ts";
+import { deriveReason } from "../model/private_span.ts";
 import type { CheckState, RunState, Series } from "./fleet_model.ts";
 import { type HoldReason, type ScheduleInfo, scheduleOfVersion } from "./schedule_model.ts";
 
@@ -262,7 +263,7 @@ export function lowerFailures(
 /** Downgrades a failure to a warning, and puts `why` before the original reason. */
 export function lowerResult(result: CheckResult, why: string): CheckResult {
   const { text: reason } = truncateUtf8(`${why} (${result.outcome.reason})`, REASON_MAX_BYTES);
-  return { ...result, outcome: { status: "warning", reason } };
+  return { ...result, outcome: { status: "warning", ...deriveReason(result.outcome, reason) } };
 }
 
 /** Turns a failure into a planned skip, which all releases count as a success. */
@@ -272,7 +273,8 @@ export function excuseResult(
   why: string,
 ): CheckResult {
   const { text: reason } = truncateUtf8(`${why} (${result.outcome.reason})`, REASON_MAX_BYTES);
-  return { ...result, outcome: excusedOutcome(as, reason) };
+  const outcome = { ...excusedOutcome(as, reason), ...deriveReason(result.outcome, reason) };
+  return { ...result, outcome };
 }
 
 function excusedOutcome(as: Excuse, reason: string): Outcome {

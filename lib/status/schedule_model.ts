@@ -8,6 +8,7 @@ import type { ScheduleSettings } from "../model/schedule_settings.ts";
 import type { Same } from "../model/same.ts";
 import type { Author } from "../model/sender.ts";
 import type { TargetedMember } from "../model/target.ts";
+import { embedReason } from "../model/private_span.ts";
 
 export type { Brakes, Timing };
 
@@ -196,7 +197,7 @@ export function healthProblem(
 ): string | undefined {
   const counted = Iterator.from(results).filter(({ check }) => !isExcused(check));
   const bad = findUnhealthy(counted, checks);
-  return bad && `${bad.check}: ${bad.outcome.reason}`;
+  return bad && `${bad.check}: ${embedReason(bad.outcome)}`;
 }
 
 /** The result that `healthProblem` describes. */

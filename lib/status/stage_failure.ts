@@ -5,7 +5,7 @@
 import { failureLine } from "../model/action_line.ts";
 import { type CheckResult, endText, isSuccess } from "../model/check.ts";
 import { wholeOutput } from "../model/excerpts.ts";
-import { readHeldReason } from "../model/reason_patterns.ts";
+import { withoutHeldPrefix } from "../model/reason_patterns.ts";
 import { printableCell } from "./text/cell_text.ts";
 
 /** The last lines of a failed action that a failure quotes. */
@@ -44,8 +44,8 @@ function failureText(
   // After a rollback the repair is blocked. That is a consequence and not the cause, so do not mention it.
   if (action === undefined || isUndone && action.end.type === "refused") return reason;
   if (action.end.type === "refused") {
-    const why = readHeldReason(action.end.reason);
-    return `${reason}; ${why ? `repair blocked: ${why}` : `no repair: ${action.end.reason}`}`;
+    const why = withoutHeldPrefix(action.end.reason);
+    return `${reason}; ${action.end.blocked ? "repair blocked" : "no repair"}: ${why}`;
   }
   const lines = wholeOutput(action).split(/[\r\n]+/).map((line) => line.trim())
     .filter((line) => line !== "" && !reason.includes(line)).slice(-ACTION_LINES);

@@ -11,7 +11,8 @@ import { currentProbe } from "../check_type.ts";
 import { compare } from "./comparison.ts";
 import { type Matcher, shown } from "./matcher.ts";
 import type { Measured, Quantity } from "../fields/quantity.ts";
-import type { CodeData, OutcomeCode } from "../../model/outcome_code.ts";
+import type { CodeData, OutcomeCode, PrivateSpan } from "../../model/outcome_code.ts";
+import { ReasonError } from "../../model/private_span.ts";
 
 /** One attribute of a thing: its name in the check file, what is expected of it, and how to read it. */
 export interface Attribute {
@@ -30,10 +31,7 @@ export interface Attribute {
   readonly secret?: boolean;
   /** Whether what was read is hidden. Default: if the field of this name has a secret. */
   readonly isHidden?: boolean | undefined;
-  /**
-   * Whether the value is a file's content. Messages then quote it only in forms that `withoutContent` can
-   * hide.
-   */
+  /** Whether the value is a file's content, whose quote is the private span. At most one attribute has it. */
   readonly isContent?: boolean;
   /**
    * Set if the value is a `Measured` for the performance data: only if the check has a threshold, or always.
@@ -141,6 +139,7 @@ export async function judge(
   const warnings: string[] = [];
   const codes: OutcomeCode[] = [];
   const values: PerformanceValue[] = [];
+  let privateSpan: PrivateSpan | undefined;
   for (const attribute of attributes) {
     const { name, expected, warn, read, secret, isContent, reported } = attribute;
     if (expected === undefined && reported !== "always") continue;
@@ -164,22 +163,34 @@ export async function judge(
         : `${text(actual)}, expected ${expected.expected}`;
       const data = secret || isHidden ? undefined : attribute.code?.(actual);
       const head = differences.some((each) => typeof each === "string") ? "" : `${subject}: `;
-      if (data) codes.push({ ...data, text: `${head}${name} is ${difference}` });
-      differences.push(`${name} is ${difference}`);
+      const label = `${name} is `;
+      if (data) codes.push({ ...data, text: head + label + difference });
+      if (isContent && !secret && !isHidden) {
+        const after = outcomeOf(subject, [...differences, label]).reason!;
+        privateSpan = { after, length: text(actual).length };
+      }
+      differences.push(label + difference);
     } catch (error) {
       // Any error of a parser may quote what it has read.
       if (secret || isHidden && actual !== undefined) {
         differences.push(new HostError(`${subject}: ${name} cannot be compared`));
       } else if (!(error instanceof HostError)) throw error;
       else if (isContent && actual !== undefined) {
-        differences.push(new HostError(`${subject}: ${name} cannot be compared: ${error.message}`));
+        const after = `${subject}: ${name} cannot be compared: `;
+        const facts = { privateSpan: { after, length: error.message.length } };
+        differences.push(new ReasonError(after + error.message, facts));
       } else differences.push(error);
     }
   }
   const data = values.length === 0 ? {} : { performance: formatPerformance(values) };
   const outcome = outcomeOf(subject, differences);
   if (outcome.status !== "pass" || warnings.length === 0) {
-    return { ...outcome, ...codes.length > 0 && { codes }, ...data };
+    return {
+      ...outcome,
+      ...codes.length > 0 && { codes },
+      ...privateSpan && { privateSpan },
+      ...data,
+    };
   }
   return { status: "warning", reason: `${subject}: ${warnings.join("; ")}`, ...data };
 }

@@ -89,7 +89,7 @@ async function compare(fields: FieldValues, context: ProbeContext): Promise<Prob
   if (!isDryRun) return { status: "fail", reason: `${path} differs` };
   const { file, content, difference } = seen;
   const head = `would ${file ? "change" : "create"}: ${listChanges(wanted, seen).join(", ")}\n`;
-  if (!difference || !(content instanceof Uint8Array)) return passed(head);
+  if (!difference || !(content instanceof Uint8Array)) return { ...passed(head), copy: "planned" };
   const words = ["diff", "-u", "-L", "old", "-L", "new", file ? path : "/dev/null", "/dev/stdin"];
   const { stdout } = await runCommand({
     command: COMMAND_LINE.read(words),
@@ -98,7 +98,7 @@ async function compare(fields: FieldValues, context: ProbeContext): Promise<Prob
     directory: undefined,
     user: undefined,
   }, context);
-  return passed(head + stdout);
+  return { ...passed(head + stdout), copy: "planned" };
 }
 
 function readArguments({ command }: FieldValues): CopyArguments {

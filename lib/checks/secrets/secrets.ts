@@ -41,6 +41,7 @@ import { grouped } from "../variables/secret_text.ts";
 import { findSettingValues, listPrintableParts } from "./parts.ts";
 import { redact, Redacted, type RedactedOptions, RedactedStream } from "./redactor.ts";
 import { withoutStaleCodes } from "../../model/outcome_code.ts";
+import { editReason } from "../../model/private_span.ts";
 
 /** The minimum length for redacting a password, or a part of a secret that the check uses. */
 const NAMED_LEAST_LENGTH = 4;
@@ -308,11 +309,12 @@ export class Revealed {
   /** Redacts the reason of an outcome, and appends the note to a failure. */
   outcome(outcome: Outcome): Outcome {
     if (outcome.reason === undefined) return outcome;
-    const reason = this.reason(outcome.reason);
+    const redacted = editReason(outcome, (text) => this.reason(text));
+    const { reason = "" } = redacted;
     const noted = this.#note === undefined || isSuccess(outcome)
       ? reason
       : truncateUtf8(`${reason}; ${this.#note}`, REASON_MAX_BYTES).text;
-    return withoutStaleCodes({ ...outcome, reason: noted });
+    return withoutStaleCodes({ ...redacted, reason: noted });
   }
 
   /** The result of the action, redacted. */

@@ -2,9 +2,10 @@
  * Fills in the template of a file for one member.
  * @module
  */
-import { CheckFileError, HostError, UsageError } from "../../base/errors.ts";
+import { CheckFileError, UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import { matchesTarget, type Target, type TargetedMember } from "../../model/target.ts";
+import { ReasonError } from "../../model/private_span.ts";
 import { MissingValue } from "../../templates/refuse.ts";
 import { compareTexts, type Value } from "../../templates/values.ts";
 import { type SplitName, valueAt, whyUnset } from "../variables/names.ts";
@@ -22,7 +23,10 @@ export interface ListedMember extends TargetedMember {
 }
 
 /** All members, or why this member lists none. */
-export type MemberListing = readonly ListedMember[] | { readonly refusal: string };
+export type MemberListing = readonly ListedMember[] | {
+  readonly refusal: string;
+  readonly isTransient?: boolean;
+};
 
 /** A template and all that it can read. It can be copied to another thread. */
 export interface Rendering {
@@ -36,7 +40,10 @@ export interface Rendering {
 /** The fields of a member in a template. */
 export const MEMBER_FIELDS = ["name", "address", "tags"] as const;
 
-/** The filled file: texts, and the expressions of secrets. Raises `HostError` with the line. */
+/** A missing name of the template's source. Its message quotes no value. */
+class MissingName extends MissingValue {}
+
+/** The filled file: texts, and the expressions of secrets. Raises `ReasonError` with the line. */
 export function renderFile(rendering: Rendering): readonly Part[] {
   const { file, text } = rendering.template;
   try {
@@ -44,7 +51,12 @@ export function renderFile(rendering: Rendering): readonly Part[] {
   } catch (error) {
     if (!(error instanceof CheckFileError)) throw error;
     const { line = 1, message } = error.problems[0]!;
-    throw new HostError(`template ${file}, line ${line}: ${message}`);
+    const after = `template ${file}, line ${line}: `;
+    const { cause } = error;
+    if (cause instanceof ReasonError) throw new ReasonError(after + message, cause.facts);
+    // Any other message may quote a value.
+    const privateSpan = { after, length: message.length };
+    throw new ReasonError(after + message, cause instanceof MissingName ? {} : { privateSpan });
   }
 }
 
@@ -64,7 +76,7 @@ export function clientValue(
     : toSpelledValue(valueAt(within, rest), valueAt(numbers, rest));
   if (value !== undefined) return value;
   const why = source === "vars" ? whyUnset(name) : "which this item of the list does not have";
-  throw new MissingValue(`has {{${name}}}, ${why}`);
+  throw new MissingName(`has {{${name}}}, ${why}`);
 }
 
 function memberWorld({ template, values, members, isFirstDialect }: Rendering): TemplateWorld {
@@ -87,23 +99,27 @@ function memberWorld({ template, values, members, isFirstDialect }: Rendering): 
           ? memoryValue(value)
           : value;
       }
-      throw new MissingValue(`has {{${source}.${rest}}}, ${whyMissing(values, source, rest)}`);
+      throw new MissingName(`has {{${source}.${rest}}}, ${whyMissing(values, source, rest)}`);
     },
     matches: (target) => matchesTarget(target, self),
     members(target, { mayBeEmpty }) {
       const list = lists.get(target.where) ?? listMembers(members, target);
       lists.set(target.where, list);
       if (list.length > 0 || mayBeEmpty) return list;
-      throw new UsageError(
-        `no member is in the target ${quote(target.where ?? "")}; if the list may be empty, ` +
-          "write membersOrNone",
-      );
+      // The template may have built the target from a value.
+      const [after, quoted] = ["no member is in the target ", quote(target.where ?? "")];
+      throw new ReasonError(`${after}${quoted}; if the list may be empty, write membersOrNone`, {
+        privateSpan: { after, length: quoted.length },
+      });
     },
   };
 }
 
 function listMembers(members: MemberListing, target: Target): Value[] {
-  if ("refusal" in members) throw new UsageError(members.refusal);
+  if ("refusal" in members) {
+    const { refusal: text, isTransient } = members;
+    throw new ReasonError(text, isTransient ? { codes: [{ type: "transient", text }] } : {});
+  }
   const listed = members.filter((member) => matchesTarget(target, member));
   return listed.sort((a, b) => compareTexts(a.name, b.name)).map(({ name, address, tags }) => {
     // No signature covers these values, and a line break would add a line to the file.

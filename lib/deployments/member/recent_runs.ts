@@ -4,7 +4,7 @@
  * @module
  */
 import { type CheckResult, isAtMostWarning } from "../../model/check.ts";
-import { readHeldReason } from "../../model/reason_patterns.ts";
+import { withoutHeldPrefix } from "../../model/reason_patterns.ts";
 import type { Schedule } from "../../schedules/catalog.ts";
 import { isWaiting } from "../../schedules/run_progress.ts";
 import type { HeldRepair, RepairEvent, ScheduleRan } from "../../status/schedule_model.ts";
@@ -111,6 +111,6 @@ export class RecentRuns {
 
 function describeHold({ results }: ScheduleRan, { check }: HeldRepair): string {
   const end = results.find((each) => each.check === check)?.action?.end;
-  const why = end?.type === "refused" ? `: ${readHeldReason(end.reason) ?? end.reason}` : "";
+  const why = end?.type === "refused" ? `: ${withoutHeldPrefix(end.reason)}` : "";
   return `the repair of check ${check} is queued${why}`;
 }

@@ -7,6 +7,7 @@ import { HostError } from "../../base/errors.ts";
 import { findServiceTraits } from "../../checks/repairs/restarts.ts";
 import { findWaiting } from "../../model/change_groups.ts";
 import type { Check, CheckResult } from "../../model/check.ts";
+import { embedReason } from "../../model/private_span.ts";
 import type { Runner } from "../../run/runner.ts";
 
 /** The watch over the services of one version of a schedule, from the end of its first run on. */
@@ -38,7 +39,7 @@ export class ServiceWatch {
   noteRepair(found?: CheckResult): void {
     this.#starts = undefined;
     if (found === undefined || !this.#watched.has(found.check)) return;
-    const reason = `it failed after the change, and needed a repair: ${found.outcome.reason}`;
+    const reason = `it failed after the change, and needed a repair: ${embedReason(found.outcome)}`;
     this.relapses.set(found.check, reason);
   }
 

@@ -2,6 +2,7 @@ import { assertEquals, assertMatch, assertRejects, assertThrows } from "@std/ass
 import { CheckFileError, HostError } from "../../base/errors.ts";
 import { encodeUtf8 } from "../../base/utf8.ts";
 import { withoutContent } from "../../model/reason_patterns.ts";
+import { hidePrivateSpan } from "../../model/private_span.ts";
 import { loadChecks } from "../files/load.ts";
 import { formatProblem } from "../parse.ts";
 import { unpackTemplate } from "../../checks/templates/packed.ts";
@@ -147,11 +148,17 @@ Deno.test("a function never takes 0 for a value, and only admin reads which one 
   const others = ["{{mul vars.part 8}}", "{{add vars.id 1}}", "{{add vars.list 1}}"];
   for (const text of [...calls, ...others, '{{members (print "a=" vars.v)}}']) {
     const values = "{ v: 4Gplum!, part: 0.25, id: '08', list: [] }";
-    const { message } = await assertRejects(() => fillLate(text, values), HostError, "", text);
+    const { message, facts } = await assertRejects(
+      () => fillLate(text, values),
+      HostError,
+      "",
+      text,
+    );
     assertMatch(withoutContent(message), /^template a.conf, line 1: [a-z ]*\(hidden\)[^!]*$/);
+    assertEquals(hidePrivateSpan({ reason: message, ...facts }).reason, withoutContent(message));
   }
-  const { message } = await assertRejects(() => fillLate("{{tags.zone}}"), HostError);
-  assertEquals(withoutContent(message), message);
+  const { message, facts } = await assertRejects(() => fillLate("{{tags.zone}}"), HostError);
+  assertEquals([withoutContent(message), facts], [message, {}]);
 });
 
 Deno.test("the text false switches nothing on", async () => {

@@ -25,7 +25,6 @@ import { RECORD_LINES_BYTES, RECORD_REASON_BYTES } from "./log_codec.ts";
 import { isFiring, isQuiet } from "./logged_alerts.ts";
 import { type IncidentRecord, listIds, type LogEdit, narrowRecord } from "./notification_log.ts";
 import { Shares } from "./shares.ts";
-import { hasLines } from "../../model/reason_patterns.ts";
 
 /**
  * The number of single-incident records that all alerts share, in addition to `GUARANTEED_RECORDS` for each
@@ -208,6 +207,7 @@ function findNews(
     ...record,
     severity: findWorst([record, incident]),
     reason: cutReason(incident, record),
+    hasLines: incident.hasLines,
     news,
     delivery: isTold ? advance(record.delivery, "grow") : record.delivery,
   };
@@ -241,6 +241,7 @@ function makeRecords(
     const common = {
       severity,
       reason: cutReason(first),
+      hasLines: first.hasLines,
       sinceMs: findStartMs(some) ?? alert.seenAtMs,
     };
     if (!isSet) return [{ ...common, node, atMs, news, stamp: proofs.stamp(alert, node) }, first];
@@ -308,7 +309,7 @@ function closeIncidents(
     const { record, resolution, isHeld } = group;
     if (resolution === undefined || resolution === "below_threshold" && hasUnknown) continue;
     // Log lines are sent when their suppression ends.
-    const owesLines = context.getsWarnings && isOwed(record.delivery) && hasLines(record.reason);
+    const owesLines = context.getsWarnings && isOwed(record.delivery) && record.hasLines;
     if (isHeld && owesLines && resolution === "passed") continue;
     const isWithdrawn = isInDoubt(record) || isHeld;
     const delivery = isWithdrawn ? advance(record.delivery, "withdraw") : record.delivery;

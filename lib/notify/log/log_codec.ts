@@ -15,6 +15,7 @@ import {
   optional,
   row,
   text,
+  trailing,
 } from "../../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { alertKey, type AlertSubject } from "../alert.ts";
@@ -29,6 +30,7 @@ import {
   type RecordVersion,
 } from "./notification_log.ts";
 import { type IncidentStamp, RESOLUTIONS } from "../observe/proofs.ts";
+import { isLinesReason } from "../../model/reason_patterns.ts";
 
 /** Maximum length of the reason in an incident's record. */
 export const RECORD_REASON_BYTES = 120;
@@ -68,6 +70,7 @@ const INCIDENT = row<PackedRecord>({
   isLate: optional(boolean),
   news: optional(HASH),
   more: optional(text({ max: RECORD_LINES_BYTES })),
+  hasLines: trailing(boolean),
 });
 
 const MESSAGE = row<MessageRecord>({
@@ -140,7 +143,12 @@ export const NOTIFICATION_LOG: Codec<NotificationLog> = mapped(
     read({ seen, alerts, sets: packed, ends, further = [] }): NotificationLog {
       const sets = packed ? unpackSets(packed) : [];
       const unpack = ({ set, more = "", ...head }: PackedRecord): IncidentRecord => {
-        const rest = { ...head, reason: head.reason + more };
+        // An older sender does not write `hasLines`, and drops it from the records of others.
+        const rest = {
+          ...isLinesReason(head.reason) && { hasLines: true },
+          ...head,
+          reason: head.reason + more,
+        };
         if (set === undefined) return rest;
         if (sets[set]?.length) return { ...rest, members: sets[set] };
         throw new WireError("malformed", `the log of a receiver has no set ${set}`);

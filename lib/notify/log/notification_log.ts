@@ -61,6 +61,7 @@ export interface IncidentRecord {
   readonly isLate?: boolean | undefined;
   /** As in `Incident`. */
   readonly news?: number | undefined;
+  readonly hasLines?: boolean | undefined;
   /** For older senders, which do not read `members`: their number, and the parts of an `overflow`. */
   readonly count?: number | undefined;
   readonly parts?: readonly number[] | undefined;

@@ -6,8 +6,9 @@ import { supports } from "../../base/features.ts";
 import { weightOf } from "../../base/rendezvous.ts";
 import { actionLine } from "../../model/action_line.ts";
 import { endText, isSuccess, type Severity } from "../../model/check.ts";
-import { hasLines, withoutContent } from "../../model/reason_patterns.ts";
-import { findNews } from "../../model/log_reason.ts";
+import { withoutContent } from "../../model/reason_patterns.ts";
+import { findNews, hasLines } from "../../model/log_reason.ts";
+import { hidePrivateSpan } from "../../model/private_span.ts";
 import { findHold } from "../../silences/holds.ts";
 import { describeActionError, describeFailure } from "../../status/failure_text.ts";
 import { describeRetry } from "../../status/fleet/due.ts";
@@ -241,7 +242,11 @@ class AlertFinder {
       if (reason === undefined) continue;
       const hasTurn = held === "no_lease" && this.#context.repairing.includes(schedule);
       const brake = { ...incident, reason, isFlapping: undefined, sinceMs: undefined };
-      (isDue && !hasTurn ? braked : queued).push({ ...brake, news: undefined });
+      (isDue && !hasTurn ? braked : queued).push({
+        ...brake,
+        news: undefined,
+        hasLines: undefined,
+      });
     }
     const failure = {
       ...this.#group({ kind: "check", ...subject }, lasting, early),
@@ -297,7 +302,7 @@ class AlertFinder {
       const { node, severity } = incident;
       const member = mayHold && !late.has(node) ? this.#byName.get(node) : undefined;
       const hold = mayHold && findHold(silences, member, { ...about, node, severity });
-      if (hold === "alerts" && keepsLines && hasLines(incident.reason)) {
+      if (hold === "alerts" && keepsLines && incident.hasLines) {
         held.push({ ...incident, severity: "warning", isSilenced: true });
       } else if (isDoubtful || hold === "alerts") held.push(incident);
       else incidents.push(hold === "reminders" ? { ...incident, isAcknowledged: true } : incident);
@@ -352,7 +357,8 @@ function makeIncident(
   const isFlapping = pages ? finding.isCriticalFlapping : finding.flapping;
   const cause = describeCause(info, check, found);
   const reason = isFlapping ? "it is flapping" : redact(cause);
-  const words = countsLines(check) ? findNews({ ...outcome, reason: cause }) : "";
+  const logged = countsLines(check) && { ...outcome, reason: cause };
+  const words = logged ? findNews(logged) : "";
   const isRising = outcome.status !== "skipped" &&
     (!isLasting || last === "critical" && !pages);
   return {
@@ -367,6 +373,7 @@ function makeIncident(
     isFlapping: isFlapping || undefined,
     isStale: isStale || undefined,
     isShared: state?.result.isUndone || undefined,
+    hasLines: logged && !isFlapping && hasLines(logged) || undefined,
     news: words === "" ? state?.news : weightOf("", words) * 2 ** 32,
   };
 }
@@ -380,7 +387,7 @@ function describeCause(
   check: ScheduledCheck,
   { member: { repairs }, finding: { outcome, state } }: MemberFinding,
 ): string {
-  const reason = outcome.reason ?? outcome.status;
+  const reason = hidePrivateSpan(outcome).reason ?? outcome.status;
   if (state === undefined) return reason;
   // Look up the last repair, because the runs after it are blocked by the back-off and have no action output.
   const repair = repairs.findLast(({ schedule, atMs, result }) =>
@@ -430,7 +437,7 @@ function listRepairs(
 }
 
 function repairText({ result: { outcome, action } }: Repair): string {
-  if (outcome.status === "repaired") return `repaired (${outcome.reason})`;
+  if (outcome.status === "repaired") return `repaired (${hidePrivateSpan(outcome).reason})`;
   if (action === undefined) return `not repaired (${outcome.status})`;
   const hasRun = action.end.type === "exited" && action.end.code === 0;
   const line = hasRun ? "" : actionLine(action);

@@ -120,9 +120,17 @@ export function listFiringSets(
 /** The incidents of a group; `node` is empty if this node does not know the member. */
 function listIncidents(group: IncidentGroup, { proofs }: Observation): readonly Incident[] {
   if (group.state === "shown") return group.incidents;
-  const { node, reason, severity, atMs, sinceMs } = group.record;
+  const { node, reason, severity, atMs, sinceMs, hasLines: hasStoredLines } = group.record;
   return listIds(group.record).map((id) => (
-    { id, node: node || (proofs.findName(id) ?? ""), reason, severity, atMs, sinceMs }
+    {
+      id,
+      node: node || (proofs.findName(id) ?? ""),
+      reason,
+      severity,
+      atMs,
+      sinceMs,
+      hasStoredLines,
+    }
   ));
 }
 

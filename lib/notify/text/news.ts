@@ -71,15 +71,16 @@ export function listMembers(
   { state, incidents, record }: IncidentGroup,
   observation: Observation,
 ): readonly (Named & Partial<Incident>)[] {
-  const { reason, severity, atMs, sinceMs } = record;
+  const { reason, severity, atMs, sinceMs, hasLines: hasStoredLines } = record;
   if (state !== "shown") {
     return listNames(record, observation)
-      .map((node) => ({ node, reason, severity, atMs, sinceMs }));
+      .map((node) => ({ node, reason, severity, atMs, sinceMs, hasStoredLines }));
   }
   if (record.node === "" || record.news === undefined || !isOwed(record.delivery)) return incidents;
   // A line of a log may have expired while its message has waited.
   return incidents.map((each) => ({
     ...each,
+    hasStoredLines,
     reason: each.news === undefined ? reason : withUntoldLines(each.reason, reason),
   }));
 }

@@ -23,7 +23,6 @@ import {
   type ReasonGroup,
 } from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
-import { findNews } from "../../model/log_reason.ts";
 import type { Resolution } from "../observe/proofs.ts";
 
 const REASONS_MAX = 5;
@@ -46,7 +45,7 @@ export const END_TEXTS: Readonly<Record<Resolution, string | undefined>> = {
 };
 
 /** A member with its problem. */
-export type Named = Pick<Incident, "node" | "reason" | "severity" | "news">;
+export type Named = Pick<Incident, "node" | "reason" | "severity" | "news" | "hasStoredLines">;
 
 /** Groups members by their reason. Critical ones come first, so that warnings do not crowd them out. */
 export function groupReasons(incidents: readonly Named[]): ReasonGroup[] {
@@ -62,7 +61,7 @@ export function groupReasons(incidents: readonly Named[]): ReasonGroup[] {
       return {
         // Do not truncate new content, such as log lines with a new wording. The member has already limited
         // its size.
-        reason: group[0]!.news !== undefined || findNews({ reason })
+        reason: group[0]!.news !== undefined || group[0]!.hasStoredLines
           ? reason
           : truncateUtf8(reason, REASON_BYTES).text,
         count: names.size,

@@ -24,7 +24,8 @@ Deno.test("the reasons of many warnings do not crowd out that of a failure", () 
 
 Deno.test("a long reason is cut, unless it has the new lines of a log", () => {
   const lines = `"ERROR ${"a".repeat(290)}", "FATAL corrupt"`;
-  const shown = (reason) => groupReasons([{ node: "a", reason, severity: "critical" }])[0].reason;
-  assertEquals(shown(`2 lines within 15m in /log: ${lines}`).endsWith(lines), true);
+  const shown = (reason, hasStoredLines?) =>
+    groupReasons([{ node: "a", reason, hasStoredLines, severity: "critical" }])[0].reason;
+  assertEquals(shown(lines, true).endsWith(lines), true);
   assertEquals(shown(lines).length, 300);
 });

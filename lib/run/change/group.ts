@@ -13,9 +13,14 @@ import { messageOf, refusedAction } from "../../checks/outcomes.ts";
 import { PRESENT, type Projection } from "../../checks/repairs/projection.ts";
 import { followingAction } from "../../checks/repairs/traits.ts";
 import { type ChangeGroup, findChangeGroups, findWaiting } from "../../model/change_groups.ts";
-import { type Check, type CheckResult, isSettled, listReferencedNames } from "../../model/check.ts";
+import {
+  type ActionObstacle,
+  type Check,
+  type CheckResult,
+  isSettled,
+  listReferencedNames,
+} from "../../model/check.ts";
 import { dependencyOrder } from "../../model/dependencies.ts";
-import { heldReason } from "../../model/reason_patterns.ts";
 import { within } from "../../runtime/on_abort.ts";
 import { endAction } from "../acting.ts";
 import { decide, examine, findRefusal, type SharedByRun } from "../deciding.ts";
@@ -168,7 +173,9 @@ class GroupChange {
     const undecided = this.#findUndecided(differing);
     if (undecided) return this.#skipFor(undecided, differing);
     const services = await this.#findServices(differing);
-    if (typeof services === "string") return this.#refuse(differing, services);
+    if (typeof services === "string" || "blockedBy" in services) {
+      return this.#refuse(differing, services);
+    }
     if ("check" in services) return this.#skipFor(services, differing);
     if (this.#waitForRollback(differing, services, subject)) return;
     for (const task of differing) task.run.onRepair?.(this.#found(task));
@@ -212,10 +219,10 @@ class GroupChange {
    */
   async #findServices(
     differing: readonly Task[],
-  ): Promise<readonly ChangedService[] | Task | string> {
+  ): Promise<readonly ChangedService[] | Task | ActionObstacle> {
     const names = differing.map(({ check }) => check.name);
     const services: ChangedService[] = [];
-    const refusals = this.#parts.map((task) => findObstacle(task));
+    const refusals: (ActionObstacle | undefined)[] = this.#parts.map((task) => findObstacle(task));
     for (const task of this.#members) {
       const verbs = this.group.services.get(task.check.name);
       if (verbs === undefined) continue;
@@ -391,7 +398,10 @@ class GroupChange {
       const shown = own.includes(rollback)
         ? withCause(found, describeUnended(rollback, task))
         : found;
-      this.#results.set(task.check.name, { ...shown, action: refusedAction(heldReason(reason)) });
+      this.#results.set(task.check.name, {
+        ...shown,
+        action: refusedAction({ blockedBy: reason }),
+      });
     }
     return true;
   }
@@ -466,7 +476,7 @@ class GroupChange {
     for (const task of differing) {
       this.#results.set(task.check.name, {
         ...withCause(this.#found(task), rollback ? describeUnended(rollback, task) : cause),
-        action: refusedAction(heldReason(reason)),
+        action: refusedAction({ blockedBy: reason }),
         ...!isLate && !rollback && { isUndone: true },
       });
     }
@@ -489,7 +499,7 @@ class GroupChange {
     }
   }
 
-  #refuse(tasks: readonly Task[], reason: string): void {
+  #refuse(tasks: readonly Task[], reason: ActionObstacle): void {
     for (const task of tasks.filter(({ check }) => check.action !== undefined)) {
       const found = this.#found(task);
       if (hasFailed(found)) {

@@ -9,7 +9,8 @@ import { messageOf, refusedAction, withShortReason } from "../../checks/outcomes
 import type { Probe } from "../../checks/probe.ts";
 import type { RepairPlan } from "../../checks/repairs/repair.ts";
 import { findRepair } from "../../checks/repairs/traits.ts";
-import type { CheckResult } from "../../model/check.ts";
+import type { ActionObstacle, CheckResult } from "../../model/check.ts";
+import { embedReason } from "../../model/private_span.ts";
 import { pause } from "../../runtime/on_abort.ts";
 import { endAction } from "../acting.ts";
 import { renewSharedLists } from "../package_lists.ts";
@@ -71,7 +72,7 @@ export async function prepare(
   const reason = task.revealed.reason(
     task.check.action === undefined
       ? `not started: ${why}`
-      : `cannot repair it: ${why}; ${found.outcome.reason}`,
+      : `cannot repair it: ${why}; ${embedReason(found.outcome)}`,
   );
   return { result: { ...found, outcome: withShortReason({ status: "error", reason }) } };
 }
@@ -140,7 +141,7 @@ async function lookAfterStart(task: Task, probe: Probe): Promise<CheckResult> {
 }
 
 /** Builds the result of a check whose repair is blocked. A blocked repair is not written to the audit log. */
-export function endBlocked(task: Task, found: CheckResult, why: string): CheckResult {
+export function endBlocked(task: Task, found: CheckResult, why: ActionObstacle): CheckResult {
   const action = refusedAction(why);
   return findRepair(task.check)?.endCommand ? endAction(task, found, action) : { ...found, action };
 }

@@ -14,6 +14,7 @@ import { changesUnits, RELOAD_UNITS } from "../../checks/repairs/unit_reload.ts"
 import { unitProgram, type UnitState } from "../../checks/repairs/units.ts";
 import { failureLine } from "../../model/action_line.ts";
 import { endText, isSettled } from "../../model/check.ts";
+import { embedReason } from "../../model/private_span.ts";
 import { abortReason, pause } from "../../runtime/on_abort.ts";
 import { auditStart, makeCall } from "../acting.ts";
 import type { Audience } from "../confidential.ts";
@@ -393,7 +394,7 @@ export class ChangeSteps {
       return plan?.operations ?? [];
     }
     if (isSettled(result.outcome)) return undefined;
-    const why = result.action ? endText(result.action.end) : result.outcome.reason;
+    const why = result.action ? endText(result.action.end) : embedReason(result.outcome);
     throw new StepError(`${quote(task.check.name)} cannot be repaired: ${why}`);
   }
 
@@ -431,7 +432,7 @@ export class ChangeSteps {
     await slot.take(task.stopping);
     const { found } = this.#changed.get(check.name)!;
     const { outcome } = await lookUntilRepaired(task, makeProbe(task, slot), found);
-    if (!isSettled(outcome)) throw new StepError(`${quote(check.name)} is ${outcome.reason}`);
+    if (!isSettled(outcome)) throw new StepError(`${quote(check.name)} is ${embedReason(outcome)}`);
   }
 
   #reloadUnits(): Promise<void> {

@@ -6,6 +6,7 @@
 import { quote } from "../../base/quote.ts";
 import { type ChangeGroup, findWaiting } from "../../model/change_groups.ts";
 import { type Check, isAtMostWarning, isSettled, type Outcome } from "../../model/check.ts";
+import { embedReason } from "../../model/private_span.ts";
 import { pause } from "../../runtime/on_abort.ts";
 import { isChangingCommand } from "../../checks/effects.ts";
 import { lookOnly } from "../deciding.ts";
@@ -191,7 +192,7 @@ export class Verification {
       const isMinor = this.#byName.get(name)!.severity === "warning";
       return isMinor || outcome && isAtMostWarning(outcome)
         ? []
-        : [[name, outcome?.reason] as const];
+        : [[name, outcome && embedReason(outcome)] as const];
     }));
   }
 

@@ -3,6 +3,7 @@
  * @module
  */
 import { type CheckResult, isDue } from "../../model/check.ts";
+import { deriveReason } from "../../model/private_span.ts";
 import type { FleetStatus, MemberStatus } from "../fleet_model.ts";
 import { describeNames } from "../name_list.ts";
 import { timeText } from "../text/times.ts";
@@ -14,8 +15,10 @@ import { timeText } from "../text/times.ts";
 export function dueResult(result: CheckResult): CheckResult {
   const { status, reason: found = "" } = result.outcome;
   // A skipped check has not failed itself: it only depends on a check that is due.
-  const reason = status === "skipped" ? "it waits for a check that is due" : found;
-  return { ...result, outcome: { status: "skipped", reason, planned: true, due: true } };
+  const why = status === "skipped"
+    ? { reason: "it waits for a check that is due" }
+    : deriveReason(result.outcome, found);
+  return { ...result, outcome: { status: "skipped", ...why, planned: true, due: true } };
 }
 
 /** The number of due checks in the current runs, if there are any. */

@@ -295,16 +295,18 @@ export function problemRecord({ file, line, column, check, field, message }: Pro
 /** The record of one outcome, without its batch and node. */
 export function outcomeRecord(result: CheckResult): OutcomeRecord {
   const { check, outcome, durationMs, action, title, description, performance, output } = result;
+  const { privateSpan: _, ...shown } = withoutStaleCodes(outcome);
   return {
     check,
     title,
     description,
     meta: result.meta,
-    ...withoutStaleCodes(outcome),
+    ...shown,
     performance: performance === undefined ? undefined : parsePerformance(performance),
     ...(output && outputRecord(output)),
     validate_output: result.validateOutput,
     undone: result.isUndone,
+    ...result.copy && { copy: result.copy },
     duration_ms: round(durationMs),
     action: action && actionRecord(action),
   };

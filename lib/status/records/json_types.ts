@@ -34,6 +34,8 @@ export interface ActionRecord {
    * blocked, for example by a repair limit or a silence.
    */
   readonly reason?: string;
+  /** True if `end` is `refused` because the repair is blocked. */
+  readonly blocked?: boolean;
   /** The command that a dry run would have run, if `end` is `would_run`. */
   readonly command?: string;
   /** What the repair would do, such as `install nginx 1.22`, if `end` is `would_run`. */
@@ -144,6 +146,11 @@ export interface OutcomeRecord {
   readonly validate_output?: string;
   /** True if the check fails because the change of its service was rolled back. */
   readonly undone?: boolean;
+  /**
+   * For `gcheck copy` of one file: `changed` if the member has changed it, and `planned` if a dry run would.
+   * Absent otherwise, and if the member runs an older release.
+   */
+  readonly copy?: "changed" | "planned";
   /** For an `unreached` member: its state, which is `failed`, `left`, `suspect` or `alive`. */
   readonly member_state?: string;
   /**

@@ -3,7 +3,7 @@
  * @module
  */
 import { type ActionEnd, type ActionResult, endText, isSuccess } from "../../model/check.ts";
-import { readHeldReason, withoutColors } from "../../model/reason_patterns.ts";
+import { withoutColors, withoutHeldPrefix } from "../../model/reason_patterns.ts";
 import { printable } from "../../base/printable.ts";
 import { foldNames } from "../name_list.ts";
 import type { NodeResults } from "../node_results.ts";
@@ -103,8 +103,8 @@ export function blockOf(
 
 /** How an action ended. A terminal says `blocked` where a pipe, which scripts read, says `refused: held`. */
 export function describeEnd(end: ActionEnd, terminal = false): string {
-  const why = terminal && end.type === "refused" ? readHeldReason(end.reason) : undefined;
-  return why === undefined ? endText(end) : `blocked: ${why}`;
+  const isBlocked = terminal && end.type === "refused" && end.blocked;
+  return isBlocked ? `blocked: ${withoutHeldPrefix(end.reason)}` : endText(end);
 }
 
 function groupText({ check, action, nodes }: Group, terminal: boolean, columns?: number): string {

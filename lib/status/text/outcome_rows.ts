@@ -107,7 +107,7 @@ export function groupOutcomes(
       const groups = byCheck.get(result.check) ?? new Map<string, OutcomeGroup>();
       byCheck.set(result.check, groups);
       if (isAsPlanned(result) && !options.showPassing) continue;
-      const { codes: _, reason, ...outcome } = result.outcome;
+      const { codes: _codes, privateSpan: _span, reason, ...outcome } = result.outcome;
       const key = JSON.stringify([
         outcome,
         options.describe?.(result) ?? reason,

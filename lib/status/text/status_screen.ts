@@ -4,7 +4,6 @@
  */
 import { printable } from "../../base/printable.ts";
 import { type CheckResult, isSuccess } from "../../model/check.ts";
-import { isHeldReason } from "../../model/reason_patterns.ts";
 import type { BatchReport } from "../batch_report.ts";
 import { type FleetStatus, isWatched, type MemberStatus, type Repair } from "../fleet_model.ts";
 import { type MemberStatusRecord, memberStatusRecord } from "../records/fleet_records.ts";
@@ -151,11 +150,11 @@ function withFailedRepairs(member: MemberStatus): MemberStatus {
 
 function withFailedRepair(result: CheckResult, repairs: readonly Repair[]): CheckResult {
   const end = result.action?.end;
-  if (end?.type !== "refused" || !isHeldReason(end.reason)) return result;
+  if (end?.type !== "refused" || !end.blocked) return result;
   const last = repairs.findLast((repair) => repair.result.check === result.check)?.result;
   if (last?.action === undefined || isSuccess(last.outcome)) return result;
   const reason = `${end.reason}; last repair: ${explainAction(last)}`;
-  return { ...result, action: { ...result.action!, end: { type: "refused", reason } } };
+  return { ...result, action: { ...result.action!, end: { ...end, reason } } };
 }
 
 /** The next step for the members that stay drained. */

@@ -29,7 +29,7 @@ const failure = (end, output = "", check = "app") => ({
 });
 const OUTPUT = "cp: error writing x: No space left on device\nSee the journal for details.";
 const FAILED = failure({ type: "exited", code: 1 }, OUTPUT);
-const HELD = failure({ type: "refused", reason: "held: backing off" });
+const HELD = failure({ type: "refused", reason: "held: backing off", blocked: true });
 const EVENT = { type: "repair", atMs: 0, node: "web-2", schedule: "web", result: FAILED };
 const BATCH = {
   batchId: "01MA5ACRPNEKSAZ5FS44EFBPJ6",

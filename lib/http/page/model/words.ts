@@ -3,7 +3,7 @@
  * @module
  */
 import { failureLine, lastLine } from "../../../model/action_line.ts";
-import { readFileRepair, readHeldReason } from "../../../model/reason_patterns.ts";
+import { readFileRepair, withoutHeldPrefix } from "../../../model/reason_patterns.ts";
 import { formatDuration } from "../../../base/duration.ts";
 import { printable } from "../../../base/printable.ts";
 import {
@@ -127,12 +127,11 @@ export function valueName({ label, unit }: PerformanceRecord): string {
 
 /** How an action has ended: `exit 1`, `timed out`. */
 export function describeActionEnd(
-  { end, code, signal, reason, command, survivors }: ActionRecord,
+  { end, code, signal, reason, blocked, command, survivors }: ActionRecord,
 ): string {
   if (end === "exited") return `exit ${code}`;
   if (end === "signaled") return `signal ${signal}`;
-  const whyBlocked = readHeldReason(reason ?? "");
-  if (whyBlocked !== undefined) return `blocked: ${whyBlocked}`;
+  if (blocked) return `blocked: ${withoutHeldPrefix(reason ?? "")}`;
   const detail = reason ?? command ?? (survivors && `still running: ${survivors}`);
   return end.replace("_", " ") + (detail ? `: ${detail}` : "");
 }
