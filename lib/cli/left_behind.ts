@@ -4,7 +4,7 @@
  * @module
  */
 import { basename, dirname, join } from "@std/path";
-import { findRepair, keepsAbsent, listSubjects } from "../checks/repairs/traits.ts";
+import { findRepair, isPurging, keepsAbsent, listSubjects } from "../checks/repairs/traits.ts";
 import type { Check } from "../model/check.ts";
 import { withoutMemberValues } from "../model/member_values.ts";
 import { matchesPattern } from "../model/node_patterns.ts";
@@ -28,12 +28,14 @@ export function listLeftBehind(
   before: readonly Check[],
   after: readonly Check[],
 ): LeftBehindRecord[] {
+  if (before.length === 0) return [];
   const kept = new Set(after.flatMap(listSubjects));
+  const purging = after.filter(isPurging);
   const left = new Map(
     // A check that ensures that something is absent has created nothing.
     before.filter((check) => !keepsAbsent(check)).flatMap((check) =>
       listSubjects(check).filter((subject) =>
-        !kept.has(subject) && !after.some((other) => purges(other, subject))
+        !kept.has(subject) && !purging.some((other) => purges(other, subject))
       )
         .map((subject) => [subject, check.name] as const)
     ),

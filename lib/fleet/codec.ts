@@ -45,6 +45,7 @@ import { cutAction } from "../model/action_line.ts";
 import { FORMER_VALUES_MAX } from "./compared_values.ts";
 import { PARTS_MAX } from "./failed_parts.ts";
 import { SAME_VALUE_MAX_BYTES } from "../model/same.ts";
+import { memoize } from "../base/memoize.ts";
 
 /** Maximum length of the filter of a history query. */
 export const CHECK_FILTER_MAX_BYTES = 512;
@@ -225,16 +226,26 @@ export const AVAILABILITY_ROW: Codec<AvailabilityRow> = row<AvailabilityRow>({
 export const PERIOD: Codec<Period> = oneOf(["day", "week", "month", "hour"]);
 
 /** Returns the longest prefix of the items that takes at most `maxBytes`. */
-export function fitting<T>(items: Iterable<T>, codec: Codec<T>, maxBytes: number): T[] {
+export function fitting<T extends object>(
+  items: Iterable<T>,
+  codec: Codec<T>,
+  maxBytes: number,
+): T[] {
+  const measure = findMeasure(codec as Codec<object>);
   const kept: T[] = [];
   let bytes = 0;
   for (const item of items) {
-    bytes += encodeMessage(codec, item).length;
+    bytes += measure(item);
     if (bytes > maxBytes) break;
     kept.push(item);
   }
   return kept;
 }
+
+/** Each summary has nearly the same items as the last one, so their encoded sizes are cached. */
+const findMeasure = memoize((codec: Codec<object>) =>
+  memoize((item: object) => encodeMessage(codec, item).length)
+);
 
 /**
  * Shortens a result: drops `meta` and `description`, and cuts the output of the action to `maxBytes` and the

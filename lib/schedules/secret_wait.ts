@@ -43,17 +43,13 @@ export class RunSecrets {
   constructor(host: SecretWaitHost, schedule: Schedule, looksOnly: boolean) {
     this.looksOnly = looksOnly;
     const { name, entry, definition } = schedule;
-    const used = new Map<string, boolean>();
     this.#host = host;
     this.#schedule = schedule;
     this.#user = {
       name,
       version: entry.counter,
       secrets: definition.secrets,
-      uses(secret) {
-        if (!used.has(secret)) used.set(secret, mayUseSecret(definition, secret));
-        return used.get(secret)!;
-      },
+      uses: (secret) => mayUseSecret(definition, secret),
     };
     this.#atStart = this.#listVersions();
   }

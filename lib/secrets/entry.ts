@@ -27,6 +27,7 @@ import { isBinarySecret, SECRET_MAX_BYTES } from "../base/secret_text.ts";
 import { type Entry, ENTRY_NAME } from "../cluster/replication/entry.ts";
 import { NAMED_VERSIONS, type NamedVersion } from "../model/secret_versions.ts";
 import { TARGET, type Target } from "../model/target.ts";
+import { memoize } from "../base/memoize.ts";
 
 /** The collection of secrets. */
 export const SECRETS = "secrets";
@@ -141,8 +142,10 @@ export function encodeSecretDefinition(definition: SecretDefinition): Uint8Array
 
 /** The definition in an entry; undefined for no entry, a removal, or a malformed value. */
 export function readSecretDefinition(entry: Entry | undefined): SecretDefinition | undefined {
-  return entry?.value && tryDecode(DEFINITION, entry.value);
+  return entry?.value && decodeOnce(entry.value);
 }
+
+const decodeOnce = memoize((value: Uint8Array) => tryDecode(DEFINITION, value));
 
 /** The version of the current value of an entry. */
 export function valueVersion(entry: Entry): number {

@@ -11,23 +11,34 @@ import {
   type PackedTemplate,
   unpackTemplate,
 } from "../templates/packed.ts";
+import { memoize } from "../../base/memoize.ts";
 
 /**
  * Whether the checks use the secret `name`, or any secret if `name` is not given. A large template, which is
  * sent as an artifact, is not searched.
  */
 export function namesSecret(checks: readonly Check[], name?: string): boolean {
-  return listSecretNames(checks).some((each) => each === (name ?? each));
+  const { names } = findSecretUse(checks);
+  return name === undefined ? names.size > 0 : names.has(name);
 }
 
 /** The secrets that the checks name, as in `namesSecret`. */
 export function listSecretNames(checks: readonly Check[]): string[] {
-  const names = checks.flatMap((check) => [
-    ...listReferencedNames(check, "secrets"),
-    ...templatesOf(check).flatMap(namesInTemplate),
-  ]);
-  return [...new Set(names)];
+  return [...findSecretUse(checks).names];
 }
+
+const findSecretUse = memoize((checks: readonly Check[]) => {
+  const names = new Set<string>();
+  let hasLargeTemplate = false;
+  for (const check of checks) {
+    for (const name of listReferencedNames(check, "secrets")) names.add(name);
+    for (const packed of templatesOf(check)) {
+      for (const name of namesInTemplate(packed)) names.add(name);
+      hasLargeTemplate ||= readTemplateText(packed) !== undefined;
+    }
+  }
+  return { names, hasLargeTemplate };
+});
 
 /** Whether a check would use a default in place of a secret that does not exist. */
 export function hasDefaultFor(checks: readonly Check[], name: string): boolean {
@@ -54,8 +65,7 @@ export function mayUseSecret(
  * job.
  */
 export function hasLargeTemplate({ checks, job }: Parameters<typeof mayUseSecret>[0]): boolean {
-  return !job &&
-    checks.flatMap(templatesOf).some((packed) => readTemplateText(packed) !== undefined);
+  return !job && findSecretUse(checks).hasLargeTemplate;
 }
 
 function templatesOf({ fields, onlyIf }: Check): PackedTemplate[] {

@@ -35,7 +35,11 @@ export function adaptChecks(
   checks: readonly Check[],
   { secrets, isAdmin }: { readonly secrets: readonly string[]; readonly isAdmin: boolean },
 ): AdaptedChecks {
-  const usesNew = (check: Check) => secrets.some((name) => mayUseSecret({ checks: [check] }, name));
+  const used = secrets.filter((name) => mayUseSecret({ checks }, name));
+  const usesNew = (check: Check) => {
+    const alone = { checks: [check] };
+    return used.some((name) => mayUseSecret(alone, name));
+  };
   const omitted = new Map<string, "secret" | "token">();
   const sent = checks.flatMap((check) => {
     const adapted = usesNew(check) && hasFileContent(check)

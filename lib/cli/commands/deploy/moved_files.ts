@@ -16,6 +16,8 @@ export function listPlaceholders(plan: Plan, later: readonly Plan[]): Check[] {
   const own = next.present.checks;
   const before = [...present?.checks ?? [], ...stage?.definition.checks ?? []];
   const purging = remaining.flatMap(({ checks }) => checks).filter(isPurging);
+  const ownPurging = own.filter(isPurging);
+  if (purging.length + ownPurging.length === 0) return [];
   const names = (checks: readonly Check[], path: string) =>
     checks.some((check) => findNamedPath(check) === path);
   const placeholders: Check[] = [];
@@ -23,10 +25,11 @@ export function listPlaceholders(plan: Plan, later: readonly Plan[]): Check[] {
     for (const check of wanted?.checks ?? []) {
       const path = findNamedPath(check);
       if (path === undefined) continue;
-      const isAtRisk = (names(before, path) ? purging : own).some((it) => purges(it, path));
+      const isAtRisk = (names(before, path) ? purging : ownPurging).some((it) => purges(it, path));
+      if (!isAtRisk) continue;
       const isNamed = [own, versions.present?.checks ?? [], placeholders]
         .some((checks) => names(checks, path));
-      if (!isAtRisk || isNamed) continue;
+      if (isNamed) continue;
       const name = `file ${placeholders.length + 1} moves to ${schedule}`.slice(0, 60);
       placeholders.push(toPlaceholder(check, name));
     }

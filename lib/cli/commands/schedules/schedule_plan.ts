@@ -359,7 +359,7 @@ export function listDropped(plan: DroppingPlan): LeftBehindRecord[] {
   const { versions: { present, stage }, next, otherChecks = [], leaving = [], remaining = [] } =
     plan;
   // The members of a deployment undo its stage, and report what stays.
-  if (stage?.deployment && next.present === present) return [];
+  if ((!stage || stage.deployment) && next.present === present) return [];
   const everywhere = listLeftBehind(
     [...present?.checks ?? [], ...stage?.definition.checks ?? []],
     [...next.present?.checks ?? [], ...otherChecks],
