@@ -10,6 +10,8 @@ export interface BatcherOptions<Request, Answer> {
   readonly answer: (requests: readonly Request[]) => Promise<readonly Answer[]>;
   /** Maximum number of requests in one batch. */
   readonly most: number;
+  /** Resolves when a batch that is not full should start. By default it starts at once. */
+  readonly gather?: (() => Promise<void>) | undefined;
 }
 
 /**
@@ -35,11 +37,12 @@ export class Batcher<Request, Answer> {
   }
 
   async #answerAll(): Promise<void> {
-    const { most, answer } = this.#options;
+    const { most, answer, gather } = this.#options;
     this.#isRunning = true;
     // Lets the checks that are ready join the first batch.
     await Promise.resolve();
     while (this.#waiting.size > 0) {
+      if (gather && this.#waiting.size < most) await gather();
       const batch = [...this.#waiting.entries().take(most)];
       for (const [request] of batch) this.#waiting.delete(request);
       try {

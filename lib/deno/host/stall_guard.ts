@@ -42,6 +42,11 @@ export interface FileCall<T> {
   readonly path: string;
   /** Makes the call in this process. Without it, only the helper is used. */
   readonly direct?: (() => Promise<T>) | undefined;
+  /**
+   * Names what `direct` asks about the path. Calls that wait for a thread with the same question share one
+   * answer, which is newer than each of them.
+   */
+  readonly question?: string | undefined;
   /** Whether `direct` counts against the limit of threads. */
   readonly inThread?: boolean;
   /**
@@ -72,6 +77,8 @@ export class StallGuard {
   /** Paths that have just timed out, with the functions that cancel their expiry. */
   readonly #timedOut = new BoundedMap<string, () => void>({ max: 10_000 });
   readonly #onTick = new Set<() => void>();
+  /** The calls that wait for a thread, by question and path. */
+  readonly #queued = new Map<string, Set<Pending<unknown>>>();
   #isTicking = false;
 
   constructor(timers: Timers) {
@@ -119,15 +126,21 @@ export class StallGuard {
     });
   }
 
-  async #attempt<T>({ call, ended, resolve, reject }: Pending<T>): Promise<void> {
+  async #attempt<T>(pending: Pending<T>): Promise<void> {
+    const { call, ended, resolve, reject } = pending;
     const { path, direct, helper, hasHelper } = call;
     if (direct !== undefined) {
       const threads = call.inThread ? this.#threads : undefined;
-      const hasThread = threads === undefined || threads.tryAcquire(path) ||
-        await threads.acquire(path, { signal: ended(), unlessStalled: true });
-      if (hasThread && !await this.#stalls(direct().then(resolve, reject), threads, path)) return;
+      const asking = threads === undefined || threads.tryAcquire(path)
+        ? [pending]
+        : await this.#awaitThread(pending);
+      const answered = asking && direct().then(
+        (value) => asking.forEach((each) => each.resolve(value)),
+        (error) => asking.forEach((each) => each.reject(error)),
+      );
+      if (answered && !await this.#stalls(answered, threads, path)) return;
     }
-    if (helper === undefined || hasHelper?.() === false) return;
+    if (helper === undefined || ended().aborted || hasHelper?.() === false) return;
     const evicted = new AbortController();
     if (!await this.#helpers.acquire(path, { signal: ended(), evict: () => evicted.abort() })) {
       return;
@@ -136,6 +149,18 @@ export class StallGuard {
     const helped = helper(AbortSignal.any([ended(), evicted.signal]))
       .then(resolve, (error) => evicted.signal.aborted || reject(error));
     await this.#stalls(helped, this.#helpers, path);
+  }
+
+  /** Resolves with the calls that the thread is to answer; with undefined if the call gets no thread. */
+  async #awaitThread<T>(pending: Pending<T>): Promise<Pending<T>[] | undefined> {
+    const { call: { path, question }, ended } = pending;
+    const key = `${question} ${path}`;
+    const same = (this.#queued.get(key) ?? new Set()) as Set<Pending<T>>;
+    if (question !== undefined) this.#queued.set(key, same.add(pending) as Set<Pending<unknown>>);
+    const hasThread = await this.#threads.acquire(path, { signal: ended(), unlessStalled: true });
+    same.delete(pending);
+    if (same.size === 0) this.#queued.delete(key);
+    return hasThread ? [pending, ...same] : undefined;
   }
 
   /**

@@ -220,3 +220,19 @@ Deno.test("calls that hang hold eight threads, and no more", async () => {
     assertEquals(all.filter(({ started }) => started > 0).length, 8);
   }
 });
+
+Deno.test("calls with one question share an answer, but never one that is older than they are", async () => {
+  const calls = new StallGuard(new VirtualTime());
+  const answers: (() => void)[] = [];
+  const direct = () =>
+    new Promise((resolve) => answers.push(resolve.bind(undefined, answers.length)));
+  const ask = (question: string) => calls.run({ path: "/a", question, inThread: true, direct }, {});
+  const asked = ["stat", "stat", "lstat", "stat"].map(ask);
+  for (const [index, answer] of answers.entries()) {
+    answer();
+    await settle();
+    if (index === 0) asked.push(ask("stat"));
+  }
+  assertEquals(await Promise.all(asked), [0, 1, 2, 1, 3]);
+  assertEquals(answers.length, 4);
+});
