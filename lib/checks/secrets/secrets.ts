@@ -107,7 +107,7 @@ export class Secrets {
 export class SecretValues {
   readonly #files: SecretFiles;
   /** The current values, which are redacted even for checks that do not use them. */
-  readonly #redacted = new Map<string, { value: string; redacted: Redacted }>();
+  readonly #redacted = new Map<string, { value: string } & Omit<EarlierValue, "name">>();
   /** The previous values of each secret, which a file, a service or a log may still contain. */
   readonly #former = new Map<string, readonly string[]>();
   /** The previous values and `SecretFiles.others`, keyed by value. Current values are left out. */
@@ -212,7 +212,7 @@ export class SecretValues {
     );
     const hasGroups = written.includes(grouped("").slice(0, -1));
     const named = [...secrets].flatMap(([name, text]) => [
-      ...listNamedForms(files.get(name) as string, placeholderOf(name)),
+      ...this.#listNamedForms(name),
       ...hasGroups ? [new Redacted(grouped(text), placeholderOf(name), NAMED_LEAST_LENGTH)] : [],
     ]);
     const former = [...this.#earlier].flatMap(([value, earlier]) =>
@@ -229,6 +229,13 @@ export class SecretValues {
       digest: this.#files.digest,
       values: Array.from(secrets, ([name, value]) => ({ name, value })),
     });
+  }
+
+  /** The forms last as long as the value, since each compiles a large regular expression. */
+  #listNamedForms(name: string): readonly Redacted[] {
+    const list = () => listNamedForms(this.#files.files.get(name) as string, placeholderOf(name));
+    const known = this.#redacted.get(name);
+    return known ? known.named ??= list() : list();
   }
 }
 

@@ -35,6 +35,8 @@ export function fingerprintOf(
   return JSON.stringify({
     ...state,
     runs,
+    // There may be thousands of notes, and each new one has a new time.
+    repairNotes: state.repairNotes?.reduce((sum, { atMs }) => sum + atMs + 1, 0),
     heardAtMs: undefined,
     failedAtMs: undefined,
     stamp: undefined,
