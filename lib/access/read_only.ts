@@ -16,6 +16,7 @@ export function effectOf(body: ReadBody): string | undefined {
   if (body.type === "unreadable") return `the batch cannot be read: ${body.reason}`;
   if (body.type === "keys") return "the batch is an operation on the cluster keys";
   if (body.type === "tags") return "the batch changes tags";
+  if (body.type === "stored_dry_run") return "the batch runs the stored checks of a schedule";
   if (body.type === "dry_run" && body.showsFiles) return "the batch has -diff, which shows files";
   if (guardOf(body)) return "the batch has -healthy, which runs a schedule with its repairs";
   for (const check of body.checks) {

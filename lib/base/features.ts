@@ -138,6 +138,8 @@ const FEATURES = {
   degraded_alerts: { since: "0.8.0" },
   /** Stores the record of a deployment, reports its part as data, and rolls its own changes back. */
   deployments: { since: "0.8.0" },
+  /** Runs a dry run that names a stored version of a schedule by its digest. */
+  stored_dry_runs: { since: "0.8.0" },
 } as const satisfies Record<string, FeatureRow>;
 
 /** The name of a feature that not every release has. */

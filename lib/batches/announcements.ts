@@ -154,6 +154,7 @@ export class Announcements {
     if (this.#watched.has(collected) || collected.held || collected.unsettled === 0) return;
     if (node === undefined || node === this.#context.peers.self.name) return;
     if (collected.members.get(node)?.state === "pending") return;
+    if (this.#history.whole(collected.batchId)?.isNarrow) return;
     this.#watched.add(collected);
     this.#watch(collected);
   }

@@ -13,7 +13,7 @@ import { DIGEST_MAX_IDS } from "../base/limits.ts";
 import { encodeGossip } from "./codec.ts";
 import { agesValidUntilMs, dropUnexpected, type GossipContext, selfReference } from "./context.ts";
 import { differingBuckets, idsOf, idSums, isInBuckets } from "./digests.ts";
-import type { BatchHistory } from "./history.ts";
+import type { BatchHistory, RememberedBatch } from "./history.ts";
 import { choosePeers } from "./sample.ts";
 
 /** A `want` is answered in messages of about this size, so that none delays the others. */
@@ -76,7 +76,7 @@ export class AntiEntropy {
   takeSums({ from, sums }: SumsMessage): void {
     const known = this.#member(from);
     if (known === undefined) return;
-    const compare = differingBuckets(sums, idSums(this.#history.newestFirst()));
+    const compare = differingBuckets(sums, idSums(this.#listOffered()));
     if (compare !== 0) this.#sendDigest(known, this.#digest(compare, compare));
   }
 
@@ -157,13 +157,17 @@ export class AntiEntropy {
     return encodeGossip({ type: "batch", from, asked: true, heads: [], copies });
   }
 
+  #listOffered(): RememberedBatch[] {
+    return this.#history.newestFirst().filter(({ isNarrow }) => !isNarrow);
+  }
+
   #sums(): Uint8Array {
     const from = selfReference(this.#context.peers);
-    return encodeGossip({ type: "sums", from, sums: idSums(this.#history.newestFirst()) });
+    return encodeGossip({ type: "sums", from, sums: idSums(this.#listOffered()) });
   }
 
   #digest(buckets: number, compare = 0): DigestMessage {
-    const batches = this.#history.newestFirst()
+    const batches = this.#listOffered()
       .filter(({ hash }) => isInBuckets(hash, buckets)).slice(0, DIGEST_MAX_IDS);
     const from = selfReference(this.#context.peers);
     return { type: "digest", from, compare, ...idsOf(batches) };

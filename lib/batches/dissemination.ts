@@ -52,6 +52,7 @@ import type {
   StageVerdict,
   Submission,
 } from "./types.ts";
+import { NarrowBatches } from "./narrow_batches.ts";
 
 /** The sizes of the machine's state, for metrics and for tests of its limits. */
 export interface DisseminationStatus {
@@ -80,6 +81,7 @@ export class Dissemination {
   readonly #results: Results;
   readonly #antiEntropy: AntiEntropy;
   readonly #announcements: Announcements;
+  readonly #narrow: NarrowBatches;
   readonly #rollouts: Rollouts;
   readonly #confirmations: Confirmations;
   readonly #refusals: BatchRefusals;
@@ -109,6 +111,11 @@ export class Dissemination {
     const results = this.#results = new Results(context);
     this.#antiEntropy = new AntiEntropy(context, history);
     this.#announcements = new Announcements(context, history, results);
+    this.#narrow = new NarrowBatches(context, {
+      history,
+      results,
+      announcements: this.#announcements,
+    });
     this.#rollouts = new Rollouts(context, { results, relays, runs });
     this.#confirmations = new Confirmations(context, { results, relays, runs });
     this.#refusals = new BatchRefusals(context, history, results);
@@ -119,6 +126,7 @@ export class Dissemination {
       results,
       antiEntropy: this.#antiEntropy,
       announcements: this.#announcements,
+      narrow: this.#narrow,
       rollouts: this.#rollouts,
       refusals: this.#refusals,
       outbox: this.#outbox,
@@ -217,6 +225,7 @@ export class Dissemination {
     if (this.#alive.has(name) && this.#alive.get(name) === peer.session) return;
     this.#alive.set(name, peer.session);
     this.#outbox.memberAlive(name);
+    this.#narrow.memberAlive(name);
     const member = { name, address: peer.address };
     this.#antiEntropy.greet(member, this.#alive.size);
   }

@@ -29,6 +29,8 @@ export interface RememberedBatch {
   cancelled: boolean;
   /** Whether it was started here; false for a held batch that waits for `start`. */
   released: boolean;
+  /** Whether only its targets are to get it (`narrow_batches.ts`). */
+  isNarrow?: boolean;
   /**
    * The part of the ring to which this node has pushed the batch, and its cancellation. Absent if no push has
    * arrived.
@@ -101,7 +103,10 @@ export class BatchHistory {
   }
 
   /** Remembers a batch and its id; the oldest batches are evicted. */
-  keep(copy: BatchCopy, flags: { cancelled: boolean; released: boolean }): RememberedBatch {
+  keep(
+    copy: BatchCopy,
+    flags: Pick<RememberedBatch, "cancelled" | "released" | "isNarrow">,
+  ): RememberedBatch {
     const issuedAtLocalMs = this.#options.clock.nowMs() - copy.ageMs;
     const entry: RememberedBatch = {
       batch: copy.batch,

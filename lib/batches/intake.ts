@@ -31,6 +31,7 @@ import type { Results } from "./results.ts";
 import type { Rollouts } from "./rollouts.ts";
 import { SeenIds } from "./seen_ids.ts";
 import type { RestoredState } from "./types.ts";
+import { beginsNarrow, type NarrowBatches } from "./narrow_batches.ts";
 
 /** Cancelled ids that are remembered, because the batch may come later. */
 const MAX_CANCELLED_IDS = 10_000;
@@ -45,6 +46,7 @@ export interface IntakeParts {
   readonly runs: LocalRuns;
   readonly announcements: Announcements;
   readonly antiEntropy: AntiEntropy;
+  readonly narrow: NarrowBatches;
   readonly outbox: Outbox;
   readonly refusals: BatchRefusals;
   readonly results: Results;
@@ -107,10 +109,11 @@ export class Intake {
         effects.persist({ type: "results_forgotten", batchId: batch.id });
         return effects.emit({ type: "batch_not_stored", batchId: batch.id, reason });
       }
-      this.#remember(copy, targeted);
+      this.#remember(copy, { targeted, asked: false });
       const { results, rollouts } = this.#parts;
       const collected = results.open(openCollection(this.#context, { batch, collection }));
       this.#push(batch.id, { from: batch.origin.name, heads: [] });
+      if (beginsNarrow(batch)) this.#parts.narrow.watch(batch.id);
       this.#emitAccepted(batch, targeted);
       rollouts.advance(collected);
     });
@@ -132,7 +135,7 @@ export class Intake {
     for (const { batch, ageMs } of message.copies) {
       const copy = { batch, ageMs: ageMs + waitedMs };
       const isNew = this.#isAcceptable(copy, from, copyBytes);
-      const targeted = isNew && this.#accept(copy);
+      const targeted = isNew && this.#accept(copy, asked);
       // A refused batch stays marked as requested. Otherwise every member that announces it would be asked at
       // once.
       if (isNew || this.knows(batch.id)) this.#parts.antiEntropy.came(batch.id);
@@ -151,6 +154,7 @@ export class Intake {
       if (!this.#history.hasSeen(id)) this.#cancelled.add(id);
       else if (this.#cancel(id)) this.#missed(id);
     }
+    for (const id of message.ids) this.#parts.narrow.widen(id);
     this.#parts.antiEntropy.takeDigest(message);
   }
 
@@ -206,6 +210,7 @@ export class Intake {
     this.#cancelled.add(batchId);
     if (entry !== undefined) {
       entry.cancelled = true;
+      entry.isNarrow = false;
       this.#parts.announcements.add(entry);
     }
     if (this.#history.hasSeen(batchId)) {
@@ -265,19 +270,21 @@ export class Intake {
    * Remembers a batch, and returns whether it runs here. This does not wait for the journal: a node that
    * crashes before the record is durable has run no action, and receives the batch again.
    */
-  #accept(copy: BatchCopy): boolean {
+  #accept(copy: BatchCopy, asked: boolean): boolean {
     const { batch } = copy;
     const targeted = this.#isTargeted(batch) && !this.#isOwn(batch) && !batch.held;
     const cancelled = this.isCancelled(batch.id);
-    this.#remember(copy, targeted);
+    this.#remember(copy, { targeted, asked });
     this.#context.effects.persist({ type: "accepted", ...copy, targeted, cancelled });
     return targeted;
   }
 
-  #remember(copy: BatchCopy, targeted: boolean): void {
+  #remember(copy: BatchCopy, { targeted, asked }: { targeted: boolean; asked: boolean }): void {
     const { batch } = copy;
     const cancelled = this.isCancelled(batch.id);
-    this.#parts.announcements.add(this.#history.keep(copy, { cancelled, released: targeted }));
+    const isNarrow = !asked && !cancelled && beginsNarrow(batch);
+    const entry = this.#history.keep(copy, { cancelled, released: targeted, isNarrow });
+    if (!isNarrow) this.#parts.announcements.add(entry);
     if (targeted) this.#parts.runs.started(batch.id, batch.origin);
   }
 
@@ -295,6 +302,7 @@ export class Intake {
       ...source,
       batchId,
       origin: batch.origin.name,
+      among: entry.isNarrow ? batch.target : undefined,
       covered: pushes.batch,
       untilMs: agesValidUntilMs(this.#context),
       encode: (heads) => {

@@ -19,6 +19,7 @@ import { idHash } from "./digests.ts";
 import { textHash } from "./hashes.ts";
 import type { Coverage } from "./history.ts";
 import type { Peer } from "./types.ts";
+import { matchesTarget, type Target } from "../model/target.ts";
 
 /** How a message has come along the tree. */
 export interface PushSource {
@@ -34,6 +35,8 @@ export interface BatchPush extends PushSource, Pick<OutgoingMessage, "untilMs"> 
   readonly batchId: BatchId;
   /** Name of a member besides the sender that has the message. */
   readonly origin?: string;
+  /** If present, the ring has only the members of this target. */
+  readonly among?: Target | undefined;
   /** What `push` returned for an earlier copy of the message. */
   readonly covered: Coverage | undefined;
   /** Encodes the message, with its `heads`; called at most once. */
@@ -53,7 +56,7 @@ interface Placed {
  */
 export function push(
   context: Pick<GossipContext, "peers" | "transport" | "settings">,
-  { batchId, from, heads, origin, covered, encode, ...deadline }: BatchPush,
+  { batchId, from, heads, origin, among, covered, encode, ...deadline }: BatchPush,
 ): Coverage {
   const { peers, transport, settings: { gossipGroup } } = context;
   const seed = idHash(batchId);
@@ -65,6 +68,7 @@ export function push(
   const within: Placed[] = [];
   for (const peer of peers.peers()) {
     if (peer.state !== "alive" || !peer.runsGossipcheck) continue;
+    if (among && !matchesTarget(among, peer)) continue;
     const away = distance(self, textHash(peer.name, seed));
     if (away >= reach || away < (covered?.reach ?? 0)) continue;
     if (peer.name !== from && peer.name !== origin) within.push({ peer, distance: away });

@@ -14,6 +14,7 @@ import type { Silences } from "../silences/silences.ts";
 import { coversMember } from "../status/silence_model.ts";
 import { type BatchOrder, startBatchOrder } from "./batches/batch_order.ts";
 import { BatchRuns } from "./batches/batch_runs.ts";
+import type { Catalog } from "../schedules/catalog.ts";
 import type { Core } from "./core.ts";
 import { EarlierBatches } from "./batches/earlier_batches.ts";
 import { logBatches } from "./events.ts";
@@ -21,11 +22,13 @@ import type { GuardedRuns } from "./batches/guarded_runs.ts";
 import { OriginClocks } from "./batches/origin_clocks.ts";
 import { OrphanedRollouts } from "./batches/orphaned_rollouts.ts";
 import type { Running } from "./running.ts";
+import { withStoredChecks } from "./batches/stored_dry_runs.ts";
 
 /** The parts of a daemon that its batches use. */
 export interface BatchParts extends Running {
   readonly silences: Pick<Silences, "own">;
   readonly guarded: GuardedRuns;
+  readonly catalog: Pick<Catalog, "get">;
 }
 
 /** The batches of a daemon. */
@@ -36,7 +39,7 @@ export class Batches {
   readonly inputs: StoredInputs;
   readonly runs: BatchRuns;
 
-  constructor(core: Core, { runner, detached, values, silences, guarded }: BatchParts) {
+  constructor(core: Core, { runner, detached, values, silences, guarded, catalog }: BatchParts) {
     const { node, events, common, resources: { name, settings, state, trust } } = core;
     const { clock, timers, log, calls, records } = common;
     const { dissemination, keys } = node;
@@ -44,7 +47,10 @@ export class Batches {
 
     // Subscribers are called in this order: a batch is audited, logged and queued before it runs.
     events.on("batch_accepted", ({ batch, targeted, body }) => {
-      trust.accepted(batch, { runsHere: targeted, summary: summaryOf(body) });
+      trust.accepted(batch, {
+        runsHere: targeted,
+        summary: summaryOf(withStoredChecks(body, catalog)),
+      });
     });
     events.on("batch_refused", (event) => trust.refused(event));
     logBatches(events, log);
@@ -79,6 +85,7 @@ export class Batches {
         records: records("orphaned_rollouts"),
         log,
       }),
+      complete: (body) => withStoredChecks(body, catalog),
       guarded,
       values,
       silences: () => silences.own("repairs").filter((each) => coversMember(each, name)),

@@ -199,7 +199,12 @@ export class Daemon {
     events.on("maintenance_removed", () => {
       if (!silences.matches({ node: name }, "drain")) guarded.endFailed();
     });
-    const batches = this.#batches = new Batches(core, { ...running, silences, guarded });
+    const batches = this.#batches = new Batches(core, {
+      ...running,
+      silences,
+      guarded,
+      catalog: stores.catalog,
+    });
     serveHealth({
       ...common,
       schedules,

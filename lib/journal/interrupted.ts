@@ -97,6 +97,7 @@ export function reportOfInterrupted(run: InterruptedRun): Report {
   const read = readBody(run.body);
   switch (read.type) {
     case "unreadable":
+    case "stored_dry_run":
       return { type: "batch", outcome: UNDECIDED };
     case "keys":
       return { type: "keys", outcome: UNDECIDED };

@@ -4,7 +4,7 @@
  * @module
  */
 import { WireError } from "../base/errors.ts";
-import { BATCH_BODY_MAX_BYTES, CHECKS_MAX } from "../base/limits.ts";
+import { BATCH_BODY_MAX_BYTES, CHECKS_MAX, NAME_MAX_BYTES } from "../base/limits.ts";
 import {
   boolean,
   checked,
@@ -15,6 +15,7 @@ import {
   mapped,
   optional,
   taggedRow,
+  text,
 } from "../base/msgpack_codec.ts";
 import { CHECK, type Check, META, type Meta } from "./check.ts";
 import { findGroupCycle } from "./change_groups.ts";
@@ -45,6 +46,13 @@ export type BatchBody =
     /** Set by `-diff`. A member without `file_differences` skips it. */
     readonly showsFiles?: boolean;
   }
+  | {
+    /** A dry run with `showsFiles` of the checks that the members have stored for a schedule. */
+    readonly type: "stored_dry_run";
+    readonly schedule: string;
+    /** The SHA-256 of the checks, so that a signature covers them too. */
+    readonly digest: string;
+  }
   | { readonly type: "tags"; readonly changes: readonly TagChange[] }
   | { readonly type: "keys"; readonly operation: KeyOperation };
 
@@ -61,7 +69,7 @@ interface SentChecks {
   readonly isCompared?: boolean;
 }
 type SentBody =
-  | Extract<BatchBody, { readonly type: "keys" | "tags" }>
+  | Extract<BatchBody, { readonly type: "keys" | "tags" | "stored_dry_run" }>
   | { readonly type: "checks" } & SentChecks
   | { readonly type: "guarded"; readonly guard: Guard } & SentChecks
   | { readonly type: "dry_run"; readonly showsFiles?: boolean } & SentChecks;
@@ -81,6 +89,10 @@ const BODY: Codec<BatchBody> = mapped<BatchBody, SentBody>(
     dry_run: { ...WITH_CHECKS, showsFiles: optional(boolean) },
     keys: { operation: KEY_OPERATION },
     tags: { changes: TAG_CHANGES },
+    stored_dry_run: {
+      schedule: text({ min: 1, max: NAME_MAX_BYTES }),
+      digest: text({ min: 64, max: 64 }),
+    },
   }),
   {
     write: (body) => {
@@ -182,6 +194,8 @@ export function summaryOf(body: ReadBody): BodySummary {
       };
     case "dry_run":
       return { type: "checks", names: body.checks.map(({ name }) => name), dryRun: true };
+    case "stored_dry_run":
+      return { type: "checks", names: [`schedule ${body.schedule}`], dryRun: true };
     case "tags":
       return { type: "checks", names: [tagsLabel(body.changes)] };
     case "keys":

@@ -46,7 +46,7 @@ export function describeBatch(batch: Batch): BatchDescription {
   const command = commandOf(body);
   const description = {
     ...(command !== undefined && { command: shortened(command) }),
-    ...(body.type === "dry_run" && { dryRun: true }),
+    ...((body.type === "dry_run" || body.type === "stored_dry_run") && { dryRun: true }),
     ...(body.type === "checks" && body.isCompared && { isCompared: true }),
     ...(batch.sender && { sender: batch.sender }),
     // A copy, since the signature may be a view of a large message.

@@ -13,7 +13,7 @@ export interface Sender {
   readonly token?: string;
   /** The names of the check files of `gcheck check`, without their folders, as `gcheck` states them. */
   readonly file?: string;
-  /** Set on the dry runs of a plan, which lists for people leave out. */
+  /** Set on the dry runs of a plan, which lists for people leave out, and only their targets get. */
   readonly plan?: boolean;
 }
 

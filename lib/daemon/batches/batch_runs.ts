@@ -52,6 +52,8 @@ export interface BatchRunsOptions {
   readonly earlier?: Pick<EarlierBatches, "objection">;
   /** Default: no origin is forgotten. */
   readonly orphans?: Pick<OrphanedRollouts, "cancelIfOrphaned">;
+  /** Fills in the checks that a body only names. Default: no checks are stored. */
+  readonly complete?: (body: ReadBody) => ReadBody;
   /** Runs the batches that have a guard. */
   readonly guarded: Pick<GuardedRuns, "run" | "resume">;
   /** The silences that block repairs on this node now, for the notes of reports. Default: none. */
@@ -102,7 +104,7 @@ export class BatchRuns {
     this.#unstored = new UnstoredReports(options);
     const { events } = options;
     events.on("batch_accepted", ({ batch, body, targeted, cancelled }) => {
-      if (targeted) this.#begin(batch, body, cancelled);
+      if (targeted) this.#begin(batch, options.complete?.(body) ?? body, cancelled);
     });
     events.on("batch_released", ({ batch, cancelled }) => {
       const isCancelled = cancelled || options.orphans?.cancelIfOrphaned(batch) === true;
@@ -313,6 +315,11 @@ export class BatchRuns {
           status: "error",
           reason: `unsupported: this node cannot read the batch: ${body.reason}`,
         });
+      case "stored_dry_run":
+        return uniformReport(body, {
+          status: "error",
+          reason: `this node lacks that version of schedule ${body.schedule}`,
+        });
       case "keys":
         if (!signal.aborted) return await keys.run(body.operation, batch.id);
         return uniformReport(body, { status: "skipped", reason: String(signal.reason) });
@@ -327,7 +334,9 @@ export class BatchRuns {
         const mode = body.type === "checks" ? "repair" : "dry_run";
         const showsFiles = body.type === "dry_run" && body.showsFiles;
         const context = { ...this.#contextOf(batch, signal), allChecks: () => checks };
-        const run = { ...context, checks, mode, showsFiles } as const;
+        // Nobody waits for the rest of a plan that a crash has interrupted, so only its report is stored.
+        const journal = mode === "dry_run" && batch.sender?.plan ? undefined : context.journal;
+        const run = { ...context, journal, checks, mode, showsFiles } as const;
         const work = async (hooks?: Pick<Run, "beforeAction">): Promise<Report | undefined> => {
           const results = await runner.run({ ...run, ...hooks });
           return results.length === checks.length ? { type: "checks", results } : undefined;
@@ -463,6 +472,7 @@ export class BatchRuns {
 function uniformReport(body: ReadBody, outcome: Outcome): Report {
   switch (body.type) {
     case "unreadable":
+    case "stored_dry_run":
       return { type: "batch", outcome };
     case "keys":
       return { type: "keys", outcome };

@@ -111,6 +111,7 @@ export const BODIES: { readonly [T in BatchBody["type"]]: readonly (BatchBody & 
     // A check alone depends on none.
     ...CHECKS.map(({ dependsOn: _, ...check }) => ({ type: "checks" as const, checks: [check] })),
   ],
+  stored_dry_run: [{ type: "stored_dry_run", schedule: "web", digest: "ab".repeat(32) }],
   dry_run: [{ type: "dry_run", checks: CHECKS }],
   tags: [{ type: "tags", changes: [{ key: "role", value: "web" }, { key: "zone" }] }],
   keys: Object.values(KEY_OPERATIONS).map((operation) => ({ type: "keys", operation })),

@@ -33,6 +33,18 @@ export function dryRunOn(
   return runOn(context, order, { type: "dry_run", checks: order.checks, showsFiles });
 }
 
+/** Like `dryRunOn` with `showsFiles`. Sends the checks only to the members that have not stored them. */
+export async function dryRunStoredOn(
+  context: CommandContext,
+  order: MemberOrder,
+  stored: { readonly schedule: string; readonly digest: string },
+): Promise<Map<string, ResultsByCheck>> {
+  const answers = await runOn(context, order, { type: "stored_dry_run", ...stored });
+  const nodes = order.nodes.filter((node) => answers.get(node)?.has(BATCH_LABEL));
+  for (const node of nodes) answers.delete(node);
+  return new Map([...answers, ...await dryRunOn(context, { ...order, nodes, showsFiles: true })]);
+}
+
 /** Resolves with the results by member, without those that have not answered. Raises as `follow` does. */
 export async function runOn(
   context: CommandContext,
@@ -49,7 +61,7 @@ export async function runOn(
     body: encodeBody(body),
     target: { nodes },
     expiresInMs: EXPIRES_MS,
-    sender: { user: context.user(), ...body.type === "dry_run" && { plan: true } },
+    sender: { user: context.user(), ...body.type !== "checks" && { plan: true } },
   } as const;
   const limitMs = runLimitMs(checks);
   await follow(

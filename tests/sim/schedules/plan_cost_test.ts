@@ -1,0 +1,52 @@
+/** Who gets the dry runs of `gcheck plan`, and how large they are. */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { fleetOf, managed, startLab } from "./deploy_lab.ts";
+
+const CONTENT = "line\n".repeat(6_000);
+
+/** Four members, of which `n1` and `n2` have a file of 30 kB that has drifted. */
+async function startDrifted() {
+  const lab = await startLab(4);
+  lab.files["fleet.json"] = fleetOf({ app: { nodes: "n1,n2" } });
+  lab.files["app.json"] = { conf: managed("/srv/conf", CONTENT) };
+  await lab.run("apply fleet.json -wait");
+  const sizes = lab.world.daemons.map(({ daemon, machine }) => {
+    machine.folders.put("/srv/conf", `${CONTENT}hotfix\n`);
+    const own: number[] = [];
+    daemon.events.on("batch_accepted", ({ batch }) => own.push(batch.body.length));
+    return own;
+  });
+  return Object.assign(lab, { sizes });
+}
+
+const DRIFT = /on n1, n2:\n +~ conf has drifted: [^]*-hotfix/;
+
+Deno.test("only its targets get a dry run, which names the checks that they have stored", async () => {
+  using lab = await startDrifted();
+  assertMatch(await lab.run("plan fleet.json"), DRIFT);
+  await lab.world.pass(45_000);
+  assertEquals(lab.sizes.map(({ length }) => length), [1, 1, 1, 0]);
+  assert(lab.sizes[1][0] < 200, `${lab.sizes[1]} bytes`);
+  const audited = lab.world.daemons[1].audit.find(({ event }) => event === "batch_accepted");
+  assertEquals(audited.checks, ["conf"]);
+  assertMatch(await lab.run("results -v"), /schedule app/);
+});
+
+Deno.test("a target that the origin cannot reach gets the dry run from other members", async () => {
+  using lab = await startDrifted();
+  const [origin, ...others] = lab.world.daemons.map(({ host }) => host.address);
+  for (const target of others.slice(0, 2)) lab.world.network.cut(origin, target);
+  assertMatch(await lab.run("plan fleet.json"), DRIFT);
+});
+
+Deno.test("a member that lacks the stored version is sent the checks", async () => {
+  using lab = await startDrifted();
+  const { world, files, run, sizes } = lab;
+  for (const each of world.daemons) {
+    each.callsPass = ({ to }) => to !== "n2" && each.name !== "n2";
+  }
+  files["app.json"].motd = managed("/srv/motd", "hello");
+  await run("apply fleet.json", 3);
+  assertMatch(await run("plan fleet.json"), /on n2:\n[^]*motd/);
+  assertEquals(sizes.map((own) => own.some((bytes) => bytes > 200)), [true, false, true, false]);
+});
