@@ -137,8 +137,8 @@ function* checkReport(trace: Trace, command: Command): Generator<Violation> {
   }
   const detail = "schedule schema rolled back";
   // While a command waits for a colleague's deploy, the migrations are the colleague's.
-  const { atMs: beganMs = command.startMs } =
-    command.output.find(({ text }) => !text.includes("waiting for the")) ?? {};
+  const waited = lines.findLastIndex((text) => text.startsWith("waiting for the deploy"));
+  const beganMs = command.output[waited + 1]?.atMs;
   const isOwn = migrated.some(({ atMs, node }) =>
     beganMs < atMs && atMs < command.end?.atMs && !struck.includes(node)
   );
