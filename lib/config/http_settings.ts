@@ -85,6 +85,6 @@ export const HTTP_SETTINGS = {
     unset: "none",
     meaning: "The address on which to answer HAProxy's `agent-check`, such as `:3508`. The " +
       "daemon answers `drain` while this member is drained or in maintenance, and `ready` " +
-      "otherwise.",
+      'otherwise. With `agent-send "weight\\n"` in HAProxy, it answers `0%` and `100%` instead.',
   },
 } as const;

@@ -246,7 +246,7 @@ export class Daemon {
     notifier.configure(settings);
     trust.logStart();
     this.#serving.serveHttp({ isStopping: () => core.isStopping, isDrained });
-    if (resources.agent) void serveAgentCheck(resources.agent, isDrained);
+    if (resources.agent) void serveAgentCheck(resources.agent, isDrained, runtime.timers);
     this.#logStart();
     batches.resume(schedules.detachedIds);
     guarded.endOrphan();

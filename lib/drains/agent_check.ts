@@ -4,29 +4,56 @@
  * The answer says only whether the member is drained. HAProxy checks the service itself, and keeps the last
  * answer while the agent is down. So a stopped daemon or a paused schedule does not take a server out of the
  * pool.
+ *
+ * The answer `ready` also cancels a maintenance that an operator has set in HAProxy. A load balancer that
+ * sends `weight` therefore gets `0%` or `100%` instead.
  * @module
  */
 import { StreamError } from "../base/errors.ts";
 import { encodeUtf8 } from "../base/utf8.ts";
-import type { ByteStream, StreamListener } from "../runtime/runtime.ts";
+import { within } from "../runtime/on_abort.ts";
+import type { ByteStream, StreamListener, Timers } from "../runtime/runtime.ts";
 
-/** Answers until the listener is closed. It reads nothing, so no peer can keep a connection open. */
+/** How long to wait for a request. Without `agent-send` none comes, and HAProxy waits only for `agent-inter`. */
+const REQUEST_WAIT_MS = 50;
+/** The same for an address that has asked for the weight before. It covers the retransmission of a packet. */
+const KNOWN_REQUEST_WAIT_MS = 700;
+const REQUEST_MAX_BYTES = 256;
+/** The most addresses that are remembered. */
+const BALANCERS_MAX = 1_000;
+
+/** Answers until the listener is closed. No peer can keep a connection open for a second. */
 export async function serveAgentCheck(
   listener: StreamListener,
   isDrained: () => boolean,
+  timers: Timers,
 ): Promise<void> {
-  for (let stream; (stream = await listener.accept()) !== undefined;) {
-    void answer(stream, isDrained() ? "drain\n" : "ready\n");
-  }
+  const askedForWeight = new Set<string>();
+  const answer = async (stream: ByteStream): Promise<void> => {
+    try {
+      const { host } = stream.remote;
+      const waitMs = askedForWeight.has(host) ? KNOWN_REQUEST_WAIT_MS : REQUEST_WAIT_MS;
+      const wantsWeight = await readRequest(stream, waitMs, timers) === "weight";
+      if (!wantsWeight) askedForWeight.delete(host);
+      else if (askedForWeight.size < BALANCERS_MAX) askedForWeight.add(host);
+      const [drained, serving] = wantsWeight ? ["0%", "100%"] : ["drain", "ready"];
+      await stream.write(encodeUtf8(`${isDrained() ? drained : serving}\n`));
+    } catch (error) {
+      // HAProxy asks again.
+      if (!(error instanceof StreamError)) throw error;
+    } finally {
+      stream.close();
+    }
+  };
+  for (let stream; (stream = await listener.accept()) !== undefined;) void answer(stream);
 }
 
-async function answer(stream: ByteStream, line: string): Promise<void> {
-  try {
-    await stream.write(encodeUtf8(line));
-  } catch (error) {
-    // HAProxy asks again.
-    if (!(error instanceof StreamError)) throw error;
-  } finally {
-    stream.close();
-  }
+/** Reads the text of `agent-send`; empty if none comes in time. Rejects with `StreamError`. */
+async function readRequest(stream: ByteStream, waitMs: number, timers: Timers): Promise<string> {
+  const buffer = new Uint8Array(REQUEST_MAX_BYTES);
+  const length = stream.read(buffer);
+  // In two halves: after a stall of the daemon, a timer may fire before a waiting request is read.
+  const hasCome = await within(length, waitMs / 2, timers) ||
+    await within(length, waitMs / 2, timers);
+  return hasCome ? new TextDecoder().decode(buffer.subarray(0, await length ?? 0)).trim() : "";
 }

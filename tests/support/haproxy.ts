@@ -48,7 +48,7 @@ export class Haproxy implements AsyncDisposable {
       : configure(options, folder);
     await Deno.writeTextFile(
       `${folder}/config`,
-      `global\nstats socket ${folder}/stats\nmaxconn 100\n${sections}\n`,
+      `global\nstats socket ${folder}/stats level admin\nmaxconn 100\n${sections}\n`,
     );
     const args = [...(isolated ? ["unshare", "--net"] : []), "haproxy", "-f", `${folder}/config`];
     const proxy = new Haproxy(new TestProcess({ program: "env", args }), folder);
@@ -67,8 +67,13 @@ export class Haproxy implements AsyncDisposable {
   /** The names of the servers that get requests now. */
   async serving(): Promise<string[]> {
     const rows = (await this.#exchange("stats", "show stat web 4 -1\n")).split("\n");
-    return rows.map((row) => row.split(",")).filter((row) => row[17] === "UP")
+    return rows.map((row) => row.split(",")).filter((row) => row[17] === "UP" && row[18] !== "0")
       .map((row) => row[1]!);
+  }
+
+  /** Sends a command to its stats socket, and returns the answer. */
+  command(line: string): Promise<string> {
+    return this.#exchange("stats", `${line}\n`);
   }
 
   /**

@@ -57,7 +57,7 @@ export function describeRetry(
   if (member.state !== "failed" && member.state !== "left") return retry;
   // While an agent is down, HAProxy keeps using its last reply.
   return `${retry}; its daemon is down, so an agent-check stays at drain: start the daemon, or ` +
-    `send HAProxy "set server BACKEND/${member.name} state ready"`;
+    `send HAProxy "set server BACKEND/${member.name} state ready" (with agent-send: "weight 100%")`;
 }
 
 function describeNextTry(

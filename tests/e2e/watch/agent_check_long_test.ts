@@ -1,5 +1,5 @@
 /** The real HAProxy asks a daemon only whether to drain. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { TestCluster } from "../../support/cluster.ts";
 import { Haproxy, hasHaproxy } from "../../support/haproxy.ts";
 import { eventually } from "../../support/process.ts";
@@ -7,7 +7,9 @@ import { eventually } from "../../support/process.ts";
 const ignore = !await hasHaproxy();
 
 Deno.test(
-  `HAProxy drains a member, and keeps one without a daemon${ignore ? " (needs haproxy)" : ""}`,
+  `HAProxy drains a member, keeps an operator's drain, and keeps one without a daemon${
+    ignore ? " (needs haproxy)" : ""
+  }`,
   {
     ignore,
   },
@@ -27,15 +29,23 @@ Deno.test(
       timeout connect 10s
       timeout client 10s
       timeout server 10s
-      server web 127.0.0.1:${port} check agent-check agent-addr 127.0.0.2 agent-port ${port} agent-inter 250ms`,
+      default-server check agent-check agent-addr 127.0.0.2 agent-port ${port} agent-inter 1s
+      server web 127.0.0.1:${port}
+      default-server agent-send "weight\\n"
+      server weighted 127.0.0.1:${port} weight 20
+      server manual 127.0.0.1:${port}`,
     });
     const serves = (names) => eventually(async () => assertEquals(await proxy.serving(), names));
 
     await web.gcheck(["maintenance", "start", "-nodes=web", "-for=1h", "-comment=disk"]);
     await serves([]);
+    assertEquals(await proxy.request(), 503);
+    await proxy.command("set server web/manual state drain");
     await web.gcheck(["maintenance", "end", "-nodes=web"]);
-    await serves(["web"]);
+    await eventually(async () => assertMatch(await proxy.command("get weight web/manual"), /^1 /));
+    await serves(["web", "weighted"]);
+    assertMatch(await proxy.command("get weight web/weighted"), /^20 /);
     await web.kill();
-    assertEquals([await proxy.serving(), await proxy.request()], [["web"], 200]);
+    assertEquals([await proxy.serving(), await proxy.request()], [["web", "weighted"], 200]);
   },
 );
