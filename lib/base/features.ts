@@ -134,6 +134,8 @@ const FEATURES = {
   secret_versions: { since: "0.7.0", isAssumed: true },
   /** Saves the files that `gcheck deploy` is about to take over, and restores them. */
   file_backups: { since: "0.7.0" },
+  /** Has the filter `envfile` in fields and templates. */
+  envfile_filter: { since: "0.8.0" },
   /** Keeps the alert `daemon_degraded` in its notification logs. */
   degraded_alerts: { since: "0.8.0" },
   /** Stores the record of a deployment, reports its part as data, and rolls its own changes back. */

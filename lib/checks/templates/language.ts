@@ -5,7 +5,7 @@
  * - Rendering is deterministic. There are no functions for the time or for random values, since a managed
  *   file would then differ in each run.
  * - A template never sees the value of a secret. It writes a reference, which the runner fills in afterwards.
- * - A secret can only be written, optionally through `default`, `json` or `url`. Other functions refuse it.
+ * - A secret can only be written, optionally through `default` or an encoding. Other functions refuse it.
  * - With `isFirstDialect`, a template renders as it did in 0.5.0, so that an upgrade changes no file.
  * @module
  */
@@ -116,7 +116,7 @@ function encoder(encoding: Encoding): FunctionTable[string] {
     if (value.expression.encoding === undefined) {
       return new Secret({ ...value.expression, encoding });
     }
-    throw new UsageError(`a secret takes one of json and url, at the end`);
+    throw new UsageError(`a secret takes one of json, url and envfile, at the end`);
   });
 }
 
@@ -129,6 +129,7 @@ const FILTERS: FunctionTable = {
   }),
   json: encoder("json"),
   url: encoder("url"),
+  envfile: encoder("envfile"),
 };
 
 /** The functions and names of one run of a template. */
@@ -193,7 +194,7 @@ class TemplateLanguage {
     }
     if (values.some((value) => value instanceof Secret) && !Object.hasOwn(FILTERS, name)) {
       throw new UsageError(
-        `${name} gets a secret, which can only be written: as it is, or with default, json or url`,
+        `${name} gets a secret, which can only be written: as it is, or with default, json, url or envfile`,
       );
     }
     const [first] = values;

@@ -26,12 +26,14 @@ export interface Expression {
   readonly omits?: boolean | undefined;
 }
 
-/** What `| json` and `| url` at the end of an expression make of its value. */
+/** What a filter such as `| json` at the end of an expression makes of its value. */
 export const ENCODINGS = {
   /** The inside of a string of JSON (RFC 8259, section 7). */
   json: (text: string): string => JSON.stringify(text).slice(1, -1),
   /** A component of a URL or a form (RFC 3986, section 2.3). */
   url: (text: string): string => percentEncoded(text, /[^\w.~-]/gu),
+  /** The inside of double quotes in an `EnvironmentFile` (systemd.exec(5)), or in a file that a shell sources. */
+  envfile: (text: string): string => text.replace(/["$\\`]/g, "\\$&"),
 } as const;
 
 /** A key of `ENCODINGS`. */
@@ -56,7 +58,7 @@ export const BRACES = `{{"{{"}}`;
  */
 const TERM =
   /\s*(?:("(?:[^"\\]|\\.)*"|-?\d+(?:\.\d+)?(?![\w.])|(?:true|false)(?![\w.]))|'([^']*)'|([A-Za-z_]\w{0,99}(?:\.[^\s|{}"']{1,199})?))\s*/y;
-const NEXT = /\|\s*default(?=[\s"'])|(?:\|\s*(json|url|omit)\s*)?\}\}/y;
+const NEXT = /\|\s*default(?=[\s"'])|(?:\|\s*(json|url|envfile|omit)\s*)?\}\}/y;
 const VALUES = new RegExp(String.raw`${MEMBER_VALUES_PATTERN}\s*`, "y");
 
 /** The first words of names: where their values come from. */

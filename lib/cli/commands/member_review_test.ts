@@ -135,3 +135,11 @@ Deno.test("a negated condition that misreads a fact gets a warning", async () =>
   assertMatch(`${await review("facts.default_address!=10.8.0.0/24")}`, /not with a network/);
   assertEquals(await review("facts.hostname!=b, role!=db"), []);
 });
+
+Deno.test("a member of 0.7.0 is named for a template with the filter envfile", async () => {
+  const content = packTemplate({ file: "a", text: 'A="{{secrets.a | envfile}}"', variables: [] });
+  const checks = [check("x", { type: "file_equals", fields: { path: "/a", content } })];
+  assertEquals(await reviewForMembers(checks, {}, [member("old", "0.7.0")], checkType), [
+    'check "x" has the filter envfile, which needs gossipcheckd 0.8.0 or later: upgrade old',
+  ]);
+});

@@ -20,6 +20,7 @@ import { listNamedFacts, listTargetFacts } from "../../checks/named_facts.ts";
 import { isTargeted } from "../../status/member_selection.ts";
 import { foldNames } from "../../status/name_list.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
+import { listTemplates } from "../../checks/templates/packed.ts";
 
 /** Finds a check type by its name. It is a parameter, since `run` starts sooner without the registry. */
 export type TypeLookup = (name: string) => CheckType | undefined;
@@ -87,11 +88,14 @@ export function warnOfLackingFacts(target: Target, members: readonly MemberInfo[
   });
 }
 
+const ENVFILE_FILTER = /\| *envfile[ -]*\}\}/;
+
 /** What a member must have to run a check. */
 function listRequirements(check: Check, checkType: TypeLookup): Requirement[] {
   const { fields, action = null, onlyIf, templates } = check;
   const condition = onlyIf?.type === "check" ? [onlyIf.check] : [];
   const filled: FieldValue = templates ? [fields, action, ...condition.map((it) => it.fields)] : [];
+  const texts = listTemplates(check).map(({ text }) => text);
   const ofValues = [
     !listForms(filled).next().done && "values by target in a field",
     JSON.stringify(filled).includes("| omit}}") && "an omit that each member decides",
@@ -102,6 +106,9 @@ function listRequirements(check: Check, checkType: TypeLookup): Requirement[] {
     ...ADDED_COMMON_FIELDS.filter(({ property }) => check[property] !== undefined),
     ...ofValues.flatMap((what) => what ? { what, since: firstReleaseWith("member_values") } : []),
     ...listNamedFacts(check).map(requireFact),
+    ...ENVFILE_FILTER.test(JSON.stringify([filled, texts]))
+      ? [{ what: "the filter envfile", since: firstReleaseWith("envfile_filter") }]
+      : [],
   ];
 }
 
