@@ -1,48 +1,123 @@
 # yaml-language-server: $schema=../../docs/checks.schema.json
-# Sets up an nftables firewall on Debian or Ubuntu. The firewall drops all incoming connections that
-# the parameters do not allow.
+# Sets up an nftables firewall that drops all incoming connections that the parameters do not allow.
+# It has its own unit, gossipcheck-firewall, and its own table, "inet firewall". The rules of Docker,
+# Podman and other programs stay.
 #
 # If new rules cut the member off from its cluster, they are rolled back. Rules that only block SSH
-# (port 22) are not rolled back. If the unit nftables did not run before, the rollback stops it, which
-# also flushes the rules of other programs. Restart Docker or Podman after that.
+# (port 22) are not rolled back.
 #
 # Required parameters:
-#   cluster     A list of the networks that contain the members. They may connect to port 3505.
+#   cluster               A list of the networks that contain the members.
 #
 # Optional parameters:
-#   tcp         A list of TCP ports that are open to everyone. Default: [22].
-#   udp         A list of UDP ports that are open to everyone.
-#   restricted  TCP ports that are open only to the given networks, such as { 5432: [10.0.1.0/24] }.
+#   tcp                   A list of TCP ports or ranges that are open to everyone. Default: [22].
+#   udp                   A list of UDP ports or ranges that are open to everyone.
+#   restricted            TCP ports that are open only to the given networks, such as
+#                         { 5432: [10.0.1.0/24] }.
+#   cluster_ports         The ports that are open to "cluster". Default: 3505, and 3508 for HAProxy's
+#                         agent-check.
+#   published_ports       What to do with the ports that containers publish, and with other DNAT
+#                         rules: "filter" them like the ports of the host, leave them "open", or
+#                         leave them open and "warn" of those that are not listed. Default: warn.
+#   container_interfaces  The bridges of local containers, which may use the host's DNS server and
+#                         all published ports. Add "br-*" for the networks of Docker Compose.
 defaults:
   tcp: [22]
   udp: []
   restricted: {}
+  cluster_ports: [3505, 3508]
+  published_ports: warn
+  container_interfaces: [docker0, "podman*", "cni-podman*"]
 
 nftables is installed: { type: package, name: nftables, repair: true }
 
-firewall rules:
+# The service does not subscribe to its script and its unit. The rollback of a first installation
+# would remove them, but needs them to unload the rules.
+firewall has a script:
   type: file_equals
-  path: /etc/nftables.conf
-  template: templates/nftables.conf
-  mode: "0644"
+  path: /usr/local/sbin/gossipcheck-firewall
+  source: templates/firewall.sh
+  mode: "0755"
   repair: true
   depends_on: nftables is installed
 
+firewall has a unit:
+  type: file_equals
+  path: /etc/systemd/system/gossipcheck-firewall.service
+  source: templates/firewall.service
+  mode: "0644"
+  repair: true
+  depends_on: firewall has a script
+
+nftables has a folder for its unit:
+  type: file_exists
+  path: /etc/systemd/system/nftables.service.d
+  filetype: directory
+  repair: true
+  depends_on: firewall has a script
+
+firewall survives the unit nftables:
+  type: file_equals
+  path: /etc/systemd/system/nftables.service.d/gossipcheck-firewall.conf
+  content: |
+    # Kept by gossipcheck. This unit flushes all tables, also that of gossipcheck-firewall.
+    [Service]
+    ExecStartPost=-/usr/local/sbin/gossipcheck-firewall recover
+    ExecReload=-/usr/local/sbin/gossipcheck-firewall recover
+    ExecStopPost=-/usr/local/sbin/gossipcheck-firewall recover
+  mode: "0644"
+  repair: true
+  depends_on: nftables has a folder for its unit
+
+firewall rules:
+  type: file_equals
+  path: /etc/gossipcheck-firewall.nft
+  template: templates/nftables.conf
+  mode: "0644"
+  validate: nft -c -f "$GOSSIPCHECK_FILE"
+  repair: true
+  depends_on: [firewall has a unit, firewall survives the unit nftables]
+
 firewall runs:
   type: service
-  name: nftables
+  name: gossipcheck-firewall
   running: true
   enabled: true
   repair: true
   reload_after: firewall rules
-  validate: nft -c -f /etc/nftables.conf
-  depends_on: nftables is installed
+  depends_on: firewall rules
 
-# The nftables unit stays active even if somebody flushes the rules, so this check reads the rules
-# that are loaded.
+# The unit stays active even if somebody flushes or edits the loaded rules.
 firewall is in force:
   type: command
-  command: [nft, list, chain, inet, firewall, input]
-  stdout: [policy drop, 'comment "end of the rules"']
-  action: systemctl reload nftables
+  command: [/usr/local/sbin/gossipcheck-firewall, compare]
+  action: systemctl reload gossipcheck-firewall
   depends_on: firewall runs
+
+# Up to gossipcheck 0.7.0, this role wrote its rules to /etc/nftables.conf. The unit nftables is not
+# stopped, because that would flush the rules of other programs.
+firewall has no outdated copy:
+  type: command
+  command: "! grep -qs '^# Kept by gossipcheck. It replaces only its own table' /etc/nftables.conf"
+  action: >-
+    cp /etc/nftables.conf /etc/nftables.conf.old &&
+    echo '# The rules are in /etc/gossipcheck-firewall.nft.' >/etc/nftables.conf
+  severity: warning
+  depends_on: firewall is in force
+
+no other firewall is active:
+  type: command
+  command: [find-other-firewall]
+  script: |
+    LC_ALL=C ufw status 2>/dev/null | grep -qx 'Status: active' && other=ufw
+    systemctl -q is-active firewalld && other=firewalld
+    [ -z "$other" ] && exit
+    echo "$other is active, and may block the listed ports; disable it" >&2
+    exit 1
+  severity: warning
+
+no container bypasses the firewall:
+  type: command
+  command: [/usr/local/sbin/gossipcheck-firewall, published, "{{vars.published_ports}}"]
+  severity: warning
+  depends_on: firewall is in force
