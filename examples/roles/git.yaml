@@ -3,17 +3,30 @@
 # files are left alone.
 #
 # Required parameters:
-#   path      The directory of the checkout.
-#   url       The URL of the repository.
-#   revision  A commit or a tag. Do not use a branch: it would change on all members at once,
-#             without a canary.
+#   path        The directory of the checkout.
+#   url         The URL of the repository.
+#   revision    A commit or a tag. Do not use a branch: it would change on all members at once,
+#               without a canary.
 #
 # Optional parameters:
-#   owner     The user that owns the directory and runs git. Default: root.
+#   owner       The user that owns the directory and runs git. A new owner gets all files of the
+#               previous one, including git's hooks and settings. Default: root.
+#   submodules  Whether the submodules are checked out too. Default: true.
+#   follow_tag  If true, each run asks the repository whether the tag has moved, and all members
+#               follow it at once. By default, tags are fetched when "url" or "revision" changes.
 defaults:
   owner: root
+  submodules: true
+  follow_tag: false
 
 git is installed: { type: package, name: git, repair: true }
+
+"owner of {{vars.path}}":
+  type: command
+  command: |
+    path={{vars.path}}
+    [ ! -d "$path/.git" ] || [ "$(stat -c %u "$path")" = "$(id -u -- {{vars.owner}})" ]
+  action: chown -hR --from="$(stat -c %u {{vars.path}})" -- {{vars.owner}} {{vars.path}}
 
 "folder {{vars.path}}":
   type: file_exists
@@ -21,19 +34,55 @@ git is installed: { type: package, name: git, repair: true }
   filetype: directory
   owner: "{{vars.owner}}"
   repair: true
+  depends_on: "owner of {{vars.path}}"
 
+# The URL may contain a password, so the checkout records only its checksum.
 "checkout {{vars.path}}":
   type: command
   user: "{{vars.owner}}"
   command: |
-    cd {{vars.path}} && [ -d .git ] || { echo "there is no checkout"; exit 1; }
-    wanted=$(git rev-parse -q --verify {{vars.revision}}^{commit})
-    [ -n "$wanted" ] && [ "$(git rev-parse HEAD)" = "$wanted" ] || { echo "it has another revision"; exit 1; }
-    git --no-optional-locks diff --quiet HEAD || { echo "its files were edited"; exit 1; }
+    path={{vars.path}} url={{vars.url}} revision={{vars.revision}}
+    submodules={{vars.submodules}} follow_tag={{vars.follow_tag}}
+    fail() { echo "$1"; exit 1; }
+    cd "$path" && [ -d .git ] || fail "there is no checkout"
+    [ "$(git config gossipcheck.source)" = "$(printf %s "$url" | sha256sum)" ] || fail "it has another URL"
+    wanted=$(git rev-parse -q --verify "$revision^{commit}")
+    [ -n "$wanted" ] && [ "$(git rev-parse HEAD)" = "$wanted" ] || fail "it has another revision"
+    if [ "$follow_tag" = true ]; then
+      tag=$(GIT_TERMINAL_PROMPT=0 git ls-remote -- "$url" "refs/tags/$revision") || exit
+      [ "$(echo "$tag" | cut -f 1)" = "$(git rev-parse -q --verify "refs/tags/$revision")" ] ||
+        fail "its tag has moved"
+    fi
+    ignored=all
+    if [ "$submodules" = true ]; then
+      ignored=untracked
+      ! git submodule status --recursive | grep -q '^[^ ]' || fail "a submodule has another revision"
+    fi
+    git --no-optional-locks diff --quiet --ignore-submodules=$ignored HEAD -- || fail "its files were edited"
   action_user: "{{vars.owner}}"
   action: |
-    set -e; cd {{vars.path}}; git init -q
-    git rev-parse -q --verify {{vars.revision}}^{commit} >/dev/null ||
-      GIT_TERMINAL_PROMPT=0 git fetch -q --tags -- {{vars.url}} '+refs/heads/*:refs/fetched/*'
-    git checkout -q --force --detach {{vars.revision}}^{commit}
+    path={{vars.path}} url={{vars.url}} revision={{vars.revision}}
+    submodules={{vars.submodules}} follow_tag={{vars.follow_tag}}
+    set -e; export GIT_TERMINAL_PROMPT=0; cd "$path"; git init -q
+    fetch() {
+      git fetch -q --force --prune --tags --no-recurse-submodules -- "$url" '+refs/heads/*:refs/fetched/*'
+    }
+    source=$(printf %s "$url" | sha256sum)
+    wanted=$(git rev-parse -q --verify "$revision^{commit}") || :
+    if [ -z "$wanted" ] || [ "$follow_tag" = true ] || [ "$(git config gossipcheck.source)" != "$source" ]; then
+      fetch
+    elif [ "$(git rev-parse HEAD)" != "$wanted" ]; then
+      # A rollback must also work while the repository is down.
+      fetch || :
+    fi
+    git checkout -q --force --detach "$revision^{commit}"
+    if [ "$submodules" = true ] && [ -e .gitmodules ]; then
+      # git stores the URLs of submodules, and a relative one inherits the password.
+      case $url in http*://*@*) chmod go= .git ;; esac
+      for step in init sync; do git -c remote.origin.url="$url" submodule -q $step; done
+      update='git submodule -q update --init --checkout --force'
+      $update
+      git submodule -q foreach --recursive "git submodule -q sync && $update"
+    fi
+    git config gossipcheck.source "$source"
   depends_on: [git is installed, "folder {{vars.path}}"]

@@ -3,8 +3,7 @@
 # for each database.
 #
 # Required parameters:
-#   name                 The name of the database and of its login. Use letters, digits and
-#                        underscores.
+#   name                 The name of the database and of its login.
 #   password             The password of the login, as "{{secrets.NAME}}".
 #
 # Optional parameters:
@@ -17,22 +16,32 @@
 #   mariadb_connections  The setting max_connections. Default: 150.
 defaults:
   clients: []
-  mariadb_listen: 127.0.0.1
-  mariadb_connections: 150
 
 mariadb is installed: { type: package, name: mariadb-server, repair: true }
+
+# On a server that was set up by hand, a default of this role could lock clients out.
+no default replaces a setting of mariadb:
+  type: command
+  command: [compare-defaults]
+  environment:
+    LISTEN: '{{vars.mariadb_listen | default "unset"}}'
+    CONNECTIONS: '{{vars.mariadb_connections | default "unset"}}'
+  script: |
+    [ -e /etc/mysql/mariadb.conf.d/90-tuning.cnf ] && exit
+    expect() {
+      value=$(mariadb -NBe "SELECT @@$1" 2>/dev/null) || return 0
+      [ "$value" = "$2" ] || { echo "$1 is $value, not the default $2; set $3" >&2; exit 1; }
+    }
+    [ "$LISTEN" != unset ] || expect bind_address 127.0.0.1 mariadb_listen
+    [ "$CONNECTIONS" != unset ] || expect max_connections 151 mariadb_connections
 
 mariadb settings:
   type: file_equals
   path: /etc/mysql/mariadb.conf.d/90-tuning.cnf
-  content: |
-    # Kept by gossipcheck.
-    [mysqld]
-    bind_address = {{vars.mariadb_listen}}
-    max_connections = {{vars.mariadb_connections}}
+  template: templates/mariadb.cnf
   mode: "0644"
   repair: true
-  depends_on: mariadb is installed
+  depends_on: [mariadb is installed, no default replaces a setting of mariadb]
 
 mariadb runs:
   type: service
@@ -56,20 +65,24 @@ mariadb has read its settings:
   retry: { attempts: 3 }
   depends_on: mariadb runs
 
-# The action passes the password to MariaDB in hexadecimal, so the password may contain any
-# character.
+# Values reach MariaDB in hexadecimal, so they may contain any character.
 "{{vars.name}} can log in to mariadb":
   type: command
-  command: [mariadb, --no-defaults, "--user={{vars.name}}", -e, SELECT 1, "{{vars.name}}"]
+  command: [mariadb, --no-defaults, "--user={{vars.name}}", "--database={{vars.name}}", -e, SELECT 1]
   environment: { MYSQL_PWD: "{{vars.password}}" }
   action: |
-    hex=$(printf %s {{vars.password}} | od -An -v -tx1 | tr -d ' \n') name={{vars.name}}
-    mariadb <<SQL
-    CREATE DATABASE IF NOT EXISTS \`$name\`;
-    CREATE USER IF NOT EXISTS '$name'@localhost ACCOUNT LOCK;
-    EXECUTE IMMEDIATE CONCAT("ALTER USER '$name'@localhost IDENTIFIED BY PASSWORD ",
-      QUOTE(PASSWORD(x'$hex')), ' ACCOUNT UNLOCK');
-    GRANT ALL ON \`$(echo "$name" | sed 's/_/\\_/g')\`.* TO '$name'@localhost;
+    name={{vars.name}} password={{vars.password}}
+    text() { printf "_utf8mb4 x'%s'" "$(printf %s "$1" | od -An -v -tx1 | tr -d ' \n')"; }
+    values="@name = $(text "$name"), @hash = PASSWORD($(text "$password"))"
+    { echo "SET sql_mode = '', $values;"; cat; } <<'SQL' | mariadb
+    SET @account = CONCAT(QUOTE(@name), '@localhost');
+    SET @database = CONCAT('`', REPLACE(@name, '`', '``'), '`');
+    EXECUTE IMMEDIATE CONCAT('CREATE DATABASE IF NOT EXISTS ', @database);
+    EXECUTE IMMEDIATE CONCAT('CREATE USER IF NOT EXISTS ', @account, ' ACCOUNT LOCK');
+    EXECUTE IMMEDIATE CONCAT('ALTER USER ', @account, ' IDENTIFIED BY PASSWORD ', QUOTE(@hash),
+      ' ACCOUNT UNLOCK');
+    EXECUTE IMMEDIATE CONCAT('GRANT ALL ON ', REGEXP_REPLACE(@database, '[_%\\\\]', '\\\\\\0'),
+      '.* TO ', @account);
     SQL
   depends_on: mariadb has read its settings
 
@@ -80,19 +93,25 @@ mariadb has read its settings:
   type: command
   command: |
     name={{vars.name}} client={{item}}
+    text() { printf "_utf8mb4 x'%s'" "$(printf %s "$1" | od -An -v -tx1 | tr -d ' \n')"; }
     mariadb -NB <<SQL
     SELECT COUNT(*) FROM mysql.user own JOIN mysql.user other USING (user, authentication_string)
       JOIN mysql.db ON db.user = other.user AND db.host = other.host
-      WHERE own.user = '$name' AND own.host = 'localhost' AND other.host = '$client'
+      WHERE own.user = $(text "$name") AND own.host = 'localhost' AND other.host = LOWER($(text "$client"))
     SQL
   value: ">=1"
   action: |
     name={{vars.name}} client={{item}}
-    mariadb <<SQL
-    SELECT authentication_string INTO @hash FROM mysql.user WHERE user = '$name' AND host = 'localhost';
-    CREATE USER IF NOT EXISTS '$name'@'$client' ACCOUNT LOCK;
-    EXECUTE IMMEDIATE CONCAT("ALTER USER '$name'@'$client' IDENTIFIED BY PASSWORD ", QUOTE(@hash),
+    text() { printf "_utf8mb4 x'%s'" "$(printf %s "$1" | od -An -v -tx1 | tr -d ' \n')"; }
+    values="@name = $(text "$name"), @client = $(text "$client")"
+    { echo "SET sql_mode = '', $values;"; cat; } <<'SQL' | mariadb
+    SELECT authentication_string INTO @hash FROM mysql.user WHERE user = BINARY @name AND host = 'localhost';
+    SET @account = CONCAT(QUOTE(@name), '@', QUOTE(@client));
+    SET @database = CONCAT('`', REPLACE(@name, '`', '``'), '`');
+    EXECUTE IMMEDIATE CONCAT('CREATE USER IF NOT EXISTS ', @account, ' ACCOUNT LOCK');
+    EXECUTE IMMEDIATE CONCAT('ALTER USER ', @account, ' IDENTIFIED BY PASSWORD ', QUOTE(@hash),
       ' ACCOUNT UNLOCK');
-    GRANT ALL ON \`$(echo "$name" | sed 's/_/\\_/g')\`.* TO '$name'@'$client';
+    EXECUTE IMMEDIATE CONCAT('GRANT ALL ON ', REGEXP_REPLACE(@database, '[_%\\\\]', '\\\\\\0'),
+      '.* TO ', @account);
     SQL
   depends_on: "{{vars.name}} can log in to mariadb"

@@ -11,10 +11,14 @@
 # Optional parameters:
 #   site         A local directory with the files of the site, which are copied to "root". If you
 #                omit it, "page" is checked only once "root" contains a file.
+#   proxy        The URL of an application, such as http://127.0.0.1:3000. nginx is then a reverse
+#                proxy for it, also for WebSockets, and serves no files.
 #   root         The document root on the members. Default: /var/www/NAME.
 #   page         The path of a page that must answer over HTTPS. Default: /.
 #   http_port    The HTTP port, which redirects to HTTPS. Default: 80.
 #   https_port   The HTTPS port. Default: 443.
+#   ipv6         Whether the site listens on IPv6 too. Default: true. Set it to false if the kernel
+#                has no IPv6.
 #   ca_file      A file on the members with the certificate of the CA. Set it if the members do not
 #                already trust that CA.
 defaults:
@@ -22,6 +26,7 @@ defaults:
   http_port: 80
   https_port: 443
   page: /
+  ipv6: true
 
 include: nginx_service.yaml
 
@@ -94,6 +99,8 @@ nginx has a folder for keys:
 
 # If nginx does not serve "page" after the files of "site" have changed, the change is rolled back.
 "{{vars.name}} serves its files": { <<: *page, for: "{{vars.site | omit}}", only_if: true }
+
+"{{vars.name}} reaches its application": { <<: *page, for: "{{vars.proxy | omit}}", only_if: true }
 
 "{{vars.name}} answers":
   type: http

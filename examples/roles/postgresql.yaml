@@ -19,8 +19,6 @@
 #                           Required on a distribution that "defaults" below does not list.
 defaults:
   clients: []
-  postgresql_listen: localhost
-  postgresql_connections: 100
   target os_codename=jammy:
     postgresql_version: 14
   target os_codename=bookworm:
@@ -35,13 +33,40 @@ postgresql is installed:
   name: postgresql-{{vars.postgresql_version}}
   repair: true
 
+# On a server that was set up by hand, a default of this role could lock clients out.
+no default replaces a setting of postgresql:
+  type: command
+  command: [compare-defaults]
+  environment:
+    VERSION: "{{vars.postgresql_version}}"
+    LISTEN: '{{vars.postgresql_listen | default "unset"}}'
+    CONNECTIONS: '{{vars.postgresql_connections | default "unset"}}'
+  script: |
+    [ -e "/etc/postgresql/$VERSION/main/conf.d/tuning.conf" ] && exit
+    expect() {
+      value=$(runuser -u postgres -- psql -XAtc "SHOW $1" 2>/dev/null) || return 0
+      [ "$value" = "$2" ] || { echo "$1 is $value, not the default $2; set $3" >&2; exit 1; }
+    }
+    [ "$LISTEN" != unset ] || expect listen_addresses localhost postgresql_listen
+    [ "$CONNECTIONS" != unset ] || expect max_connections 100 postgresql_connections
+
 postgresql settings:
   type: file_equals
   path: /etc/postgresql/{{vars.postgresql_version}}/main/conf.d/tuning.conf
   template: templates/tuning.conf
   mode: "0644"
   repair: true
-  depends_on: postgresql is installed
+  depends_on: [postgresql is installed, no default replaces a setting of postgresql]
+
+# In pg_hba.conf, other characters and these database names have a meaning of their own.
+"{{vars.name}} and {{item}} are valid in pg_hba.conf":
+  for: "{{vars.clients}}"
+  type: matching
+  content: "{{vars.name}}, {{item}}"
+  matches:
+    and:
+      - match-regexp: '^[\w.-]+, [\w.:-]+(/\d+| [\d.]+)?$'
+      - not: { match-regexp: "^(all|sameuser|samerole|samegroup|replication)," }
 
 "postgresql clients of {{vars.name}}: {{item}}":
   for: "{{vars.clients}}"
@@ -49,7 +74,7 @@ postgresql settings:
   path: /etc/postgresql/{{vars.postgresql_version}}/main/pg_hba.conf
   lines: ["hostssl {{vars.name}} +{{vars.name}} {{item}} scram-sha-256"]
   repair: true
-  depends_on: postgresql is installed
+  depends_on: [postgresql is installed, "{{vars.name}} and {{item}} are valid in pg_hba.conf"]
 
 postgresql runs:
   type: service
@@ -58,6 +83,15 @@ postgresql runs:
   repair: true
   restart_after: [postgresql settings]
   reload_after: ["postgresql clients of *"]
+  # A restart is useless if a later line gives a parameter another value. Such a line may override
+  # the memory settings, which are only estimates.
+  validate: &overrides |
+    cd /; ! runuser -u postgres -- psql -XAtc "
+      SELECT format('%s is overridden in %s, line %s', name, last.sourcefile, last.sourceline)
+      FROM pg_file_settings own
+      JOIN (SELECT DISTINCT ON (name) * FROM pg_file_settings ORDER BY name, seqno DESC) last USING (name)
+      WHERE own.sourcefile LIKE '%/tuning.conf' AND own.setting <> last.setting
+        AND name IN ('listen_addresses', 'max_connections')" | grep . >&2
   depends_on: postgresql is installed
 
 postgresql answers:
@@ -77,10 +111,15 @@ postgresql has accepted its settings:
     - >-
         SELECT format('pg_hba.conf, line %s: %s', line_number, error) FROM pg_hba_file_rules
         WHERE error IS NOT NULL
-        UNION ALL SELECT format('%s: %s', name, coalesce(error, 'another file overrides it'))
-        FROM pg_file_settings WHERE error IS NOT NULL OR NOT applied AND sourcefile LIKE '%/tuning.conf'
+        UNION ALL SELECT format('%s: %s', name, error)
+        FROM pg_file_settings WHERE error IS NOT NULL
   stdout: ""
   retry: { attempts: 3 }
+  depends_on: postgresql runs
+
+no file overrides the settings of postgresql:
+  type: command
+  command: *overrides
   depends_on: postgresql runs
 
 "{{vars.name}} can log in":

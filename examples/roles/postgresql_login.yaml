@@ -13,9 +13,8 @@
     - -XAtw
     - --host=127.0.0.1
     - --username={{vars.name}}
-    - --dbname={{vars.database}}
     - --command=SELECT current_user
-  environment: { PGPASSWORD: "{{vars.password}}" }
+  environment: { PGDATABASE: "{{vars.database}}", PGPASSWORD: "{{vars.password}}" }
   stdout: "{{vars.database}}"
   action_user: postgres
   action: |

@@ -15,6 +15,7 @@
 #                on them, it is rolled back.
 #   health       A list of URLs that must answer with status 200. If a URL fails with a new version,
 #                that version is rolled back.
+#   start_time   How long a new version may take until its ports and URLs answer. Default: 10s.
 #   variables    Environment variables, such as { PGUSER: shop, PGPASSWORD: "{{secrets.db}}" }.
 #   environment  More environment variables, as lines of the form NAME=VALUE. If a secret contains
 #                such lines, use "{{secrets.NAME}}".
@@ -23,6 +24,7 @@ defaults:
   arguments: []
   ports: []
   health: []
+  start_time: 10s
   variables: {}
   environment: ""
 
@@ -62,6 +64,7 @@ defaults:
   running: true
   enabled: true
   repair: true
+  recheck: "{{vars.start_time}}"
   restart_after:
     - "{{vars.name}} is installed"
     - "{{vars.name}} has a unit"

@@ -59,7 +59,7 @@ administrators may use sudo:
   mode: "0440"
   validate: visudo -c -f "$GOSSIPCHECK_FILE"
   repair: true
-  depends_on: [sshd and sudo are installed, group of administrators]
+  depends_on: [sshd and sudo are installed, group of administrators, "administrator *"]
 
 # The service is started before its configuration changes. The validation with "sshd -t" needs the
 # host keys and a directory in /run, which the unit creates when it starts.
@@ -96,7 +96,7 @@ sshd is hardened:
   for: ["{{vars.ssh_port | omit}}"]
   type: file_equals
   path: /etc/systemd/system/ssh.socket.d/port.conf
-  content: "[Socket]\nListenStream=\nListenStream={{item}}\n"
+  content: "[Socket]\nListenStream=\nListenStream={{item}}\nBindIPv6Only=both\n"
   mode: "0644"
   repair: true
   depends_on: "folder of ssh.socket for port {{item}}"
@@ -120,14 +120,17 @@ sshd has read its settings:
   depends_on: sshd runs
 
 # Since OpenSSH 9.8, sshd blocks an address that connects too often without logging in. This check
-# therefore opens only one connection to each port, and accepts "Not allowed at this time" as an
+# therefore opens only one connection to each address, and accepts "Not allowed at this time" as an
 # answer.
 sshd answers:
   type: command
   command: [try-ports]
   script: |
-    for port in $(sshd -T | sed -n 's/^port //p'); do
-      timeout 5 bash -c 'head -n 1 </dev/tcp/127.0.0.1/"$0"' "$port" 2>/dev/null |
+    set -f
+    for each in $(sshd -T | awk '$1 == "listenaddress" { print $2 }' |
+      sed -E 's/^(0.0.0.0|\[::\]):/127.0.0.1:/' | tr -d '[]' | sort -u); do
+      port=${each##*:}
+      timeout 5 bash -c 'head -n 1 </dev/tcp/"$0"' "${each%:*}/$port" 2>/dev/null |
         grep -q -e '^SSH-' -e '^Not allowed at this time' && continue
       echo "sshd does not answer on its port $port; with ssh.socket, set ssh_port" >&2
       exit 1
