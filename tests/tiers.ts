@@ -18,6 +18,7 @@ const OWN_TIERS = [
   "distributions",
   "month",
   "oracles",
+  "profiles",
   "recipes",
   "release",
   "repairs",

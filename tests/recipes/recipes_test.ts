@@ -1,19 +1,26 @@
 /** The further roles of examples/roles, and the recipes of the manual, on bare hosts with the real programs. */
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
-import { assertSetsUp, ROLES, run, SECRETS, startMember } from "../roles/role_runs.ts";
+import {
+  assertPasses,
+  assertSetsUp,
+  ROLES,
+  run,
+  save,
+  SECRETS,
+  startMember,
+} from "../roles/role_runs.ts";
 import { furtherRolesRoot } from "../roles/roles_root.ts";
 import { containerTest, succeeds } from "../support/hosts/container_checks.ts";
 import { stepsOf } from "../support/hosts/document.ts";
 import { WAIT } from "../support/hosts/service_hosts.ts";
 import { eventually } from "../support/process.ts";
 import { PROJECT } from "../support/programs.ts";
+import { addClient, ADDRESSES, install, INSTALL_PODMAN, PROFILES } from "../roles/profiles.ts";
+import { assertOpen, trySshd } from "../roles/access.ts";
 
 const BARE = { boot: true, root: furtherRolesRoot };
 const RECIPES = stepsOf(Deno.readTextFileSync(`${PROJECT}docs/guide/recipes.md`));
 const ODD = 'it\'s `a` \\ "$word"';
-
-const save = (host, path, text) =>
-  host.run({ program: "install", args: ["-D", "-m600", "/dev/stdin", path] }, text);
 
 /** Copies a recipe and the roles to /recipe, and starts the daemon. Returns the path of the recipe. */
 async function prepare(host, name) {
@@ -23,37 +30,29 @@ async function prepare(host, name) {
   return `/recipe/${name}`;
 }
 
-async function assertPasses(host, role, parameters = {}) {
-  const { code, ends, printed } = await run(host, role, [parameters]);
-  assertEquals(code, 0, printed);
-  return ends;
-}
-
 containerTest(
-  "the firewall lets in only what it names, and comes back after a flush",
+  "the recipes for sshd and a firewall work while a socket listens for sshd",
   async (host) => {
-    await host.sh(`ip netns add client; ip link add near type veth peer far netns client
-    ip address add 192.0.2.1/24 dev near; ip link set near up
-    ip -n client address add 192.0.2.2/24 dev far; ip -n client link set far up
-    for port in 80 81 82 83; do systemd-run -q busybox httpd -f -p $port -h /etc; done`);
-    await startMember(host);
-    const listOpen = () =>
-      host.sh(`for port in 80 81 82 83; do
-      ! ip netns exec client curl -fs -m 2 -o /dev/null 192.0.2.1:$port/passwd || printf '%s ' $port
-    done`);
-    const rules = {
-      cluster: ["192.0.2.0/24", "2001:db8::/64"],
-      tcp: [22, 80],
-      restricted: { 81: ["192.0.2.2"], 82: ["192.0.2.3"] },
-    };
-    await assertSetsUp(host, "firewall", [rules]);
-    assertEquals(await listOpen(), "80 81");
-    await host.sh("nft flush ruleset");
-    assertEquals((await assertPasses(host, "firewall", rules)).repaired, ["firewall is in force"]);
-    assertEquals(await listOpen(), "80 81");
+    await host.sh(`${PROFILES.Ubuntu}\n${install("openssh-server")}; test ! -e /run/sshd`);
+    await assertPasses(host, await prepare(host, "ssh.yaml"));
+    const { content } = RECIPES.find(({ name }) => name === "firewall.yaml");
+    await save(host, "/recipe/firewall.yaml", content);
+    await assertPasses(host, "/recipe/firewall.yaml");
+    await addClient(host);
+    await assertOpen(host, "22 80", "22 80 5432");
   },
   BARE,
 );
+
+containerTest("sshd may listen only on some addresses", async (host) => {
+  await startMember(host);
+  await addClient(host);
+  await host.sh(`${install("openssh-server")}
+    printf 'ListenAddress %s\\n' ${
+    ADDRESSES.join(" ")
+  } >>/etc/ssh/sshd_config; systemctl restart ssh`);
+  await trySshd(host, {});
+}, BARE);
 
 containerTest(
   "each migration runs once and in order, and one with an error changes nothing",
@@ -123,12 +122,46 @@ containerTest("a checkout follows its revision, and loses edits", async (host) =
   assertEquals(await read(), "two\napp");
 }, BARE);
 
+containerTest(
+  "a checkout follows moved tags, submodules, a new URL and a new owner",
+  async (host) => {
+    const git = (script) =>
+      host.sh(
+        `commit() { echo $1 >file; git add .; git commit -qm $1; git tag -f latest; }; ${script}`,
+      );
+    await git(`useradd -m app
+    for each in user.name=a user.email=a@b protocol.file.allow=always 'safe.directory=*'; do
+      git config --system "\${each%=*}" "\${each#*=}"
+    done
+    for name in inner lib app; do
+      git init -q -b trunk /old/$name; cd /old/$name
+      [ -z "$last" ] || git submodule -q add ../$last
+      commit $name-1; last=$name
+    done
+    git branch fix`);
+    await startMember(host);
+    const checkout = { path: "/srv/app", url: "/old/app", revision: "latest" };
+    const assertHas = async (change, files) => {
+      await assertPasses(host, "git", Object.assign(checkout, change));
+      assertEquals(await host.sh("cd /srv/app; cat file lib/file lib/inner/file | xargs"), files);
+    };
+    await assertHas({}, "app-1 lib-1 inner-1");
+    await git("cd /old/app; commit app-2; git branch -m fix fix/x; echo >/srv/app/lib/inner/file");
+    await assertHas({}, "app-1 lib-1 inner-1");
+    await git("cd /srv/app/lib; commit local");
+    await assertHas({ follow_tag: true }, "app-2 lib-1 inner-1");
+    await git(`cd /old/lib; commit lib-2; cd ../app; git -C lib pull -q; commit app-3
+    mv /old "/it's \\"new\\""`);
+    await assertHas({ follow_tag: false, url: `/it's "new"/app` }, "app-3 lib-2 inner-1");
+    await host.sh("install -o nobody /dev/null /srv/app/upload; echo >/srv/app/file");
+    await assertHas({ owner: "app" }, "app-3 lib-2 inner-1");
+    assertEquals(await host.sh("find /srv/app ! -user app"), "/srv/app/upload");
+  },
+  BARE,
+);
+
 containerTest("a container runs its image, and a broken image is rolled back", async (host) => {
-  // Inside a container, Podman has no overlay, no keyring and no cgroups of its own.
-  await host.sh(`mkdir -p /etc/containers; cd /etc/containers
-    printf '[storage]\\ndriver="vfs"\\nrunroot="/run/containers"\\ngraphroot="/var/lib/containers/storage"\\n' >storage.conf
-    printf '[containers]\\nkeyring=false\\ndefault_sysctls=[]\\ndefault_ulimits=[]\\n' >containers.conf
-    apt-get update -qq; apt-get install -y -qq --no-install-recommends podman crun >/dev/null 2>&1
+  await host.sh(`${INSTALL_PODMAN}
     for version in 1 2 3; do
       install -D /bin/busybox /image/busybox; mkdir -p /image/www; rm -f /image/www/*
       [ $version = 3 ] || echo version $version >/image/www/index.html

@@ -61,13 +61,14 @@ for (const [manager, preparation] of Object.entries(MANAGERS)) {
     assertEquals(await get("shop"), "page of shop");
 
     const recipes = Deno.readTextFileSync(`${PROJECT}docs/guide/recipes.md`);
-    const [purge] = /^nginx site list:\n(?: .*\n)+/m.exec(recipes)!;
+    const [purge] = /^nginx site list:\n[^`]+/m.exec(recipes)!;
     const include = JSON.stringify({ file: `${ROLES}/nginx.yaml`, with: blog });
     const args = ["check", "-file=-", "-format=yaml", "-timeout=170s"];
     const removal = await host.run(commandOf("gcheck", args), `include: ${include}\n${purge}`);
     assertEquals(removal.code, 0, removal.stdout + removal.stderr);
     await eventually(async () => assertEquals(await succeeds(host, request("shop")), false));
     assertEquals(await get("blog"), "page of blog");
+    assertEquals(await host.sh("ls /etc/nginx/tls"), "blog.crt\nblog.key");
   }, BARE);
 
   containerTest(`sshd lets in only its administrators, with ${manager}`, async (host) => {
@@ -146,7 +147,7 @@ containerTest(
     done
     release 3 'exec sleep infinity'`);
     await serve(host, "/www");
-    const password = 'it\'s `a` \\ "$word" # é';
+    const password = 'it\'s `a` \\ "$word"\n\t# é';
     await host.run(
       { program: "install", args: ["-D", "-m600", "/dev/stdin", `${SECRETS}/db`] },
       password,
@@ -167,7 +168,7 @@ containerTest(
     assertEquals(await get(), '1 pong says 5% "of" $HOME');
     const environ = "/proc/$(systemctl show -P MainPID pong)/environ";
     assertEquals(
-      await host.sh(`tr '\\0' '\\n' <${environ} | grep ^PG | sort`),
+      await host.sh(`grep -z ^PG ${environ} | sort -z | tr '\\0' '\\n'`),
       `PGPASSWORD=${password}\nPGPORT=5432`,
     );
     for (const [number, status] of [[2, 0], [3, 1]]) {

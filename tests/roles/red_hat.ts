@@ -26,16 +26,34 @@ export const BECOME_RED_HAT = `
   unpack nginx nginx nginx-common
   rm -r etc/nginx/sites-*
   sed -i 's/^user .*/user nginx;/; /sites-enabled/d' etc/nginx/nginx.conf
+  sed -i 's|include /etc/nginx/conf.d/.*|& server { listen 80; listen [::]:80; server_name _; }|' etc/nginx/nginx.conf
+  printf '%s\\n' '[Service]' Type=forking PIDFile=/run/nginx.pid 'ExecStartPre=/usr/bin/rm -f /run/nginx.pid' \\
+    'ExecStartPre=/usr/sbin/nginx -t' ExecStart=/usr/sbin/nginx 'ExecReload=/usr/sbin/nginx -s reload' \\
+    KillSignal=SIGQUIT TimeoutStopSec=5 KillMode=mixed PrivateTmp=true \\
+    '[Install]' WantedBy=multi-user.target >usr/lib/systemd/system/nginx.service
   pack nginx 'useradd --system nginx'
 
   unpack openssh-server openssh-server openssh-sftp-server libwrap0
   mv usr/lib/systemd/system/ssh.service usr/lib/systemd/system/sshd.service
   sed -i '/^Alias=/d; s|^ExecStartPre=.*|ExecStartPre=/usr/bin/ssh-keygen -A|' usr/lib/systemd/system/sshd.service
+  sed -i 's/^Restart=.*/&\\nRestartSec=42s/' usr/lib/systemd/system/sshd.service
+  rm usr/lib/systemd/system/ssh.socket
   cp usr/share/openssh/sshd_config etc/ssh
   pack openssh-server 'useradd --system sshd'
 
-  mkdir -p /build/openssh-clients/usr/share/ssh-clients && cd /build/openssh-clients
-  pack openssh-clients :
+  unpack nftables $(cd /opt/debs; ls | grep -E '^(nftables|libnft|libjansson)' | cut -d _ -f 1 | uniq)
+  rm etc/nftables.conf; install -D /dev/null etc/sysconfig/nftables.conf
+  printf '%s\\n' '[Unit]' Wants=network-pre.target Before=network-pre.target '[Service]' Type=oneshot \\
+    ProtectSystem=full RemainAfterExit=yes 'ExecStart=/sbin/nft -f /etc/sysconfig/nftables.conf' \\
+    "ExecReload=/sbin/nft 'flush ruleset; include \\"/etc/sysconfig/nftables.conf\\";'" \\
+    'ExecStop=/sbin/nft flush ruleset' '[Install]' WantedBy=multi-user.target >usr/lib/systemd/system/nftables.service
+  pack nftables :
+
+  # A test that needs these programs has them from Debian.
+  for name in openssh-clients git podman; do
+    mkdir -p /build/$name/usr/share/$name-rpm && cd /build/$name
+    pack $name :
+  done
 
   unpack sudo sudo
   pack sudo 'chmod 0440 /etc/sudoers /etc/sudoers.d/*'

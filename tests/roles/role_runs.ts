@@ -2,7 +2,7 @@
  * Runs the roles of examples/roles in a container.
  * @module
  */
-import { assertEquals, assertNotMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertNotEquals, assertNotMatch } from "@std/assert";
 import { print } from "../../scripts/print.ts";
 import type { Container } from "../support/hosts/container.ts";
 import { startDaemon } from "../support/hosts/roles.ts";
@@ -21,10 +21,10 @@ const PICTURE =
 type Uses = readonly object[];
 
 /** Starts the daemon of a bare host. */
-export async function startMember(host: Container): Promise<void> {
+export async function startMember(host: Container, ...flags: string[]): Promise<void> {
   // debootstrap leaves this file to an installer.
   await host.sh('echo "127.0.0.1 localhost $(hostname)" >/etc/hosts');
-  await startDaemon(host);
+  await startDaemon(host, ...flags);
 }
 
 /** Runs a role, by its name or its path. Returns the exit status, what was printed, and the names of the checks by their ends. */
@@ -71,4 +71,36 @@ export async function assertSetsUp(host: Container, role: string, uses: Uses): P
   print(`${role}: ${firstMs.toFixed()} ms, and then ${(performance.now() - againMs).toFixed()} ms`);
   assertEquals(Object.keys(second.ends), ["pass"], second.printed);
   assertEquals(await host.sh(PICTURE), set);
+}
+
+/** Runs a role that must succeed, and returns the names of the checks by their ends. */
+export async function assertPasses(
+  host: Container,
+  role: string,
+  parameters: object = {},
+  ...flags: string[]
+) {
+  const { code, ends, printed } = await run(host, role, [parameters], ...flags);
+  assertEquals(code, 0, printed);
+  return ends;
+}
+
+/** Asserts that a role refuses each of some changes of its parameters, and repairs nothing. */
+export async function assertRefuses(
+  host: Container,
+  role: string,
+  good: object,
+  changes: Uses,
+): Promise<void> {
+  for (const change of changes) {
+    const { code, ends, printed } = await run(host, role, [{ ...good, ...change }]);
+    assertNotEquals(code, 0, printed);
+    assertMatch(printed, /\bexpected/);
+    assertEquals(ends.repaired, undefined, printed);
+  }
+}
+
+/** Writes a file that only root can read. */
+export async function save(host: Container, path: string, text: string): Promise<void> {
+  await host.run({ program: "install", args: ["-D", "-m600", "/dev/stdin", path] }, text);
 }

@@ -10,7 +10,7 @@ const INSTALLED = [
   ...["systemd", "systemd-sysv", "dbus", "procps", "iproute2", "curl", "openssl", "openssh-client"],
   ...["python3", "apt-utils", "rpm", "createrepo-c", "dnf"],
 ];
-const OFFERED = ["nginx", "openssh-server", "sudo", "postgresql"];
+const OFFERED = ["nginx", "openssh-server", "sudo", "postgresql", "nftables"];
 
 const BUILD = `
 set -eu
@@ -37,7 +37,7 @@ export function rolesRoot(): Promise<string> {
 
 /** What the recipes use, and the tests as their clients. Pebble is an ACME server for tests. */
 const FURTHER_INSTALLED = ["git", "cron", "certbot", "pebble", "ansible-core", "busybox-static"];
-const FURTHER_OFFERED = ["nftables", "mariadb-server", "podman", "crun"];
+const FURTHER_OFFERED = ["ufw", "mariadb-server", "podman", "crun"];
 
 /** The path of that root with the packages of the other roles and of the recipes. */
 export async function furtherRolesRoot(): Promise<string> {

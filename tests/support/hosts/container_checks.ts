@@ -15,15 +15,15 @@ const missing = await missingForContainer();
 /** Defines a test that gets a new container. */
 export function containerTest(
   name: string,
-  body: (container: Container) => Promise<void>,
+  body: (container: Container, test: Deno.TestContext) => Promise<void>,
   options: ContainerOptions = {},
 ): void {
   Deno.test({
     name: missing === undefined ? name : `${name} (needs ${missing})`,
     ignore: missing !== undefined,
-    async fn() {
+    async fn(test) {
       await using container = await Container.start(options);
-      await body(container);
+      await body(container, test);
     },
   });
 }
