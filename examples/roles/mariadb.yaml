@@ -68,7 +68,13 @@ mariadb has read its settings:
 # Values reach MariaDB in hexadecimal, so they may contain any character.
 "{{vars.name}} can log in to mariadb":
   type: command
-  command: [mariadb, --no-defaults, "--user={{vars.name}}", "--database={{vars.name}}", -e, SELECT 1]
+  command:
+    - mariadb
+    - --no-defaults
+    - --user={{vars.name}}
+    - --database={{vars.name}}
+    - -e
+    - SELECT 1
   environment: { MYSQL_PWD: "{{vars.password}}" }
   action: |
     name={{vars.name}} password={{vars.password}}
