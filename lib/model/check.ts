@@ -53,7 +53,7 @@ import { type Excerpt, splitOutput, wholeOutput } from "./excerpts.ts";
 import type { FactCorrection } from "./facts.ts";
 import { packCodes, PACKED_CODES, unpackCodes } from "./outcome_code_codec.ts";
 import { TARGET, type Target } from "./target.ts";
-import { locatePrivateSpan, makePrivateSpan, type ReasonFacts } from "./private_span.ts";
+import { decodePrivateSpan, locatePrivateSpan, type ReasonFacts } from "./private_span.ts";
 import { isHeldReason } from "./reason_patterns.ts";
 
 /** The value of one field. The check's type validates it, because another node may send anything. */
@@ -610,11 +610,8 @@ export const OUTCOME: Codec<Outcome> = tolerant(
       read: ({ codes: packed, privateSpan: span, ...outcome }) => {
         const codes = packed === undefined ? undefined : unpackCodes(packed, outcome.reason);
         const coded = codes ? { ...outcome, codes } : outcome;
-        if (span === undefined) return coded;
-        return {
-          ...coded,
-          privateSpan: makePrivateSpan(outcome.reason ?? "", span[0] ?? 0, span[1]),
-        };
+        if (span === undefined || !outcome.reason) return coded;
+        return { ...coded, privateSpan: decodePrivateSpan(outcome.reason, span) };
       },
     },
   ),

@@ -37,8 +37,18 @@ export function locatePrivateSpan(
   return first + after.length < end ? [first + after.length, end] : undefined;
 }
 
-/** The span between two positions of a reason. */
-export function makePrivateSpan(reason: string, start: number, end = reason.length): PrivateSpan {
+/** Reads the positions of `locatePrivateSpan`. If they are not valid, the whole reason is private. */
+export function decodePrivateSpan(
+  reason: string,
+  [start = 0, end = 0]: readonly number[],
+): PrivateSpan {
+  if (start >= end || end > reason.length) return makePrivateSpan(reason, 0);
+  // If the preceding text occurs again, any shorter span would grow each time that it is sent.
+  const isAmbiguous = reason.includes(reason.slice(0, start), 1);
+  return makePrivateSpan(reason, start, isAmbiguous ? reason.length : end);
+}
+
+function makePrivateSpan(reason: string, start: number, end = reason.length): PrivateSpan {
   return { after: reason.slice(0, start), length: end - start };
 }
 

@@ -47,3 +47,19 @@ Deno.test("a plain string gets a private span only in words that its readers hid
 Deno.test("an outcome without a private span has the items of release 0.7.0", () => {
   assertEquals(OUTCOME.encode({ status: "fail", reason: "no" }), ["fail", "no", null]);
 });
+
+Deno.test("any positions give a span that stays the same when it is sent on", () => {
+  for (const reason of ["", "abab cd"]) {
+    for (let index = 0; index < 81; index++) {
+      const outcome = OUTCOME.decode(
+        ["fail", reason, null, [index % 9, Math.floor(index / 9)]],
+        "it",
+      );
+      assertEquals(send(outcome), outcome);
+    }
+  }
+  assertEquals(
+    readPublicReason(OUTCOME.decode(["fail", "a 1234", null, [5, 2]], "it")),
+    "(hidden)",
+  );
+});
