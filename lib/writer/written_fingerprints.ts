@@ -4,7 +4,7 @@
  * its file has been unchanged for `SETTLED_MS`.
  * @module
  */
-import { PIECE_BYTES, splitEntryPath } from "../model/content.ts";
+import { pickEntries, PIECE_BYTES, splitEntryPath } from "../model/content.ts";
 import { type FileStamp, Fingerprints, SETTLED_MS } from "../model/fingerprints.ts";
 import type { OpenEntry, OpenStatus } from "../runtime/folders.ts";
 import { readDigest } from "./entry_states.ts";
@@ -15,8 +15,13 @@ import { type OrderContext, WRITABLE_BY_OTHERS } from "./order_context.ts";
 export async function saveFingerprints(step: FingerprintStep, host: OrderContext): Promise<void> {
   const { system, order } = host;
   const cache = system.openCache(order.fingerprints!);
-  const known = new Fingerprints(step.realPath, { cache, nowMs: step.writtenMs + SETTLED_MS + 1 });
-  const files = (await host.readEntries(step)).filter((entry) => entry.type === "file");
+  const known = new Fingerprints(step.realPath, {
+    cache,
+    worthLength: 0,
+    nowMs: step.writtenMs + SETTLED_MS + 1,
+  });
+  const list = await host.readList(step.parts);
+  const files = pickEntries(list, step.positions).filter((entry) => entry.type === "file");
   const top = await host.openDirectory(step.realPath);
   if (top === undefined) return;
   for (const [folder, same] of Map.groupBy(files, ({ path }) => splitEntryPath(path).folder)) {
@@ -37,7 +42,7 @@ export async function saveFingerprints(step: FingerprintStep, host: OrderContext
       if (isVerified) known.note(known.keyOf(roundTimes(status)), entry.digests.join(""));
     }
   }
-  known.saveWithEarlier();
+  known.saveWithEarlier(list);
 }
 
 /**

@@ -2,7 +2,6 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { MemoryFolders } from "../../../tests/support/fakes/memory_folders.ts";
 import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import { HostError, WireError } from "../../base/errors.ts";
-import { compileExclusions } from "../../base/path_patterns.ts";
 import {
   decodeList,
   digestOfPiece,
@@ -15,6 +14,8 @@ import { carryOut } from "../../writer/writer.ts";
 import { compareFolder } from "./compare.ts";
 import { runFolderJob } from "./jobs.ts";
 import { translateFolderOrder } from "./write_order.ts";
+import { Fingerprints } from "../../model/fingerprints.ts";
+import { compileExclusions } from "../../base/path_patterns.ts";
 
 function fill(disk: MemoryFolders, top: string, random: SeededRandom, depth = 0): void {
   disk.put(top, { type: "directory", mode: random.pick([0o755, 0o555]) });
@@ -71,7 +72,13 @@ function prepare(disk: MemoryFolders, more = {}, options = {}) {
       set: {},
       ...changes,
     };
-    const order = { store: folder, records: "/state/writes", sentAtMs: 7, steps: [operation] };
+    const order = {
+      store: folder,
+      records: "/state/writes",
+      fingerprints: "/cache",
+      sentAtMs: 7,
+      steps: [operation],
+    };
     const { error } = changes ? await carryOut(order, disk.system(system)) : {};
     if (error) throw new HostError(error);
   };
@@ -293,4 +300,115 @@ Deno.test("a pattern matches a name at any depth, or a path from the top", () =>
   for (const [pattern, [yes, no]] of Object.entries(cases)) {
     assertEquals([...yes, ...no].filter(compileExclusions([pattern])), yes, pattern);
   }
+});
+
+/** Changes one thing below `top`, often without changing a size. */
+function editAtRandom(disk: MemoryFolders, top: string, random: SeededRandom): void {
+  const path = random.pick([
+    `${top}/new`,
+    ...disk.entries.keys().filter((it) => it.startsWith(`${top}/`)),
+  ]);
+  const old = disk.entries.get(path);
+  const kind = old === undefined ? 5 : random.below(8);
+  if (kind === 0) return disk.put(path, { ...old, mode: 0o700 });
+  if (kind === 1) return disk.put(path, { ...old, userId: 7 });
+  if (kind === 2) return disk.put(path.replace(/[^/]*$/, "extra"), "one");
+  for (const each of disk.entries.keys()) {
+    if (`${each}/`.startsWith(`${path}/`)) disk.entries.delete(each);
+  }
+  if (kind === 3) fill(disk, path, random, 2);
+  if (kind === 4) disk.put(path, { type: "symlink", mode: 0o777, linkTarget: "/in" });
+  if (kind === 5 || kind === 6) disk.put(path, random.pick(["one", "six"]));
+}
+
+Deno.test("caches change neither the list nor the differences of random trees with random edits", async () => {
+  for (let seed = 0; seed < 25; seed++) {
+    const [disk, random] = [new MemoryFolders(), new SeededRandom(seed)];
+    const known = { cache: memoryCache(), survey: disk.survey, worthLength: 0, nowMs: 1e9 };
+    fill(disk, "/source", random);
+    await prepare(disk).install();
+    for (let step = 0; step < 8; step++) {
+      const more = random.pick([{}, {}, { owner: { userId: 7 } }, { exclude: ["b"] }, {
+        deletes: false,
+      }]);
+      const modes = random.pick([{}, {}, {}, { fileMode: "600" }]);
+      const { compare, listing } = prepare(disk, more, { ...known, ...modes });
+      assertEquals(listing.pieces, prepare(disk, more, modes).listing.pieces, `${seed}`);
+      assertEquals(compare(known), { ...compare(), listed: compare(known).listed }, `${seed}`);
+      if (random.chance(0.3)) await prepare(disk, {}, known).install();
+      else if (random.chance(0.7)) editAtRandom(disk, random.pick(["/source", "/site"]), random);
+    }
+  }
+});
+
+Deno.test("a directory is skipped once it was equal and settled, and old seals are dropped", () => {
+  const [disk, cache] = [new MemoryFolders(), memoryCache()];
+  const put = (path: string) =>
+    ["source", "site"].forEach((top) => disk.put(`/${top}/${path}`, "x"));
+  ["1/a", "1/b", "2/c"].forEach(put);
+  const look = (nowMs = 1e9, more = {}) => {
+    const { compare } = prepare(disk, more);
+    return watchReads(disk, () => compare({ cache, survey: disk.survey, nowMs }));
+  };
+  assertEquals([look(100), look(1e9, { exclude: ["a"] }), look(), look()], ["abc", "bc", "ab", ""]);
+  put("1/a");
+  assertEquals([look(), look()], ["ab", ""]);
+  assertEquals(cache.read("seals /site").split("\n").length, 3);
+});
+
+Deno.test("the writer seals its new directories, unless other users can write to their files", async () => {
+  for (const [fileMode, expected] of [["644", 0], ["664", 40]]) {
+    const [disk, cache] = [new MemoryFolders(), memoryCache()];
+    for (let page = 0; page < 40; page++) {
+      disk.put(`/source/${`${"d".repeat(250)}/`.repeat(4)}${page}`, "x");
+    }
+    const { install, compare } = prepare(disk, {}, { fileMode });
+    await install({ openCache: () => cache });
+    assertEquals(watchReads(disk, () => compare({ cache, survey: disk.survey })).length, expected);
+  }
+});
+
+Deno.test("after a power cut, a new directory of a large change is whole or absent", async () => {
+  const names = Array.from({ length: 34 }, (_, page) => `new/${page % 2}/${page}`);
+  for (const cut of [/^write .*33$/, /^place .site.new$/, /^place .site.index$/]) {
+    const disk = new MemoryFolders();
+    for (const name of [...names, "index"]) disk.put(`/source/${name}`, "new");
+    disk.entries.get("/source/new/0")!.mode = 0o555;
+    disk.put("/site/index", "old");
+    let isDown = false;
+    disk.beforeChange = (change) => {
+      isDown ||= cut.test(change);
+      if (isDown) throw new HostError("crashed");
+    };
+    const { install } = prepare(disk);
+    await assertRejects(install, HostError, "crashed");
+    disk.crash();
+    disk.beforeChange = () => {};
+    await carryOut({ records: "/state/writes", steps: [{ kind: "sweep" }] }, disk.system());
+    const isPlaced = cut.source.includes("index");
+    assertEquals(disk.names("/site").sort(), isPlaced ? ["index", "new"] : ["index"]);
+    for (const name of isPlaced ? names : []) assertEquals(disk.text(`/site/${name}`), "new");
+    await install();
+    assertEquals(disk.describe("/site"), disk.describe("/source"));
+  }
+});
+
+Deno.test("partial passes keep the newest fingerprints, within a bound", () => {
+  const options = { cache: memoryCache(), worthLength: 0 };
+  for (let pass = 0; pass < 50; pass++) {
+    const known = new Fingerprints("/site", options);
+    known.find("0");
+    known.note(`${pass}`, "x".repeat(64));
+    known.saveWithEarlier(new Uint8Array(50));
+  }
+  assertEquals(JSON.parse(options.cache.read("/site")).map(([key]) => key), ["49", "0", "48"]);
+});
+
+Deno.test("a folder has the checksum that release 0.7.0 gave it", () => {
+  const disk = new MemoryFolders();
+  for (let page = 0; page < 600; page++) disk.put(`/source/${page % 3}/${page}`, "x".repeat(page));
+  assertEquals(
+    prepare(disk).listing.name.list,
+    "b614d53003a9839870c334985c3e2967327e85640c39d6feb9ecb78aa19f8440",
+  );
 });

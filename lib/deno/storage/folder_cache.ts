@@ -6,8 +6,8 @@ import { createHash } from "node:crypto";
 import type { FolderCache } from "../../runtime/folders.ts";
 import { isGranted, readUserId } from "../startup/own_process.ts";
 
-/** Beyond this number of folders, the texts that were written longest ago are evicted. */
-const FOLDERS_MAX = 100;
+/** Beyond this number of texts, those that were written longest ago are evicted. A folder has up to two. */
+const TEXTS_MAX = 200;
 
 /** The cache in a directory. It is used only if no other user could have written it. */
 export function openFolderCache(directory: string): FolderCache {
@@ -46,10 +46,10 @@ export function createOwn(directory: string): boolean {
 
 function evict(directory: string): void {
   const paths = Array.from(Deno.readDirSync(directory), ({ name }) => `${directory}/${name}`);
-  if (paths.length <= FOLDERS_MAX) return;
+  if (paths.length <= TEXTS_MAX) return;
   const times = new Map(paths.map((path) => [path, Deno.statSync(path).mtime!.getTime()]));
   paths.sort((a, b) => times.get(b)! - times.get(a)!);
-  for (const path of paths.slice(FOLDERS_MAX)) Deno.removeSync(path);
+  for (const path of paths.slice(TEXTS_MAX)) Deno.removeSync(path);
 }
 
 /** The result of work on a cache; undefined if it fails. */

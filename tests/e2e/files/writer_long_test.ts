@@ -1,5 +1,11 @@
 /** What the writer keeps and refuses on a real file system, for `copy` and each type that writes. */
-import { assertArrayIncludes, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import {
+  assertArrayIncludes,
+  assertEquals,
+  assertLess,
+  assertMatch,
+  assertNotMatch,
+} from "@std/assert";
 import { print } from "../../../scripts/print.ts";
 import { withCluster } from "../../support/cluster.ts";
 import { hasPrograms } from "../../support/hosts/service_servers.ts";
@@ -237,6 +243,24 @@ Deno.test(
           assertMatch(await gcheck("copy", at("pages"), at("written")), /^0 [^]*changed 1/);
         },
       );
+
+      await t.step("no edit hides in the sealed directories of a large folder", async () => {
+        for (let page = 0; page < 480; page++) put(at(`large/${page % 8}/é/${page}`), "same");
+        const copy = () => gcheck("copy", "-delete", at("large"), at("sealed"));
+        assertMatch(await copy(), /^0 /);
+        const countSeals = () => sh("grep -hxE '[0-9a-f]{64}' state/n00/fingerprints/* | wc -l");
+        assertEquals(await countSeals(), "16");
+        await sh(`cd sealed; touch -r 0/é/0 ../time; printf edit >0/é/0; touch -r ../time 0/é/0
+          chmod 600 1/é/1; rm 2/é/2; touch 3/é/...; mkdir 4/é/extra; chmod 700 5/é
+          mv 6/é ../moved; ln -s ../../moved 6/é`);
+        assertMatch(await copy(), /^0 /);
+        assertEquals(describeTree(at("sealed")), describeTree(at("large")));
+        // The comparison has dropped the broken seals, so it ran in the writer.
+        assertLess(Number(await countSeals()), 16);
+        await sh(`touch "sealed/7/é/$(printf '\\377')"`);
+        assertMatch(await copy(), /not UTF-8/);
+        await sh("rm -r sealed");
+      });
 
       await t.step("several checks edit one file, and no edit is lost", async () => {
         put(at("shared"), "# kept\n");
