@@ -92,6 +92,8 @@ export interface ProbeContext {
   readonly host: Host;
   /** Aborts if the check has timed out, or its batch was cancelled. */
   readonly signal: AbortSignal;
+  /** Extra time for each timeout, because the daemon has been stalling. Default: 0. */
+  readonly graceMs?: number;
   /** Called if the probe is blocked, so that other checks can run in the meantime. See `HostCall`. */
   stalled?(): void;
   /** Called if a program of the check was killed or could not start. Raising `ProcessError` does the same. */

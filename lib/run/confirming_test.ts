@@ -6,6 +6,7 @@ import { ProcessError } from "../base/errors.ts";
 import { Prober } from "../checks/probe.ts";
 import { StallMeter } from "../runtime/stall_meter.ts";
 import { Runner } from "./runner.ts";
+import { serviceCall } from "../checks/probes/service.ts";
 
 function makeParts() {
   const timers = new VirtualTime();
@@ -81,4 +82,29 @@ Deno.test("a stall does not lose what a check has consumed from a log", async ()
   });
   await parts.timers.pass(2_000);
   assertEquals((await found).outcome.status, "fail");
+});
+
+Deno.test("after a long stall, a service has more time to answer, but not for ever", async () => {
+  for (const [answerMs, expected] of [[40_000, "pass"], [Infinity, "fail"]]) {
+    const parts = makeParts();
+    const probe = (_, context) => {
+      parts.clock.lostMs += 9_000;
+      const { timeoutMs } = serviceCall(context);
+      const outcome = answerMs < timeoutMs
+        ? { status: "pass" }
+        : { status: "fail", reason: "late" };
+      return new Promise((end) =>
+        parts.timers.after(Math.min(answerMs, timeoutMs), () => end(outcome))
+      );
+    };
+    const found = new Prober(parts).find({
+      check: { name: "up", type: "http", fields: {} },
+      type: { probe },
+      stopping: new AbortController().signal,
+      options: { node: "a", batchId: "1" },
+      mayRepeat: true,
+    });
+    await parts.timers.pass(90_000);
+    assertEquals((await found).outcome.status, expected);
+  }
 });

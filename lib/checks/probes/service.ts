@@ -60,14 +60,22 @@ export const WITHIN: FieldDefinition<number> & { default: FieldValue } = withDef
 );
 
 /** How long a check waits for a service; default: `SERVICE_TIMEOUT_MS`. */
-export function serviceCall({ signal }: ProbeContext, timeoutMs = SERVICE_TIMEOUT_MS): ServiceCall {
-  return { timeoutMs, signal };
+export function serviceCall(
+  { signal, graceMs }: ProbeContext,
+  timeoutMs = SERVICE_TIMEOUT_MS,
+): ServiceCall {
+  return graceMs
+    ? { timeoutMs: timeoutMs + graceMs, totalMs: timeoutMs, signal }
+    : { timeoutMs, signal };
 }
 
 /** Starts a timeout that several calls share. Each call gets the remaining time. */
-export function sharedCalls({ host, signal }: ProbeContext, timeoutMs: number): () => ServiceCall {
+export function sharedCalls(
+  { host, signal, graceMs = 0 }: ProbeContext,
+  timeoutMs: number,
+): () => ServiceCall {
   const { clock } = host.services;
-  const endMs = clock.nowMs() + timeoutMs;
+  const endMs = clock.nowMs() + timeoutMs + graceMs;
   return () => ({ timeoutMs: Math.max(0, endMs - clock.nowMs()), totalMs: timeoutMs, signal });
 }
 
