@@ -22,6 +22,7 @@ export interface PhaseMessage {
 /** Reports a phase to the origin of a batch. The response says whether the phase was new. */
 export const ENTER_PHASE: Method<PhaseMessage, boolean> = {
   name: "rollout.phase",
+  runsLate: true,
   request: row<PhaseMessage>({ batchId: BATCH_ID_TEXT, phase: oneOf(PHASES) }),
   response: boolean,
 };

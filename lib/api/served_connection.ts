@@ -29,8 +29,11 @@ import { freeBytes } from "../base/free_bytes.ts";
  * calls.
  */
 const PARALLEL_ENTRIES_MAX = 8;
-/** A client's deadline is a chain of this many timers, so that a stall of the daemon uses up only one. */
-const DEADLINE_STEPS = 5;
+/**
+ * A client's deadline is a chain of timers, with these percentages of it. A stall of the daemon uses up only
+ * one, and a slow daemon gets enough turns of its event loop to read what the client has sent.
+ */
+const DEADLINE_STEPS: readonly number[] = [20, 20, 20, 20, ...new Array(20).fill(1)];
 
 export interface ServedConnectionOptions {
   readonly stream: ByteStream;
@@ -193,12 +196,12 @@ export interface StreamDeadline extends Disposable {
 export function closeAfter(stream: ByteStream, delayMs: number, timers: Timers): StreamDeadline {
   let passed = false;
   let cancel: () => void;
-  const wait = (steps: number) => {
-    passed = steps === 0;
+  const wait = (step: number) => {
+    passed = step === DEADLINE_STEPS.length;
     if (passed) stream.close();
-    else cancel = timers.after(delayMs / DEADLINE_STEPS, () => wait(steps - 1));
+    else cancel = timers.after(delayMs * DEADLINE_STEPS[step]! / 100, () => wait(step + 1));
   };
-  wait(DEADLINE_STEPS);
+  wait(0);
   return {
     check() {
       if (passed) throw new WireError("timed_out", `a client took more than ${delayMs} ms`);

@@ -155,6 +155,7 @@ export class Serving {
         appliesHere: (schedule) => schedules.applies(schedule, members.asTarget()),
         receivers: () => notifier.receivers(),
         silences: () => silences.list(),
+        queues: () => node.countQueued(),
         drops: () => node.drops.counts(),
         watchCommits: (watcher) => state.watchCommits?.(watcher),
         hasJoined: () => node.unjoinedPeers().length === 0,

@@ -77,6 +77,7 @@ export const READ_PART: Method<PartRequest, PartAnswer> = {
 /** Ends a transfer, so that the member frees its memory and its file at once. */
 export const END_TRANSFER: Method<Uint8Array, boolean> = {
   name: "file.close",
+  runsLate: true,
   request: TRANSFER,
   response: boolean,
 };

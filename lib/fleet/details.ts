@@ -14,6 +14,7 @@ import type { ScheduleInfo } from "../status/schedule_model.ts";
 import { CHECK_STATE, fitting } from "./codec.ts";
 import { CHECKS, type ChecksPage, type ChecksRequest, PAGE_MAX_BYTES } from "./methods.ts";
 import { withoutValues } from "./summary.ts";
+import { NO_SUMMARY } from "./standing.ts";
 
 /** A member with more pages than this counts as not answering. */
 const PAGES_MAX = 1_000;
@@ -21,8 +22,9 @@ const PAGES_MAX = 1_000;
 const MEMBERS_MAX = 25;
 /** A status waits this long for details. Details that arrive later appear in the next status. */
 const WAIT_MS = 1_000;
-/** Details are used for this long, unless the member's summary changes. */
+/** Details are used for this long, unless the summary of their runs changes. */
 const KEPT_MS = 30_000;
+const KEPT_IF_SLOW_MS = 120_000;
 
 /** Returns one page of runs. `runs` must be sorted by schedule. */
 export function checksPage(runs: readonly RunState[], request: ChecksRequest): ChecksPage {
@@ -70,7 +72,7 @@ interface Fetched {
 export class Details {
   readonly #calls: PeerCalls;
   readonly #timers: Timers;
-  /** By the fingerprint of the member. */
+  /** By member, and the fingerprint of its runs that lack details. */
   readonly #fetched = new Map<string, Fetched>();
 
   constructor(calls: PeerCalls, timers: Timers) {
@@ -94,14 +96,19 @@ export class Details {
   }
 
   #fetch(member: MemberStatus): Fetched {
-    const key = fingerprintOf(member, () => 1);
+    const key = fingerprintOf(
+      { ...NO_SUMMARY, runs: member.runs.filter(({ omitted }) => omitted) },
+      () => 1,
+    ) +
+      `${member.name} ${member.stamp?.session}`;
     const known = this.#fetched.get(key);
     if (known !== undefined) return known;
     const { promise: ready, resolve } = Promise.withResolvers<void>();
     const fetched: Fetched = { ready };
     this.#fetched.set(key, fetched);
     this.#timers.after(WAIT_MS, resolve);
-    this.#timers.after(KEPT_MS, () => this.#fetched.delete(key));
+    const keptMs = this.#calls.isSlow(member.name) ? KEPT_IF_SLOW_MS : KEPT_MS;
+    this.#timers.after(keptMs, () => this.#fetched.delete(key));
     void fetchChecks(this.#calls, member.name, { findings: true }).then((runs) => {
       fetched.runs = runs;
       resolve();

@@ -121,6 +121,8 @@ export const COLLECTED: Codec<Collected> = row<Collected>({
 /** Gives a collector the summary of the caller. */
 export const PUBLISH: Method<Publication, boolean> = {
   name: "fleet.publish",
+  hasPriority: true,
+  runsLate: true,
   request: row<Publication>(PUBLICATION),
   response: boolean,
 };
@@ -128,6 +130,7 @@ export const PUBLISH: Method<Publication, boolean> = {
 /** Gives a summary to its collector, or to a member that passes it on. Answers whether it has arrived. */
 export const RELAY: Method<Relayed, boolean> = {
   name: "fleet.relay",
+  hasPriority: true,
   request: row<Relayed>({ collector: MEMBER, member: MEMBER, publication: PUBLISH.request }),
   response: boolean,
 };
@@ -135,6 +138,7 @@ export const RELAY: Method<Relayed, boolean> = {
 /** Reads a collector. */
 export const READ: Method<Cursor, CollectedPage> = {
   name: "fleet.read",
+  hasPriority: true,
   request: CURSOR,
   response: row<CollectedPage>({ collected: list(COLLECTED), cursor: CURSOR, more: boolean }),
 };

@@ -28,6 +28,9 @@ const SPREAD_PER_MEMBER_MS = 1;
 /** The longest time between two attempts to reach a collector. */
 const RETRY_MAX_MS = 10_000;
 
+/** A slow collector gets this many attempts before other routes and smaller forms are tried. */
+const SLOW_ATTEMPTS = 3;
+
 /** A summary of up to this size fits a packet on any path, so a smaller form would not help. */
 const SMALL_BYTES = 400;
 
@@ -146,6 +149,8 @@ export class Publisher {
       };
       if ((await calls.call(route.name, PUBLISH, publication)).ok) return form;
       if (!this.#routes.includes(route)) break;
+      // The summary probably waits at the collector, and copies through other members would only add work.
+      if (route.failures < SLOW_ATTEMPTS && calls.isSlow(route.name)) break;
       if (await detour.send(route.name, publication)) return form;
       if (publication.summary.length <= SMALL_BYTES) break;
       if (this.#routes.some((other) => other !== route && other.isCurrent)) break;

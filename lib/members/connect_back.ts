@@ -11,6 +11,7 @@ import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
 /** Asks a member to ping the caller over TCP. The response is whether the caller has answered. */
 export const CONNECT_BACK: Method<boolean, boolean> = {
   name: "members.connect_back",
+  hasPriority: true,
   request: boolean,
   response: boolean,
 };

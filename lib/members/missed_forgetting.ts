@@ -34,6 +34,7 @@ export interface MemberLookup {
 /** Asks a member what it knows of some names. */
 export const LOOK_UP_MEMBERS: Method<readonly string[], MemberLookup> = {
   name: "members.recollect",
+  hasPriority: true,
   request: NAMES,
   response: row({ unlisted: NAMES, seenAlive: NAMES, runningMs: count(), keptMs: count() }),
 };

@@ -21,6 +21,7 @@ import type { Envelope } from "../cluster/wire/envelope.ts";
 import { StreamReader } from "../cluster/wire/stream_reader.ts";
 import type { Drops } from "./drops.ts";
 import { readMessage, withStream } from "./stream_io.ts";
+import type { Slowdown } from "../runtime/slowdown.ts";
 
 export interface DisseminationHostOptions
   extends Omit<DisseminationOptions, "transport" | "effects" | "ages"> {
@@ -36,6 +37,8 @@ export interface DisseminationHostOptions
   readonly maxSessions?: number;
   /** Whether no message may be exchanged with a member. Default: all members may. */
   readonly excludes?: ((name: string) => boolean) | undefined;
+  /** Lengthens the timeouts of calls and of retransmissions. Default: none. */
+  readonly slowdown?: Pick<Slowdown, "factor">;
   /** The journal. */
   readonly store: Pick<BatchStore, "keep">;
   /** Handles the events of dissemination. */
@@ -53,6 +56,7 @@ export interface DisseminationHostOptions
 export class DisseminationHost {
   readonly #options: DisseminationHostOptions;
   readonly #timers: TimerSet;
+  readonly #slowdown: Pick<Slowdown, "factor">;
   /** Counts suspends too, so that the transport drops messages whose batch ages are stale. */
   readonly #ages: SuspendClock;
 
@@ -70,8 +74,10 @@ export class DisseminationHost {
     this.#timers = timers;
     this.#ages = new SuspendClock(options.clock);
     const drop: LinkEffects["drop"] = (reason, input) => drops.add({ reason, ...input });
+    const slowdown = this.#slowdown = options.slowdown ?? { factor: 1 };
     this.transport = new Transport({
       ...options,
+      slowdown,
       timers,
       clock: this.#ages,
       // A user message has one byte for its type in front of the payload.
@@ -92,7 +98,15 @@ export class DisseminationHost {
       drop,
       sessionChanged: options.onSession,
     });
-    this.calls = new Calls({ ...options, timers, transport: this.transport, drop });
+    const stalledMs = () => this.#ages.waitedMs();
+    this.calls = new Calls({
+      ...options,
+      timers,
+      transport: this.transport,
+      drop,
+      stalledMs,
+      slowdown,
+    });
     this.dissemination = new Dissemination({
       ...options,
       restored,
@@ -135,7 +149,11 @@ export class DisseminationHost {
   /** Each message has its own connection and deadline: a peer that does not read delays no other. */
   async #exchange(send: StreamSend, connected: () => void): Promise<StreamEnd> {
     const { network, timers, envelope, drops } = this.#options;
-    const { to: { address: to, name }, timeoutMs, connectTimeoutMs } = send;
+    const { to: { address: to, name } } = send;
+    // Other messages may carry the ages of batches, which must not become stale.
+    const timeoutMs = send.timeoutMs * (isCallMessage(send.message) ? this.#slowdown.factor : 1);
+    const connectTimeoutMs = Math.min(timeoutMs, send.connectTimeoutMs * this.#slowdown.factor);
+    let isConnected = false;
     const sealed = this.#seal(concat([send.header, send.message]), { reply: false });
     const untilMs = this.#ages.nowMs() + timeoutMs;
     const unanswered = { type: "closed", answer: new Uint8Array(0) } as const;
@@ -145,6 +163,7 @@ export class DisseminationHost {
         async (stream) => {
           // Timers stand still while the machine is suspended.
           if (this.#ages.nowMs() > untilMs) throw new StreamError("connected after the deadline");
+          isConnected = true;
           connected();
           await stream.write(sealed);
           const reader = new StreamReader({ envelope, reply: true });
@@ -153,7 +172,10 @@ export class DisseminationHost {
         },
       );
     } catch (error) {
-      if (error instanceof StreamError) return { type: "failed" };
+      if (error instanceof StreamError) {
+        // TCP works, and a slow node would need ten times the CPU time to send the message in packets.
+        return isConnected && this.#slowdown.factor > 1 ? unanswered : { type: "failed" };
+      }
       if (!(error instanceof WireError)) throw error;
       drops.add({ reason: error.reason, from: name, detail: error.message });
       return unanswered;

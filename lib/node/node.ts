@@ -51,6 +51,7 @@ import { StreamServer } from "./stream_server.ts";
 import { SwimHost } from "./swim_host.ts";
 import { NODE_PROTOCOL, VERSION } from "../base/version.ts";
 import { BulkStreams } from "../cluster/streams/bulk_streams.ts";
+import { Slowdown } from "../runtime/slowdown.ts";
 
 const BULK_CONNECT_MS = 5_000;
 
@@ -107,6 +108,7 @@ export interface NodeOptions {
 export class Node {
   readonly #options: NodeOptions;
   readonly #swimHost: SwimHost;
+  readonly #slowdown: Slowdown;
   readonly #disseminationHost: DisseminationHost;
   readonly #streams: StreamServer;
   readonly #finder: PeerFinder;
@@ -138,6 +140,7 @@ export class Node {
   constructor(options: NodeOptions) {
     const { runtime, settings, envelope } = options;
     const { clock, random, timers, log, network } = runtime;
+    this.#slowdown = new Slowdown(clock);
     this.#options = options;
     this.#tags = settings.tags;
     this.drops = new Drops({ log, timers });
@@ -199,6 +202,7 @@ export class Node {
     this.#streams = new StreamServer({
       openFilesMax: runtime.openFilesMax,
       listener: options.sockets.streams,
+      slowdown: this.#slowdown,
       envelope,
       timers,
       drops: this.drops,
@@ -217,6 +221,12 @@ export class Node {
       awaits: (addresses) => this.membership.awaits(addresses),
     });
     this.#addressWatch = this.#watchAddress();
+  }
+
+  /** The lengths of the queues between this node and other members. */
+  countQueued(): Record<string, number> {
+    const { transport, calls: { pending: { made, served } } } = this.#disseminationHost;
+    return { messages: transport.pending, outgoing_calls: made, incoming_calls: served };
   }
 
   /**
@@ -388,7 +398,9 @@ export class Node {
     return new SwimHost({
       socket: sockets.datagrams,
       network,
-      timers,
+      timers: this.#slowdown.watch(timers),
+      // It extends the local health awareness of Lifeguard, and is off with it.
+      ...this.#options.swimSettings?.awarenessMaxMultiplier !== 1 && { slowdown: this.#slowdown },
       envelope,
       machine: {
         fire: (timer) => {
@@ -406,6 +418,7 @@ export class Node {
     const { runtime: { network, timers, clock, random }, envelope, settings, state } = this
       .#options;
     return new DisseminationHost({
+      slowdown: this.#slowdown,
       network,
       timers,
       clock,

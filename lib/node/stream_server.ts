@@ -19,6 +19,9 @@ import { StreamReader } from "../cluster/wire/stream_reader.ts";
 import type { StreamMessage } from "../cluster/wire/messages.ts";
 import type { Drops } from "./drops.ts";
 import { readMessage } from "./stream_io.ts";
+import type { Slowdown } from "../runtime/slowdown.ts";
+import { isCallMessage } from "../cluster/transport/call_codec.ts";
+import { decodeLinkHeader } from "../cluster/transport/header.ts";
 
 /** A connection that has sent less than this is not ended when unfinished messages take too much memory. */
 const SMALL_BYTES = 64 * 1024;
@@ -32,6 +35,8 @@ export interface StreamServerOptions {
   readonly openFilesMax?: number | undefined;
   /** Ends connections at their deadline. */
   readonly timers: Timers;
+  /** Lengthens the deadline for calls and for the membership. Default: none. */
+  readonly slowdown?: Pick<Slowdown, "factor">;
   /** Counts input that is dropped. */
   readonly drops: Pick<Drops, "add">;
   /** Handles a message; returns the sealed reply to write, if any. */
@@ -132,9 +137,11 @@ export class StreamServer {
   async #serve(stream: ByteStream): Promise<void> {
     const { timers, onMessage } = this.#options;
     let [late, isAdopted] = [false, false];
-    const cancel = timers.after(STREAM_DEADLINE_MS, () => {
+    let cancel = timers.after(STREAM_DEADLINE_MS, () => {
       late = true;
-      stream.close();
+      const extraMs = STREAM_DEADLINE_MS * ((this.#options.slowdown?.factor ?? 1) - 1);
+      if (extraMs > 0) cancel = timers.after(extraMs, () => stream.close());
+      else stream.close();
     });
     try {
       const reader = new StreamReader({
@@ -147,6 +154,7 @@ export class StreamServer {
         onRead: (count) => this.#keep(stream, count),
       });
       if (message === undefined && this.#unfinished.has(stream)) throw cut();
+      if (late && message !== undefined && mayCarryAges(message)) throw cut();
       this.#limit.authenticate(stream);
       this.#finish(stream);
       isAdopted = message?.type === "user" && !!this.#options.adopt?.(stream, message.payload);
@@ -198,4 +206,9 @@ function overdue(): Why {
 
 function cut(): WireError {
   return new WireError("truncated", "the connection ended within a message");
+}
+
+/** Whether a message may say how old batches are, which is wrong if it is read late. Raises `WireError`. */
+function mayCarryAges(message: StreamMessage): boolean {
+  return message.type === "user" && !isCallMessage(decodeLinkHeader(message.payload).body);
 }

@@ -118,6 +118,7 @@ export const HAS_LEASE: Method<string, boolean> = {
 export const END: Method<LeaseRelease & { readonly roster?: string | undefined }, ReleaseResponse> =
   {
     name: "repair.end",
+    runsLate: true,
     request: row({ ...RELEASE_FIELDS, roster: optional(TOKEN) }),
     response: row<ReleaseResponse>({ failed: FAILED, changing: boolean }),
   };
@@ -125,6 +126,7 @@ export const END: Method<LeaseRelease & { readonly roster?: string | undefined }
 /** `END` for an arbiter without `arbiter_succession`. It answers with the members whose repairs failed. */
 export const RELEASE: Method<LeaseRelease, readonly string[]> = {
   name: "repair.release",
+  runsLate: true,
   request: row<LeaseRelease>(RELEASE_FIELDS),
   response: FAILED,
 };

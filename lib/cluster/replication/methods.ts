@@ -50,6 +50,7 @@ export type Currency = "current" | "ready" | "waiting";
 /** Asks whether the receiver has caught up. Since 0.3.0. */
 export const CURRENCY: Method<boolean, Currency> = {
   name: "replica.currency",
+  hasPriority: true,
   request: boolean,
   response: oneOf(["current", "ready", "waiting"]),
 };
@@ -109,6 +110,7 @@ export const PUSH_RECEIPT: Method<KeyOfMap & Version, Receipt> = {
 /** Pushes an entry; the response says whether the receiver holds it, and so forwards it. */
 export const PUSH: Method<Push, boolean> = {
   name: "replica.push",
+  runsLate: true,
   request: row<Push>({ entry: ENTRY, last: optional(ENTRY_NAME) }),
   response: boolean,
 };

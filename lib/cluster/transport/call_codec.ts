@@ -9,9 +9,11 @@ import {
   boolean,
   bytes,
   type Codec,
+  count,
   decodeMessage,
   encodeMessage,
   oneOf,
+  optional,
   taggedRow,
   text,
 } from "../../base/msgpack_codec.ts";
@@ -33,6 +35,10 @@ export interface CallMessage {
   readonly body: Uint8Array;
   /** Whether it is sent as a `datagram` of the link; a small answer then is one too. */
   readonly datagram: boolean;
+  /** When this copy was sent, by the caller's monotonic clock. Releases up to 0.7.0 omit it. */
+  readonly sentMs?: number | undefined;
+  /** How long the caller waits from then on. Releases up to 0.7.0 omit it. */
+  readonly remainingMs?: number | undefined;
 }
 
 /** Answers a `call`. */
@@ -58,7 +64,14 @@ const body = bytes({ max: CALL_MAX_BYTES });
 const MESSAGE: Codec<CallMessage | AnswerMessage> = taggedRow<CallMessage | AnswerMessage, "type">(
   "type",
   {
-    call: { nonce, method: text({ min: 1, max: METHOD_MAX_BYTES }), body, datagram: boolean },
+    call: {
+      nonce,
+      method: text({ min: 1, max: METHOD_MAX_BYTES }),
+      body,
+      datagram: boolean,
+      sentMs: optional(count()),
+      remainingMs: optional(count()),
+    },
     answer: { nonce, status: oneOf(["ok", "unsupported", "failed"]), body },
   },
 );

@@ -1,7 +1,8 @@
 /**
  * `PeerCalls` on the transport. A small call and its answer are one datagram each. If the answer does
  * not come soon, or either is large, they are sent over the link, again and again until the deadline.
- * A call that is still in the send queue at its deadline is not sent.
+ * A call carries its deadline. After it, the call is neither sent, run nor answered, so a slow member does
+ * no work for callers that have given up.
  * @module
  */
 import { errorText, WireError } from "../../base/errors.ts";
@@ -21,6 +22,9 @@ import { CALL_MAX_BYTES, type CallResult, type Method, type PeerCalls } from "./
 import { Requests } from "./requests.ts";
 import type { MessageSender } from "./transport.ts";
 import { type LinkEffects, type LinkPeer, reads } from "./types.ts";
+import { CallDelays } from "./call_delays.ts";
+import type { OutgoingMessage } from "./send_queue.ts";
+import type { Slowdown } from "../../runtime/slowdown.ts";
 
 /** Deadline of a call that states none. */
 const CALL_TIMEOUT_MS = 5_000;
@@ -38,6 +42,8 @@ const DATAGRAM_CALLS_MAX = 16;
 const SERVED_MAX = 256;
 /** Calls of one member that a node handles or answers at once. */
 const SERVED_MAX_PER_MEMBER = 32;
+/** Calls with priority may exceed the bounds on served calls by this factor. */
+const PRIORITY_FACTOR = 1.25;
 /** A handler that has not returned after this no longer counts against the bounds on calls. */
 const HANDLER_TIMEOUT_MS = 60_000;
 
@@ -52,6 +58,10 @@ export interface CallsOptions extends DeliveryRuntime {
   };
   readonly transport: MessageSender;
   readonly clock: Clock;
+  /** How long a message that is read now may have waited for this process. */
+  readonly stalledMs: () => number;
+  /** Multiplies the timeout of each call, and the delays between its attempts. */
+  readonly slowdown: Pick<Slowdown, "factor">;
   /** Counts input that is dropped, and handlers that fail. */
   readonly drop: LinkEffects["drop"];
 }
@@ -60,13 +70,20 @@ export interface CallsOptions extends DeliveryRuntime {
 interface Served {
   /** Whether every copy of it came as a datagram. */
   datagram: boolean;
+  /** The caller's deadline, by this node's clock. */
+  untilMs: number;
+}
+
+interface Handler extends Pick<Method<unknown, unknown>, "hasPriority" | "runsLate"> {
+  readonly run: (body: Uint8Array, from: string) => Promise<Uint8Array>;
 }
 
 /** The calls that one node makes and serves. */
 export class Calls implements PeerCalls {
   readonly #options: CallsOptions;
   readonly #requests: Requests<AnswerMessage & { readonly from: string }>;
-  readonly #handlers = new Map<string, (body: Uint8Array, from: string) => Promise<Uint8Array>>();
+  readonly #handlers = new Map<string, Handler>();
+  readonly #delays: CallDelays;
   /** By caller and nonce. */
   readonly #served = new Map<string, Map<string, Served>>();
   #servedCount = 0;
@@ -75,6 +92,12 @@ export class Calls implements PeerCalls {
   constructor(options: CallsOptions) {
     this.#options = options;
     this.#requests = new Requests(options);
+    this.#delays = new CallDelays(options.clock);
+  }
+
+  /** The numbers of calls that wait for an answer, and that this node is handling or answering. */
+  get pending(): { readonly made: number; readonly served: number } {
+    return { made: this.#requests.size, served: this.#servedCount };
   }
 
   /** Raises `Error` if the method has a handler already. */
@@ -84,15 +107,20 @@ export class Calls implements PeerCalls {
   ): void {
     const { name } = method;
     if (this.#handlers.has(name)) throw new Error(`the method ${name} is served twice`);
-    this.#handlers.set(name, async (body, from) => {
+    const run: Handler["run"] = async (body, from) => {
       const request = decodeMessage(body, { codec: method.request, what: `a request of ${name}` });
       return encodeBody(method.response, await handler(request, from));
-    });
+    };
+    this.#handlers.set(name, { ...method, run });
   }
 
   supports(name: string): boolean {
     const { peers } = this.#options;
     return name === peers.self.name || reads(peers.peer(name), CALL_VERSIONS.call);
+  }
+
+  isSlow(name: string): boolean {
+    return this.#options.slowdown.factor > 1 || this.#options.transport.isSlow(name);
   }
 
   async call<Request, Response>(
@@ -103,11 +131,18 @@ export class Calls implements PeerCalls {
   ): Promise<CallResult<Response>> {
     if (this.#closed || this.#options.peers.peer(to) === undefined) return UNANSWERED;
     if (!this.supports(to)) return UNSUPPORTED;
+    timeoutMs *= this.#options.slowdown.factor;
     try {
       const body = encodeBody(method.request, request);
       const answer = await new Promise<(AnswerMessage & { from: string }) | undefined>((resolve) =>
         this.#requests.ask(
-          (nonce) => this.#planOf(to, { type: "call", nonce, method: method.name, body }),
+          (nonce) =>
+            this.#planOf(
+              to,
+              { type: "call", nonce, method: method.name, body },
+              timeoutMs,
+              method.hasPriority,
+            ),
           timeoutMs,
           (answered) => resolve(answered?.response),
         )
@@ -142,39 +177,68 @@ export class Calls implements PeerCalls {
     this.#requests.abandon();
   }
 
-  #planOf(to: string, call: Omit<CallMessage, "datagram">): DeliveryPlan {
+  #planOf(
+    to: string,
+    call: Omit<CallMessage, "datagram">,
+    timeoutMs: number,
+    hasPriority = false,
+  ): DeliveryPlan {
+    const { clock, slowdown: { factor } } = this.#options;
+    const untilMs = clock.nowMs() + timeoutMs;
+    const copy = (datagram: boolean): CallMessage => {
+      const sentMs = Math.max(0, Math.floor(clock.nowMs()));
+      return {
+        ...call,
+        datagram,
+        sentMs,
+        remainingMs: Math.max(0, Math.ceil(untilMs - clock.nowMs())),
+      };
+    };
     let isInFlight = false;
     return {
-      answerTimeoutMs: ANSWER_TIMEOUT_MS,
-      failedDelayMs: FAILED_DELAY_MS,
+      answerTimeoutMs: ANSWER_TIMEOUT_MS * factor,
+      failedDelayMs: FAILED_DELAY_MS * factor,
       maxDelayMs: RETRY_MAX_MS,
       sendDatagram: () => {
         if (this.#requests.size > DATAGRAM_CALLS_MAX) return undefined;
-        if (!this.#sendDatagram(to, { ...call, datagram: true })) return undefined;
-        return this.#options.transport.timeoutMs(to) + HANDLER_DELAY_MS;
+        if (!this.#sendDatagram(to, copy(true))) return undefined;
+        return (this.#options.transport.timeoutMs(to) + HANDLER_DELAY_MS) * factor;
       },
       send: (_, failed) => {
         if (isInFlight) return;
         isInFlight = true;
-        this.#send(to, { ...call, datagram: false }, (ok) => {
-          isInFlight = false;
-          if (!ok) failed();
+        this.#send(to, copy(false), {
+          hasPriority,
+          isAbandoned: () => !this.#requests.has(call.nonce),
+          done(ok) {
+            isInFlight = false;
+            if (!ok) failed();
+          },
         });
       },
     };
   }
 
-  async #handle({ nonce, method, body, datagram }: CallMessage, from: string): Promise<void> {
+  async #handle(call: CallMessage, from: string): Promise<void> {
+    const { nonce, method, body, datagram } = call;
+    const { hasPriority = false, runsLate } = this.#handlers.get(method) ?? {};
+    const served = { datagram, untilMs: this.#findDeadline(call, from) };
+    const isLate = () => this.#options.clock.nowMs() > served.untilMs;
+    if (isLate() && !runsLate) return;
     const key = nonce.toHex();
     const ofCaller = this.#served.get(from) ?? new Map<string, Served>();
     const running = ofCaller.get(key);
-    if (running !== undefined) return void (running.datagram = false);
-    if (this.#servedCount >= SERVED_MAX || ofCaller.size >= SERVED_MAX_PER_MEMBER) {
+    if (running !== undefined) {
+      running.datagram = false;
+      running.untilMs = Math.max(running.untilMs, served.untilMs);
+      return;
+    }
+    const load = Math.max(this.#servedCount / SERVED_MAX, ofCaller.size / SERVED_MAX_PER_MEMBER);
+    if (load >= (hasPriority ? PRIORITY_FACTOR : 1)) {
       const detail = `a call of ${method}: ${ofCaller.size} of its sender are in progress, ` +
         `${this.#servedCount} in all`;
       return this.#options.drop("too_many", { from, detail });
     }
-    const served = { datagram };
     this.#served.set(from, ofCaller.set(key, served));
     this.#servedCount++;
     const end = (): void => {
@@ -186,8 +250,23 @@ export class Calls implements PeerCalls {
     const cancelTimeout = this.#options.timers.after(HANDLER_TIMEOUT_MS, end);
     const answer = { type: "answer", nonce, ...await this.#run(method, body, from) } as const;
     cancelTimeout();
-    if (this.#closed || (served.datagram && this.#sendDatagram(from, answer))) end();
-    else this.#send(from, answer, end);
+    if (this.#closed || isLate()) return end();
+    if (served.datagram && this.#sendDatagram(from, answer)) return end();
+    const isAbandoned = () => {
+      if (!isLate()) return false;
+      // The queue does not call `done` for a message that it never sends.
+      end();
+      return true;
+    };
+    this.#send(from, answer, { hasPriority, isAbandoned, done: end });
+  }
+
+  /** The time, by this node's clock, at which the caller has given up at the latest. */
+  #findDeadline({ sentMs, remainingMs }: CallMessage, from: string): number {
+    const { clock, peers, stalledMs } = this.#options;
+    const session = from === peers.self.name ? undefined : peers.peer(from)?.session;
+    if (sentMs === undefined || remainingMs === undefined || session === undefined) return Infinity;
+    return clock.nowMs() + remainingMs - this.#delays.estimateMs(session, sentMs, stalledMs());
   }
 
   async #run(
@@ -198,7 +277,7 @@ export class Calls implements PeerCalls {
     const handler = this.#handlers.get(method);
     if (handler === undefined) return { status: "unsupported", body: NO_BYTES };
     try {
-      return { status: "ok", body: await handler(request, from) };
+      return { status: "ok", body: await handler.run(request, from) };
     } catch (error) {
       // No request of another node may end this one.
       this.#dropFor(error, from, method);
@@ -214,18 +293,19 @@ export class Calls implements PeerCalls {
       transport.sendDatagram(to, encodeCall(message));
   }
 
-  #send(name: string, message: CallMessage | AnswerMessage, done: (ok: boolean) => void): void {
+  #send(
+    name: string,
+    message: CallMessage | AnswerMessage,
+    how: Required<Pick<OutgoingMessage, "done" | "isAbandoned" | "hasPriority">>,
+  ): void {
     const { peers, transport } = this.#options;
     const encoded = encodeCall(message);
     if (name === peers.self.name) {
-      done(true);
+      how.done(true);
       return queueMicrotask(() => this.receive(encoded, name));
     }
     const to = peers.peer(name);
-    const isAbandoned = () => message.type === "call" && !this.#requests.has(message.nonce);
-    if (to === undefined || !transport.send({ to, message: encoded, done, isAbandoned })) {
-      done(false);
-    }
+    if (to === undefined || !transport.send({ to, message: encoded, ...how })) how.done(false);
   }
 
   #dropFor(error: unknown, from: string, method: string): void {

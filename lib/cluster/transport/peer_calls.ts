@@ -14,6 +14,10 @@ export interface Method<Request, Response> {
   readonly name: string;
   readonly request: Codec<Request>;
   readonly response: Codec<Response>;
+  /** Whether membership or alerts depend on it. Its messages overtake others, and have reserved capacity. */
+  readonly hasPriority?: boolean;
+  /** Whether it runs even after its caller has given up, because its effect is still wanted. */
+  readonly runsLate?: boolean;
 }
 
 /**
@@ -34,7 +38,7 @@ export interface PeerCalls {
     method: Method<Request, Response>,
     handler: (request: Request, from: string) => Response | Promise<Response>,
   ): void;
-  /** Calls a member, which may be this node. Never rejects. Default timeout: 5 s. */
+  /** Calls a member, which may be this node. Never rejects. Default timeout: 5 s; longer on a slow node. */
   call<Request, Response>(
     to: string,
     method: Method<Request, Response>,
@@ -43,4 +47,6 @@ export interface PeerCalls {
   ): Promise<CallResult<Response>>;
   /** Whether a member has the feature `calls`, by the protocol that it publishes. Other memberlist nodes do not. */
   supports(name: string): boolean;
+  /** Whether this node or that member lacks CPU time, so that a timeout says little about the network. */
+  isSlow(name: string): boolean;
 }

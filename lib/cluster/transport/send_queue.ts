@@ -1,13 +1,16 @@
 /**
  * The send queue of each peer. Messages in flight are bounded in all and for each peer, so that a peer
  * that accepts nothing does not delay the others; further messages wait in order, within bounds. Small
- * messages that have waited for the same peer are sent as one.
+ * messages that have waited for the same peer are sent as one. A message with priority overtakes the others.
  * @module
  */
 import type { NodeReference } from "../../base/address.ts";
 import { CARRIED_MAX, CARRIED_MAX_BYTES } from "../../base/limits.ts";
 import type { Clock } from "../../runtime/runtime.ts";
 import type { LinkEffects } from "./types.ts";
+
+/** Messages with priority may exceed `maxSendsPerPeer` by this. */
+const RESERVED_SENDS = 4;
 
 /** One message to send. */
 export interface OutgoingMessage {
@@ -22,6 +25,7 @@ export interface OutgoingMessage {
   readonly untilMs?: number;
   /** Whether the sender no longer needs it. It is then not sent, which is no fault. */
   readonly isAbandoned?: () => boolean;
+  readonly hasPriority?: boolean | undefined;
   /** While a message with this key waits, another one with it is not queued. */
   readonly key?: string;
   /** Encodes several messages as one; absent if this message must be sent alone. */
@@ -99,7 +103,9 @@ export class SendQueue {
     if (key !== undefined && this.#keys.has(key)) return false;
     if (this.#dropIfLate(outgoing)) return false;
     const queue = this.#peers.get(name) ?? { inFlight: 0, bytesInFlight: 0, waiting: [] };
-    if (queue.waiting.length === 0 && this.#hasRoom(queue, message.length)) {
+    const overtaken = outgoing.hasPriority ? queue.waiting.findIndex((it) => !it.hasPriority) : -1;
+    const place = overtaken === -1 ? queue.waiting.length : overtaken;
+    if (place === 0 && this.#hasRoom(queue, outgoing)) {
       this.#transmit(outgoing, queue);
       return true;
     }
@@ -110,7 +116,7 @@ export class SendQueue {
       drop("too_many", { from: name, detail });
       return false;
     }
-    queue.waiting.push(outgoing);
+    queue.waiting.splice(place, 0, outgoing);
     if (key !== undefined) this.#keys.add(key);
     this.#peers.set(name, queue);
     this.#turns.add(name);
@@ -139,7 +145,7 @@ export class SendQueue {
       const queue = this.#peers.get(name)!;
       const first = queue.waiting[0]!;
       const isLate = this.#dropIfLate(first);
-      if (!isLate && !this.#hasRoom(queue, first.message.length)) continue;
+      if (!isLate && !this.#hasRoom(queue, first)) continue;
       const taken = queue.waiting.splice(0, isLate ? 1 : bundledCount(queue.waiting));
       for (const { key, message } of taken) {
         if (key !== undefined) this.#keys.delete(key);
@@ -173,9 +179,14 @@ export class SendQueue {
   }
 
   /** Whether one more message of that size may be sent; a first one may be of any size. */
-  #hasRoom(queue: PeerQueue, bytes: number): boolean {
+  #hasRoom(
+    queue: PeerQueue,
+    { message: { length: bytes }, hasPriority }: OutgoingMessage,
+  ): boolean {
     const { maxSends, maxSendsPerPeer, maxSendBytes, maxSendBytesPerPeer } = this.#options.limits;
-    if (queue.inFlight >= maxSendsPerPeer || this.#inFlight.size >= maxSends) return false;
+    const reserved = hasPriority ? RESERVED_SENDS : 0;
+    if (queue.inFlight >= maxSendsPerPeer + reserved) return false;
+    if (this.#inFlight.size >= maxSends) return false;
     return (queue.inFlight === 0 || queue.bytesInFlight + bytes <= maxSendBytesPerPeer) &&
       (this.#inFlight.size === 0 || this.#bytesInFlight + bytes <= maxSendBytes);
   }

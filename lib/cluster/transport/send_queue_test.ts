@@ -201,3 +201,14 @@ Deno.test("small messages that have waited share bundles, in their order and wit
   assertEquals(ends, lengths.map((_, index) => index === 0 || index > 100));
   assertEquals([sends.pending, sends.busy], [0, false]);
 });
+
+Deno.test("messages with priority have reserved room, and overtake others in their own order", () => {
+  const { sends, send, order } = make({ maxSendsPerPeer: 1 });
+  for (const label of ["a1", "a2"]) send(label);
+  for (let number = 3; number <= 8; number++) {
+    sends.send({ to: { name: "a" }, message: Uint8Array.of(number), hasPriority: true });
+  }
+  assertEquals(order().join(""), "a1a3a4a5a6");
+  for (let id = 1; id <= 7; id++) sends.sent(id, true);
+  assertEquals(order().slice(5), ["a7", "a8", "a2"]);
+});

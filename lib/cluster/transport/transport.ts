@@ -19,6 +19,7 @@ import type { Address, Timers } from "../../runtime/runtime.ts";
 import { Link, type LinkOptions, PACKETS_FIRST_MAX_BYTES } from "./link.ts";
 import { type OutgoingMessage, type SendLimits, SendQueue } from "./send_queue.ts";
 import { type LinkEffects, reads, type StreamEnd, type StreamSend } from "./types.ts";
+import type { Slowdown } from "../../runtime/slowdown.ts";
 
 /** A message is overdue after this many retransmission timeouts. */
 const OVERDUE_TIMEOUTS = 2;
@@ -64,6 +65,8 @@ export interface TransportOptions
   readonly settings: SendLimits & { readonly sendTimeoutMs: number };
   readonly members: TransportMembers;
   readonly timers: Timers;
+  /** Delays retransmissions. Default: none. */
+  readonly slowdown?: Pick<Slowdown, "factor">;
   /** Writes a message to a new stream. Calls back later when it is open, and with how it has ended. */
   readonly openStream: (
     send: StreamSend,
@@ -100,7 +103,11 @@ export class Transport implements MessageSender {
         openStream(send, (end) => this.#link.streamEnded(send.id, end), connected);
       },
       sendPacket: (to, payload) => members.sendUserPacket(to, payload),
-      setTimer: (delayMs, timer) => timers.after(delayMs, () => this.#link.fire(timer)),
+      setTimer: (delayMs, timer) => {
+        const isRetry = timer.type === "retransmit" || timer.type === "incomplete";
+        const factor = isRetry && options.slowdown?.factor || 1;
+        return timers.after(delayMs * factor, () => this.#link.fire(timer));
+      },
       sent: (id, ok) => this.#sent(id, ok),
       reachable: (name, ok) => ok ? members.streamWorked(name) : members.streamFailed(name),
       deliver: (message, source) => {

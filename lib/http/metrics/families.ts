@@ -157,6 +157,11 @@ export const FAMILIES = {
       "Only three members export this metric. Each of them also exports 0 for itself while it is " +
       "not silenced.",
   ),
+  queue_length: gauge(
+    ["queue"],
+    "Number of unfinished exchanges with other members: messages, outgoing_calls and " +
+      "incoming_calls. If it stays above 0, a member is slow or unreachable.",
+  ),
   inputs_dropped_total: counter(
     ["reason"],
     "Number of packets, streams and requests that were dropped. The reasons unexpected and " +

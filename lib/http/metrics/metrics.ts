@@ -108,6 +108,9 @@ export class Metrics {
     add("node_silenced_until_timestamp_seconds", {}, untilMs / 1_000);
     addSilencedMembers(add, source.peers, silences);
     for (const [reason, count] of source.drops()) add("inputs_dropped_total", { reason }, count);
+    for (const [queue, length] of Object.entries(source.queues())) {
+      add("queue_length", { queue }, length);
+    }
     const { degraded = [] } = source.fleet.own();
     for (const reason of Object.keys(DEGRADATIONS)) {
       add("daemon_degraded", { reason }, degraded.includes(reason));

@@ -48,6 +48,7 @@ function nodeWith(severities = { motd: "critical" }) {
     receivers: () => [],
     silences: () => node.silences,
     isDrained: () => false,
+    queues: () => ({ messages: 0 }),
     drops: () => new Map(),
     watchCommits: (watcher) => node.commit = watcher,
     hasJoined: () => true,

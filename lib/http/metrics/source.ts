@@ -34,6 +34,8 @@ export interface MetricSource {
   readonly silences: () => readonly SilenceInfo[];
   /** Whether this node is in maintenance, so that load balancers should not use it. */
   readonly isDrained: () => boolean;
+  /** The length of each queue of the transport. */
+  readonly queues: () => Readonly<Record<string, number>>;
   /** Dropped input since the start, by reason. */
   readonly drops: () => ReadonlyMap<DropReason, number>;
   /** Adds a function that is called after each commit of the journal. */

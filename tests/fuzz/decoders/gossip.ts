@@ -48,6 +48,15 @@ export const GOSSIP_DECODERS: readonly Subject[] = [
     start: 2,
     samples: [
       encodeCall({ type: "call", nonce: NONCE, method: "a.b", body: NONCE, datagram: true }),
+      encodeCall({
+        type: "call",
+        nonce: NONCE,
+        method: "a.b",
+        body: NONCE,
+        datagram: false,
+        sentMs: 2 ** 33,
+        remainingMs: 5_000,
+      }),
       encodeCall({ type: "answer", nonce: NONCE, status: "ok", body: NONCE }),
     ],
     decode: decodeCall,
