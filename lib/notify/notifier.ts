@@ -54,11 +54,13 @@ import { ERROR_MAX_BYTES } from "./receivers/attempt.ts";
 import { receiverClient } from "./receivers/deliver.ts";
 import { openMap } from "../cluster/replication/open_map.ts";
 import { Senders, type UpMembers } from "./send/senders.ts";
-import { EXCHANGE_LOG } from "./log/shared_log.ts";
+import { EXCHANGE_DELTA, EXCHANGE_LOG } from "./log/shared_log.ts";
 import { Turns } from "./send/turns.ts";
 
 /** Time between two readings of the status. */
 export const ROUND_MS = 2_000;
+/** If the work of a round is slow, the next one waits this many times as long, up to `maxMs`. */
+const SLOW_ROUNDS = { factor: 6, maxMs: 8_000 };
 /** Time between two calls of the heartbeat. */
 export const HEARTBEAT_MS = 60_000;
 /** How long a newly started node waits for a peer's logs before it sends alerts based on its own log. */
@@ -125,6 +127,8 @@ export class Notifier {
   /** The observation for which `#idle` was found. */
   #reviewed: Observation | undefined;
   #isRunning = false;
+  /** For how long the last round has blocked the event loop. */
+  #workMs = 0;
   #nextBeatMs = 0;
   /** Why the heartbeat was last not called, or failed. */
   #beatProblem: string | undefined;
@@ -167,6 +171,10 @@ export class Notifier {
     calls.serve(
       EXCHANGE_LOG,
       ({ receiver, log }) => this.#channels.get(receiver)?.exchangeLog(log) ?? EMPTY_LOG,
+    );
+    calls.serve(
+      EXCHANGE_DELTA,
+      ({ receiver, delta }, from) => this.#channels.get(receiver)?.exchangeDelta(delta, from),
     );
   }
 
@@ -292,8 +300,13 @@ export class Notifier {
   #scheduleRound(): void {
     this.#isRunning = this.#keys().length > 0 || this.#senders.own().length > 0;
     if (!this.#isRunning) return this.#pauses.reset();
+    const extraMs = Math.min(SLOW_ROUNDS.maxMs, SLOW_ROUNDS.factor * this.#workMs) - ROUND_MS;
+    this.#workMs = 0;
     this.#timers.after(ROUND_MS, async () => {
       const { replication, clock } = this.#options;
+      if (extraMs > 0) {
+        await this.#pauses.watch(new Promise<void>((done) => this.#timers.after(extraMs, done)));
+      }
       if (replication.synced || clock.nowMs() - this.#startMs >= START_MS) await this.#round();
       this.#scheduleRound();
     });
@@ -315,6 +328,7 @@ export class Notifier {
     if (this.#pauses.mustRest()) return this.#channels.forEach((channel) => channel.catchUp());
     this.#reviewMatches(sends ? observed : undefined);
     const isCurrent = this.#options.replication.synced || this.#options.members.isAlone();
+    const startMs = this.#host.clock.nowMs();
     for (const own of this.#settings.receivers ?? []) {
       const [channel, rank] = [this.#channels.get(own.name)!, ranks.get(own.name)];
       const receiver = this.#agree(own, rank, observed);
@@ -323,6 +337,7 @@ export class Notifier {
       const observation = observed && this.#select(observed, receiver);
       channel.round({ observation, rank, waitMs: this.#settings.notifyWaitMs, isCurrent });
     }
+    this.#workMs = this.#host.clock.nowMs() - startMs;
     if (beats) void this.#beat(observed);
   }
 

@@ -82,13 +82,13 @@ interface Division {
 
 /** The divisions of the records of one alert. */
 interface Divided {
-  readonly logged: LoggedAlert | undefined;
+  readonly alert: Alert | undefined;
   readonly divisions: readonly Division[];
   readonly unrecorded: readonly Incident[];
 }
 
 /** A cache by object identity. An alert and its records remain the same objects until they change. */
-const DIVIDED = new WeakMap<Alert, Divided>();
+const DIVIDED = new WeakMap<LoggedAlert | Alert, Divided>();
 
 /** Compares each alert, in the order of the keys. */
 export function compareAlerts(
@@ -109,7 +109,12 @@ export function compareAlerts(
         { subject, record: narrowRecord(version.value, absent), ...age },
         observation,
       );
-      return [...present, ...gone].map((group) => ({ ...group, ...age }));
+      // Object spread is several times slower, and each round runs this for each incident.
+      const groups = present.map(({ record, state, incidents, severity }): IncidentGroup => (
+        { record, state, incidents, severity, ageMs, isSettled: age.isSettled }
+      ));
+      for (const group of gone) groups.push({ ...group, ...age });
+      return groups;
     });
     return { key, subject, alert, message, messageVersions, groups, unrecorded };
   });
@@ -128,8 +133,10 @@ export function countMembers({ members, count = 1 }: IncidentRecord): number {
 }
 
 function divide(alert: Alert | undefined, logged: LoggedAlert | undefined): Divided {
-  const known = alert && DIVIDED.get(alert);
-  if (known !== undefined && known.logged === logged) return known;
+  // All receivers share an alert, but each has its own records.
+  const cacheKey = logged ?? alert!;
+  const known = DIVIDED.get(cacheKey);
+  if (known !== undefined && known.alert === alert) return known;
   const records = logged?.incidents.map(({ value }) => value) ?? [];
   const parts = records.map(() => (
     { critical: [] as Incident[], warning: [] as Incident[], held: [] as Incident[] }
@@ -155,8 +162,8 @@ function divide(alert: Alert | undefined, logged: LoggedAlert | undefined): Divi
     const isPresent = new Set(present.flatMap(({ record }) => listIds(record)));
     return { present, absent: ids.filter((id) => !isPresent.has(id)) };
   });
-  const divided = { logged, divisions, unrecorded: unrecorded ?? [] };
-  if (alert) DIVIDED.set(alert, divided);
+  const divided = { alert, divisions, unrecorded: unrecorded ?? [] };
+  DIVIDED.set(cacheKey, divided);
   return divided;
 }
 

@@ -9,11 +9,13 @@ import { rankDelivery } from "./deliveries.ts";
 import {
   type AlertRecords,
   type IncidentRecord,
+  lacksMembers,
   listIds,
   type MessageRecord,
   narrowRecord,
   type NotificationLog,
   type RecordVersion,
+  versionId,
 } from "./notification_log.ts";
 
 /** What a log says of one alert. */
@@ -35,6 +37,24 @@ const READ = new WeakMap<AlertRecords, LoggedAlert>();
 /** The alerts of a log, by their keys. */
 export function readLog({ alerts }: NotificationLog): Map<string, LoggedAlert> {
   return new Map(Array.from(alerts, ([key, records]) => [key, readAlert(records)]));
+}
+
+/**
+ * The log without the unsent incident versions that have lost to concurrent ones. Senders that record the same
+ * incidents before they exchange their logs would otherwise keep one version each until the incidents end.
+ */
+export function dropShadowed(log: NotificationLog): NotificationLog {
+  const alerts = new Map(log.alerts);
+  for (const [key, records] of alerts) {
+    const { incidents: winners } = readAlert(records);
+    if (winners.length === records.incidents.length) continue;
+    const ids = new Set(winners.map(versionId));
+    const incidents = records.incidents.filter((each) =>
+      each.value.delivery !== "waiting" || lacksMembers(each) || ids.has(versionId(each))
+    );
+    if (incidents.length < records.incidents.length) alerts.set(key, { ...records, incidents });
+  }
+  return { ...log, alerts };
 }
 
 /** The number of notifications that the receiver has accepted. */

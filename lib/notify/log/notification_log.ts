@@ -262,9 +262,8 @@ export function mergeLogs(one: NotificationLog, other: NotificationLog): Notific
     isTold = (_by: NotificationLog, _own: NotificationLog, _version: Version) => false,
   ) => {
     const shared = new Map(others.map((each) => [versionId(each), each]));
-    // An older sender passes a version on without its members.
     const fuller = (each: Version) =>
-      (each.value as IncidentRecord).node === "" && !(each.value as IncidentRecord).members &&
+      lacksMembers(each) &&
         shared.get(versionId(each)) || each;
     return [
       ...ones.filter((each) =>
@@ -275,6 +274,11 @@ export function mergeLogs(one: NotificationLog, other: NotificationLog): Notific
   };
   for (const [key, { subject }] of new Map([...other.alerts, ...one.alerts])) {
     const [ones, others] = [one.alerts.get(key), other.alerts.get(key)];
+    // Later steps cache by object identity.
+    if (ones && hasSameVersions(ones, others) && !ones.incidents.some(lacksMembers)) {
+      setRecords(alerts, key, ones);
+      continue;
+    }
     setRecords(alerts, key, {
       subject,
       messages: merge(ones?.messages, others?.messages),
@@ -292,11 +296,38 @@ export function mergeLogs(one: NotificationLog, other: NotificationLog): Notific
   return { seen: withoutOldWriters(seen, alerts), alerts, ...addEnds(one, [...other.ends ?? []]) };
 }
 
+/** Whether an older sender has passed a version on, and so has lost its members. */
+export function lacksMembers({ value }: RecordVersion<unknown>): boolean {
+  return (value as IncidentRecord).node === "" && !(value as IncidentRecord).members;
+}
+
 /** Whether two copies have the same versions. */
 export function hasSameRecords(one: NotificationLog, other: NotificationLog): boolean {
-  const [ones, others] = [listVersions(one.alerts), listVersions(other.alerts)];
-  const ids = new Set(ones.map(versionId));
-  return ones.length === others.length && others.every((each) => ids.has(versionId(each)));
+  return one.alerts.size === other.alerts.size &&
+    one.alerts.entries().every(([key, records]) => hasSameVersions(records, other.alerts.get(key)));
+}
+
+function hasSameVersions(one: AlertRecords, other: AlertRecords | undefined): boolean {
+  type Versions = readonly RecordVersion<unknown>[];
+  const areSame = (ones: Versions, others: Versions) =>
+    ones.length === others.length &&
+    ones.every(({ writer, counter }) =>
+      others.some((it) => it.counter === counter && it.writer === writer)
+    );
+  return one === other || other !== undefined &&
+      areSame(one.messages, other.messages) && areSame(one.incidents, other.incidents);
+}
+
+/** For each of two copies, the ids of its versions in the alerts that they do not share as objects. */
+export function listDifferingIds(
+  one: NotificationLog,
+  other: NotificationLog,
+): [Set<string>, Set<string>] {
+  const listOwn = (own: NotificationLog, { alerts }: NotificationLog) => {
+    const differing = own.alerts.entries().filter(([key, records]) => records !== alerts.get(key));
+    return new Set(listVersions(new Map(differing)).map(versionId));
+  };
+  return [listOwn(one, other), listOwn(other, one)];
 }
 
 /** Identifies a version among all copies. */

@@ -6,7 +6,7 @@
  *   last writer's copy, so a node publishes again if its records are missing there.
  * @module
  */
-import { encodeMessage, row, tryDecode } from "../../base/msgpack_codec.ts";
+import { boolean, encodeMessage, optional, row, tryDecode } from "../../base/msgpack_codec.ts";
 import { ENTRY_NAME } from "../../cluster/replication/entry.ts";
 import type { ReplicatedMap } from "../../cluster/replication/replicated_map.ts";
 import type { Method, PeerCalls } from "../../cluster/transport/peer_calls.ts";
@@ -19,7 +19,7 @@ import {
   editLog,
   EMPTY_LOG,
   hasSameRecords,
-  listVersions,
+  listDifferingIds,
   type LogEdit,
   mergeLogs,
   newWriter,
@@ -27,9 +27,20 @@ import {
   type RecordVersion,
   versionId,
 } from "./notification_log.ts";
+import { BoundedMap } from "../../base/bounded_map.ts";
+import { expandDelta, LOG_DELTA, type LogDelta, makeDelta } from "./log_delta.ts";
+import { dropShadowed } from "./logged_alerts.ts";
 
 /** A notification waits this long for the disk and for the other senders. */
 const RECORD_TIMEOUT_MS = 2_000;
+/** How long a notification waits for a slow sender, and how long that exchange may go on. */
+const SLOW = { waitMs: 4_000, timeoutMs: 10_000 };
+/** A slow node stores a large log only this often. If all senders crash meanwhile, they repeat notifications. */
+const SLOW_STORE_MS = 60_000;
+/** A log with fewer alerts is cheap to send and to store whole. */
+const LARGE_ALERTS = 100;
+/** If the other copy keeps changing, the whole log is sent after this many deltas. */
+const DELTA_ATTEMPTS = 3;
 
 /** The caller's copy of a log. */
 export interface LogMessage {
@@ -40,17 +51,38 @@ export interface LogMessage {
 /** Merges the caller's copy into that of another sender, and answers with the result. */
 export const EXCHANGE_LOG: Method<LogMessage, NotificationLog> = {
   name: "notify.log",
+  hasPriority: true,
+  runsLate: true,
   request: row<LogMessage>({ receiver: ENTRY_NAME, log: NOTIFICATION_LOG }),
   response: NOTIFICATION_LOG,
 };
 
+/** `EXCHANGE_LOG` by deltas. If the other sender cannot expand the caller's delta, it only answers. */
+export const EXCHANGE_DELTA: Method<
+  { readonly receiver: string; readonly delta: LogDelta },
+  DeltaAnswer | undefined
+> = {
+  name: "notify.delta",
+  hasPriority: true,
+  runsLate: true,
+  request: row({ receiver: ENTRY_NAME, delta: LOG_DELTA }),
+  response: optional(row<DeltaAnswer>({ isMerged: boolean, delta: LOG_DELTA })),
+};
+
+/** The other sender's copy. */
+export interface DeltaAnswer {
+  readonly isMerged: boolean;
+  readonly delta: LogDelta;
+}
+
 /** What a log needs of its node. */
 export interface LogHost extends Runtime {
+  readonly self: string;
   /** The stored copies, by the names of receivers. */
   readonly stored: Records;
   /** The published copies, by the names of receivers. */
   readonly published: Pick<ReplicatedMap, "get" | "write">;
-  readonly calls: Pick<PeerCalls, "call">;
+  readonly calls: Pick<PeerCalls, "call" | "isSlow">;
   /** The other senders of a receiver that are up; `withLost` adds those that seem to be down. */
   readonly otherSenders: (
     receiver: string,
@@ -66,9 +98,13 @@ export class SharedLog implements VersionAges {
   /** The id of this session, from its first edit on. */
   #writer: number | undefined;
   /** By the id of each version: since when this session has it. */
-  #arrivals = new Map<string, { readonly atMs: number; readonly isInherited: boolean }>();
+  readonly #arrivals = new Map<string, { readonly atMs: number; readonly isInherited: boolean }>();
   /** The copy in the replicated map, and the hash of its entry. */
   #published: { readonly hash?: string; readonly log: NotificationLog } = { log: EMPTY_LOG };
+  /** By other sender: the checksums that its copy had last. */
+  readonly #checksums = new BoundedMap<string, readonly number[]>({ max: 8 });
+  readonly #slowExchanges = new Map<string, Promise<void>>();
+  #cancelWrite: (() => void) | undefined;
   #isPublished = true;
   #isExchanged = true;
   #storing: Promise<unknown> = Promise.resolve();
@@ -120,13 +156,23 @@ export class SharedLog implements VersionAges {
 
   /** Merges another node's copy, and starts to store the result. */
   merge(other: NotificationLog): void {
-    const merged = mergeLogs(this.#log, other);
+    const whole = mergeLogs(this.#log, other);
+    const merged = isLarge(whole) ? dropShadowed(whole) : whole;
     const isSame = hasSameRecords(merged, this.#log);
     if (isSame && merged.seen.entries().every(([id, last]) => this.#log.seen.get(id) === last)) {
       return;
     }
     this.#replace(merged, this.#log.seen.size === 0);
     this.#store();
+  }
+
+  /** Answers `EXCHANGE_DELTA`. */
+  mergeDelta(delta: LogDelta, from: string): DeltaAnswer {
+    const other = expandDelta(delta, this.#log);
+    if (other !== undefined) this.merge(other);
+    const own = makeDelta(this.#log, delta.checksums);
+    this.#checksums.set(from, own.checksums);
+    return { isMerged: other !== undefined, delta: own };
   }
 
   /** Merges the copy in the replicated map if that has changed. */
@@ -141,12 +187,12 @@ export class SharedLog implements VersionAges {
   /** Waits until the disk and the other senders have this copy, and merges theirs. Never rejects. */
   async exchange(which: { readonly withLost?: boolean } = {}): Promise<void> {
     const { calls, otherSenders, timers } = this.#host;
-    const request = { receiver: this.#receiver, log: this.#log };
     this.#isExchanged = true;
-    const exchanges = otherSenders(this.#receiver, which).map(async (sender) => {
-      const asked = await calls.call(sender, EXCHANGE_LOG, request, RECORD_TIMEOUT_MS);
-      if (asked.ok) this.merge(asked.response);
-    });
+    const exchanges = otherSenders(this.#receiver, which).map((sender) =>
+      isLarge(this.#log) && calls.isSlow(sender)
+        ? within(this.#exchangeSlowly(sender), SLOW.waitMs, timers)
+        : this.#exchangeWith(sender, RECORD_TIMEOUT_MS)
+    );
     await Promise.all([within(this.#storing, RECORD_TIMEOUT_MS, timers), ...exchanges]);
   }
 
@@ -157,17 +203,71 @@ export class SharedLog implements VersionAges {
     this.readPublished();
   }
 
+  /** A slow sender gets one large exchange at a time, and enough time to finish it. */
+  #exchangeSlowly(sender: string): Promise<void> {
+    if (this.#slowExchanges.has(sender)) this.#isExchanged = false;
+    const exchange = this.#slowExchanges.get(sender) ??
+      this.#exchangeWith(sender, SLOW.timeoutMs).finally(() => this.#slowExchanges.delete(sender));
+    this.#slowExchanges.set(sender, exchange);
+    return exchange;
+  }
+
+  async #exchangeWith(sender: string, timeoutMs: number): Promise<void> {
+    if (isLarge(this.#log) && await this.#exchangeDeltas(sender, timeoutMs)) return;
+    const request = { receiver: this.#receiver, log: this.#log };
+    const asked = await this.#host.calls.call(sender, EXCHANGE_LOG, request, timeoutMs);
+    if (asked.ok) this.merge(asked.response);
+  }
+
+  /** Resolves with false if the sender needs the whole log. */
+  async #exchangeDeltas(sender: string, timeoutMs: number): Promise<boolean> {
+    for (let attempt = 0; attempt < DELTA_ATTEMPTS; attempt++) {
+      const log = this.#log;
+      const request = {
+        receiver: this.#receiver,
+        delta: makeDelta(log, this.#checksums.get(sender) ?? []),
+      };
+      // A call that times out has probably arrived. If not, the answer to the next one shows that.
+      this.#checksums.set(sender, request.delta.checksums);
+      const asked = await this.#host.calls.call(sender, EXCHANGE_DELTA, request, timeoutMs);
+      if (!asked.ok) return asked.failure === "unanswered";
+      if (asked.response === undefined) return true;
+      const { isMerged, delta } = asked.response;
+      const other = expandDelta(delta, log);
+      if (other === undefined) return false;
+      this.#checksums.set(sender, delta.checksums);
+      this.merge(other);
+      if (isMerged) return true;
+    }
+    return false;
+  }
+
   #replace(log: NotificationLog, isInherited: boolean): void {
     const arrival = { atMs: this.#host.clock.nowMs(), isInherited };
-    const ids = listVersions(log.alerts).map(versionId);
-    this.#arrivals = new Map(ids.map((id) => [id, this.#arrivals.get(id) ?? arrival]));
+    const [before, after] = listDifferingIds(this.#log, log);
+    for (const id of before.difference(after)) this.#arrivals.delete(id);
+    for (const id of after.difference(before)) this.#arrivals.set(id, arrival);
     this.#log = log;
     this.#isPublished = hasSameRecords(log, this.#published.log);
   }
 
   /** If the disk refuses the copy, this session and the other senders still have it. */
   #store(): void {
+    const { calls, otherSenders, self, timers } = this.#host;
+    const mayWait = isLarge(this.#log) && calls.isSlow(self) &&
+      otherSenders(this.#receiver, {}).length > 0;
+    if (mayWait) this.#cancelWrite ??= timers.after(SLOW_STORE_MS, () => this.#write());
+    else this.#write();
+  }
+
+  #write(): void {
+    this.#cancelWrite?.();
+    this.#cancelWrite = undefined;
     const bytes = encodeMessage(NOTIFICATION_LOG, this.#log);
     this.#storing = this.#host.stored.put(this.#receiver, bytes);
   }
+}
+
+function isLarge({ alerts }: NotificationLog): boolean {
+  return alerts.size >= LARGE_ALERTS;
 }

@@ -41,10 +41,11 @@ import type { ChannelHost, ChannelRound } from "./channel.ts";
 import { ReceiverHealth } from "./receiver_health.ts";
 import { Refusals } from "./refusals.ts";
 import { SENDERS_MAX } from "./senders.ts";
-import { SharedLog } from "../log/shared_log.ts";
+import { type DeltaAnswer, SharedLog } from "../log/shared_log.ts";
 import { Stopwatches } from "./stopwatches.ts";
 import { type FailedTransmission, Transmitter } from "./transmitter.ts";
 import { RENEW_MS } from "./turns.ts";
+import type { LogDelta } from "../log/log_delta.ts";
 
 /**
  * How much longer each rank waits than the previous rank. A sender whose attempt takes longer keeps its turn.
@@ -145,6 +146,11 @@ export class Dispatcher {
   exchangeLog(other: NotificationLog): NotificationLog {
     this.#log.merge(other);
     return this.#log.log;
+  }
+
+  /** As `exchangeLog`, by deltas. */
+  exchangeDelta(delta: LogDelta, from: string): DeltaAnswer {
+    return this.#log.mergeDelta(delta, from);
   }
 
   /** Starts to ask the other senders what they have done, if this node has been one. */
@@ -468,8 +474,10 @@ export class Dispatcher {
 
   /** Publishes the log if the replicated map has lacked some of it for `delayMs`. Never rejects. */
   async #publish(delayMs: number): Promise<void> {
-    const { clock, log } = this.#host;
+    const { calls, clock, log, self } = this.#host;
     if (this.#log.isPublished) return void (this.#publishAtMs = undefined);
+    // Each node would decode and store the whole log. The other senders have it already.
+    if (calls.isSlow(self)) delayMs = OUTAGE_PUBLISH_MS;
     this.#publishAtMs = Math.min(this.#publishAtMs ?? Infinity, clock.nowMs() + delayMs);
     if (clock.nowMs() < Math.max(this.#publishAtMs, this.#publishRetryAtMs)) return;
     try {

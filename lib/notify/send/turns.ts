@@ -29,6 +29,7 @@ const MESSAGE = row<TurnMessage>({ receiver: ENTRY_NAME, holds: boolean, ledger:
 /** Takes, renews or returns a turn. */
 export const TURN: Method<TurnMessage, TurnMessage> = {
   name: "notify.turn",
+  hasPriority: true,
   request: MESSAGE,
   response: MESSAGE,
 };

@@ -17,6 +17,7 @@ import { TURN } from "../../../lib/notify/send/turns.ts";
 import { encode } from "@std/msgpack";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";
 import { type Subject, subject } from "../subject.ts";
+import { expandDelta, LOG_DELTA, makeDelta } from "../../../lib/notify/log/log_delta.ts";
 
 const common = { form: "msgpack" as const, errors: [WireError], costly: MSGPACK_COSTLY };
 const TOLD = {
@@ -67,6 +68,13 @@ export const ALERT_DECODERS: readonly Subject[] = [
     samples: [encodeMessage(NOTIFICATION_LOG, LOG)],
     decode: decodeLog,
     again: (log) => decodeLog(encodeMessage(NOTIFICATION_LOG, log)),
+  }),
+  subject({
+    ...common,
+    name: "deltas of logs",
+    samples: [encodeMessage(LOG_DELTA, makeDelta(LOG, []))],
+    decode: (bytes) =>
+      expandDelta(decodeMessage(bytes, { codec: LOG_DELTA, what: "a delta" }), LOG),
   }),
   subject({
     ...common,
