@@ -11,6 +11,7 @@ import { commandOf } from "../support/programs.ts";
 import { emptyEvidence, type Evidence, type Span } from "./judge/evidence.ts";
 import { Member } from "./member.ts";
 import { NameServer } from "./name_server.ts";
+import { CpuQuotas } from "./cpu_quota.ts";
 
 /** The size of the cluster. */
 export const MEMBERS = 5;
@@ -32,6 +33,8 @@ export class Lab {
   /** The host of this process. */
   readonly outside: NetworkHost;
   readonly names: NameServer;
+  /** Only with `--quota`. */
+  readonly quota: { readonly percent: number; readonly groups: CpuQuotas } | undefined;
   /** The members that are not forgotten, the oldest first. */
   readonly members: Member[] = [];
   /** Each gives settings for the configuration file of a member. Lists add up. */
@@ -40,7 +43,8 @@ export class Lab {
   readonly provisions: ((member: Member) => void)[] = [];
 
   /** Takes what `create` has made. */
-  constructor(folder: string, network: TestNetwork) {
+  constructor(folder: string, network: TestNetwork, quotaPercent?: number) {
+    if (quotaPercent) this.quota = { percent: quotaPercent, groups: new CpuQuotas(folder) };
     this.#folder = folder;
     this.network = network;
     this.#freeHosts = network.hosts.slice(0, ADDRESSES);
@@ -49,7 +53,7 @@ export class Lab {
   }
 
   /** Makes the network, and moves the interface of its last host to this process. */
-  static async create(folder: string): Promise<Lab> {
+  static async create(folder: string, quotaPercent?: number): Promise<Lab> {
     const network = await TestNetwork.create(ADDRESSES + 1);
     const { namespace, address } = network.host(ADDRESSES);
     const input = `ip -n ${namespace} link set eth0 netns ${Deno.pid}
@@ -58,7 +62,7 @@ export class Lab {
       ip route add default via ${address.replace(/2$/, "1")}`;
     await mustRun({ program: "sh", args: ["-eu"] }, { input });
     for (const name of ["logs", "host", "state"]) Deno.mkdirSync(join(folder, name));
-    return new Lab(folder, network);
+    return new Lab(folder, network, quotaPercent);
   }
 
   /** A path in the folder of the drill. Under `host` and `state`, each member sees its own files. */
@@ -133,6 +137,21 @@ export class Lab {
     const span: Span = { fromMs: Date.now() };
     this.evidence.refusals.push(span);
     return () => void (span.untilMs = Date.now());
+  }
+
+  /** Applies the CPU quota, if the drill has one, to each member until the returned function is called. */
+  throttle(members: readonly Member[]): () => void {
+    if (this.quota === undefined) return () => {};
+    const { percent, groups } = this.quota;
+    const names = members.map(({ name }) => name);
+    this.note(`limited to ${percent} % of a core: ${names.join(", ")}`);
+    const ends = members.map((member) => member.outage("cut", { isStarved: true }));
+    for (const name of names) groups.set(name, percent);
+    return () => {
+      this.note("the CPU quota ends");
+      for (const name of names) groups.set(name, undefined);
+      for (const end of ends) end();
+    };
   }
 
   /** Waits until each member sees all others. */

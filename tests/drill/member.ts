@@ -97,6 +97,7 @@ export class Member {
     const process = new TestProcess(
       this.#on({ ...rest, program: "setsid", args: [program, ...args] }),
     );
+    this.#lab.quota?.groups.add(this.name, process.pid);
     this.#daemon = { process, session };
     this.#lab.evidence.sessions.push(session);
     process.stderr.follow((line) => {
@@ -153,8 +154,8 @@ export class Member {
   }
 
   /** Starts `gcheck` on this host, and does not wait for it. */
-  startClient(args: readonly string[]): TestProcess {
-    return new TestProcess(this.#on(commandOf("gcheck", ["-timeout=3m", ...args])));
+  startClient(args: readonly string[], timeout = "3m"): TestProcess {
+    return new TestProcess(this.#on(commandOf("gcheck", [`-timeout=${timeout}`, ...args])));
   }
 
   /** Records that a check fails from now on. */

@@ -1,5 +1,5 @@
 /**
- * One drill, inside the namespaces of `main.ts`: `trial.ts SEED MINUTES FOLDER`.
+ * One drill, inside the namespaces of `main.ts`.
  *
  * After a start without faults, each round lets the features disturb the fleet, injects a few faults,
  * lifts them, and waits for a calm. The last round mends all. The first violation ends the drill.
@@ -13,7 +13,8 @@ import type { Feature } from "./feature.ts";
 import { FEATURES } from "./features/registry.ts";
 import { unsettled } from "./judge/calm.ts";
 import { judge, type Verdict } from "./judge/judge.ts";
-import { Lab, MEMBERS } from "./lab.ts";
+import { type Lab, MEMBERS } from "./lab.ts";
+import { enterLab } from "./enter.ts";
 
 const FAULTS_A_ROUND = 4;
 /** Long enough for a member to be declared failed, and for an attempt to send to time out. */
@@ -22,16 +23,12 @@ const HOLD_MS = 15_000;
 const ROUND_MS = 40_000;
 /** A calm ends as soon as all is as expected, so this costs time only if the drill fails. */
 const PATIENCE_MS = 360_000;
+/** With `--quota`, the number of members that it limits in each round. */
+const THROTTLED = 3;
 const SHOWN_OF_A_RULE = 6;
 const REPAIRS_SHOWN = 12;
 
-const [seed, minutes, folder] = Deno.args as [string, string, string];
-if (Deno.networkInterfaces().length > 0) {
-  throw new Error('this program changes the network of its namespace: run "deno task drill"');
-}
-// If `main.ts` was killed, nothing else removes the folder.
-void Deno.stdin.readable.pipeTo(new WritableStream())
-  .then(() => Deno.removeSync(folder, { recursive: true })).finally(() => Deno.exit(2));
+const { lab, seed, minutes } = await enterLab();
 
 /** Each part of each round draws its own numbers, so that their order in time changes nothing. */
 function randomOf(...path: readonly unknown[]): SeededRandom {
@@ -78,7 +75,7 @@ async function showRepairs(lab: Lab): Promise<void> {
   const open = lab.evidence.failures.filter((it) => it.repairable && it.untilMs === undefined);
   const rows = status.split("\n").filter((row) => open.some((it) => row.includes(`${it.check} `)));
   for (const row of rows.slice(0, REPAIRS_SHOWN)) {
-    lab.note(row.replaceAll(`${folder}/`, "").replaceAll(/ +/g, " "));
+    lab.note(row.replaceAll(`${lab.path()}/`, "").replaceAll(/ +/g, " "));
   }
 }
 
@@ -109,7 +106,7 @@ async function run(lab: Lab): Promise<string[]> {
   let lasting: Lift[] = [];
   const plan = rounds();
   for (let round = 1; lacks.length + judge(lab.evidence).violations.length === 0; round++) {
-    const isLast = round > Math.ceil(Number(minutes) * 60_000 / ROUND_MS);
+    const isLast = round > Math.ceil(minutes * 60_000 / ROUND_MS);
     lab.note(isLast ? "last round: all is mended" : `round ${round}`);
     for (const [index, feature] of features.entries()) {
       const random = randomOf(round, FEATURES[index]!.name);
@@ -117,7 +114,10 @@ async function run(lab: Lab): Promise<string[]> {
     }
     for (const lift of lasting) await lift();
     if (isLast) return await calm(lab, features);
-    lasting = await inject(lab, plan.next().value, round);
+    const liftQuota = lab.throttle(sample(lab.members, THROTTLED, randomOf(round, "quota")));
+    const faults = inject(lab, plan.next().value, round);
+    // Some faults end only when a daemon has started, which takes minutes under a quota.
+    [lasting] = await Promise.all([faults, sleep(HOLD_MS).then(liftQuota)]);
     lacks = await calm(lab, features);
   }
   return lacks;
@@ -147,11 +147,9 @@ function report(lab: Lab, { violations, allowed }: Verdict, lacks: readonly stri
   );
 }
 
-const lab = await Lab.create(folder);
-lab.note(`seed ${seed}, ${await lab.version()}`);
 const lacks = await Promise.race([run(lab), lab.crashed.then(() => [])])
   .catch((error) => [`the drill cannot go on: ${error instanceof Error ? error.stack : error}`]);
 const verdict = judge(lab.evidence);
 report(lab, verdict, lacks);
-Deno.writeTextFileSync(`${folder}/logs/evidence.json`, JSON.stringify(lab.evidence));
+Deno.writeTextFileSync(lab.path("logs", "evidence.json"), JSON.stringify(lab.evidence));
 Deno.exit(verdict.violations.length + lacks.length === 0 ? 0 : 1);
