@@ -122,6 +122,7 @@ export function startFleet([self, ...others], schedule, time, onCall = () => {})
     unjoinedPeers: () => [],
     schedules: { list: () => [schedule], applies: () => true, overdueAfterMs: () => Infinity },
     calls: {
+      isSlow: () => false,
       serve: ({ name }, handler) => handlers.set(name, handler),
       supports: () => true,
       call: async (to, method, request) => {
@@ -159,6 +160,7 @@ function startSender(fleet, time) {
     published,
     ledgers: map(),
     otherSenders: () => [],
+    calls: { isSlow: () => false },
     turns: { take: () => true, leave: () => {} },
     client: { deliver: (_, notification) => Promise.resolve(void told.push(notification)) },
     onChange: () => {},

@@ -119,6 +119,7 @@ export class StandIn {
       size: () => plan.size,
       detour: { send: () => Promise.resolve(false) },
       calls: {
+        isSlow: () => false,
         ...calls,
         call: async (...request) => {
           const result = await calls.call(...request);
