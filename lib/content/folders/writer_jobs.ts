@@ -6,7 +6,7 @@
 import { HostError, ignoreHostError } from "../../base/errors.ts";
 import type { FolderReader, WriterSystem } from "../../runtime/folders.ts";
 import type { Host } from "../../runtime/host.ts";
-import { KeyedLimiter } from "../../deno/host/keyed_limiter.ts";
+import { KeyedLimiter } from "../../runtime/keyed_limiter.ts";
 import type { Random } from "../../runtime/runtime.ts";
 import type { WriterAnswer } from "../../runtime/writer.ts";
 import type { WriterOrder } from "../../writer/operations.ts";

@@ -7,7 +7,7 @@ import { open } from "node:fs/promises";
 import { HostError } from "../../base/errors.ts";
 import type { OpenCall, OpenFile } from "../../runtime/host.ts";
 import { killQuietly, missingProgram, spawnHelper } from "./helper.ts";
-import { KeyedLimiter } from "./keyed_limiter.ts";
+import { KeyedLimiter } from "../../runtime/keyed_limiter.ts";
 import { freeBytes } from "../../base/free_bytes.ts";
 
 /** Maximum number of processes that read files, including those that could not be killed. */

@@ -11,7 +11,7 @@ import { BoundedMap } from "../../base/bounded_map.ts";
 import { HostError, TransientError } from "../../base/errors.ts";
 import type { HostCall } from "../../runtime/host.ts";
 import type { Timers } from "../../runtime/runtime.ts";
-import { KeyedLimiter } from "./keyed_limiter.ts";
+import { KeyedLimiter } from "../../runtime/keyed_limiter.ts";
 
 /** The number of threads that calls may occupy. */
 const THREADS = { active: 8, total: 8 };

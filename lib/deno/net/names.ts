@@ -5,7 +5,7 @@
  */
 import { isIP } from "node:net";
 import { AddressError, HostError } from "../../base/errors.ts";
-import { KeyedLimiter } from "../host/keyed_limiter.ts";
+import { KeyedLimiter } from "../../runtime/keyed_limiter.ts";
 import { DenoNetwork } from "./network.ts";
 
 /** Lookups at once. */

@@ -8,7 +8,7 @@ import process from "node:process";
 import { formatAddress } from "../../base/address.ts";
 import { AddressError, StreamError } from "../../base/errors.ts";
 import { DATAGRAM_MAX_BYTES, LISTEN_BACKLOG } from "../../base/limits.ts";
-import { KeyedLimiter } from "../host/keyed_limiter.ts";
+import { KeyedLimiter } from "../../runtime/keyed_limiter.ts";
 import { defaultInterfaces4, defaultInterfaces6, ROUTE_FILES } from "./routes.ts";
 import { readThroughShellSync } from "../host/helper.ts";
 import type {

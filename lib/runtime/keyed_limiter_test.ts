@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { settle } from "../../../tests/support/fakes/virtual_time.ts";
+import { settle } from "../../tests/support/fakes/virtual_time.ts";
 import { type AcquireOptions, KeyedLimiter } from "./keyed_limiter.ts";
 
 const NEVER = new AbortController().signal;
