@@ -72,7 +72,8 @@ export function programsBeside(
   };
 }
 
-function missingExecutables(): Promise<string | undefined> {
+/** What a comparison with a release lacks. */
+export function missingExecutables(): Promise<string | undefined> {
   const isCompiled = Deno.env.get("GOSSIPCHECKD") && Deno.env.get("GCHECK");
   return Promise.resolve(isCompiled ? undefined : "executables in GOSSIPCHECKD and GCHECK");
 }
