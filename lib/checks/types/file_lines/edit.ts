@@ -9,6 +9,7 @@ import {
   findIniKey,
   HEADER,
   type IniLayout,
+  LOOSE_HEADER,
   measureIndent,
   readIniLayout,
 } from "./ini.ts";
@@ -193,6 +194,9 @@ class Editor {
         }
       } else if (!isCorrect) this.ambiguity ??= describeAmbiguous(entry.ambiguous);
     }
+    for (const old of rule.section === undefined ? [] : changes.keys()) {
+      this.#requireSureSection(this.#lines.indexOf(old), rule);
+    }
     if (first !== undefined && first.text !== line) this.#requireWholeValue(first, line!, layout);
     this.#lines = this.#lines.flatMap((old) => {
       const change = changes.get(old);
@@ -226,6 +230,15 @@ class Editor {
       this.ambiguity ??= describeRepeated(headers.get(withKey[1]![0]!)!);
     }
     return withKey[0] ?? sections[0] ?? [];
+  }
+
+  /** Refuses to edit below a line that some programs read as the header of another section. */
+  #requireSureSection(at: number, { section }: LineRule): void {
+    if (section === undefined) return;
+    const above = this.#lines.slice(0, at)
+      .findLast(({ text }) => HEADER.test(text) || LOOSE_HEADER.test(text));
+    if (above === undefined || HEADER.test(above.text)) return;
+    this.ambiguity ??= `${nameLine(above)} could begin another section`;
   }
 
   /** Refuses to write a key at the position of a line in the middle of a value. */
@@ -304,7 +317,13 @@ class Editor {
     const gap = this.#lines.at(-1)?.text.trim() ? [""] : [];
     const header = at === undefined ? [...gap, `[${rule.section}]`] : [];
     const place = at === undefined ? this.#lines.length : this.#leaveBlocks(at, rule);
-    const next = this.#lines[place];
+    const [last, next] = [this.#lines[place - 1], this.#lines[place]];
+    if (at !== undefined) this.#requireSureSection(place, rule);
+    const isOpen = at !== undefined && rule.section !== undefined && last?.number !== undefined &&
+      last.text.endsWith("\\") && !BLANK_OR_COMMENT.test(last.text);
+    if (isOpen && measureIndent(texts[0]!) === 0 && findIniKey(texts[0]!)) {
+      this.ambiguity ??= `a new setting could continue the value in ${nameLine(last)}`;
+    }
     if (next) this.#requireWholeValue(next, texts.find(findIniKey) ?? "", this.#readLayout(rule));
     this.#splice(place, 0, [...header, ...texts].map((text) => this.#make(text)));
     for (const line of header.filter(Boolean)) this.changes.push({ line });

@@ -182,6 +182,9 @@ Deno.test("an ambiguous edit of a section is refused", async () => {
     ["k = 1\n  skip-dns\n", "line 3 could be a setting"],
     ["b =\n  k = 1\n", "line 3 could be a setting"],
     ["k = C:\\\nb = 1\n", "line 3 could be a setting"],
+    ["k = 1\n[b] // c\nk = 1\n", "line 3 could begin another section"],
+    ["[b] // c\n", "line 2 could begin another section"],
+    ["x = 1 \\\n", "could continue the value in line 2"],
     ["b = 1\n  9\n", "split the value that begins in line 2", { before: "9" }],
   ];
   for (const [text, reason, more] of rows) {

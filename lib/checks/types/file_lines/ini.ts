@@ -10,6 +10,8 @@
 /** Matches a section header. An indented line such as `[::1]` or `[1, 2]` continues a value instead. */
 export const HEADER: RegExp =
   /^(?:[ \t]+(?!\[[^\]]*(?:,|::)|\[ *[^[a-z_ ]))?\[(.+?)\][ \t]*(?:[#;].*)?$/i;
+/** Also matches a header with other text behind it, which configparser and Git accept. */
+export const LOOSE_HEADER: RegExp = /^\[[^\]]+\]/;
 /** Matches a line that sets nothing. */
 export const BLANK_OR_COMMENT: RegExp = /^[ \t]*(?:[#;]|$)/;
 const SETTING = /^[ \t]*([\w.-][\w. \t*:-]*)=(?!=)/;
