@@ -33,6 +33,7 @@ import { EndedElsewhere, Overtaken, readOpenDeployments } from "./session.ts";
 import { DeploymentCollision, DeployTransaction } from "./transaction.ts";
 import { agreeOnPlan } from "./approval.ts";
 import { recordOrigins } from "../schedules/origins.ts";
+import { explainSlowRequests } from "./slow_requests.ts";
 
 /** Two clients that have begun at once try again within this time. */
 const COLLISION_MS = 5_000;
@@ -45,7 +46,8 @@ const EXIT_STATUSES: Readonly<Record<DeployRecord["result"], number>> = {
 };
 
 /** Plans the command. Raises each usage error before anything is sent. */
-export async function planDeploy(context: CommandContext): Promise<PlannedChange> {
+export async function planDeploy(given: CommandContext): Promise<PlannedChange> {
+  const context = explainSlowRequests(given);
   const compared = await compareFile(context);
   if (compared === undefined) return planNothing(invalidChecks(context));
   return planCompared(context, compared);

@@ -24,9 +24,6 @@ import { hasNewDefinition } from "./planned_versions.ts";
 import { requireSharers, selectPart } from "./part_of_file.ts";
 import { listMistakes } from "../schedules/origins.ts";
 
-/** Half of the longest silence of `deploy`, since a comparison and a plan follow each other. */
-const EXPLAIN_MS = 5_000;
-
 /** A file, compared with the definitions of a cluster. */
 export interface FileComparison extends Pick<FleetChange, "secrets" | "signer" | "unlisted"> {
   /** In the order in which they are sent. */
@@ -60,7 +57,6 @@ export async function compareInput(
   context: CommandContext,
   { file, cluster, caller, silences }: DeployInput,
 ): Promise<FileComparison> {
-  using _wait = explainWait(context, "to compare the schedules and secrets");
   const { steps, secrets, signer, unlisted } = await compareFleet(context, file, cluster, {
     isDeployed: true,
   });
@@ -88,7 +84,6 @@ export async function previewFile(
   const checks = edits.flatMap(({ draft }) =>
     draft && (runsAtOnce(draft) || !context.settings.dryRun) ? draft.checks : []
   );
-  using _wait = explainWait(context, "to make the plan");
   await uploadContents(context, facts.access === "admin" ? checks : []);
   const previews = await previewSchedules(context, edits, facts);
   for (const { plan, draft, results } of previews) {
@@ -107,7 +102,6 @@ export async function previewAgain(
   { edits, facts }: FileComparison,
   { hasSecrets }: { readonly hasSecrets: boolean },
 ): Promise<SchedulePreview[]> {
-  using _wait = explainWait(context, "to plan again");
   const api = apiOf(context);
   const [members, schedules, silences] = await Promise.all([
     api.members(),
@@ -133,12 +127,4 @@ export function warnOfMistakes(
   { file, edits, facts }: FileComparison,
 ): void {
   for (const each of listMistakes(file, edits.map(({ plan }) => plan), facts)) warn(context, each);
-}
-
-/** Says what a deploy waits for, unless that ends soon. */
-function explainWait({ settings, timers, printError }: CommandContext, what: string): Disposable {
-  const cancel = timers.after(EXPLAIN_MS, () => {
-    if (!settings.dryRun) printError(`  waiting for the members ${what}\n`);
-  });
-  return { [Symbol.dispose]: cancel };
 }

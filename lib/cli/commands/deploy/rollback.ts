@@ -26,11 +26,13 @@ import { findKey, readVersion } from "./stored_versions.ts";
 import { planPreview } from "./plan.ts";
 import { printProgress } from "./deploy_output.ts";
 import { truncateUtf8 } from "../../../base/utf8.ts";
+import { explainSlowRequests } from "./slow_requests.ts";
 
 const SOURCE_BYTES = 200;
 
 /** Plans the command. Raises each usage error before anything is sent. */
-export async function planRollback(context: CommandContext): Promise<PlannedChange> {
+export async function planRollback(given: CommandContext): Promise<PlannedChange> {
+  const context = explainSlowRequests(given);
   const { argument: name, rollsBackTo: id } = context.settings;
   if (name === undefined && id === undefined && !context.interactive && !context.settings.dryRun) {
     throw refuse("without a terminal, rollback needs a SCHEDULE or -to ID");
