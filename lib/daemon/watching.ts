@@ -3,7 +3,7 @@
  * @module
  */
 import { formatPeer } from "../base/peers.ts";
-import { fillChecks } from "../checks/variables/node.ts";
+import { fillChecks, fillPlainFields } from "../checks/variables/node.ts";
 import { Deployments } from "../deployments/deployments.ts";
 import type { Check } from "../model/check.ts";
 import { Fleet } from "../fleet/fleet.ts";
@@ -101,6 +101,10 @@ export function startWatching(
     catalog,
     schedules,
     runner,
+    fillPlain: (checks) => {
+      const known = values();
+      return checks.map((check) => fillPlainFields(check, known));
+    },
     fill,
     isAccepted,
   });

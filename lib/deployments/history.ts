@@ -44,7 +44,7 @@ export function listEnds({ store, clock }: Host): DeploymentEnd[] {
     if (clock.wallMs() - atMs > REPAIR_NEWS_MS) return [];
     const [node] = steps.flatMap(({ stages }) => stages?.[0]?.nodes ?? []);
     const reason = `${source}${user ? ` by ${user}` : ""} ` +
-      (state === "committed" ? "is deployed" : `was rolled back: ${cause}`) +
+      (state === "committed" ? "is deployed" : `is being rolled back: ${cause}`) +
       ` (${[shortenId(id), comment].filter(Boolean).join(", ")})`;
     return node === undefined ? [] : { atMs, node, reason };
   });

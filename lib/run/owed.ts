@@ -28,6 +28,8 @@ interface ActionEntry {
   /** The common prefix of the keys of all entries about the same subject. */
   readonly prefix: string;
   readonly key: string;
+  /** Applies whatever the check wants. A rollback does not know that of a secret or a template. */
+  readonly anyKey: string;
   readonly reason: string;
 }
 
@@ -74,18 +76,20 @@ export class Owed {
 
   /** Whether the action of a check is owed. */
   has(check: Check): boolean {
-    return this.#entries.size > 0 && this.#entries.has(findActionEntry(check)?.key ?? "");
+    const entry = this.#entries.size > 0 && findActionEntry(check);
+    return !!entry &&
+      (this.#entries.has(entry.key) || !!followingAction(check) && this.#entries.has(entry.anyKey));
   }
 
   /** Records the action of a check as owed. Call this before every action. Rejects with `HostError`. */
-  async starting(check: Check): Promise<void> {
+  async starting(check: Check, by: "key" | "anyKey" = "key"): Promise<void> {
     const entry = followingAction(check) && findActionEntry(check);
     if (!entry) return;
-    const error = await this.#records?.put(entry.key, Uint8Array.of(1));
+    const error = await this.#records?.put(entry[by], Uint8Array.of(1));
     if (error !== undefined) {
       throw new HostError(`not started: this node could not record the start: ${error.message}`);
     }
-    this.#entries.set(entry.key, "");
+    this.#entries.set(entry[by], "");
   }
 
   /**
@@ -130,5 +134,10 @@ function findActionEntry(check: Check): ActionEntry | undefined {
   const { wanted, done, isPartial } = owed;
   const prefix = `${sha256Of(isPartial ? `${subject} ${check.name}` : subject)} `;
   const reason = `${subject} ${done}, but the action after that has not succeeded`;
-  return { prefix, key: prefix + sha256Of(wanted), reason };
+  return {
+    prefix,
+    key: prefix + sha256Of(wanted),
+    anyKey: prefix + sha256Of(`check ${check.name}`),
+    reason,
+  };
 }

@@ -94,6 +94,18 @@ export function fillChecks(
   });
 }
 
+/**
+ * Fills in each field that needs no secret and no file template, such as a path. The result tells what a check
+ * manages, and is not for running it.
+ */
+export function fillPlainFields(check: Check, values: NodeValues): Check {
+  const how = { names: new NodeNames(values), validates: true };
+  return (check.templates ?? []).reduce((known, field) => {
+    const filled = fillCheck({ ...known, templates: [field] }, how);
+    return filled.problem === undefined ? filled : known;
+  }, check);
+}
+
 function fillCheck({ templates = [], ...check }: Check, how: Omit<Filling, "templates">): Check {
   const { type, fields, action, onlyIf } = check;
   const filling = { templates, ...how };

@@ -38,6 +38,8 @@ export interface DeploymentHost extends Pick<Runtime, "clock" | "timers" | "rand
   readonly records: OpenRecords;
   /** Fills the values of this node into checks. */
   readonly fill: (checks: readonly Check[]) => readonly Check[];
+  /** As `fillPlainFields`. */
+  readonly fillPlain: (checks: readonly Check[]) => readonly Check[];
   /** Whether an operator has accepted the failure of a check on this node. */
   readonly isAccepted: (schedule: string, check: string) => boolean;
 }

@@ -47,7 +47,7 @@ export class UndoSteps {
     const { definition, control } = host.schedules.findActive(log.schedule) ?? {};
     this.#log = log;
     this.#host = host;
-    this.#old = host.fill(definition?.checks ?? []);
+    this.#old = host.fillPlain(definition?.checks ?? []);
     this.runsOld = runsAtOnce(definition) && !control!.paused;
   }
 

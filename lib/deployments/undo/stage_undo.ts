@@ -166,7 +166,9 @@ export class StageUndo {
 
   #listWritten(definition: Definition): ReadonlySet<string> {
     const paths = this.#written.get(definition) ?? new Set(
-      this.#host.fill(definition.checks).filter(managesPath).map((check) => findKeptPath(check)!)
+      this.#host.fillPlain(definition.checks).filter(managesPath).map((check) =>
+        findKeptPath(check)!
+      )
         .filter(({ extent }) => WRITING.includes(extent)).map(({ path }) => path),
     );
     this.#written.set(definition, paths);

@@ -102,7 +102,7 @@ export class RetainedFiles {
 
   /** Makes the next repair of a check run its action, although its file is as it should be. */
   oweAction(check: Check): Promise<void> {
-    return this.#parts.owed.starting(check);
+    return this.#parts.owed.starting(check, "anyKey");
   }
 
   /** Makes the next run change the services that subscribe to a check. */

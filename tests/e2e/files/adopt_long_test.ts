@@ -67,4 +67,26 @@ Deno.test("a hand-made server is adopted, changed and rolled back", async (test)
       assertEquals(await sh("head -n 1 etc/app"), word);
     }
   });
+
+  await test.step("a rollback runs the old action of a file with a secret or a template", async () => {
+    await sh("echo a-password >password");
+    await gcheck("secret set db -nodes web -file @password");
+    const deploy = async (word, code) => {
+      await sh(`echo '${word} {{node.name}}' >page.tmpl`);
+      const file = (name, fields) => ({
+        ...{ type: "file_equals", mode: "0600", repair: true, ...fields },
+        path: cluster.path(`${name}-{{node.name}}`),
+        action: `cat ${cluster.path(`${name}-web`)} >>${cluster.path(`${name}.live`)}`,
+      });
+      const checks = {
+        conf: file("conf", { content: `${word} {{node.name}} {{secrets.db}}\n` }),
+        page: file("page", { template: "page.tmpl" }),
+        works: { type: "command", command: `exit ${code}`, depends_on: ["conf", "page"] },
+      };
+      return await gcheck(`deploy ${cluster.writeChecks("live.json", checks)} -nodes web`, code);
+    };
+    await deploy("old", 0);
+    assertNotMatch(await deploy("new", 1), /original|not recovered|not rolled back/);
+    assertEquals(await sh("cut -c 1-3 conf.live page.live | xargs"), "old new old old new old");
+  });
 });
