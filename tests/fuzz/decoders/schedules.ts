@@ -74,7 +74,10 @@ function call<Request, Response>(
   request: Request,
   response: Response,
 ): Subject {
-  const codec = row<{ request: Request; response: Response }>(codecs);
+  const codec = row<{ request: Request; response: Response }>({
+    request: codecs.request,
+    response: codecs.response,
+  });
   return values(
     `calls of ${name}`,
     [encodeMessage(codec, { request, response })],
