@@ -269,7 +269,8 @@ const UNREADABLE: readonly { name: string; body: Uint8Array; message: string }[]
   {
     name: "of an unknown type",
     body: encode(["reboot", 1]),
-    message: "a batch's body.type must be one of checks, guarded, dry_run, keys, tags",
+    message:
+      "a batch's body.type must be one of checks, guarded, dry_run, keys, tags, stored_dry_run",
   },
   {
     name: "without a check",
