@@ -11,12 +11,12 @@
 # Optional parameters:
 #   owner       The user that owns the directory and runs git. A new owner gets all files of the
 #               previous one, including git's hooks and settings. Default: root.
-#   submodules  Whether the submodules are checked out too. Default: true.
+#   submodules  Whether the submodules are checked out too. Default: false.
 #   follow_tag  If true, each run asks the repository whether the tag has moved, and all members
 #               follow it at once. By default, tags are fetched when "url" or "revision" changes.
 defaults:
   owner: root
-  submodules: true
+  submodules: false
   follow_tag: false
 
 git is installed: { type: package, name: git, repair: true }

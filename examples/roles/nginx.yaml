@@ -17,8 +17,7 @@
 #   page         The path of a page that must answer over HTTPS. Default: /.
 #   http_port    The HTTP port, which redirects to HTTPS. Default: 80.
 #   https_port   The HTTPS port. Default: 443.
-#   ipv6         Whether the site listens on IPv6 too. Default: true. Set it to false if the kernel
-#                has no IPv6.
+#   ipv6         Whether the site listens on IPv6 too. Default: false.
 #   ca_file      A file on the members with the certificate of the CA. Set it if the members do not
 #                already trust that CA.
 defaults:
@@ -26,7 +25,7 @@ defaults:
   http_port: 80
   https_port: 443
   page: /
-  ipv6: true
+  ipv6: false
 
 include: nginx_service.yaml
 

@@ -55,7 +55,7 @@ export async function tryNginx(host: Container, isInUse: boolean): Promise<void>
       systemctl restart nginx`);
   }
   const site = {
-    ...{ name: "shop", domain: "shop.test", proxy: "http://127.0.0.1:9000" },
+    ...{ name: "shop", domain: "shop.test", proxy: "http://127.0.0.1:9000", ipv6: true },
     ...{ certificate: "/shop.crt", ca_file: "/shop.crt", key: "{{secrets.shop}}" },
   };
   const curl = 'curl -fsSL --cacert /shop.crt --connect-to "::$host:"';

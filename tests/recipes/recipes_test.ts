@@ -140,7 +140,7 @@ containerTest(
     done
     git branch fix`);
     await startMember(host);
-    const checkout = { path: "/srv/app", url: "/old/app", revision: "latest" };
+    const checkout = { path: "/srv/app", url: "/old/app", revision: "latest", submodules: true };
     const assertHas = async (change, files) => {
       await assertPasses(host, "git", Object.assign(checkout, change));
       assertEquals(await host.sh("cd /srv/app; cat file lib/file lib/inner/file | xargs"), files);
