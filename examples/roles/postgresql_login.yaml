@@ -18,6 +18,7 @@
   stdout: "{{vars.database}}"
   action_user: postgres
   action: |
+    export PGDATABASE=postgres
     NAME={{vars.name}} OWNER={{vars.database}} PASSWORD={{vars.password}} psql -Xq -v ON_ERROR_STOP=1 <<'SQL'
     \set name `printenv NAME`
     \set owner `printenv OWNER`
