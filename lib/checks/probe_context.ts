@@ -146,7 +146,7 @@ export interface ProbeContext {
   /** The files that the check's repair has just written, unless an action has followed. */
   readonly listWritten?: (() => readonly WrittenFile[]) | undefined;
   /** The paths that are managed by the repairs of the checks in the same file. */
-  keptPaths?(): readonly string[];
+  managedPaths?(): readonly string[];
   /** For `purge`; absent without a daemon. */
   readonly findPurgeScope?: (() => PurgeScope) | undefined;
   /** For the plan of a repair: the fields of the checks of the same file that want packages absent. */

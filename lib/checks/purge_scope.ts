@@ -6,7 +6,7 @@ import { literalPath } from "../base/paths.ts";
 import type { Check } from "../model/check.ts";
 import { fillChecks, type NodeValues } from "./variables/node.ts";
 import type { NamedPath, PurgeScope } from "./probe_context.ts";
-import { findKeptPath } from "./repairs/traits.ts";
+import { findManagedPath } from "./repairs/traits.ts";
 
 /** A schedule, in the version that applies to this member. */
 export interface KnownSchedule {
@@ -65,14 +65,14 @@ function fillPaths(given: Check, values: NodeValues): Check {
 function listNamedPaths(given: Check, values: NodeValues): NamedPath[] {
   const check = fillPaths(given, values);
   const { path, linked_to: target, home, absent } = check.fields;
-  const kept = findKeptPath(check);
+  const managed = findManagedPath(check);
   const texts = [path, target].filter((text) => typeof text === "string").map(literalPath);
-  return [...new Set([...texts, ...kept ? [kept.path] : []])].map((text) => {
+  return [...new Set([...texts, ...managed ? [managed.path] : []])].map((text) => {
     const known = text.replace(/\{\{.*\}\}/s, "*");
     return {
       path: home === undefined ? known : `*${known}`,
       isPattern: known !== text || home !== undefined,
-      isFolder: kept?.extent === "folder",
+      isFolder: managed?.extent === "folder",
       isAbsent: absent === true,
     };
   });

@@ -5,7 +5,11 @@
  */
 import { printable } from "../base/printable.ts";
 import { quote } from "../base/quote.ts";
-import { keptInPrunedFolder, keptTwice, madeAndRemoved } from "../language/files/kept_twice.ts";
+import {
+  madeAndRemoved,
+  managedInPrunedFolder,
+  managedTwice,
+} from "../language/files/managed_twice.ts";
 import type { Check } from "../model/check.ts";
 import { withoutMemberValues } from "../model/member_values.ts";
 import type { Target } from "../model/target.ts";
@@ -53,7 +57,7 @@ export function sharedPathWarnings(
   const meet = (a: typeof all[number], b: typeof all[number]) =>
     a.schedule !== b.schedule && overlap(a.schedule, b.schedule);
   return [
-    ...keptTwice(all, meet).map(({ path, first, second }) =>
+    ...managedTwice(all, meet).map(({ path, first, second }) =>
       `the checks ${nameOf(first)} and ${nameOf(second)} both manage ${shown(path)} on the same ` +
       "members, and may overwrite each other's changes: remove one"
     ),
@@ -63,7 +67,7 @@ export function sharedPathWarnings(
       } removes it on the ` +
       "same members, so each may revert the other's change: remove one"
     ),
-    ...keptInPrunedFolder(all, meet).map(({ path, first, second }) =>
+    ...managedInPrunedFolder(all, meet).map(({ path, first, second }) =>
       `the check ${nameOf(second)} manages ${shown(path)} in the folder of ${
         nameOf(first)
       }, which ` +

@@ -94,7 +94,7 @@ export interface Deployment {
   readonly state: "running" | "committed" | "aborted" | "continued";
   /** Why it was aborted. Like an alert, it quotes no content of files. */
   readonly cause?: string | undefined;
-  /** The schedules that the abort has withdrawn, or has kept from being sent. */
+  /** The schedules that the abort has withdrawn, or has prevented from being sent. */
   readonly rolledBack: readonly string[];
 }
 
@@ -191,7 +191,7 @@ export function listRolledBack({ steps, turn, rolledBack }: Deployment, from: nu
 }
 
 /** Whether the staged value of a secret becomes current when a deployment has ended. */
-export function keepsSecret({ state, steps, rolledBack }: Deployment, secret: string): boolean {
+export function promotesSecret({ state, steps, rolledBack }: Deployment, secret: string): boolean {
   const users = steps.filter(({ secrets }) => secrets.includes(secret));
   return state === "committed" ||
     users.length > 0 && !users.some(({ schedule }) => rolledBack.includes(schedule));

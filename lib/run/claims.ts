@@ -13,7 +13,7 @@
  * @module
  */
 import { refusedAction, withShortReason } from "../checks/outcomes.ts";
-import { findKeptPath, findRepair } from "../checks/repairs/traits.ts";
+import { findManagedPath, findRepair } from "../checks/repairs/traits.ts";
 import { type Slot, Slots } from "../checks/slots.ts";
 import { type ActionObstacle, type Check, type CheckResult, resultOf } from "../model/check.ts";
 import { abortReason } from "../runtime/on_abort.ts";
@@ -87,8 +87,8 @@ export class TaskClaims implements Disposable {
     this.slot = locks.actionSlots.slot();
     const serial = mayChange && check.action !== undefined ? check.serial : undefined;
     this.#serialEntry = serial === undefined ? undefined : locks.serial.enter(serial);
-    const kept = mayChange && !check.skip ? findKeptPath(check) : undefined;
-    this.#path = kept && locks.paths.claim(kept, run);
+    const managed = mayChange && !check.skip ? findManagedPath(check) : undefined;
+    this.#path = managed && locks.paths.claim(managed, run);
   }
 
   /** After `take`: whether the host may have changed since the check ran. */
@@ -102,8 +102,8 @@ export class TaskClaims implements Disposable {
    */
   fill({ check, real }: { readonly check: Check; readonly real: Check }): void {
     this.#check = check;
-    const kept = this.#path && findKeptPath(real);
-    if (kept) this.#path.moveTo(kept);
+    const managed = this.#path && findManagedPath(real);
+    if (managed) this.#path.moveTo(managed);
   }
 
   /**

@@ -5,7 +5,7 @@
 import { join } from "@std/path";
 import { isWithin } from "../base/paths.ts";
 import { findNamedPath, hasSecretFile } from "../checks/file_fields.ts";
-import { findKeptPath } from "../checks/repairs/traits.ts";
+import { findManagedPath } from "../checks/repairs/traits.ts";
 import type { Revealed } from "../checks/secrets/secrets.ts";
 import type { Check } from "../model/check.ts";
 
@@ -71,7 +71,7 @@ export function hasContainedSecret(
 
 /** The paths that a check reads or manages. A `copy` may name the directory of its file. */
 export function listPaths({ revealed: { real } }: JudgedTask): string[] {
-  const { path = findNamedPath(real), nameInside } = findKeptPath(real) ?? {};
+  const { path = findNamedPath(real), nameInside } = findManagedPath(real) ?? {};
   if (typeof path !== "string") return [];
   return nameInside === undefined ? [path] : [path, join(path, nameInside)];
 }

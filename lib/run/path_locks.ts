@@ -9,7 +9,7 @@
  */
 import { CHECK_TIMEOUT_MS } from "../base/limits.ts";
 import { isWithin } from "../base/paths.ts";
-import type { KeptPath } from "../checks/repairs/repair.ts";
+import type { ManagedPath } from "../checks/repairs/repair.ts";
 import type { Host } from "../runtime/host.ts";
 import { onAbort, within } from "../runtime/on_abort.ts";
 import type { Timers } from "../runtime/runtime.ts";
@@ -21,7 +21,7 @@ const FINISHED_MAX = 1_000;
 /** One check's claim on its path, from the start of its run until the check is decided. */
 export interface PathClaim extends Disposable {
   /** Updates the path after the values of secrets are filled in. */
-  moveTo(kept: KeptPath): void;
+  moveTo(managed: ManagedPath): void;
   /** Waits for earlier batches that manage the path. Resolves with false if `signal` aborts first. */
   awaitEarlier(signal: AbortSignal): Promise<boolean>;
   /**
@@ -44,7 +44,7 @@ export interface PathLocksOptions {
 }
 
 interface Claim {
-  kept: KeptPath;
+  managed: ManagedPath;
   /** The id and the rank of the run. A schedule has no rank. */
   readonly id: string | undefined;
   readonly rank: number | undefined;
@@ -70,16 +70,18 @@ export class PathLocks {
   }
 
   /** Registers a claim. Call this at the start of a run. */
-  claim(kept: KeptPath, { id, rank }: RunContext): PathClaim {
-    const claim: Claim = { kept, id, rank, ended: Promise.withResolvers(), missed: [] };
+  claim(managed: ManagedPath, { id, rank }: RunContext): PathClaim {
+    const claim: Claim = { managed, id, rank, ended: Promise.withResolvers(), missed: [] };
     const earlier = rank === undefined
       ? []
       : [...this.#claims].filter((other) => other.rank !== undefined && other.id !== id);
     let isStale = false;
     this.#claims.add(claim);
     return {
-      moveTo(kept) {
-        if (kept.path !== claim.kept.path) Object.assign(claim, { kept, realPath: undefined });
+      moveTo(managed) {
+        if (managed.path !== claim.managed.path) {
+          Object.assign(claim, { managed, realPath: undefined });
+        }
       },
       awaitEarlier: async (signal) => {
         const isFree = await this.#awaitEnd(claim, earlier.splice(0), signal);
@@ -99,7 +101,7 @@ export class PathLocks {
       },
       findLater: () => this.#findLater(claim),
       succeeded: () => {
-        if (rank === undefined || !isContent(claim.kept)) return;
+        if (rank === undefined || !isContent(claim.managed)) return;
         if (this.#finished.push(claim) > FINISHED_MAX) this.#finished.shift();
       },
       [Symbol.dispose]: () => this.#end(claim),
@@ -110,22 +112,22 @@ export class PathLocks {
     this.#claims.delete(claim);
     claim.missed = [];
     for (const other of this.#queue.delete(claim) ? this.#claims : []) {
-      if (mayOverlap(claim.kept, other.kept)) other.missed.push(claim);
+      if (mayOverlap(claim.managed, other.managed)) other.missed.push(claim);
     }
     claim.ended.resolve();
   }
 
   async #findLater(claim: Claim): Promise<string | undefined> {
-    const { kept, rank = Infinity } = claim;
-    for (const other of isContent(kept) ? this.#finished.toReversed() : []) {
-      if (other.rank! <= rank || !mayOverlap(kept, other.kept)) continue;
+    const { managed, rank = Infinity } = claim;
+    for (const other of isContent(managed) ? this.#finished.toReversed() : []) {
+      if (other.rank! <= rank || !mayOverlap(managed, other.managed)) continue;
       if (await this.#resolve(claim) === await this.#resolve(other)) return other.id;
     }
     return undefined;
   }
 
   async #awaitEnd(claim: Claim, all: readonly Claim[], signal: AbortSignal): Promise<boolean> {
-    const others = all.filter((other) => mayOverlap(claim.kept, other.kept));
+    const others = all.filter((other) => mayOverlap(claim.managed, other.managed));
     if (others.length === 0 || signal.aborted) return !signal.aborted;
     const aborted = Promise.withResolvers<void>();
     const forget = onAbort(signal, aborted.resolve);
@@ -139,8 +141,8 @@ export class PathLocks {
 
   async #overlap(one: Claim, other: Claim): Promise<boolean> {
     const [a, b] = await Promise.all([this.#resolve(one), this.#resolve(other)]);
-    return a === b || one.kept.extent === "folder" && isWithin(b, a) ||
-      other.kept.extent === "folder" && isWithin(a, b);
+    return a === b || one.managed.extent === "folder" && isWithin(b, a) ||
+      other.managed.extent === "folder" && isWithin(a, b);
   }
 
   /**
@@ -148,7 +150,7 @@ export class PathLocks {
    */
   #resolve(claim: Claim): Promise<string> {
     const { host, timers } = this.#options;
-    const { path, nameInside } = claim.kept;
+    const { path, nameInside } = claim.managed;
     const names = splitPath(path);
     const join = (top: string, rest: readonly string[]) =>
       [top.replace(/\/$/, ""), ...rest].join("/") || "/";
@@ -173,25 +175,27 @@ export class PathLocks {
 /**
  * A quick test by name alone. Files with different names cannot overlap, so a disk that may hang is not read.
  */
-function mayOverlap(a: KeptPath, b: KeptPath): boolean {
+function mayOverlap(a: ManagedPath, b: ManagedPath): boolean {
   if (a.extent === "folder" || b.extent === "folder") return true;
   const names = listLastNames(b);
   return listLastNames(a).some((name) => names.includes(name));
 }
 
 /** Each claim is compared with all others, so these are computed once. */
-const LAST_NAMES = new WeakMap<KeptPath, readonly string[]>();
+const LAST_NAMES = new WeakMap<ManagedPath, readonly string[]>();
 
-function listLastNames(kept: KeptPath): readonly string[] {
-  let names = LAST_NAMES.get(kept);
+function listLastNames(managed: ManagedPath): readonly string[] {
+  let names = LAST_NAMES.get(managed);
   if (names === undefined) {
-    names = [splitPath(kept.path).at(-1), kept.nameInside].filter((name) => name !== undefined);
-    LAST_NAMES.set(kept, names);
+    names = [splitPath(managed.path).at(-1), managed.nameInside].filter((name) =>
+      name !== undefined
+    );
+    LAST_NAMES.set(managed, names);
   }
   return names;
 }
 
-function isContent({ extent }: KeptPath): boolean {
+function isContent({ extent }: ManagedPath): boolean {
   return extent === "file" || extent === "folder";
 }
 

@@ -103,10 +103,11 @@ export class PathMarks {
     const passes = status === "pass" || status === "repaired";
     const isSecret = declaresSecret(task);
     if (changed === undefined && !(passes && isSecret)) return;
-    const { extent, path: kept } = findType(revealed.real)?.repair?.keeps?.(revealed.real.fields) ??
-      {};
+    const { extent, path: managed } =
+      findType(revealed.real)?.repair?.manages?.(revealed.real.fields) ??
+        {};
     const hasText = extent === "file" || extent === "lines";
-    for (const given of changed ?? (hasText ? [kept!] : [])) {
+    for (const given of changed ?? (hasText ? [managed!] : [])) {
       const path = join(given, ".");
       if (passes && (extent === "absence" || extent === "file" && !isSecret)) {
         if (this.#marks.delete(path)) await this.#options.records.put(path, undefined);

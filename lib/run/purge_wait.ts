@@ -5,7 +5,7 @@
  */
 import { dirname, join } from "@std/path";
 import { quote } from "../base/quote.ts";
-import { findKeptPath, isPurging } from "../checks/repairs/traits.ts";
+import { findManagedPath, isPurging } from "../checks/repairs/traits.ts";
 import { findWaiting } from "../model/change_groups.ts";
 import { type Check, type CheckResult, isSettled } from "../model/check.ts";
 import { makePlan } from "./planning.ts";
@@ -35,7 +35,7 @@ export async function awaitReplacements(
 }
 
 function isPurge(check: Check): boolean {
-  return isPurging(check) && findKeptPath(check) !== undefined;
+  return isPurging(check) && findManagedPath(check) !== undefined;
 }
 
 /** Lists the checks that write into the directory. Those that wait for a purge would deadlock, and are left out. */
@@ -49,10 +49,11 @@ function listManagedFiles(purge: Check, checks: readonly Check[]): Check[] {
   const later = new Set(
     behind.some(isSerial) ? listBehind([...behind, ...checks.filter(isSerial)]) : behind,
   );
-  const directory = join(findKeptPath(purge)!.path, ".");
+  const directory = join(findManagedPath(purge)!.path, ".");
   return checks.filter((check) => {
-    const kept = later.has(check) ? undefined : findKeptPath(check);
-    return kept && kept.extent !== "absence" && dirname(join(kept.path, ".")) === directory;
+    const managed = later.has(check) ? undefined : findManagedPath(check);
+    return managed && managed.extent !== "absence" &&
+      dirname(join(managed.path, ".")) === directory;
   });
 }
 

@@ -13,7 +13,7 @@ import {
 } from "../base/limits.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import { checkType } from "../checks/registry.ts";
-import { findKeptPath, findRepair, followingAction } from "../checks/repairs/traits.ts";
+import { findManagedPath, findRepair, followingAction } from "../checks/repairs/traits.ts";
 import { redact, type Redacted } from "../checks/secrets/redactor.ts";
 import { listConfidentialLines, type Revealed } from "../checks/secrets/secrets.ts";
 import { failureLine } from "../model/action_line.ts";
@@ -101,7 +101,7 @@ export class RunRedactor {
   /** Returns who may read output that could quote the files of these tasks, or of their dependencies. */
   audience(tasks: readonly JudgedTask[]): Audience {
     const awaited = new Set(tasks.flatMap(({ check }) => listAwaited(check)));
-    const isFile = (check: Check) => awaited.has(check.name) && findKeptPath(check);
+    const isFile = (check: Check) => awaited.has(check.name) && findManagedPath(check);
     // The file of a check is on the host even if the check is not in this run.
     if (this.#listConfidential().some(isFile)) return "member";
     const files = this.#checks.filter(({ real }) => isFile(real))

@@ -17,7 +17,7 @@ import {
 } from "../base/msgpack_codec.ts";
 import { diffLines } from "../base/text_difference.ts";
 import type { RepairPlan } from "../checks/repairs/repair.ts";
-import { findKeptPath } from "../checks/repairs/traits.ts";
+import { findManagedPath } from "../checks/repairs/traits.ts";
 import type { CheckResult } from "../model/check.ts";
 import { type FileReplacement, KEPT_FILE_MAX_BYTES } from "../model/replaced_file.ts";
 import { FILE_REPLACEMENT } from "../model/replaced_file_codec.ts";
@@ -238,7 +238,7 @@ function withText(file: StoredFile, { text: after, withheld }: FileText): Stored
 }
 
 function rememberedOf({ pipeline: { memories }, run, check }: FileTask) {
-  if (run.schedule === undefined || findKeptPath(check) === undefined) return undefined;
+  if (run.schedule === undefined || findManagedPath(check) === undefined) return undefined;
   return memories?.forCheck(run.schedule, check.name).own<Wanted>("wanted");
 }
 

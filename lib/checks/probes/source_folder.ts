@@ -113,13 +113,13 @@ export async function lookAtFolder(
 /** The relative paths in a directory that other checks manage, including through a link such as `current`. */
 async function findSpared(tops: readonly string[], context: ProbeContext): Promise<string[]> {
   const { wholeHost = context.host } = context;
-  const all = await Promise.all((context.keptPaths?.() ?? []).map(async (kept) => {
-    const { folder, name } = splitEntryPath(kept);
+  const all = await Promise.all((context.managedPaths?.() ?? []).map(async (managed) => {
+    const { folder, name } = splitEntryPath(managed);
     const real = await wholeHost.realPath(folder || "/", context).catch(() => undefined);
-    return real === undefined ? [kept] : [kept, joinEntryPath(real, name)];
+    return real === undefined ? [managed] : [managed, joinEntryPath(real, name)];
   }));
-  return all.flat().flatMap((kept) =>
-    tops.flatMap((top) => isWithin(kept, top) && kept.slice(top.length + 1) || [])
+  return all.flat().flatMap((managed) =>
+    tops.flatMap((top) => isWithin(managed, top) && managed.slice(top.length + 1) || [])
   );
 }
 

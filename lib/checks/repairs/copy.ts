@@ -14,12 +14,12 @@ import { INPUT } from "../probes/command_input.ts";
 import { OutputCapture } from "../probes/output_capture.ts";
 import { PRESENT, projectPlan } from "./projection.ts";
 import { type RepairPlan, RepairRefusal } from "./repair.ts";
-import { type KeptFile, listChanges, lookAtFile, planFile } from "./whole_file.ts";
+import { listChanges, lookAtFile, type ManagedFile, planFile } from "./whole_file.ts";
 
 const FIELDS = ["command", "script", "stdin", "output"];
 
 /** The arguments of a script: `[-FLAG[=VALUE]]… NAME DESTINATION`. */
-interface CopyArguments extends KeptFile {
+interface CopyArguments extends ManagedFile {
   /** The name of the source, or `-` for stdin. */
   readonly name: string;
   readonly isDryRun: boolean;
@@ -48,7 +48,7 @@ export const COPY_TRAITS: Pick<CheckType, "changesHost" | "probe" | "repair"> = 
     endCommand: endCopy,
     owes: false,
     subject: (fields) => readArguments(fields).path,
-    keeps(fields) {
+    manages(fields) {
       const { path, name } = readArguments(fields);
       return { path, extent: "file", nameInside: name };
     },

@@ -105,7 +105,7 @@ export interface PlanContext extends ProbeContext {
 }
 
 /** A file or a directory that a check manages. */
-export interface KeptPath {
+export interface ManagedPath {
   /** Absolute. */
   readonly path: string;
   /** How much of the path the check manages. */
@@ -197,7 +197,7 @@ export interface RepairTraits {
    * The path that it may write; undefined if it manages none. The path is locked before the check runs,
    * so the fields may be invalid.
    */
-  keeps(fields: FieldValues): KeptPath | undefined;
+  manages(fields: FieldValues): ManagedPath | undefined;
   /**
    * Describes the action that stays pending after a repair until it has succeeded. The check fails in the
    * meantime. Default: `OWES_AFTER_CHANGE`. With `false`, no action is ever pending.

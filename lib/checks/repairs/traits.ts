@@ -12,7 +12,7 @@ import { runsCommand } from "../effects.ts";
 import { asUser } from "../probes/command_line.ts";
 import { fieldProblems } from "../fields/fields.ts";
 import { findType } from "../registry.ts";
-import { type KeptPath, NO_COMMAND, type OwedAction, type RepairType } from "./repair.ts";
+import { type ManagedPath, NO_COMMAND, type OwedAction, type RepairType } from "./repair.ts";
 import { defaultLine, OWES_AFTER_CHANGE } from "./wanted.ts";
 
 /** The exit status of a shell whose command was ended by SIGTERM. */
@@ -25,8 +25,8 @@ export function findRepair(check: Probed): RepairType | undefined {
 }
 
 /** The file or directory that a check's repair manages; undefined if there is none. */
-export function findKeptPath(check: Probed): KeptPath | undefined {
-  return findRepair(check)?.keeps(check.fields);
+export function findManagedPath(check: Probed): ManagedPath | undefined {
+  return findRepair(check)?.manages(check.fields);
 }
 
 /** The action that would be pending after the check's repair; undefined if this repair never has one. */
@@ -47,8 +47,8 @@ export function listSubjects(check: Check): string[] {
 
 /** Whether the repair of a check removes its subjects. */
 export function keepsAbsent(check: Check): boolean {
-  const kept = findKeptPath(check);
-  return kept ? kept.extent === "absence" : check.fields.absent === true;
+  const managed = findManagedPath(check);
+  return managed ? managed.extent === "absence" : check.fields.absent === true;
 }
 
 /** The command of a check's own action, which follows its repair; undefined if there is none. */

@@ -9,7 +9,7 @@ import type { FieldValues } from "../check_type.ts";
 import type { FieldProblem } from "../fields/fields.ts";
 import { shown } from "../matching/matcher.ts";
 import { sha256Of } from "../probes/command_input.ts";
-import type { KeptPath, OwedAction } from "./repair.ts";
+import type { ManagedPath, OwedAction } from "./repair.ts";
 
 /** In the line for a policy, a longer value is replaced with its digest. */
 const LINE_VALUE_MAX_LENGTH = 200;
@@ -80,8 +80,11 @@ export const OWES_AFTER_CHANGE: (fields: FieldValues) => OwedAction = (fields) =
   done: "was repaired",
 });
 
-/** The `keeps` of a repair that manages the field `path`. The field may be invalid. */
-export function keptAt({ path }: FieldValues, how: Omit<KeptPath, "path">): KeptPath | undefined {
+/** The `manages` of a repair that manages the field `path`. The field may be invalid. */
+export function managedAt(
+  { path }: FieldValues,
+  how: Omit<ManagedPath, "path">,
+): ManagedPath | undefined {
   const isAbsolute = typeof path === "string" && path.startsWith("/");
   return isAbsolute ? { path: literalPath(path), ...how } : undefined;
 }

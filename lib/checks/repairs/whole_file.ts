@@ -19,7 +19,7 @@ import type { Operation } from "./repair.ts";
 const LINE_FEED = 0x0a;
 
 /** The desired state of a file. Attributes that are not given are left unchanged. */
-export interface KeptFile {
+export interface ManagedFile {
   readonly path: string;
   /** In octal digits, as is `newMode`, which is for a file that does not exist yet. */
   readonly mode?: string | undefined;
@@ -58,7 +58,7 @@ export interface SeenFile {
  * reused if the file is unchanged. Rejects with `HostError`.
  */
 export async function lookAtFile(
-  wanted: KeptFile & Pick<SeenFile, "present">,
+  wanted: ManagedFile & Pick<SeenFile, "present">,
   input: Input,
   context: ProbeContext,
 ): Promise<SeenFile> {
@@ -113,7 +113,7 @@ export async function findLinkEnd(
 /** Compares the owner and the group of a file with names or ids. Rejects with `HostError`. */
 export async function compareAccounts(
   { userId, groupId }: FileStatus,
-  { owner, group }: Pick<KeptFile, "owner" | "group">,
+  { owner, group }: Pick<ManagedFile, "owner" | "group">,
   context: ProbeContext,
 ): Promise<OtherAccounts> {
   const { accounts } = context.host;
@@ -130,7 +130,7 @@ export async function compareAccounts(
 
 /** How the attributes of a file differ, for a reason: `mode is "0600", expected "0640"`. */
 export function describeAttributes(
-  { mode, owner, group }: KeptFile,
+  { mode, owner, group }: ManagedFile,
   file: FileStatus,
   other: OtherAccounts,
 ): (string | undefined)[] {
@@ -145,7 +145,7 @@ export function describeAttributes(
 
 /** What is to change, such as `content` and `mode 644 to 600`; for a new file, what it gets. */
 export function listChanges(
-  { mode, newMode = NEW_FILE_MODE.toString(8), owner, group }: KeptFile,
+  { mode, newMode = NEW_FILE_MODE.toString(8), owner, group }: ManagedFile,
   { file, difference, other }: Omit<SeenFile, "content">,
 ): string[] {
   const changes = file === undefined
@@ -160,7 +160,7 @@ export function listChanges(
 }
 
 /** The operation that writes the file; none if it is as wanted. */
-export function planFile(wanted: KeptFile, seen: SeenFile): Operation[] {
+export function planFile(wanted: ManagedFile, seen: SeenFile): Operation[] {
   const { path, mode, newMode, owner, group, validate, secret, replace_link } = wanted;
   const { file, content, linkEnd = file?.linkTarget } = seen;
   const replacesLink = replace_link === true && file?.type === "symlink";

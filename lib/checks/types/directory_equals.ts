@@ -26,7 +26,7 @@ import {
 import { BOOLEAN, listOf, PATH, TEXT } from "../fields/kinds.ts";
 import { defineRepairedType } from "../repairs/define.ts";
 import { type RepairPlan, RepairRefusal } from "../repairs/repair.ts";
-import { keptAt } from "../repairs/wanted.ts";
+import { managedAt } from "../repairs/wanted.ts";
 import { isSystemFolder, refuseDeletion } from "../repairs/system_folders.ts";
 import { SOURCE } from "../fields/url_source.ts";
 import { NAMED_MAX } from "../../base/limits.ts";
@@ -128,7 +128,7 @@ export const DIRECTORY_EQUALS: CheckType = defineRepairedType({
     },
     lines: nameAsCopy,
     subject: ({ path }) => String(path),
-    keeps: (fields) => keptAt(fields, { extent: "folder", deletes: fields.delete === true }),
+    manages: (fields) => managedAt(fields, { extent: "folder", deletes: fields.delete === true }),
     owes: ({ content = "" }) => ({ wanted: JSON.stringify(content), done: "was written" }),
   },
 });

@@ -19,7 +19,7 @@ import { BOOLEAN, PATH } from "../fields/kinds.ts";
 import { outcomeOf } from "../matching/observed.ts";
 import { INPUT, sha256Of } from "../probes/command_input.ts";
 import { defineRepairedType } from "../repairs/define.ts";
-import { keptAt } from "../repairs/wanted.ts";
+import { managedAt } from "../repairs/wanted.ts";
 import { describeAttributes, lookAtFile, planFile, type SeenFile } from "../repairs/whole_file.ts";
 import { SOURCE } from "../fields/url_source.ts";
 import { VALIDATE_COMMAND } from "../repairs/validation.ts";
@@ -130,7 +130,7 @@ export const FILE_EQUALS: CheckType = defineRepairedType({
       given.has("mode") ? [] : [{ field: "repair", message: 'needs a mode, such as mode: "0644"' }],
     lines: nameAsCopy,
     subject: ({ path }) => String(path),
-    keeps: (fields) => keptAt(fields, { extent: "file" }),
+    manages: (fields) => managedAt(fields, { extent: "file" }),
     owes: ({ content = "" }) => ({ wanted: JSON.stringify(content), done: "was written" }),
   },
 });

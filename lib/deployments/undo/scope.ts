@@ -7,7 +7,7 @@ import { isWithin } from "../../base/paths.ts";
 import { unitName } from "../../checks/probes/service_managers.ts";
 import { findServiceTraits } from "../../checks/repairs/restarts.ts";
 import {
-  findKeptPath,
+  findManagedPath,
   followingAction,
   keepsAbsent,
   listSubjects,
@@ -101,7 +101,7 @@ function describeReversal({ subjects, removes }: UndoEntry, repaired: readonly C
 
 function listManagers(path: string | undefined, old: readonly Check[]): Check[] {
   return old.filter((check) =>
-    path !== undefined && !check.skip && findKeptPath(check)?.path === path
+    path !== undefined && !check.skip && findManagedPath(check)?.path === path
   );
 }
 

@@ -14,7 +14,7 @@ import { HostError } from "../../base/errors.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { hasRestartAction } from "../../checks/repairs/restarts.ts";
 import {
-  findKeptPath,
+  findManagedPath,
   findRepair,
   isPurging,
   keepsAbsent,
@@ -36,7 +36,7 @@ import { digestVersion, findStepIndex } from "../record.ts";
 import { UndoLog } from "./log.ts";
 import { type Neighbours, UndoSteps } from "./rollback.ts";
 import type { SavedOriginals, StagedChanges, StageRollback } from "./staged_changes.ts";
-import type { KeptPath } from "../../checks/repairs/repair.ts";
+import type { ManagedPath } from "../../checks/repairs/repair.ts";
 import type { Definition } from "../../schedules/definition.ts";
 import { managesPath } from "../member/baseline.ts";
 
@@ -44,7 +44,7 @@ const POLL_MS = 200;
 /** How long the old version has for its run, such as for a lease, before the rollback ends without it. */
 const OLD_RUN_MS = 30 * 60_000;
 /** The repairs that overwrite the content of one file. */
-const WRITING: readonly KeptPath["extent"][] = ["file", "lines"];
+const WRITING: readonly ManagedPath["extent"][] = ["file", "lines"];
 const WORDS_BYTES = 500;
 const PENDING: StageRollback = {
   state: "pending",
@@ -121,7 +121,7 @@ export class StageUndo {
     if (this.#isDrift(schedule, sent)) return undefined;
     const undo = this.#open(schedule);
     const { log } = undo;
-    const [hash, kept] = [hashCheck(sent), findKeptPath(check)];
+    const [hash, managed] = [hashCheck(sent), findManagedPath(check)];
     const join = (words: readonly string[]) => truncateUtf8(words.join(", "), WORDS_BYTES).text;
     const action = shownAction(check);
     // A service that an earlier repair of this stage has started or broken counts as it was before that.
@@ -136,23 +136,23 @@ export class StageUndo {
         subjects: listSubjects(check),
         removes: keepsAbsent(check),
       },
-      ...{ path: kept?.path, isFolder: kept?.extent === "folder" },
+      ...{ path: managed?.path, isFolder: managed?.extent === "folder" },
       writes: join(repair.writes),
       lasting: join(repair.lasting),
       action: action && join([action]),
-      restart: kept && hasRestartAction(sent) ? toBareAction(sent) : undefined,
+      restart: managed && hasRestartAction(sent) ? toBareAction(sent) : undefined,
     };
-    const isFirst = !log.entries.some(({ path }) => path === kept?.path);
+    const isFirst = !log.entries.some(({ path }) => path === managed?.path);
     const stored = log.put(repair.startsAction ? { ...entry, hasActed: true } : entry);
     // The stage may have ended while this repair was waiting to start.
     this.#review(this.#undos.get(schedule.name)!);
     await stored;
-    if (kept && isFirst) await this.#saveOriginal(undo, kept);
-    return kept && entry.id;
+    if (managed && isFirst) await this.#saveOriginal(undo, managed);
+    return managed && entry.id;
   }
 
   /** The content of a file that was written by hand exists nowhere else, so its copy outlasts the deployment. */
-  async #saveOriginal(undo: Undo, { path, extent }: KeptPath): Promise<void> {
+  async #saveOriginal(undo: Undo, { path, extent }: ManagedPath): Promise<void> {
     const { catalog, runner, members } = this.#host;
     const isManaged = catalog.all().some(({ versions: { present } }) =>
       present && matchesTarget(present.target, members.asTarget()) &&
@@ -167,7 +167,7 @@ export class StageUndo {
   #listWritten(definition: Definition): ReadonlySet<string> {
     const paths = this.#written.get(definition) ?? new Set(
       this.#host.fillPlain(definition.checks).filter(managesPath).map((check) =>
-        findKeptPath(check)!
+        findManagedPath(check)!
       )
         .filter(({ extent }) => WRITING.includes(extent)).map(({ path }) => path),
     );

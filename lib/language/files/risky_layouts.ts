@@ -7,7 +7,7 @@
 import { quote } from "../../base/quote.ts";
 import { findChangeGroups, findWaiting } from "../../model/change_groups.ts";
 import type { Check } from "../../model/check.ts";
-import { findKeptPath, followingAction } from "../../checks/repairs/traits.ts";
+import { findManagedPath, followingAction } from "../../checks/repairs/traits.ts";
 
 const VERB = "(?<verb>(?:try-|force-)?(?:restart|reload)(?:-or-(?:try-)?restart)?)";
 const UNIT = String.raw`["']?(?<unit>\w[\w@.:-]*)`;
@@ -82,7 +82,7 @@ export function findRiskyLayouts(checks: readonly Check[]): LayoutWarning[] {
 
 function listRestarts(check: Check): Restart[] {
   const action = followingAction(check);
-  if (action === undefined || check.skip || findKeptPath(check) === undefined) return [];
+  if (action === undefined || check.skip || findManagedPath(check) === undefined) return [];
   return RESTARTS.flatMap((pattern) => [...action.matchAll(pattern)]).map(({ groups }) => (
     { check, unit: plainUnit(groups!.unit!), isReload: groups!.verb!.includes("reload") }
   ));

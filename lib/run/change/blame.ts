@@ -28,7 +28,7 @@ export async function findFault(
   failed: RolledBackChange,
 ): Promise<{ readonly fault: ChangeFault; readonly problem?: string | undefined }> {
   const { error, step, change: { record, problem }, affected, verification } = failed;
-  const isRestored = record.state !== "restoring" && !record.isKept;
+  const isRestored = record.state !== "restoring" && !record.skipsRollback;
   if (error === undefined) return { fault: HOST, problem };
   if (step === "repair") return { fault: error.isRefusal ? { of: "validate" } : HOST, problem };
   if (step === "validate") {

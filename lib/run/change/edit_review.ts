@@ -4,7 +4,7 @@
  * @module
  */
 import { isWithin } from "../../base/paths.ts";
-import { findKeptPath } from "../../checks/repairs/traits.ts";
+import { findManagedPath } from "../../checks/repairs/traits.ts";
 import type { ChangeGroup } from "../../model/change_groups.ts";
 import { pause } from "../../runtime/on_abort.ts";
 import { findRefusal } from "../deciding.ts";
@@ -56,9 +56,9 @@ export function makeEditReview(
  * compares only the last component.
  */
 function findOwner(files: readonly Task[], path: string): Task | undefined {
-  const keptBy = ({ revealed }: Task) => findKeptPath(revealed.real)?.path ?? "\0";
-  return files.find((task) => isWithin(path, keptBy(task))) ??
-    files.find((task) => path.includes(keptBy(task).replace(/.*(?=\/)/, "")));
+  const managedBy = ({ revealed }: Task) => findManagedPath(revealed.real)?.path ?? "\0";
+  return files.find((task) => isWithin(path, managedBy(task))) ??
+    files.find((task) => path.includes(managedBy(task).replace(/.*(?=\/)/, "")));
 }
 
 /**

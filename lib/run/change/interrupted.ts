@@ -30,7 +30,7 @@ export async function decideInterrupted(
   const action = INTERRUPTED;
   const unended = own.find(({ record }) => record.state !== "ended");
   if (unended) return { ...withCause(found, describeUnended(unended, task)), action };
-  if (own.some(({ record }) => record.isKept && record.cause)) {
+  if (own.some(({ record }) => record.skipsRollback && record.cause)) {
     const cause = `the change stays, since a file was edited meanwhile: ${CRASH}`;
     return { ...withCause(found, cause), action };
   }

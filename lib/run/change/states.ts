@@ -73,7 +73,7 @@ export interface ChangeRecord {
   /** The redacted description of the failure. */
   readonly cause?: string | undefined;
   /** Set if the change has failed but its files were not rolled back. */
-  readonly isKept?: boolean | undefined;
+  readonly skipsRollback?: boolean | undefined;
   /** Set for a repair without a service. */
   readonly isAlone?: boolean | undefined;
   /** The id under which the old files are saved, if the writer has chosen that id. */
@@ -121,7 +121,7 @@ export const CHANGE_RECORD: Codec<ChangeRecord> = row<ChangeRecord>({
   digest: optional(ID),
   supersedes: optional(list(ID)),
   cause: optional(text({ max: REASON_MAX_BYTES })),
-  isKept: optional(boolean),
+  skipsRollback: optional(boolean),
   isAlone: optional(boolean),
   filesId: optional(ID),
   stopsServices: optional(boolean),
@@ -159,7 +159,7 @@ export function nextChange(record: ChangeRecord, event: ChangeEvent): ChangeReco
     case "restored":
       return { ...record, state: "restarting", restarts: event.restarts };
     case "kept":
-      return { ...record, state: "ended", isKept: true, supersedes: [] };
+      return { ...record, state: "ended", skipsRollback: true, supersedes: [] };
     case "restarted":
       return { ...record, state: "ended", supersedes: [] };
     case "superseded":

@@ -343,7 +343,7 @@ export class ChangeSteps {
       const outcome = change.problem ?? "exit 0";
       run.audit?.after({ event: "action_ended", check: check.name, command: "undo", outcome });
       const { fault, problem } = await findFault({ error, step, change, affected, verification });
-      const state = change.record.isKept ? "edited" : problem ? "broken" : "rolled_back";
+      const state = change.record.skipsRollback ? "edited" : problem ? "broken" : "rolled_back";
       end = { state, fault, problem: problem && redactor.text(problem) };
     } else {
       const reason = `it is in place, but its service has not started with it: ${cause}`;

@@ -25,7 +25,7 @@ import { CONTENT, lookAtFolder } from "../../probes/source_folder.ts";
 import { findUnmanagedFiles, PURGE_PATTERNS } from "../../probes/unmanaged_files.ts";
 import { defineRepairedType } from "../../repairs/define.ts";
 import type { Operation } from "../../repairs/repair.ts";
-import { keptAt } from "../../repairs/wanted.ts";
+import { managedAt } from "../../repairs/wanted.ts";
 import { type BackupEntry, planRestore, toSaved } from "./entries.ts";
 
 /** The maximum total size of the files in one backup. */
@@ -81,8 +81,8 @@ export const FILE_BACKUP: CheckType = defineRepairedType({
     subject: ({ path }) => `the backup of ${path}`,
     // Not the extent "file": the restored file may contain an old secret, so it must not count as completely
     // rewritten.
-    keeps: (fields) =>
-      fields.state === "restored" ? keptAt(fields, { extent: "attributes" }) : undefined,
+    manages: (fields) =>
+      fields.state === "restored" ? managedAt(fields, { extent: "attributes" }) : undefined,
     owes: false,
   },
 });

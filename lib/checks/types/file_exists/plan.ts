@@ -23,7 +23,7 @@ import {
 import { wording } from "../../repairs/steps.ts";
 import {
   ACCOUNT_ID,
-  keptAt,
+  managedAt,
   textRule,
   unrepairable,
   valueProblems,
@@ -89,10 +89,10 @@ export const FILE_EXISTS_REPAIR: RepairType<SeenPath> = {
     ...contradictions(fields, given),
   ],
   subject: ({ home = "", path }) => `${home}${path}`,
-  keeps: (fields) =>
+  manages: (fields) =>
     "home" in fields
       ? undefined
-      : keptAt(fields, { extent: fields.absent ? "absence" : "attributes" }),
+      : managedAt(fields, { extent: fields.absent ? "absence" : "attributes" }),
   async look(fields, context) {
     const { host } = context;
     const judged = context.seen as FoundPath;

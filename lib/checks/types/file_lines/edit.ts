@@ -261,23 +261,23 @@ class Editor {
     const body = listBlockLines(rule);
     const all = this.#findBlocks(markers);
     const { lines: scope } = this.#findScope(rule);
-    const kept = body.length === 0 ? undefined : all.find(([begin]) => scope.has(begin!));
-    const removed = all.filter((each) => each !== kept).flat();
+    const existing = body.length === 0 ? undefined : all.find(([begin]) => scope.has(begin!));
+    const removed = all.filter((each) => each !== existing).flat();
     for (const old of removed) this.changes.push({ old, block });
     const gone = new Set(removed);
     this.#lines = this.#lines.filter((each) => !gone.has(each));
-    if (kept === undefined) {
+    if (existing === undefined) {
       if (body.length > 0) this.#add([markers[0], ...body, markers[1]], rule, block);
       return;
     }
-    const present = kept.slice(1, -1);
+    const present = existing.slice(1, -1);
     const lines = body.map((text, at) =>
       present[at]?.text === text ? present[at] : this.#make(text)
     );
     for (let at = 0; at < Math.max(present.length, body.length); at++) {
       if (present[at] !== lines[at]) this.changes.push({ old: present[at], line: body[at], block });
     }
-    const start = this.#lines.indexOf(kept[0]!) + 1;
+    const start = this.#lines.indexOf(existing[0]!) + 1;
     this.#splice(start, present.length, lines);
   }
 

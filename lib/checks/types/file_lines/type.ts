@@ -17,7 +17,7 @@ import { smallFile } from "../../probes/small_file.ts";
 import { defineRepairedType } from "../../repairs/define.ts";
 import { RepairRefusal } from "../../repairs/repair.ts";
 import { wording } from "../../repairs/steps.ts";
-import { defaultLine, keptAt, OWES_AFTER_CHANGE } from "../../repairs/wanted.ts";
+import { defaultLine, managedAt, OWES_AFTER_CHANGE } from "../../repairs/wanted.ts";
 import {
   compareAccounts,
   describeAttributes,
@@ -189,7 +189,7 @@ export const FILE_LINES: CheckType = defineRepairedType({
       `${defaultLine("file_lines", fields)} stdin:${sha256Of(JSON.stringify(lines))}`,
     ],
     subject: ({ path }) => String(path),
-    keeps: (fields) => keptAt(fields, { extent: "lines" }),
+    manages: (fields) => managedAt(fields, { extent: "lines" }),
     owes: (fields) => ({ ...OWES_AFTER_CHANGE(fields), isPartial: true }),
   },
 });

@@ -52,7 +52,7 @@ export const GROUP_REPAIR: RepairType<SeenGroup> = {
     ...removalProblems(fields, given, ["gid", "members", "system"]),
   ],
   subject: ({ name }) => `group ${quote(String(name))}`,
-  keeps: () => undefined,
+  manages: () => undefined,
   async look({ name, members }, context) {
     const { accounts } = context.host;
     const group = context.seen as Group | undefined;

@@ -59,7 +59,7 @@ export const KERNEL_PARAM_REPAIR: RepairType<SeenParameter> = {
       ? valueProblems(fields, { value: VALUE })
       : [{ field: "repair", message: "needs a value" }],
   subject: ({ name }) => `kernel parameter ${parameterPath(String(name)).replaceAll("/", ".")}`,
-  keeps: () => undefined,
+  manages: () => undefined,
   look: (_fields, { seen }) => Promise.resolve(seen as SeenParameter),
   plan(fields, { now, lines }) {
     const [path, value] = [parameterPath(String(fields.name)), withSpaces(String(fields.value))];

@@ -105,7 +105,7 @@ export const MOUNT_REPAIR: RepairType<MountState | SeenSwap> = {
       .map((field) => ({ field, message: 'does not limit what "absent" removes; leave it out' })),
   ],
   subject: (fields) => isSwap(fields) ? nameSwap(fields) : `mount ${fields.path}`,
-  keeps: () => undefined,
+  manages: () => undefined,
   async look(fields, context) {
     if (isSwap(fields)) return context.seen as SeenSwap;
     const wanted = readWanted(fields);

@@ -100,7 +100,7 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
     given,
   ) => [...valueProblems(fields, RULES), ...unrepairable(given, ["versions"])],
   subject: ({ name }) => `package ${[name].flat().join(", ")}`,
-  keeps: () => undefined,
+  manages: () => undefined,
   owes: ({ content: _, ...fields }) => OWES_AFTER_CHANGE(fields),
   async look(fields, context) {
     const version = fields.version === undefined ? undefined : VERSION.read(fields.version);

@@ -41,7 +41,7 @@ export const RESTART_REPAIR: RepairType<StaleServices> = {
   usesPackageManager: true,
   lines: () => ["builtin:restart"],
   subject: () => "services",
-  keeps: () => undefined,
+  manages: () => undefined,
   owes: false,
   look: (_fields, { seen }) => Promise.resolve(seen as StaleServices),
   plan(_fields, seen) {

@@ -93,7 +93,7 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
       : [],
   ],
   subject: ({ name }) => `service ${String(name).replace(/\.service$/, "")}`,
-  keeps: () => undefined,
+  manages: () => undefined,
   service: (fields) => ({
     name: String(fields.name),
     validate: fields.validate === undefined ? undefined : String(fields.validate),

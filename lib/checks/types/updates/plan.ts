@@ -28,7 +28,7 @@ export const UPDATE_REPAIR: RepairType<void> = {
     ...fields.autoremove === true ? ["builtin:autoremove"] : [],
   ],
   subject: () => "updates",
-  keeps: () => undefined,
+  manages: () => undefined,
   owes: false,
   look: () => Promise.resolve(),
   plan(fields) {

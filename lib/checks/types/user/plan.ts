@@ -152,7 +152,7 @@ export const USER_REPAIR: RepairType<SeenUser> = {
     ]),
   ],
   subject: ({ name }) => `user ${quote(String(name))}`,
-  keeps: () => undefined,
+  manages: () => undefined,
   look: lookAtUser,
   plan(fields, seen) {
     const { user } = seen;

@@ -5,7 +5,7 @@
  */
 import { UsageError } from "../../../base/errors.ts";
 import type { Participant } from "../../../deployments/next.ts";
-import { CAUSE_MAX_BYTES, keepsSecret, listRolledBack } from "../../../deployments/record.ts";
+import { CAUSE_MAX_BYTES, listRolledBack, promotesSecret } from "../../../deployments/record.ts";
 import { findProgress } from "../../../deployments/report.ts";
 import { encodeDefinition } from "../../../schedules/definition.ts";
 import { runsAtOnce } from "../../../schedules/timing.ts";
@@ -80,11 +80,11 @@ export async function closeSecrets(
   { context, signer, deployment }: DeploymentSession,
 ): Promise<void> {
   for (const secret of deployment.secrets) {
-    const isKept = keepsSecret(deployment, secret.name);
-    if (!await endStagedSecret(context, secret, { isKept, signer })) continue;
+    const isPromoted = promotesSecret(deployment, secret.name);
+    if (!await endStagedSecret(context, secret, { isPromoted, signer })) continue;
     printProgress(
       context,
-      `secret ${secret.name} ${isKept ? "has its new" : "keeps its old"} value`,
+      `secret ${secret.name} ${isPromoted ? "has its new" : "keeps its old"} value`,
     );
   }
 }

@@ -13,7 +13,7 @@
  */
 import { printable } from "../../../base/printable.ts";
 import { type DeployFailure, describeCause } from "../../../deployments/next.ts";
-import { keepsSecret } from "../../../deployments/record.ts";
+import { promotesSecret } from "../../../deployments/record.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import { runsAtOnce } from "../../../schedules/timing.ts";
 import type { DeployedScheduleRecord, DeployRecord } from "../../../status/records/plan_records.ts";
@@ -316,7 +316,7 @@ export class DeployTransaction {
       this.#steps.filter(({ state, plan }) => state === "unsent" && !isUndone(plan.name)),
     );
     const staged = session.deployment.secrets.map(({ name }) => name);
-    await secrets?.drop(staged.filter((name) => !keepsSecret(session.deployment, name)));
+    await secrets?.drop(staged.filter((name) => !promotesSecret(session.deployment, name)));
     await secrets?.promote();
     await this.#awaitFinalRuns(session);
   }

@@ -139,14 +139,14 @@ export class ValueSender {
 export async function endStagedSecret(
   context: CommandContext,
   { name: key, version }: NamedVersion,
-  { isKept, signer }: { readonly isKept: boolean; readonly signer: Signer | undefined },
+  { isPromoted, signer }: { readonly isPromoted: boolean; readonly signer: Signer | undefined },
 ): Promise<boolean> {
   const current = await apiOf(context).entry(SECRETS, key);
   const stored = readSecretDefinition(current.entry);
   if (stored?.staged === undefined || current.entry!.counter !== version) return false;
   const { target, fleetFile, staged: commitment, commitment: previous } = stored;
   const value = encodeSecretDefinition(
-    isKept
+    isPromoted
       ? { target, fleetFile, commitment, previous, version }
       : { ...stored, staged: undefined },
   );

@@ -3,7 +3,7 @@
  * must remove them, or the service would go on reading them.
  * @module
  */
-import { findKeptPath } from "../../../../checks/repairs/traits.ts";
+import { findManagedPath } from "../../../../checks/repairs/traits.ts";
 import type { Check } from "../../../../model/check.ts";
 import { joinEntryPath, readContentName } from "../../../../model/content.ts";
 import type { Definition } from "../../../../schedules/definition.ts";
@@ -47,11 +47,11 @@ export async function findAddedFiles(
   const paths: { owner: Check; path: string }[] = [];
   const inFolders: typeof paths = [];
   for (const owner of next.present!.checks.filter(({ isFollowed }) => isFollowed)) {
-    const kept = findKeptPath(owner);
-    if (kept === undefined || kept.extent === "absence") continue;
-    const old = before.find((check) => findKeptPath(check)?.path === kept.path);
+    const managed = findManagedPath(owner);
+    if (managed === undefined || managed.extent === "absence") continue;
+    const old = before.find((check) => findManagedPath(check)?.path === managed.path);
     const path = String(owner.fields.path);
-    if (kept.extent !== "folder") {
+    if (managed.extent !== "folder") {
       if (old === undefined && owner.fields.filetype !== "directory") paths.push({ owner, path });
     } else if (old?.fields.delete !== true) {
       const added = await listAddedEntries(context, old, owner);

@@ -7,7 +7,7 @@ import { supports } from "../../../../base/features.ts";
 import { RECHECK_DEFAULT_MS } from "../../../../base/limits.ts";
 import { sha256Of } from "../../../../checks/probes/command_input.ts";
 import { NO_COMMAND } from "../../../../checks/repairs/repair.ts";
-import { findKeptPath } from "../../../../checks/repairs/traits.ts";
+import { findManagedPath } from "../../../../checks/repairs/traits.ts";
 import { type Check, type CheckResult, isSettled } from "../../../../model/check.ts";
 import { joinEntryPath } from "../../../../model/content.ts";
 import { BATCH_LABEL } from "../../../../status/node_results.ts";
@@ -143,14 +143,14 @@ export class Backups {
    * The fields of a backup for each path that `check` changes and that the checks `old` would not restore.
    */
   async #listPaths(check: Check, old: readonly Check[]): Promise<Check["fields"][]> {
-    const kept = check.skip ? undefined : findKeptPath(check);
+    const managed = check.skip ? undefined : findManagedPath(check);
     const { path, purge, follow, filetype, linked_to: target } = check.fields;
-    if (kept === undefined || path === undefined) return [];
+    if (managed === undefined || path === undefined) return [];
     const conditions = [undefined, JSON.stringify(check.onlyIf)];
     const managers = listManagers(old, check)
       .filter(({ onlyIf }) => conditions.includes(JSON.stringify(onlyIf)));
     const restorer = managers.find((each) => reverts(each, check));
-    if (kept.extent === "folder") {
+    if (managed.extent === "folder") {
       if (restorer === undefined) {
         return [pick(check, ["path", "content", "exclude", "delete", "owner", "group"])];
       }
@@ -161,7 +161,7 @@ export class Backups {
         : added.map((entry) => ({ path: joinEntryPath(String(path), entry) }));
     }
     if (restorer !== undefined) return [];
-    if (kept.extent === "attributes") {
+    if (managed.extent === "attributes") {
       const isLink = filetype === "symlink" || target !== undefined;
       const follows = !isLink && follow !== false;
       return [{ path, attributes: true, follow: follows, ...purge && { purge } }];

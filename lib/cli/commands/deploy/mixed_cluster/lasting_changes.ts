@@ -3,7 +3,7 @@
  * @module
  */
 import {
-  findKeptPath,
+  findManagedPath,
   followingAction,
   isPurging,
   keepsAbsent,
@@ -67,7 +67,7 @@ export async function listLastingChanges(
   const hasRun = (check: Check, node: string) => {
     // A service and its files change as one group, so a repair of any check in the group counts.
     const group = findChangeGroups(checks).find(({ members }) => members.has(check.name));
-    const isUndoable = findKeptPath(check) !== undefined && followingAction(check) === undefined;
+    const isUndoable = findManagedPath(check) !== undefined && followingAction(check) === undefined;
     return repairs.some(({ node: own, result }) =>
       own === node && (result.check === check.name || group?.members.has(result.check)) &&
       !(result.isUndone && isUndoable)
@@ -128,7 +128,7 @@ function describeReversal(
   repairs: readonly CheckResult[],
 ): string | undefined {
   const first = repairs.findIndex((each) => each.check === check.name);
-  if (first === -1 || findKeptPath(check) !== undefined) return undefined;
+  if (first === -1 || findManagedPath(check) !== undefined) return undefined;
   const later = repairs.slice(first + 1).filter(({ outcome }) => isSuccess(outcome));
   const subjects = new Set(listSubjects(check));
   for (const other of old.filter(({ name }) => later.some((each) => each.check === name))) {
@@ -149,8 +149,10 @@ async function findPurged(
   const absences = new Map<Check, Check>();
   for (const check of next.present!.checks) {
     const path = String(check.fields.path);
-    const kept = findKeptPath(check);
-    if (kept && kept.extent !== "absence" && present?.checks.some((old) => purges(old, path))) {
+    const managed = findManagedPath(check);
+    if (
+      managed && managed.extent !== "absence" && present?.checks.some((old) => purges(old, path))
+    ) {
       absences.set(check, makeAbsence(check, path, absences.size));
     }
   }
@@ -165,7 +167,7 @@ function locateCopy({ node, details = "" }: PlanStep, check: Check): string {
   if (isPurging(check)) {
     return "; the member keeps purged files in purged/ of its state directory";
   }
-  return findKeptPath(check)?.extent === "file" && /^-/m.test(details)
+  return findManagedPath(check)?.extent === "file" && /^-/m.test(details)
     ? `; see "gcheck history -diff -nodes ${node}" for the old lines`
     : "";
 }

@@ -3,7 +3,7 @@
  * @module
  */
 import { isObject } from "../../../../data_formats/json_values.ts";
-import { findKeptPath } from "../../../../checks/repairs/traits.ts";
+import { findManagedPath } from "../../../../checks/repairs/traits.ts";
 import type { Check } from "../../../../model/check.ts";
 
 /** For each attribute of a file, the fields that set it. */
@@ -11,22 +11,22 @@ const ATTRIBUTES = [["mode"], ["owner", "uid"], ["group", "gid"], ["linked_to"],
 
 /** The checks among `checks` that manage the same path as `check`. */
 export function listManagers(checks: readonly Check[], check: Check): Check[] {
-  const path = findKeptPath(check)?.path;
+  const path = findManagedPath(check)?.path;
   if (path === undefined) return [];
-  return checks.filter((each) => !each.skip && findKeptPath(each)?.path === path);
+  return checks.filter((each) => !each.skip && findManagedPath(each)?.path === path);
 }
 
 /** Whether the repair of `old` restores all that the repair of `check` changes at their common path. */
 export function reverts(old: Check, check: Check): boolean {
   const has = ({ fields }: Check, names: readonly string[]) => names.some((name) => name in fields);
-  return findKeptPath(old)?.extent === "absence" || revertsContent(old, check) &&
+  return findManagedPath(old)?.extent === "absence" || revertsContent(old, check) &&
       ATTRIBUTES.every((names) => has(old, names) || !has(check, names));
 }
 
 /** As `reverts`, without the mode and the owner. */
 export function revertsContent(old: Check, check: Check): boolean {
-  const before = findKeptPath(old)!;
-  const now = findKeptPath(check)!;
+  const before = findManagedPath(old)!;
+  const now = findManagedPath(check)!;
   if (now.extent === "attributes") {
     const { purge } = check.fields;
     return !purge || String(purge) === String(old.fields.purge);

@@ -8,10 +8,10 @@ import { compileExclusions } from "../../base/path_patterns.ts";
 import { isWithin } from "../../base/paths.ts";
 import { isObject } from "../../data_formats/json_values.ts";
 import type { Check } from "../../model/check.ts";
-import type { KeptPath } from "../../checks/repairs/repair.ts";
-import { findKeptPath, keepsAbsent, listSubjects } from "../../checks/repairs/traits.ts";
+import type { ManagedPath } from "../../checks/repairs/repair.ts";
+import { findManagedPath, keepsAbsent, listSubjects } from "../../checks/repairs/traits.ts";
 
-const CONTENTS: readonly KeptPath["extent"][] = ["file", "folder", "lines"];
+const CONTENTS: readonly ManagedPath["extent"][] = ["file", "folder", "lines"];
 
 /** Two checks that write one path. */
 export interface Conflict<T> {
@@ -27,19 +27,19 @@ export interface Conflict<T> {
  * - they have different `only_if`, and so are assumed to run on different members;
  * - `shareMembers` returns false.
  */
-export function keptTwice<T extends { readonly check: Check }>(
+export function managedTwice<T extends { readonly check: Check }>(
   checks: readonly T[],
   shareMembers: (first: T, second: T) => boolean = () => true,
 ): Conflict<T>[] {
-  const writers = listWriters(checks).filter(({ item, kept }) =>
-    CONTENTS.includes(kept.extent) || "linked_to" in item.check.fields
+  const writers = listWriters(checks).filter(({ item, managed }) =>
+    CONTENTS.includes(managed.extent) || "linked_to" in item.check.fields
   );
   const isSameLink = ({ fields: { linked_to: one } }: Check, { fields }: Check) =>
     one !== undefined && one === fields.linked_to;
-  return [...Map.groupBy(writers, ({ kept }) => kept.path)].flatMap(([path, same]) =>
-    same.flatMap(({ item: second, kept }, index) => {
+  return [...Map.groupBy(writers, ({ managed }) => managed.path)].flatMap(([path, same]) =>
+    same.flatMap(({ item: second, managed }, index) => {
       const first = same.slice(0, index).find((each) =>
-        (each.kept.extent !== "lines" || kept.extent !== "lines" ||
+        (each.managed.extent !== "lines" || managed.extent !== "lines" ||
           !listMarkers(each.item.check).isDisjointFrom(listMarkers(second.check))) &&
         !isSameLink(each.item.check, second.check) &&
         !areAlternatives(each.item.check, second.check) && shareMembers(each.item, second)
@@ -78,15 +78,15 @@ export function madeAndRemoved<T extends { readonly check: Check }>(
  * Finds each path that one check (`second`) manages inside a folder from which another check (`first`) would
  * delete it.
  */
-export function keptInPrunedFolder<T extends { readonly check: Check }>(
+export function managedInPrunedFolder<T extends { readonly check: Check }>(
   checks: readonly T[],
   shareMembers: (first: T, second: T) => boolean,
 ): Conflict<T>[] {
-  const writers = listWriters(checks).filter(({ kept }) => kept.extent !== "absence");
-  return writers.filter(({ kept }) => kept.deletes).flatMap(
-    ({ item: first, kept: { path: top } }) => {
+  const writers = listWriters(checks).filter(({ managed }) => managed.extent !== "absence");
+  return writers.filter(({ managed }) => managed.deletes).flatMap(
+    ({ item: first, managed: { path: top } }) => {
       const isExcluded = compileExclusions([first.check.fields.exclude ?? []].flat().map(String));
-      return writers.flatMap(({ item: second, kept: { path } }) => {
+      return writers.flatMap(({ item: second, managed: { path } }) => {
         if (path === top || !isWithin(path, top) || !shareMembers(first, second)) return [];
         const names = path.slice(top.length + 1).split("/");
         const isSafe = names.some((_, index) => isExcluded(names.slice(0, index + 1).join("/")));
@@ -98,10 +98,10 @@ export function keptInPrunedFolder<T extends { readonly check: Check }>(
 
 function listWriters<T extends { readonly check: Check }>(
   checks: readonly T[],
-): { readonly item: T; readonly kept: KeptPath }[] {
+): { readonly item: T; readonly managed: ManagedPath }[] {
   return checks.flatMap((item) => {
-    const kept = item.check.skip ? undefined : findKeptPath(item.check);
-    return kept ? { item, kept: { ...kept, path: join(kept.path, ".") } } : [];
+    const managed = item.check.skip ? undefined : findManagedPath(item.check);
+    return managed ? { item, managed: { ...managed, path: join(managed.path, ".") } } : [];
   });
 }
 
