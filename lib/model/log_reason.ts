@@ -4,10 +4,13 @@
  *
  * The member decides which lines have new words (`lib/checks/probes/logs/wordings.ts`), and puts the first
  * such line first. A sender of alerts only notices that the words of the first quoted line have changed.
+ *
+ * The lines are JSON strings, and no quotation mark precedes them. So they can be read back whatever the words
+ * around them are.
  * @module
  */
 import { carriedCodes, type Coded, type OutcomeCode } from "./outcome_code.ts";
-import { findCode, isLinesReason, listQuotes, NO_NEWS } from "./reason_patterns.ts";
+import { findCode, isLinesReason, NO_NEWS } from "./reason_patterns.ts";
 
 /** A number, an id with a digit, or the name of a day or month. */
 const VARYING =
@@ -15,6 +18,10 @@ const VARYING =
 /** A number that touches a word of a script without spaces, such as Thai or Chinese. */
 const UNSPACED_NUMBER =
   /(?<=[\u0e00-\u0eff\u3040-\ud7ff])\d+|(?<!\d)\d+(?=[\u0e00-\u0eff\u3040-\ud7ff])/g;
+
+/** A JSON string. It does not match if it is truncated, or if a redaction has broken an escape. */
+const JSON_TEXT = String.raw`"(?:[^"\\\0-\x1f]|\\["\\bfnrt]|\\u[\da-f]{4})*"`;
+const QUOTED_LINES = new RegExp(`^([^"]*): (${JSON_TEXT}(?:, ${JSON_TEXT})*)(?:[,;] )?(.*)$`, "s");
 
 /** The lines that a reason quotes. */
 export interface QuotedLines {
@@ -83,4 +90,18 @@ export function withUntoldLines(reason: string, untold: string): string {
   const known = new Set(listQuotes(reason).map(extractWords));
   const lines = listQuotes(untold).filter((line) => !known.has(extractWords(line)));
   return lines.length === 0 ? reason : `${reason}; earlier: ${lines.join(", ")}`;
+}
+
+/** The lines that the outcome of a log quotes, without escapes, and the words before and after them. */
+export function splitLogLines(
+  outcome: Coded,
+): { readonly head: string; readonly lines: string[]; readonly rest: string } | undefined {
+  const [, head = "", quotes, rest = ""] = QUOTED_LINES.exec(outcome.reason ?? "") ?? [];
+  if (quotes === undefined || !findCode(outcome, "log_lines")) return undefined;
+  return { head, lines: JSON.parse(`[${quotes}]`), rest };
+}
+
+/** The lines that the reason in the record of an alert quotes, with their quotes. */
+function listQuotes(reason: string): string[] {
+  return reason.match(/"(?:[^"\\]|\\.)*"/g) ?? [];
 }

@@ -90,24 +90,6 @@ export function isLinesReason(reason: string): boolean {
   return /^\d+ lines? within /.test(reason);
 }
 
-/** The lines that the reason in the record of an alert quotes, with their quotes. */
-export function listQuotes(reason: string): string[] {
-  return reason.match(/"(?:[^"\\]|\\.)*"/g) ?? [];
-}
-
-/** A JSON string. It does not match if it is truncated, or if a redaction has broken an escape. */
-const JSON_TEXT = String.raw`"(?:[^"\\\0-\x1f]|\\["\\bfnrt]|\\u[\da-f]{4})*"`;
-const QUOTED_LINES = new RegExp(`^([^"]*): (${JSON_TEXT}(?:, ${JSON_TEXT})*)(?:[,;] )?(.*)$`, "s");
-
-/** The lines that the outcome of a log quotes, without escapes, and the words before and after them. */
-export function splitLogLines(
-  outcome: Coded,
-): { readonly head: string; readonly lines: string[]; readonly rest: string } | undefined {
-  const [, head = "", quotes, rest = ""] = QUOTED_LINES.exec(outcome.reason ?? "") ?? [];
-  if (quotes === undefined || !findCode(outcome, "log_lines")) return undefined;
-  return { head, lines: JSON.parse(`[${quotes}]`), rest };
-}
-
 /** The prefix of the reason of a blocked action. Scripts and older releases test it instead of `blocked`. */
 const HELD = "held: ";
 
@@ -244,7 +226,10 @@ const TEMPLATE_ERROR =
 /** The target in such a message, which a template may have built from a value. */
 const EMPTY_TARGET =
   /(?<=, line \d+: no member is in the target ).*?(?=; if the list may be empty|$)/s;
-/** The digest of an input or of a managed file, against which a short content could be guessed. */
+/**
+ * The digest of an input or of a managed file, against which a short content could be guessed. Its prefix is
+ * part of the syntax of a policy's rules.
+ */
 const DIGEST = /(?<=\b(?:stdin|script|folder):)[0-9a-f]{16,64}/g;
 
 /**

@@ -8,6 +8,7 @@ import { RECHECK_FIRST_PAUSE_MS, RECHECK_PAUSE_MAX_MS } from "../base/limits.ts"
 import { abortReason, pause } from "../runtime/on_abort.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
 import { reasonWithCodes } from "../model/outcome_code.ts";
+import { deriveReason } from "../model/private_span.ts";
 
 export interface RecheckOptions {
   readonly clock: Clock;
@@ -66,7 +67,7 @@ function outcomeOf(found: Outcome | undefined, options: RecheckOptions): Outcome
       return { ...found, reason: `cannot determine whether the action helped: ${found.reason}` };
     default: {
       const why = `not checked again after the action: ${abortReason(stopping)}`;
-      return { status, reason: `${reason}; ${why}` };
+      return { status, ...deriveReason(failure, `${reason}; ${why}`) };
     }
   }
 }

@@ -33,6 +33,8 @@ export interface Attribute {
   readonly isHidden?: boolean | undefined;
   /** Whether the value is a file's content, whose quote is the private span. At most one attribute has it. */
   readonly isContent?: boolean;
+  /** Whether only `admin` may read the value in a reason. Default: `isContent`. */
+  readonly isPrivate?: boolean;
   /**
    * Set if the value is a `Measured` for the performance data: only if the check has a threshold, or always.
    */
@@ -165,7 +167,7 @@ export async function judge(
       const head = differences.some((each) => typeof each === "string") ? "" : `${subject}: `;
       const label = `${name} is `;
       if (data) codes.push({ ...data, text: head + label + difference });
-      if (isContent && !secret && !isHidden) {
+      if ((attribute.isPrivate ?? isContent) && !secret && !isHidden) {
         const after = outcomeOf(subject, [...differences, label]).reason!;
         privateSpan = { after, length: text(actual).length };
       }

@@ -36,6 +36,7 @@ export const MATCHING: CheckType = defineCheckType({
         name: "content",
         expected: matches,
         read: () => content,
+        isPrivate: typeof content === "string",
         isHidden: hasSecret?.("matches"),
       }],
     }),

@@ -54,6 +54,7 @@ testMembers("only admin reads what a reason quotes", async (world, n0) => {
       action: repaired("motd").motd.action,
       recheck: "1s",
     },
+    value: { type: "matching", content: "hunter2", matches: "x" },
     unreadable: matching({ gt: 1 }),
     unmet: { type: "file_exists", path: "/a", only_if: matching({ "have-prefix": "x" }) },
     undecided: { type: "file_exists", path: "/a", only_if: matching({ gt: 1 }) },

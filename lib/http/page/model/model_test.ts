@@ -8,7 +8,7 @@ import { ReportBuilder } from "../../../status/batch_report.ts";
 import { batchRecord, reportRecord } from "../../../status/records/json_records.ts";
 import { type ScheduleInfo, stagedVersion } from "../../../status/schedule_model.ts";
 import { skippedCount, verdictCounts } from "../../../status/verdict.ts";
-import { splitLogLines } from "../../../model/reason_patterns.ts";
+import { splitLogLines } from "../../../model/log_reason.ts";
 import { href, parseRoute } from "../data/route.ts";
 import { listSteps, trimSteps } from "./bars.ts";
 import {

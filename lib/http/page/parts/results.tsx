@@ -2,7 +2,7 @@
  * The parts of results that several views show: reasons, measured values, repairs and differences.
  * @module
  */
-import { splitLogLines } from "../../../model/reason_patterns.ts";
+import { splitLogLines } from "../../../model/log_reason.ts";
 import { shortReasonText } from "../../../status/cause.ts";
 import type {
   ActionRecord,
