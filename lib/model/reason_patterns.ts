@@ -1,7 +1,6 @@
 /**
- * Parses the product's own messages: for stored results and older members, which lack the facts that a
- * current member sends as data, and for display. These patterns must not change. Older daemons apply them to
- * the messages of this release too.
+ * Parses the messages of stored results and older members, which lack the facts that a current member sends
+ * as data. These patterns must not change. Older daemons apply them to the messages of this release too.
  * @module
  */
 import { type ErrorKind, NOT_SIGNED_BY } from "../base/errors.ts";
@@ -108,50 +107,10 @@ export function withoutHeldPrefix(reason: string): string {
   return isHeldReason(reason) ? reason.slice(HELD.length) : reason;
 }
 
-/** A measured number that has crossed a threshold, such as the 3.40 in `load5 is 3.40, expected <2`. */
-const MEASUREMENT = /(?<= is )\d+(?:\.\d+)?(?=%?, expected [<>])/g;
-
-/** A reason without its measured numbers, so that it is equal on members that cross the same threshold. */
-export function withoutMeasurements(reason: string): string {
-  return reason.replace(MEASUREMENT, "");
-}
-
-/** Merges reasons that differ only in measured numbers: `load5 is 2.10 to 3.40, expected <2`. */
-export function mergeMeasurements(reasons: readonly string[]): string | undefined {
-  const measured = reasons.map((reason) => reason.match(MEASUREMENT) ?? []);
-  let index = 0;
-  return reasons[0]?.replace(MEASUREMENT, () => {
-    const values = measured.flatMap((each) => each[index] ?? []).sort((a, b) => +a - +b);
-    index++;
-    return [...new Set([values[0], values.at(-1)])].join(" to ");
-  });
-}
-
 /** What the `copy` of a file has done, by the output that the scripts of all releases write. */
 export function readCopyOutput(output: string): "changed" | "planned" | undefined {
   if (/^would (?:change|create): /.test(output)) return "planned";
   return /^(?:changed|created): /m.test(output) ? "changed" : undefined;
-}
-
-/**
- * Parses what the repair of a whole file has done. The path is not in its output, but at the start of its
- * reason.
- */
-export function readFileRepair(
-  reason: string,
-  output: string,
-): { readonly line: string; readonly path: string; readonly changes: string } | undefined {
-  const [line, changes = ""] = /^(?:changed|created): (.*)/m.exec(output) ?? [];
-  const [path] = /^\/.*?(?=: | does not exist| is a \w+, expected)/.exec(reason) ?? [];
-  return line && path ? { line, path, changes } : undefined;
-}
-
-/** The counts with which the plan of a folder begins, or that are the last line of its repair. */
-export const FOLDER_STEPS = /^(?:add|change|remove)(?:e?d)? \d+(?:, \w+ \d+)*(?: in |$)/;
-
-/** The id of the roll-out that the reason of a drain names. */
-export function findDrainingBatch(reason: string): string | undefined {
-  return /^roll-out (\w{26}) /.exec(reason)?.[1];
 }
 
 /** The token and the role that a daemon without the request `identity` names when it refuses a request. */

@@ -4,8 +4,9 @@
  * @module
  */
 import type { Coded, OutcomeCode } from "../model/outcome_code.ts";
-import { findCode, findCodes, FOLDER_STEPS } from "../model/reason_patterns.ts";
+import { findCode, findCodes } from "../model/reason_patterns.ts";
 import { plural } from "./text/counts.ts";
+import { findFileReport, FOLDER_STEPS } from "./display_patterns.ts";
 
 /**
  * The prefix that dash, bash and BusyBox put before their own error messages when they run a check's command.
@@ -81,8 +82,8 @@ export function describeCopy(outcome: Worded, words: string): string | undefined
  * code is left out, because it is not the exit code of a command.
  */
 export function describeRollback(line: string): string {
-  const [, verb, changes] = /^(changed|created): (.*)/.exec(line) ?? [];
-  if (verb !== undefined) return `${verb} the file (${changes}), and was rolled back`;
+  const file = findFileReport(line);
+  if (file) return `${file.verb} the file (${file.changes}), and was rolled back`;
   return line ? `rolled back: ${line}` : "rolled back";
 }
 

@@ -4,12 +4,7 @@
  */
 import { printable } from "../../base/printable.ts";
 import type { CheckResult } from "../../model/check.ts";
-import {
-  findCode,
-  mergeMeasurements,
-  withoutColors,
-  withoutMeasurements,
-} from "../../model/reason_patterns.ts";
+import { findCode, withoutColors } from "../../model/reason_patterns.ts";
 import { describeCopy, describeRollback, shortReason, withPlainShellName } from "../cause.ts";
 import { describeNames } from "../name_list.ts";
 import { describeEnd } from "./action_output.ts";
@@ -24,6 +19,7 @@ import {
   splitGroups,
 } from "./outcome_rows.ts";
 import { ageText } from "./times.ts";
+import { mergeMeasurements, withoutMeasurements } from "../display_patterns.ts";
 
 const HEADS = ["MEMBER", "CHECK", "OUTCOME", "REASON", "ACTION", "FOR"];
 

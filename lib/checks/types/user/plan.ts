@@ -77,6 +77,10 @@ const NEW_LOGIN: Login = {
   refusesKeys: false,
 };
 
+/** How the notes of `NOTE_OWNERS` begin. This distinguishes them from the output of other programs. */
+const NOTE_HEADS = { id: "its new id", home: "its home" };
+const OWNER_NOTE = new RegExp(`(?<=^note: )(?:${NOTE_HEADS.id}|${NOTE_HEADS.home}) .*`, "gm");
+
 /**
  * Prints notes about other home directories that the new user's id owns, and about a home that it does not
  * own. It runs after `useradd`, which chooses the id. Arguments: the user's name and home directory.
@@ -87,10 +91,10 @@ const NOTE_OWNERS = {
 id=$(id -u -- "$1") || exit
 find /home/ "\${2%/*}/" -mindepth 1 -maxdepth 1 -type d -user "$id" 2>/dev/null | sort -u | head -n 5 |
   while IFS= read -r each; do
-    [ "$each" -ef "$2" ] || printf 'note: its new id %s also owns %s\\n' "$id" "$each"
+    [ "$each" -ef "$2" ] || printf 'note: ${NOTE_HEADS.id} %s also owns %s\\n' "$id" "$each"
   done
 owner=$(stat -L -c '%u %U' -- "$2" 2>/dev/null) || exit 0
-case \${owner% *} in 0 | "$id") ;; *) printf 'note: its home %s belongs to %s (%s)\\n' "$2" "\${owner#* }" "\${owner% *}" ;; esac`,
+case \${owner% *} in 0 | "$id") ;; *) printf 'note: ${NOTE_HEADS.home} %s belongs to %s (%s)\\n' "$2" "\${owner#* }" "\${owner% *}" ;; esac`,
 };
 
 /** What the check of a user has read. */
@@ -163,7 +167,7 @@ export const USER_REPAIR: RepairType<SeenUser> = {
   },
   explain(result, written) {
     const { outcome } = result;
-    const notes = written.match(/(?<=^note: )its (?:new id|home) .*/gm);
+    const notes = written.match(OWNER_NOTE);
     if (notes === null || outcome.status === "pass") return result;
     const reason = [outcome.reason, ...notes].join("; ");
     return { ...result, outcome: withShortReason({ ...outcome, reason }) };

@@ -2,7 +2,7 @@
  * What is wrong in the fleet: failing checks by cause, and members without current results.
  * @module
  */
-import { withoutMeasurements } from "../../../model/reason_patterns.ts";
+import { withoutMeasurements } from "../../../status/display_patterns.ts";
 import { isWatched } from "../../../status/fleet_model.ts";
 import type {
   CheckStateRecord,

@@ -3,7 +3,7 @@
  * @module
  */
 import { failureLine, lastLine } from "../../../model/action_line.ts";
-import { readFileRepair, withoutHeldPrefix } from "../../../model/reason_patterns.ts";
+import { withoutHeldPrefix } from "../../../model/reason_patterns.ts";
 import { formatDuration } from "../../../base/duration.ts";
 import { printable } from "../../../base/printable.ts";
 import {
@@ -20,6 +20,7 @@ import type {
 } from "../../../status/records/json_types.ts";
 import type { ScheduleRecord } from "../../../status/records/schedule_records.ts";
 import type { SilenceRecord } from "../../../status/silence_model.ts";
+import { findFileReport, findReasonPath } from "../../../status/display_patterns.ts";
 
 const NUMBERS = new Intl.NumberFormat("en", { maximumFractionDigits: 3 });
 const UNITS = [["d", 86_400], ["h", 3_600], ["min", 60], ["s", 1]] as const;
@@ -162,10 +163,9 @@ export function describeWork(
 
 function describeDone(outcome: Worded, output: string): string {
   const last = lastLine(output);
-  const file = readFileRepair(outcome.reason ?? "", output);
-  if (file === undefined) return describeCopy(outcome, last) ?? (last || "ran the action");
-  const [verb] = file.line.split(":", 1);
-  return `${verb} ${file.path} (${file.changes})${last === file.line ? "" : `; then: ${last}`}`;
+  const [file, path] = [findFileReport(output), findReasonPath(outcome.reason ?? "")];
+  if (!file || !path) return describeCopy(outcome, last) ?? (last || "ran the action");
+  return `${file.verb} ${path} (${file.changes})${last === file.line ? "" : `; then: ${last}`}`;
 }
 
 /**

@@ -2,7 +2,7 @@
  * One member: its checks with their values, its facts, and its timeline.
  * @module
  */
-import { findDrainingBatch } from "../../../model/reason_patterns.ts";
+import { findDrainingBatch } from "../../../status/display_patterns.ts";
 import type {
   CheckStateRecord,
   MemberStatusRecord,

@@ -2,7 +2,7 @@
  * The overview: is anything wrong; what, where and since when; what was done about it.
  * @module
  */
-import { mergeMeasurements } from "../../../model/reason_patterns.ts";
+import { mergeMeasurements } from "../../../status/display_patterns.ts";
 import type { AvailabilityRecord } from "../../../status/availability.ts";
 import type { MemberStatusRecord, StatusRecord } from "../../../status/records/fleet_records.ts";
 import type { BatchesRecord } from "../../../status/records/json_types.ts";
