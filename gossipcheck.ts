@@ -6,18 +6,15 @@
  */
 import process from "node:process";
 import configuration from "./deno.json" with { type: "json" };
-import { calledProgram, READ_FILES, SERVE_WRITES, WRITE_FILES } from "./lib/base/called_program.ts";
+import { calledProgram, isHelperMode } from "./lib/base/called_program.ts";
 import { keepPermissions } from "./lib/deno/startup/permissions.ts";
 
 const { program, args } = calledProgram(process.argv0, Deno.args);
 const { [program]: needed, gossipcheck: granted } = configuration.permissions;
 keepPermissions(needed, { granted });
-if (args[0] === SERVE_WRITES || args[0] === WRITE_FILES) {
-  const { runWriter, serveWriter } = await import("./lib/workers/writer.ts");
-  await (args[0] === SERVE_WRITES ? serveWriter() : runWriter());
-} else if (args[0] === READ_FILES) {
-  const { runSmallFileReader } = await import("./lib/workers/writer.ts");
-  await runSmallFileReader();
+if (isHelperMode(args[0])) {
+  const { runHelper } = await import("./lib/workers/writer.ts");
+  await runHelper(args[0]);
 } else if (program === "gossipcheckd") {
   // SIGHUP would end the program while it loads. No reload is lost: nothing has been read yet.
   Deno.addSignalListener("SIGHUP", () => {});

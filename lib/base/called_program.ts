@@ -16,6 +16,16 @@ export type Program = "gossipcheckd" | "gcheck";
 /** The one argument with which a daemon starts its own program, to read small files for a fetch. */
 export const READ_FILES = "--read-files";
 
+const HELPER_MODES = [READ_FILES, SERVE_WRITES, WRITE_FILES, WRITE_FOLDER] as const;
+
+/** An argument with which a daemon starts its own program as a helper process. */
+export type HelperMode = typeof HELPER_MODES[number];
+
+/** Whether the first argument of the program selects a helper process. */
+export function isHelperMode(argument: string | undefined): argument is HelperMode {
+  return HELPER_MODES.some((mode) => mode === argument);
+}
+
 /**
  * Returns the program that `argv[0]` names, with or without a folder, and its arguments. If `argv[0]` is any
  * other name, the first argument `daemon` selects `gossipcheckd`.
@@ -24,8 +34,7 @@ export function calledProgram(
   calledAs: string,
   args: readonly string[],
 ): { readonly program: Program; readonly args: readonly string[] } {
-  const helpers = [READ_FILES, SERVE_WRITES, WRITE_FILES, WRITE_FOLDER];
-  if (helpers.includes(args[0] ?? "")) return { program: "gossipcheckd", args };
+  if (isHelperMode(args[0])) return { program: "gossipcheckd", args };
   const name = calledAs.slice(calledAs.lastIndexOf("/") + 1);
   if (name === "gossipcheckd" || name === "gcheck") return { program: name, args };
   return args[0] === "daemon"

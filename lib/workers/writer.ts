@@ -8,18 +8,28 @@ import type { WriterOrder } from "../writer/operations.ts";
 import { carryOut } from "../writer/writer.ts";
 import { answerJob, type ComparingOrder } from "../content/folders/writer_jobs.ts";
 import { makeFolderReader } from "../deno/storage/folder_reader.ts";
+import { runSmallFileReader } from "../deno/storage/small_files.ts";
+import { translateFolderOrder } from "../content/folders/write_order.ts";
+import {
+  type HelperMode,
+  READ_FILES,
+  SERVE_WRITES,
+  WRITE_FILES,
+  WRITE_FOLDER,
+} from "../base/called_program.ts";
 
-/** The helper of `gcheck fetch` shares this script, for the same reason. */
-export { runSmallFileReader } from "../deno/storage/small_files.ts";
-
-/** Carries out the orders of a daemon until it closes the pipe. */
-export function serveWriter(): Promise<never> {
-  return serveOrders((order: ComparingOrder, system) =>
-    order.job ? answerJob(order, system, makeFolderReader()) : carryOut(order, system)
-  );
-}
-
-/** Carries out the one order in stdin, for a detached repair or an older daemon, and exits with its status. */
-export function runWriter(readOrder: (input: string) => WriterOrder = JSON.parse): Promise<never> {
-  return runOneOrder(readOrder, carryOut);
+/** Runs the writer, or the reader of `gcheck fetch`, and exits with its status. */
+export function runHelper(mode: HelperMode): Promise<never> {
+  switch (mode) {
+    case SERVE_WRITES:
+      return serveOrders((order: ComparingOrder, system) =>
+        order.job ? answerJob(order, system, makeFolderReader()) : carryOut(order, system)
+      );
+    case WRITE_FILES:
+      return runOneOrder((input): WriterOrder => JSON.parse(input), carryOut);
+    case WRITE_FOLDER:
+      return runOneOrder((input) => translateFolderOrder(input, makeFolderReader()), carryOut);
+    case READ_FILES:
+      return runSmallFileReader();
+  }
 }
