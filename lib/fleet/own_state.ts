@@ -90,6 +90,22 @@ interface AppliedSchedule {
   readonly outdated: RunState | undefined;
 }
 
+/** What the checks of a finished run share. The maps are by check. */
+interface EndedRun {
+  readonly event: ScheduleRan;
+  readonly holds: ReadonlyMap<string, HoldReason | undefined>;
+  readonly repairs: ReadonlyMap<string, Repair[]>;
+  readonly alertAfter: number;
+  /** Set after a withdrawn version, whose runs count neither towards `-alert-after` nor as flapping. */
+  readonly countsAnew: boolean;
+}
+
+interface NextCheck {
+  readonly state: CheckState;
+  /** Whether the state must be stored now. */
+  readonly isChanged: boolean;
+}
+
 /** The state of this node's checks. It survives restarts, except for the details of finished runs' repairs. */
 export class OwnChecks {
   readonly #options: OwnChecksOptions;
@@ -231,55 +247,21 @@ export class OwnChecks {
 
   /** Updates the state with the results of a run. */
   ran(event: ScheduleRan): void {
-    const { schedule, version, atMs, durationMs, results, held, pending, repeated, due } = event;
-    const { self: node, record } = this.#options;
+    const { schedule, version, atMs, durationMs, results, pending, due } = event;
     const last = this.#runs.get(schedule);
+    const info = this.#applied.get(schedule)?.info;
     const earlier = new Map(last?.checks.map((state) => [state.result.check, state]));
-    // The runs of a withdrawn version count neither towards `-alert-after` nor as flapping.
-    const countsAnew = last !== undefined && isWithdrawn(last, this.#applied.get(schedule)?.info);
-    // A member without `boot_holds` cannot decode `booting`; the result has the reason.
-    const holds = new Map(
-      held.map((
-        { check, why },
-      ) => [check, why === "booting" || why === "postponed" || due?.has(check) ? undefined : why]),
-    );
     const repairs = Map.groupBy(this.#uncounted.get(schedule) ?? [], ({ result }) => result.check);
-    const counts = { pass: 0, repaired: 0, warning: 0, fail: 0, error: 0, skipped: 0 };
-    let isChanged = this.#beforeBoot.delete(schedule) || repairs.size > 0 ||
-      this.#stored.get(schedule)?.version.hash !== version.hash;
-    const alertAfter = this.#applied.get(schedule)?.info.alertAfter ?? 1;
+    const alertAfter = info?.alertAfter ?? 1;
+    const countsAnew = last !== undefined && isWithdrawn(last, info);
+    const ended = { event, holds: findShownHolds(event), repairs, alertAfter, countsAnew };
+    let isChanged = this.#beforeBoot.delete(schedule) || repairs.size > 0;
     const checks = results.map((found) => {
-      const { check } = found;
-      const before = earlier.get(check);
-      const result = due?.has(check) && !this.#hasFailed(schedule, before)
-        ? dueResult(found)
-        : found;
-      const isFirst = before === undefined || this.#beforeFirstRun.has(before);
-      if (pending?.has(check) || event.uncounted?.has(check)) {
-        const held = !pending?.has(check) && holds.get(check);
-        const shown = { ...pendingState(before, result, atMs), ...(held && { held }) };
-        if (isFirst) this.#beforeFirstRun.add(shown);
-        return shown;
-      }
-      if (before !== undefined && repeated?.has(check)) return before;
-      if (before && this.#showsNewLines(schedule, before, found, atMs)) return before;
-      const run = { atMs, held: holds.get(check), repairs: repairs.get(check) ?? [] };
-      const past = countsAnew || isFirst ? undefined : before;
-      // A rolled-back change is an event, like a log line: waiting for a second run would add nothing.
-      const counted = this.#isAboutLines(schedule, result) || result.isUndone
-        ? countLines(past, result, this.#runsOfLines(schedule))
-        : countRun(past, result);
-      const parts = nextParts(past, { result, atMs, runs: counted.runs, alertAfter });
-      const state = { ...nextState(before, result, run), ...counted, ...parts };
-      const type = eventType(before, state);
-      if (type !== undefined) {
-        const checkedAtMs = event.resumedAtMs?.get(check) ?? atMs;
-        record({ type, atMs: checkedAtMs, node, schedule, result: withoutRepair(result) });
-      }
-      isChanged ||= type !== undefined || state.runs === 1 || state.critical?.runs === 1 ||
-        state.news !== before?.news;
-      return state;
+      const next = this.#advanceCheck(earlier.get(found.check), found, ended);
+      isChanged ||= next.isChanged;
+      return next.state;
     });
+    const counts = { pass: 0, repaired: 0, warning: 0, fail: 0, error: 0, skipped: 0 };
     for (const { result } of checks) {
       counts[result.outcome.status]++;
       earlier.delete(result.check);
@@ -303,18 +285,9 @@ export class OwnChecks {
       ...(compared.length > 0 && { compared }),
       isRestored: false,
     };
-    this.#options.crashes.retain((name) => name !== schedule);
-    this.#options.spans.ran(run, this.#runs.get(schedule), this.#validMs(schedule));
-    // A wall clock that steps forward makes this run look old, which must not make the node overdue.
-    const applied = this.#applied.get(schedule);
-    if (applied?.info.version.hash === version.hash) {
-      const sinceMs = this.#options.clock.nowMs() - durationMs;
-      this.#applied.set(schedule, { ...applied, sinceMs });
-    }
-    this.#runs.set(schedule, run);
+    this.#setLastRun(run);
     if (!pending?.size) this.#dropRepairs(schedule);
-    const storedAgeMs = Math.abs(atMs - (this.#stored.get(schedule)?.atMs ?? 0));
-    if (isChanged || storedAgeMs >= STORE_EVERY_MS) this.#store(run);
+    if (isChanged || isOutdated(this.#stored.get(schedule), run)) this.#store(run);
   }
 
   /** Stores the runs that are not stored yet, before an orderly stop. */
@@ -325,6 +298,63 @@ export class OwnChecks {
       if (this.#stored.get(name) !== run) this.#store(run);
       else this.#options.spans.store(name);
     }
+  }
+
+  /** The state of a check after a run, which may not count for this check. */
+  #advanceCheck(before: CheckState | undefined, found: CheckResult, run: EndedRun): NextCheck {
+    const { schedule, atMs, due, pending, uncounted, repeated } = run.event;
+    const { check } = found;
+    const result = due?.has(check) && !this.#hasFailed(schedule, before) ? dueResult(found) : found;
+    if (pending?.has(check) || uncounted?.has(check)) {
+      const held = !pending?.has(check) && run.holds.get(check);
+      const state = { ...pendingState(before, result, atMs), ...(held && { held }) };
+      if (this.#awaitsFirstRun(before)) this.#beforeFirstRun.add(state);
+      return { state, isChanged: false };
+    }
+    if (before && (repeated?.has(check) || this.#showsNewLines(schedule, before, found, atMs))) {
+      return { state: before, isChanged: false };
+    }
+    return this.#countResult(before, result, run);
+  }
+
+  /** Counts a result as a run of its check, and adds any change to the history. */
+  #countResult(before: CheckState | undefined, result: CheckResult, run: EndedRun): NextCheck {
+    const { self: node, record } = this.#options;
+    const { event: { schedule, atMs, resumedAtMs }, alertAfter } = run;
+    const { check } = result;
+    const past = run.countsAnew || this.#awaitsFirstRun(before) ? undefined : before;
+    // A rolled-back change is an event, like a log line: waiting for a second run would add nothing.
+    const counted = this.#isAboutLines(schedule, result) || result.isUndone
+      ? countLines(past, result, this.#runsOfLines(schedule))
+      : countRun(past, result);
+    const parts = nextParts(past, { result, atMs, runs: counted.runs, alertAfter });
+    const [held, repairs] = [run.holds.get(check), run.repairs.get(check) ?? []];
+    const state = { ...nextState(before, result, { atMs, held, repairs }), ...counted, ...parts };
+    const type = eventType(before, state);
+    if (type !== undefined) {
+      const checkedAtMs = resumedAtMs?.get(check) ?? atMs;
+      record({ type, atMs: checkedAtMs, node, schedule, result: withoutRepair(result) });
+    }
+    const isChanged = type !== undefined || state.runs === 1 || state.critical?.runs === 1 ||
+      state.news !== before?.news;
+    return { state, isChanged };
+  }
+
+  #awaitsFirstRun(state: CheckState | undefined): boolean {
+    return state === undefined || this.#beforeFirstRun.has(state);
+  }
+
+  #setLastRun(run: RunState): void {
+    const { schedule, version, durationMs } = run;
+    this.#options.crashes.retain((name) => name !== schedule);
+    this.#options.spans.ran(run, this.#runs.get(schedule), this.#validMs(schedule));
+    // A wall clock that steps forward makes this run look old, which must not make the node overdue.
+    const applied = this.#applied.get(schedule);
+    if (applied?.info.version.hash === version.hash) {
+      const sinceMs = this.#options.clock.nowMs() - durationMs;
+      this.#applied.set(schedule, { ...applied, sinceMs });
+    }
+    this.#runs.set(schedule, run);
   }
 
   /**
@@ -422,6 +452,20 @@ export class OwnChecks {
     this.#stored.set(run.schedule, run);
     void this.#options.records.put(run.schedule, encodeMessage(RUN_STATE, run), { lazy: true });
   }
+}
+
+/** Why the repair of each check is blocked, as far as the status shows it. */
+function findShownHolds({ held, due }: ScheduleRan): EndedRun["holds"] {
+  return new Map(held.map(({ check, why }) => {
+    // A member without `boot_holds` cannot decode `booting`; the result has the reason.
+    const isOmitted = why === "booting" || why === "postponed" || due?.has(check);
+    return [check, isOmitted ? undefined : why];
+  }));
+}
+
+/** Whether a run must replace the stored one even if no outcome has changed. */
+function isOutdated(stored: RunState | undefined, { version, atMs }: RunState): boolean {
+  return stored?.version.hash !== version.hash || Math.abs(atMs - stored.atMs) >= STORE_EVERY_MS;
 }
 
 /** A check that was skipped for its dependency has neither succeeded nor failed. */
