@@ -47,6 +47,22 @@ import { isHealthyOneshot, SERVICE_REPAIR } from "./plan.ts";
 const NO_SERVICE: ServiceStatus = { state: "does not exist", isEnabled: false, runlevels: [] };
 const RUNNING = BOOLEAN_MATCHER.read(true);
 
+interface ProbedService {
+  readonly name: string;
+  readonly status: ServiceStatus;
+  readonly context: ProbeContext;
+}
+
+/** What decides whether a service counts as running, besides its state. */
+interface RunningRules {
+  readonly expected: Attribute["expected"];
+  /** Whether the repair stops the service. */
+  readonly mustStop: boolean;
+  readonly allowsRestarts: boolean;
+  /** Whether it is a oneshot service that counts as running. */
+  readonly isDone: boolean;
+}
+
 /** The definition of `service`. */
 export const SERVICE: CheckType = defineCheckType({
   name: "service",
@@ -172,71 +188,31 @@ export const SERVICE: CheckType = defineCheckType({
     const found = await (absent ? serviceStatus : findService)(name, context, fields.enabled_as);
     context.keepSeen?.(found);
     const status = found ?? (mayLack && !absent ? NO_SERVICE : undefined);
-    const isAlone = [failed, enabled, fields.masked, runlevels, fields.succeeded].every((field) =>
-      field === undefined
-    );
-    const isDone = isHealthyOneshot(given, status);
-    if (status?.isStarting && !isDone && !absent && (running || isAlone)) context.isStarting?.();
-    const expected = running ?? (isAlone ? RUNNING : undefined);
-    const { unit } = status ?? {};
-    const isActive = () => RUNNING_STATES.includes(known(status!.state));
-    const isPausing = fields.allow_restarts && unit?.Result === "success" &&
-      unit.SubState?.includes("auto-restart") === true;
-    // A crash loop matters only for `running: true`. It does not satisfy `running: false`.
-    const loops = unit !== undefined && !absent && !fields.allow_restarts &&
-      expected?.matches(false) === false && isActive() && await isInCrashLoop(unit, context);
-    const idle = expected?.matches(false) === false && status ? describeIdle(status) : undefined;
-    const unitFor = (field: string) => {
-      if (unit !== undefined) return unit;
-      throw new HostError(`${field} of service ${name} is not known: it needs a running systemd`);
-    };
-    const ranMs = () => {
-      const ms = found && isActive() ? uptimeMs(unitFor("uptime"), context) : 0;
-      if (ms !== undefined) return ms;
-      throw new HostError(`systemd does not say since when ${name} runs`);
-    };
-    // A unit that is waiting for an automatic restart does not count as stopped.
+    const others = [failed, enabled, fields.masked, runlevels, fields.succeeded];
+    const expected = running ?? (others.every((each) => each === undefined) ? RUNNING : undefined);
     const mustStop = fields.repair && given.running === false;
-    const isReturning = mustStop && status?.state === "activating";
-    const state = loops ? `crash loop, ${unit.NRestarts} restarts` : idle ?? `${status?.state}`;
-    const unitFile = status?.unitFileState?.replace(/^(?:en|dis)abled$/, "");
+    const service = status && !absent ? { name, status, context } : undefined;
     const outcome = await judge({
       subject: `service ${name}`,
       exists: status !== undefined,
       absent,
-      attributes: status && [
-        {
-          name: "running",
+      attributes: service && [
+        await observeRunning(service, {
           expected,
-          read: () => isReturning || isPausing || isDone || isActive() && !loops && !idle,
-          text: (isRunning) => `${isRunning} (${state})`,
-          code: flagCode(name, "running", state),
-        },
+          mustStop,
+          allowsRestarts: fields.allow_restarts,
+          isDone: isHealthyOneshot(given, status),
+        }),
         measured("uptime", {
           expected: fields.uptime,
-          read: () => ({ ms: ranMs() }),
+          read: () => ({ ms: readUptimeMs(service) }),
           text: ({ ms = 0 }) => formatTimeSpan(ms),
         }),
-        ...await successOf(
-          absent ? undefined : fields.succeeded,
-          () => unitFor("succeeded"),
-          context,
-        ),
-        {
-          name: "failed",
-          expected: failed,
-          read: () => FAILED_STATES.includes(status.downInstance?.state ?? known(status.state)),
-          code: flagCode(name, "failed"),
-        },
-        {
-          name: "enabled",
-          expected: enabled,
-          read: () => known(status.isEnabled),
-          text: (isEnabled) => unitFile ? `${isEnabled} (${unitFile})` : `${isEnabled}`,
-          code: flagCode(name, "enabled", unitFile),
-        },
-        ...maskOf(name, fields.masked, status),
-        { name: "runlevels", expected: runlevels, read: () => [...status.runlevels] },
+        ...await observeSuccess(service, fields.succeeded),
+        observeFailed(service, failed),
+        observeEnabled(service, enabled),
+        ...observeMask(service, fields.masked),
+        { name: "runlevels", expected: runlevels, read: () => [...service.status.runlevels] },
       ],
     });
     const triggers = mustStop && found && outcome.status === "pass" &&
@@ -255,12 +231,77 @@ function findFollowerConflict(fields: FieldValues): Required<FieldProblem> | und
   return { field: "validate", message: 'needs "reload_after" or "restart_after"' };
 }
 
+/** The attribute `running`. Also notifies the context of a service that is still starting. */
+async function observeRunning(
+  { name, status, context }: ProbedService,
+  { expected, mustStop, allowsRestarts, isDone }: RunningRules,
+): Promise<Attribute> {
+  const { unit } = status;
+  if (status.isStarting && !isDone && expected) context.isStarting?.();
+  const isPausing = allowsRestarts && unit?.Result === "success" &&
+    unit.SubState?.includes("auto-restart") === true;
+  // A crash loop matters only for `running: true`. It does not satisfy `running: false`.
+  const mustRun = expected?.matches(false) === false;
+  const loops = mustRun && unit !== undefined && !allowsRestarts && isActive(status) &&
+    await isInCrashLoop(unit, context);
+  const idle = mustRun ? describeIdle(status) : undefined;
+  // A unit that is waiting for an automatic restart does not count as stopped.
+  const isReturning = mustStop && status.state === "activating";
+  const state = loops ? `crash loop, ${unit.NRestarts} restarts` : idle ?? `${status.state}`;
+  return {
+    name: "running",
+    expected,
+    read: () => isReturning || isPausing || isDone || isActive(status) && !loops && !idle,
+    text: (isRunning) => `${isRunning} (${state})`,
+    code: flagCode(name, "running", state),
+  };
+}
+
+function isActive({ state }: ServiceStatus): boolean {
+  return RUNNING_STATES.includes(known(state));
+}
+
+function requireUnit({ name, status: { unit } }: ProbedService, field: string): UnitProperties {
+  if (unit !== undefined) return unit;
+  throw new HostError(`${field} of service ${name} is not known: it needs a running systemd`);
+}
+
+function readUptimeMs(service: ProbedService): number {
+  const { name, status, context } = service;
+  const ms = isActive(status) ? uptimeMs(requireUnit(service, "uptime"), context) : 0;
+  if (ms !== undefined) return ms;
+  throw new HostError(`systemd does not say since when ${name} runs`);
+}
+
+function observeFailed(
+  { name, status }: ProbedService,
+  expected: Attribute["expected"],
+): Attribute {
+  return {
+    name: "failed",
+    expected,
+    read: () => FAILED_STATES.includes(status.downInstance?.state ?? known(status.state)),
+    code: flagCode(name, "failed"),
+  };
+}
+
+function observeEnabled(
+  { name, status }: ProbedService,
+  expected: Attribute["expected"],
+): Attribute {
+  const unitFile = status.unitFileState?.replace(/^(?:en|dis)abled$/, "");
+  return {
+    name: "enabled",
+    expected,
+    read: () => known(status.isEnabled),
+    text: (isEnabled) => unitFile ? `${isEnabled} (${unitFile})` : `${isEnabled}`,
+    code: flagCode(name, "enabled", unitFile),
+  };
+}
+
 /** The attribute `masked`. A runtime mask, which ends at the next boot, matches neither true nor false. */
-function maskOf(
-  name: string,
-  wanted: boolean | undefined,
-  { unitFileState: state }: ServiceStatus,
-): Attribute[] {
+function observeMask({ name, status }: ProbedService, wanted: boolean | undefined): Attribute[] {
+  const state = status.unitFileState;
   if (wanted === undefined) return [];
   const isTemporary = state === "masked-runtime";
   return [{
@@ -279,13 +320,13 @@ function describeIdle({ downInstance, isElapsed }: ServiceStatus): string | unde
 }
 
 /** The attribute `succeeded`. It never matches if the last run failed, or if there was no run. */
-async function successOf(
+async function observeSuccess(
+  service: ProbedService,
   expected: Quantity | undefined,
-  unit: () => UnitProperties,
-  context: ProbeContext,
 ): Promise<Attribute[]> {
   if (expected === undefined) return [];
-  const job = await findJob(unit(), context);
+  const { context } = service;
+  const job = await findJob(requireUnit(service, "succeeded"), context);
   const run = job && await lastRun(job, context);
   const ms = Math.max(0, context.host.services.clock.wallMs() - (run?.endedMs ?? 0));
   const ago = `${formatTimeSpan(ms)} ago`;
