@@ -11,7 +11,7 @@ const GRACE_MS = 60_000;
 /** How long an abort that has lost against the commit is reported. */
 const OVERRULED_MS = 3_600_000;
 /** The most members that a warning names. */
-const NAMED_MAX = 100;
+const WARNED_MEMBERS_MAX = 100;
 
 /** By schedule. Each deployment has at most one warning, at the last schedule that it has reached. */
 export function findWarnings(
@@ -29,7 +29,7 @@ export function findWarnings(
       ? !store.isLive(id)
       : store.silentForMs(id) > GRACE_MS;
     if (staged !== undefined && isDue) {
-      const nodes = catalog.findStage(staged)!.nodes.slice(0, NAMED_MAX);
+      const nodes = catalog.findStage(staged)!.nodes.slice(0, WARNED_MEMBERS_MAX);
       warnings.set(staged, { nodes, reason: describeAbandoned(deployment, staged) });
     } else if (overruled && names.length > 0) {
       const reason = `${nameDeployment(deployment)} was completed while a member was rolling it ` +

@@ -8,7 +8,7 @@ import { environmentOf } from "../checks/environment.ts";
 import { errorOutcome, withShortReason } from "../checks/outcomes.ts";
 import type { Probe } from "../checks/probe.ts";
 import { installsUpdates } from "../checks/repairs/traits.ts";
-import { REFRESH } from "../checks/types/updates/plan.ts";
+import { REFRESH } from "../checks/packages/script.ts";
 import { actionId, endText, type Outcome } from "../model/check.ts";
 import type { Host } from "../runtime/host.ts";
 import { abortReason } from "../runtime/on_abort.ts";

@@ -21,7 +21,7 @@ import { findUnhealthy, healthProblem } from "../status/schedule_model.ts";
 import type { Schedule } from "./catalog.ts";
 import type { RepairBlock } from "./repair_log.ts";
 import { withoutFollowed } from "./serving_memory.ts";
-import type { KeptShare, LeaseUser } from "./shared_lease.ts";
+import type { LeaseUser, RetainedLease } from "./shared_lease.ts";
 import { changeMs } from "./timing.ts";
 
 /** The guard of a drain whose schedule was removed before this session. */
@@ -51,7 +51,7 @@ export class RepairDrain {
   readonly #decided: () => readonly CheckResult[] | undefined;
   /** The guard with which the drain began; it also ends a drain whose schedule was removed. */
   #guard: Guard | undefined;
-  #kept: KeptShare | undefined;
+  #kept: RetainedLease | undefined;
   #begun: Promise<RepairBlock | undefined> | undefined;
   /** Present while the member waits after the end of its drain. */
   #returning: Promise<void> | undefined;
@@ -73,7 +73,7 @@ export class RepairDrain {
     name: string,
     host: DrainHost,
     decided: () => readonly CheckResult[] | undefined,
-    kept: () => KeptShare | undefined,
+    kept: () => RetainedLease | undefined,
   ) {
     this.#name = name;
     this.#holder = `schedule ${name}`;
@@ -86,7 +86,7 @@ export class RepairDrain {
   }
 
   /** The lease that the drain keeps. Further repairs use it. */
-  get kept(): KeptShare | undefined {
+  get kept(): RetainedLease | undefined {
     return this.#kept;
   }
 

@@ -25,7 +25,7 @@ import { type DrainHost, RepairDrain } from "./repair_drain.ts";
 import { RunProgress, UndecidedChecks } from "./run_progress.ts";
 import { recoverRepairs, type RunHost, ScheduledRun } from "./scheduled_run.ts";
 import { RunSecrets, SecretWait, type SecretWaitHost } from "./secret_wait.ts";
-import { type KeptShare, type LeaseUser, SharedLease } from "./shared_lease.ts";
+import { type LeaseUser, type RetainedLease, SharedLease } from "./shared_lease.ts";
 
 /** A run waits this long for its repairs before it is published without them. */
 const REPAIR_WAIT_MS = 500;
@@ -65,7 +65,7 @@ export class Runs {
   #lease: { readonly of: string; readonly shared: SharedLease } | undefined;
   readonly #drain: RepairDrain;
   /** The lease of a repair that has rebooted the machine. */
-  #kept: KeptShare | undefined;
+  #kept: RetainedLease | undefined;
   /** What was published last under the kept lease. */
   #keptResults: readonly CheckResult[] | undefined;
   #isRecovered = false;

@@ -35,8 +35,8 @@ export class SharedLease {
   }
 
   /** Keeps the current lease, or a lease of an earlier session, until the returned share is ended. */
-  keep(lease: Lease): KeptShare {
-    const share: KeptShare = { lease, shared: this, end: () => this.#end(share) };
+  keep(lease: Lease): RetainedLease {
+    const share: RetainedLease = { lease, shared: this, end: () => this.#end(share) };
     this.#lease = lease;
     this.#users.add(share);
     return share;
@@ -58,7 +58,7 @@ export class SharedLease {
 }
 
 /** A share in a `SharedLease` that outlasts the runs. */
-export interface KeptShare {
+export interface RetainedLease {
   readonly lease: Lease;
   readonly shared: SharedLease;
   /** Releases the lease if no other user is left. */
@@ -75,7 +75,7 @@ export interface LeaseUser {
   /** The lease, once a user has got it. */
   lease(): Lease | undefined;
   /** Keeps the lease beyond the end of this user; undefined if there is none. */
-  keep(): KeptShare | undefined;
+  keep(): RetainedLease | undefined;
   /** Releases the lease if no other user is left. */
   end(): void;
 }

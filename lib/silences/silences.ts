@@ -136,7 +136,7 @@ export class Silences {
       this.#noteEnd(entry);
       options.onChange();
     });
-    this.#countLater(ASK_FIRST_MS);
+    this.#scheduleAgeSync(ASK_FIRST_MS);
   }
 
   /** Lists the silences that have not ended, sorted by their end. Times are by this node's clock. */
@@ -212,7 +212,7 @@ export class Silences {
     const isNew = this.#ages.get(id) === undefined;
     if (isNew) this.#ages.learn({ id, ageMs: 0, isExact: isLocal });
     if (isNew && !isLocal) void this.#askWriter(entry);
-    this.#countLater(ASK_FIRST_MS);
+    this.#scheduleAgeSync(ASK_FIRST_MS);
     const { removed, ...silence } = (this.#read(entry) as Held).silence;
     const { kind, hold, nodes, target, schedule, check, author, comment, endsAtMs } = silence;
     const change = removed ? "removed" : "added";
@@ -253,7 +253,7 @@ export class Silences {
   }
 
   /** While a silence lasts, stores the ages and compares them with those of a random peer. */
-  #countLater(delayMs: number): void {
+  #scheduleAgeSync(delayMs: number): void {
     this.#disarm();
     const left = this.#counted().map(({ leftMs }) => leftMs);
     if (left.length === 0) return;
@@ -268,7 +268,7 @@ export class Silences {
       if (peer !== undefined && ids.length > 0) {
         void this.#ages.ask(peer, ids).then(this.#options.onChange);
       }
-      this.#countLater(Math.min(2 * delayMs, ASK_MAX_MS));
+      this.#scheduleAgeSync(Math.min(2 * delayMs, ASK_MAX_MS));
       this.#options.onChange();
     });
   }

@@ -6,6 +6,7 @@ import { LOCK_HOLDER } from "../probes/package_lock.ts";
 import { SCOPE } from "./manager.ts";
 import { FIND_UPDATE_MANAGER, MANAGERS } from "./registry.ts";
 import { REFUSED_STATUS, RESOLVER } from "./resolver.ts";
+import type { FieldValues } from "../check_type.ts";
 
 /** The repositories that did not answer the last `refresh --skip-unavailable`, one in each line. */
 export const UNAVAILABLE_FILE = "/run/gossipcheck-unavailable-repositories";
@@ -189,3 +190,10 @@ count=$(grep -c . "$work/changed")
 if [ "$count" = 1 ]; then echo "1 package changed"; else echo "$count packages changed"; fi
 cat "$work/notes"
 `;
+
+/** The refresh of the package index: its name in the audit log, and its shell command. */
+export const REFRESH = {
+  name: "builtin:patch -refresh",
+  shell: ({ skip_unavailable }: FieldValues): string =>
+    `(set -- refresh${skip_unavailable === true ? " --skip-unavailable" : ""}\n${PACKAGE_SCRIPT})`,
+} as const;

@@ -5,7 +5,7 @@
  */
 import type { CheckResult } from "../../model/check.ts";
 import type { CheckState, OwnState, RunState } from "../../status/fleet_model.ts";
-import { withResultsOf } from "../../status/fleet/fleet_report.ts";
+import { withRepairResults } from "../../status/fleet/fleet_report.ts";
 import {
   healthProblem,
   type ScheduledCheck,
@@ -112,6 +112,6 @@ function stateOf({ name, paused, job }: ScheduleInfo, own: OwnState): OwnSchedul
 function newestResults(run: RunState | undefined, own: OwnState): Map<string, CheckResult> {
   if (run === undefined) return new Map();
   const ended = own.repairs.filter(({ atMs }) => atMs > run.atMs + run.durationMs);
-  const { checks } = withResultsOf([...ended, ...own.repairing], run);
+  const { checks } = withRepairResults([...ended, ...own.repairing], run);
   return new Map(checks.map(({ result }) => [result.check, result]));
 }

@@ -197,7 +197,7 @@ class AlertFinder {
       }),
       this.#group({ kind: "member_overdue", schedule }, overdue),
       this.#group({ kind: "brake", schedule }, haltedBy.map((node) => this.#critical(node, halt))),
-      ...lacksMajority(info) ? [this.#findOfArbiters(info)] : [],
+      ...lacksMajority(info) ? [this.#makeQuorumAlert(info)] : [],
       ...this.#findOfDeployment(info),
     ];
     const repairs = info.job ? [] : members.flatMap((member) => listRepairs(schedule, member));
@@ -264,7 +264,7 @@ class AlertFinder {
    * The alert for a lost quorum. It is suppressed while the voters that are expected back soon would restore
    * the quorum.
    */
-  #findOfArbiters(info: ScheduleInfo): Alert {
+  #makeQuorumAlert(info: ScheduleInfo): Alert {
     const { name: schedule, missingArbiters = [] } = info;
     const { notBack } = this.#context;
     const lost = missingArbiters.filter((name) =>

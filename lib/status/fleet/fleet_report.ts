@@ -137,7 +137,7 @@ export function withRepairs(member: MemberStatus): MemberStatus {
       const { held: _held, result: { action: _action, ...result }, ...rest } = state;
       return { ...rest, result };
     });
-    return withResultsOf(member.repairing.filter((repair) => !wasFailing(repair)), {
+    return withRepairResults(member.repairing.filter((repair) => !wasFailing(repair)), {
       ...run,
       checks,
     });
@@ -146,7 +146,7 @@ export function withRepairs(member: MemberStatus): MemberStatus {
 }
 
 /** Returns the run with the results of its checks replaced by the results of later repairs. */
-export function withResultsOf(repairs: readonly Repair[], run: RunState): RunState {
+export function withRepairResults(repairs: readonly Repair[], run: RunState): RunState {
   return repairs.filter(({ schedule }) => schedule === run.schedule).reduce(withResult, run);
 }
 

@@ -35,7 +35,7 @@ interface Fields {
 }
 
 /** The elements that are numbers: their field, their width and what they are padded with. */
-const NUMBERS: Readonly<Record<string, readonly [keyof Fields, number, string]>> = {
+const NUMERIC_ELEMENTS: Readonly<Record<string, readonly [keyof Fields, number, string]>> = {
   "2006": ["year", 4, "0"],
   "01": ["month", 2, "0"],
   "1": ["month", 2, ""],
@@ -76,7 +76,7 @@ export function formatTime({ timeNs, zone }: ZonedTime, layout: string): string 
     second: date.getUTCSeconds(),
   };
   return layout.replaceAll(ELEMENT, (element) => {
-    const [field, width = 0, pad] = NUMBERS[element] ?? [];
+    const [field, width = 0, pad] = NUMERIC_ELEMENTS[element] ?? [];
     if (field !== undefined) return String(fields[field]).padStart(width, pad);
     if (element === "06") return String(year % 100).padStart(2, "0");
     if (element.startsWith("Jan")) return nameFor(element, MONTHS[fields.month - 1]);
@@ -134,7 +134,7 @@ export function parseTime(text: string, layout: string): ZonedTime | undefined {
   const takeFraction = (pattern: string) => Number(take(pattern).slice(1, 10).padEnd(9, "0"));
   const parts = layout.split(ELEMENT);
   for (const [index, part] of parts.entries()) {
-    const [field, width, pad] = NUMBERS[part] ?? [];
+    const [field, width, pad] = NUMERIC_ELEMENTS[part] ?? [];
     if (index % 2 === 0) take(RegExp.escape(part).replaceAll(/(\\x20)+/g, " +"));
     else if (field !== undefined) {
       const least = pad === "0" && field !== "hour" ? width : 1;

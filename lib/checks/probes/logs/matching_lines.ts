@@ -17,7 +17,7 @@ const WORDINGS_MAX = 1_000;
 /** Number of lines whose wordings are compared without a pause. */
 const COMPARED_LINES = 200;
 /** A number, or an id with a digit. */
-const NUMBERS = /\b[A-Za-z_]*\d\w*/g;
+const WORD_WITH_DIGIT = /\b[A-Za-z_]*\d\w*/g;
 /** A code for a colour, or one that clears the rest of the line, as `grep --color` adds. */
 // deno-lint-ignore no-control-regex -- the codes begin with the escape character
 const COLOUR = /\x1b\[[\d;:]*[mK]/g;
@@ -72,7 +72,7 @@ export const COUNT_LINES: Computation<
       const text = decodeUtf8OrLatin1(block.subarray(start, end));
       for (const whole of find(removeNonText(text, keepsColours), finders, exceptions)) {
         const line = whole.slice(0, LINE_MAX_LENGTH);
-        const key = line.replace(NUMBERS, "");
+        const key = line.replace(WORD_WITH_DIGIT, "");
         const pair = pairs.get(key);
         if (pair === undefined) pairs.set(key, { first: line, last: line });
         else pair.last = line;

@@ -27,10 +27,11 @@ import {
 import { VALIDATE_COMMAND } from "../../repairs/validation.ts";
 import { edit, type LineChange, type MatchedText, splitLines } from "./edit.ts";
 import { findAddedKey, listExpressions, listWritten, RULES, warnOfRules } from "./rules.ts";
+import { NAMED_MAX } from "../../../base/limits.ts";
 
 const FILE_MAX_MIB = 4;
-/** The maximum number of differences that a reason lists, and that a dry run shows. */
-const [NAMED_MAX, SHOWN_MAX] = [5, 200];
+/** The maximum number of differences that a dry run shows. */
+const SHOWN_MAX = 200;
 
 /** A file as `file_lines` sees it. */
 export interface SeenLines extends MatchedText {

@@ -5,16 +5,8 @@
 import { formatDuration } from "../../../base/duration.ts";
 import { ACTION_TIMEOUT_MAX_MS } from "../../../base/limits.ts";
 import type { CheckResult } from "../../../model/check.ts";
-import type { FieldValues } from "../../check_type.ts";
 import { PACKAGE_SCRIPT } from "../../packages/script.ts";
 import type { RepairType } from "../../repairs/repair.ts";
-
-/** The refresh of the package index: its name in the audit log, and its shell command. */
-export const REFRESH = {
-  name: "builtin:patch -refresh",
-  shell: ({ skip_unavailable }: FieldValues): string =>
-    `(set -- refresh${skip_unavailable === true ? " --skip-unavailable" : ""}\n${PACKAGE_SCRIPT})`,
-} as const;
 
 /** The repair of `updates`. */
 export const UPDATE_REPAIR: RepairType<void> = {

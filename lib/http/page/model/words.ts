@@ -22,7 +22,7 @@ import type { ScheduleRecord } from "../../../status/records/schedule_records.ts
 import type { SilenceRecord } from "../../../status/silence_model.ts";
 import { findFileReport, findReasonPath } from "../../../status/display_patterns.ts";
 
-const NUMBERS = new Intl.NumberFormat("en", { maximumFractionDigits: 3 });
+const NUMBER_FORMAT = new Intl.NumberFormat("en", { maximumFractionDigits: 3 });
 const UNITS = [["d", 86_400], ["h", 3_600], ["min", 60], ["s", 1]] as const;
 
 /** The blocks of Unicode with scripts that run from right to left. */
@@ -60,7 +60,7 @@ export function widestPx(names: readonly string[]): number {
 
 /** `5,000`. */
 export function numberText(value: number): string {
-  return NUMBERS.format(value);
+  return NUMBER_FORMAT.format(value);
 }
 
 /** A share from 0 to 1: `99.95 %`. Only 1 is `100 %`, and only 0 is `0 %`. */
