@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { journalWith } from "../../tests/support/fakes/runner_bench.ts";
 import { FakeHost } from "../../tests/support/fakes/fake_host.ts";
 import { settle, VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
@@ -7,6 +7,7 @@ import { CHECK_TIMEOUT_MS, REASON_MAX_BYTES, RECHECK_PAUSE_MAX_MS } from "../bas
 import type { ShellResult } from "../runtime/host.ts";
 import type { Run } from "./types.ts";
 import { Runner } from "./runner.ts";
+import { hidePrivateSpan } from "../model/private_span.ts";
 
 const GONE = "/a does not exist";
 const EXIT_0: ShellResult["end"] = { type: "exited", code: 0 };
@@ -180,6 +181,21 @@ Deno.test("no slot is held while a check waits to run again", async () => {
   b.host.files.set("/b", "");
   b.host.shells[1]?.end();
   assertEquals((await running).map(({ outcome }) => outcome.status), ["repaired", "repaired"]);
+});
+
+Deno.test("a failure that is not checked again keeps its private span", async () => {
+  const b = bench();
+  const cancelling = new AbortController();
+  b.host.files.set("/a", "hunter2");
+  const fields = { path: "/a", content: { "have-prefix": "x" } };
+  const running = b.run([check("a", { fields })], { signal: cancelling.signal });
+  await settle();
+  b.host.hanging.add("/a");
+  b.host.shells[0]!.end();
+  await b.time.pass(250);
+  cancelling.abort("the batch was cancelled");
+  const { reason } = hidePrivateSpan((await running)[0]!.outcome);
+  assertMatch(reason!, /content is \(hidden\), .*; not checked again/);
 });
 
 Deno.test("a cancellation ends the wait at once, also during a look", async () => {
