@@ -1,2 +1,2 @@
 /** `tar` (BlueOak-1.0.0), the library of npm itself: only its reader, which uses no file. @module */
-export { TarReader } from "npm:tar@8.2.2/core/raw";
+export { TarReader } from "npm:tar@8.2.3/core/raw";
