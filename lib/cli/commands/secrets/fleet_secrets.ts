@@ -210,9 +210,11 @@ export async function planFleetSecrets(
   const context = sendAhead(given, (api) => wanted.map(({ name }) => api.entry(SECRETS, name)));
   const existing = (await askSecrets(context)).filter(({ target }) => target !== undefined);
   const writes: SecretPlan[] = [];
+  const counters = new Map<string, Promise<number>>();
   for (const each of wanted) {
     const present = existing.find(({ name }) => name === each.name);
-    const facts = { members, present, current: await apiOf(context).entry(SECRETS, each.name) };
+    const current = await apiOf(context).entry(SECRETS, each.name);
+    const facts = { members, present, current, counters };
     writes.push(
       await withSource(each.place, () => {
         checkTarget(context, each, facts);

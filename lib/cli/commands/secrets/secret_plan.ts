@@ -49,6 +49,11 @@ export interface SecretFacts {
   readonly current: ReplyOf<"entry">;
   /** Absent if the secret does not exist. */
   readonly present: SecretInfo | undefined;
+  /**
+   * The versions of the entries that were read so far, by collection and key. The secrets of one file share
+   * them, since each can name all the others as its companions.
+   */
+  readonly counters?: Map<string, Promise<number>>;
 }
 
 /** A change, before or after it was sent. */
@@ -260,9 +265,10 @@ function isPrivate({ settings: { server, servers = [server] } }: CommandContext)
 async function chooseChange(
   context: CommandContext,
   wanted: WantedSecret,
-  { present, members, current }: SecretFacts,
+  facts: SecretFacts,
   signer: Signer | undefined,
 ): Promise<Pick<SecretChange, "change" | "uncompared"> & { readonly isSame?: boolean }> {
+  const { present, members } = facts;
   if (present === undefined) return { change: "added" };
   const isMoved = !hasTarget(present, wanted.target);
   if (!isMoved && selectMembers(members, wanted.target).length === 0) {
@@ -275,7 +281,7 @@ async function chooseChange(
   // Only the members that have this version know its salt, so a resend has to be a new version.
   const isMissed = present.members.some(({ state }) => state === "lacking" || state === "refused");
   const isUnsettled = isMissed || present.stagedVersion !== undefined ||
-    present.lostOrigin !== undefined || await awaitsCompanions(context, current);
+    present.lostOrigin !== undefined || await awaitsCompanions(context, facts);
   return { change: isUnsettled ? "resent" : "unchanged", uncompared, isSame };
 }
 
@@ -285,11 +291,16 @@ async function chooseChange(
  */
 async function awaitsCompanions(
   context: CommandContext,
-  { entry }: ReplyOf<"entry">,
+  { current, counters = new Map() }: SecretFacts,
 ): Promise<boolean> {
-  const { withSecrets = [], withSchedules = [] } = readSecretDefinition(entry) ?? {};
-  const isMissing = (collection: string) => async ({ name, version }: NamedVersion) =>
-    ((await apiOf(context).entry(collection, name)).entry?.counter ?? 0) < version;
+  const { withSecrets = [], withSchedules = [] } = readSecretDefinition(current.entry) ?? {};
+  const isMissing = (collection: string) => async ({ name, version }: NamedVersion) => {
+    const key = `${collection}/${name}`;
+    const counter = counters.get(key) ??
+      apiOf(context).entry(collection, name).then(({ entry }) => entry?.counter ?? 0);
+    counters.set(key, counter);
+    return await counter < version;
+  };
   const missing = await Promise.all([
     ...withSecrets.map(isMissing(SECRETS)),
     ...withSchedules.map(isMissing(DEFINITIONS)),
