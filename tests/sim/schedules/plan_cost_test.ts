@@ -50,3 +50,36 @@ Deno.test("a member that lacks the stored version is sent the checks", async () 
   assertMatch(await run("plan fleet.json"), /on n2:\n[^]*motd/);
   assertEquals(sizes.map((own) => own.some((bytes) => bytes > 200)), [true, false, true, false]);
 });
+
+Deno.test("a deploy plans again only the schedules that repair on a changed member", async () => {
+  using lab = await startLab(3);
+  const { world, files, run } = lab;
+  const nodes = { app: "n1", beside: "n1", audit: "n1", apart: "n2" };
+  files["fleet.json"] = fleetOf(
+    Object.fromEntries(Object.entries(nodes).map(([name, nodes]) => [name, { nodes }])),
+  );
+  for (const name in nodes) files[`${name}.json`] = { [name]: managed(`/srv/${name}`, "1") };
+  files["audit.json"] = { audit: { type: "file_exists", path: "/srv/app" } };
+  await run("deploy fleet.json");
+  const before = world.daemons[0].audit.length;
+  files["app.json"] = { app: managed("/srv/app", "2") };
+  await run("deploy fleet.json");
+  const planned = world.daemons[0].audit.slice(before)
+    .flatMap(({ event, checks }) => event === "batch_accepted" ? checks : []);
+  assertEquals(planned.sort(), ["apart", "app", "app", "audit", "beside", "beside"]);
+});
+
+Deno.test("the calls of a plan grow in proportion to the secrets of its file", async () => {
+  using lab = await startLab(2, { isKeyed: true });
+  const { world, files, run } = lab;
+  const names = Array.from({ length: 20 }, (_, at) => `secret${at}`);
+  for (const name of names) files[name] = `the value of ${name}`;
+  const secrets = Object.fromEntries(names.map((name) => [name, { nodes: "*", file: name }]));
+  files["fleet.json"] = fleetOf({ app: { nodes: "*" } }, secrets);
+  files["app.json"] = { conf: managed("/srv/conf", "1") };
+  await run("deploy fleet.json");
+  let calls = 0;
+  world.daemons[0].callsPass = () => ++calls > 0;
+  await run("plan fleet.json");
+  assert(calls > 0 && calls < 8 * names.length, `${calls} calls`);
+});

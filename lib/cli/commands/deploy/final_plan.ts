@@ -7,9 +7,34 @@ import { isIgnored } from "../../../deployments/record.ts";
 import type { DeployedScheduleRecord, DeployRecord } from "../../../status/records/plan_records.ts";
 import { isPurging } from "../../../checks/repairs/traits.ts";
 import { printFailures } from "./deploy_output.ts";
-import type { FileComparison } from "./file_comparison.ts";
+import type { CommandContext } from "../context.ts";
+import { type FileComparison, previewAgain } from "./file_comparison.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { isChange } from "./steps.ts";
+
+/**
+ * Plans those schedules again for which a deployment can have changed the result. The others keep their
+ * earlier plans: they had nothing to do, and either repair nothing, or share no member with a change.
+ */
+export async function makeFinalPlan(
+  context: CommandContext,
+  compared: FileComparison,
+  steps: readonly { readonly preview: SchedulePreview }[],
+): Promise<SchedulePreview[]> {
+  const before = steps.map(({ preview }) => preview);
+  const isOpen = ({ plan, steps, unreached, silenced, state }: SchedulePreview) =>
+    plan.change.change !== "unchanged" || compared.secrets?.isUnchanged === false ||
+    state !== undefined || [steps, unreached, silenced].some(({ length }) => length > 0);
+  const touched = new Set(
+    before.filter(isOpen).flatMap((it) => [...it.targeted, ...it.targetedBefore]),
+  );
+  const mayDiffer = (preview: SchedulePreview) =>
+    isOpen(preview) || preview.targeted.some((node) => touched.has(node)) &&
+      preview.draft?.checks.some(({ action }) => action !== undefined);
+  const edits = compared.edits.filter((_, index) => mayDiffer(before[index]!));
+  const fresh = await previewAgain(context, { ...compared, edits }, { hasSecrets: true });
+  return before.map((old) => fresh.find(({ plan }) => plan.name === old.plan.name) ?? old);
+}
 
 /** Whether a schedule would purge a file. */
 export function hasFilesToPurge({ draft, steps, state }: SchedulePreview): boolean {

@@ -23,7 +23,7 @@ import { printNextRuns } from "../schedules/schedule_add.ts";
 import { describeResult, printFailures, printProgress } from "./deploy_output.ts";
 import { abortDeployment, awaitFinalRun, closeStages, type Recovery } from "./ending.ts";
 import { type FileComparison, previewAgain } from "./file_comparison.ts";
-import { findResult, hasFilesToPurge, withFinalPlan } from "./final_plan.ts";
+import { findResult, hasFilesToPurge, makeFinalPlan, withFinalPlan } from "./final_plan.ts";
 import { DeploymentFailed, DeploymentJudge } from "./judge.ts";
 import { makeDeployment } from "./new_record.ts";
 import { findRunning } from "./other_deployments.ts";
@@ -212,7 +212,7 @@ export class DeployTransaction {
     await secrets?.prune();
     await this.#awaitFinalRuns(running.session);
     await printNextRuns(context, steps.map(({ plan }) => plan.change));
-    const planAgain = () => previewAgain(context, this.#compared, { hasSecrets: true });
+    const planAgain = () => makeFinalPlan(context, this.#compared, steps);
     const previews = await planAgain();
     if (!previews.some(hasFilesToPurge)) return this.#conclude(previews);
     // Only now does no schedule manage these files any more.
