@@ -3,8 +3,8 @@
 # It has its own unit, gossipcheck-firewall, and its own table, "inet firewall". The rules of Docker,
 # Podman and other programs stay.
 #
-# If new rules cut the member off from its cluster, they are rolled back. Rules that only block SSH
-# (port 22) are not rolled back.
+# If new rules cut the member off from its cluster, they are rolled back. If the rules block the
+# port of sshd, the role warns. It fails if they open port 22 while sshd listens on a blocked port.
 #
 # Required parameters:
 #   cluster               A list of the networks that contain the members.
@@ -21,7 +21,9 @@
 #                         leave them open and "warn" of those that are not listed. Default: warn.
 #   container_interfaces  The bridges of local containers, which may use the host's DNS server and
 #                         all published ports. Add "br-*" for the networks of Docker Compose.
+#   ssh                   "closed" if the rules block sshd on purpose. Default: open.
 defaults:
+  ssh: open
   tcp: [22]
   udp: []
   restricted: {}
@@ -102,6 +104,17 @@ firewall has no outdated copy:
   action: >-
     cp /etc/nftables.conf /etc/nftables.conf.old &&
     echo '# The rules are in /etc/gossipcheck-firewall.nft.' >/etc/nftables.conf
+  severity: warning
+  depends_on: firewall is in force
+
+firewall has followed sshd to its port:
+  type: command
+  command: [/usr/local/sbin/gossipcheck-firewall, ssh-moved, "{{vars.ssh}}"]
+  depends_on: firewall is in force
+
+firewall lets SSH in:
+  type: command
+  command: [/usr/local/sbin/gossipcheck-firewall, ssh, "{{vars.ssh}}"]
   severity: warning
   depends_on: firewall is in force
 

@@ -13,6 +13,7 @@
 #                omit it, "page" is checked only once "root" contains a file.
 #   proxy        The URL of an application, such as http://127.0.0.1:3000. nginx is then a reverse
 #                proxy for it, also for WebSockets, and serves no files.
+#   max_body     The largest request body, such as 50m. Default: that of nginx, which is 1m.
 #   root         The document root on the members. Default: /var/www/NAME.
 #   page         The path of a page that must answer over HTTPS. Default: /.
 #   http_port    The HTTP port, which redirects to HTTPS. Default: 80.

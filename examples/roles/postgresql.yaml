@@ -55,6 +55,13 @@ postgresql settings:
   path: /etc/postgresql/{{vars.postgresql_version}}/main/conf.d/tuning.conf
   template: templates/tuning.conf
   mode: "0644"
+  # PostgreSQL starts although it cannot listen on some of its addresses.
+  validate: |
+    sed -n "s/^listen_addresses = '\(.*\)'/\1/p" "$GOSSIPCHECK_FILE" | perl -MIO::Socket::IP -ne '
+      for my $each (grep { !/^(\*|::|localhost)$/ } /[^,\s]+/g) {
+        IO::Socket::IP->new(LocalHost => $each, GetAddrInfoFlags => 0)
+          or die "postgresql_listen has $each: expected an address of this host\n";
+      }'
   repair: true
   depends_on: [postgresql is installed, no default replaces a setting of postgresql]
 
@@ -72,7 +79,10 @@ postgresql settings:
   for: "{{vars.clients}}"
   type: file_lines
   path: /etc/postgresql/{{vars.postgresql_version}}/main/pg_hba.conf
-  lines: ["hostssl {{vars.name}} +{{vars.name}} {{item}} scram-sha-256"]
+  lines:
+    - line: hostssl {{vars.name}} +{{vars.name}} {{item}} scram-sha-256
+      # The first matching rule decides, so a rule that rejects everybody must come later.
+      before: '^\s*host(ssl)?\s+all\s+all\s+(all|\S+/0)\s+reject'
   repair: true
   depends_on: [postgresql is installed, "{{vars.name}} and {{item}} are valid in pg_hba.conf"]
 
@@ -138,3 +148,18 @@ no file overrides the settings of postgresql:
       WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = :'name') \gexec
     SQL
   depends_on: postgresql answers
+
+# A database that existed before keeps its owner, whose programs may still need it.
+"{{vars.name}} owns its database":
+  type: command
+  user: postgres
+  environment: { PGDATABASE: "{{vars.name}}" }
+  command:
+    - psql
+    - -XAtc
+    - >-
+        SELECT format('run ALTER DATABASE %1$I OWNER TO %1$I', datname) FROM pg_database
+        WHERE datname = current_database() AND NOT pg_has_role(datname, datdba, 'USAGE')
+  stdout: ""
+  severity: warning
+  depends_on: "{{vars.name}} can log in"

@@ -7,7 +7,7 @@
 #
 # Required parameters:
 #   administrators  A list of { name, keys }. A user who is removed from the list can no longer log
-#                   in or use sudo.
+#                   in or use sudo. root can log in only if it is in the list.
 #
 # Optional parameters:
 #   former          A list of accounts to remove. Their sessions are ended too.

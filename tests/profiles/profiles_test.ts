@@ -1,5 +1,5 @@
 /** Each role of examples/roles in each profile, judged from another host over IPv4 and IPv6. */
-import { assertLogin, assertOpen, tryFirewall, trySshd } from "../roles/access.ts";
+import { assertLogin, assertOpen, tryFirewall, tryLockouts, trySshd } from "../roles/access.ts";
 import { addClient, install, INSTALL_PODMAN, PROFILES } from "../roles/profiles.ts";
 import { assertPasses, save, SECRETS, startMember } from "../roles/role_runs.ts";
 import { furtherRolesRoot } from "../roles/roles_root.ts";
@@ -28,6 +28,7 @@ async function tryAccess(host, isInUse) {
   await addClient(host);
   await assertLogin(host);
   await assertOpen(host, "80 81 3508");
+  if (!isInUse) await tryLockouts(host, parameters);
 }
 
 for (const [profile, preparation] of Object.entries(PROFILES)) {

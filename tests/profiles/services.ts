@@ -57,6 +57,7 @@ export async function tryNginx(host: Container, isInUse: boolean): Promise<void>
   const site = {
     ...{ name: "shop", domain: "shop.test", proxy: "http://127.0.0.1:9000", ipv6: true },
     ...{ certificate: "/shop.crt", ca_file: "/shop.crt", key: "{{secrets.shop}}" },
+    max_body: "2m",
   };
   const curl = 'curl -fsSL --cacert /shop.crt --connect-to "::$host:"';
   await assertPasses(host, "nginx", site);
@@ -66,6 +67,8 @@ export async function tryNginx(host: Container, isInUse: boolean): Promise<void>
     assertMatch(printed, /was undone.*502/);
   } else await assertRefuses(host, "nginx", site, [{ proxy: `${site.proxy};\nreturn 200 "a"` }]);
   await assertAnswers(host, `${curl} shop.test`, ODD);
+  const large = `${curl} -H 'Content-Length: 2000000' https://shop.test/.alive`;
+  await assertAnswers(host, large, "shop");
 }
 
 /** A container that gets a secret. It needs `INSTALL_PODMAN`. */
@@ -101,6 +104,8 @@ export async function tryPostgresql(host: Container, isInUse: boolean): Promise<
     await host.sh(`${install("postgresql")}
       pg_conftool set listen_addresses '*'
       printf '%s\\n' 'max_connections = 200' 'shared_buffers = 64MB' >>/etc/postgresql/15/main/postgresql.conf
+      printf 'host all all %s reject\\n' 0.0.0.0/0 ::/0 >>/etc/postgresql/15/main/pg_hba.conf
+      runuser -u postgres createdb shop
       systemctl restart postgresql@15-main`);
     const readPid = () => host.sh("systemctl show -P MainPID postgresql@15-main");
     const pid = await readPid();
@@ -109,11 +114,13 @@ export async function tryPostgresql(host: Container, isInUse: boolean): Promise<
     assertMatch(other.printed, /max_connections is overridden in/);
     assertEquals(await readPid(), pid);
   }
-  await assertPasses(host, "postgresql", shop);
+  const { warning } = await assertPasses(host, "postgresql", shop);
+  assertEquals(warning, isInUse ? ["shop owns its database"] : undefined);
   if (!isInUse) {
     await assertPasses(host, "postgresql", { ...shop, name: `a'b"/c=d`, clients: [] });
     await assertRefuses(host, "postgresql", shop, [
       { postgresql_listen: "*'\nfsync = 'off" },
+      { postgresql_listen: "localhost, 192.0.2.111" },
       { clients: ["0.0.0.0/0 trust #"] },
     ]);
     await host.sh("! grep 'trust #' /etc/postgresql/15/main/pg_hba.conf");

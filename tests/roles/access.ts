@@ -5,7 +5,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import type { Container } from "../support/hosts/container.ts";
 import { askFromOutside, NETWORKS } from "./profiles.ts";
-import { assertPasses } from "./role_runs.ts";
+import { assertPasses, run } from "./role_runs.ts";
 
 /** Parameters of the firewall that open 80, 81 and 3508 to the client, and close 82 and 83. */
 export const RULES = {
@@ -69,4 +69,20 @@ export async function trySshd(
   await assertPasses(host, "sshd", parameters);
   await assertLogin(host, more.ssh_port ?? 22);
   return parameters;
+}
+
+/** Parameters that can leave nobody a login. sshd must be set up with `parameters`, on port 2222. */
+export async function tryLockouts(host: Container, parameters): Promise<void> {
+  const moved = await run(host, "firewall", [{ cluster: NETWORKS }]);
+  assertEquals(moved.ends.fail, ["firewall has followed sshd to its port"], moved.printed);
+  const listWarnings = async (more: object) =>
+    (await assertPasses(host, "firewall", { cluster: NETWORKS, ...more })).warning;
+  assertEquals(await listWarnings({ tcp: [80] }), ["firewall lets SSH in"]);
+  assertEquals(await listWarnings({ ssh: "closed" }), undefined);
+  assertEquals(await listWarnings({ restricted: { "2200-2299": NETWORKS } }), undefined);
+
+  const administrators = [{ ...parameters.administrators[0], name: "root" }];
+  await assertPasses(host, "sshd", { ...parameters, administrators });
+  const ssh = "ssh -p 2222 -o BatchMode=yes -i /ada.key root@$address id -un";
+  assertEquals(await askFromOutside(host, ssh), ["root", "root"]);
 }

@@ -21,6 +21,22 @@ list_published() {
     sed -En 's/.*(tcp|udp) (--)?dport ([0-9:-]+|\{[^}]*\}).*/\1 \3/p' | tr : - | tr -d '{}' | sort -u
 }
 
+# Prints the ports on which a running sshd listens, except on loopback addresses.
+list_ssh_ports() {
+  systemctl -q is-active ssh sshd ssh.socket || return 0
+  sshd -T 2>/dev/null | awk '$1 == "listenaddress" && $2 !~ /^(127\.|\[::1\])/ { print $2 }' |
+    sed 's/.*://' | sort -u
+}
+
+# Tests whether a TCP port is open to anybody.
+is_open() {
+  for set in open_tcp cluster_ports; do
+    nft get element inet firewall "$set" "{ $1 }" >/dev/null 2>&1 && return
+  done
+  list_table | sed -En 's/.* tcp dport ([0-9-]+) accept/\1/p' |
+    awk -F - -v port="$1" '$1 <= port && port <= $NF { found = 1 } END { exit !found }'
+}
+
 case ${1-} in
   start)
     list_table >"$state/previous" || :
@@ -45,8 +61,17 @@ case ${1-} in
     echo "open to everyone:$ports; set published_ports to filter or open" >&2
     exit 1
     ;;
+  ssh | ssh-moved)
+    [ "${2-open}" != closed ] || exit 0
+    [ "$1" = ssh ] || is_open 22 || exit 0
+    port=
+    for port in $(list_ssh_ports); do is_open "$port" && exit; done
+    [ -z "$port" ] && exit
+    echo "sshd's port $port is blocked; add it to tcp or restricted, or set ssh to closed" >&2
+    exit 1
+    ;;
   *)
-    echo "usage: $0 start|load|stop|recover|compare|published" >&2
+    echo "usage: $0 start|load|stop|recover|compare|published|ssh|ssh-moved" >&2
     exit 2
     ;;
 esac
