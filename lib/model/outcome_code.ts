@@ -51,6 +51,8 @@ export type CodeData =
   | { readonly type: "lines_lost" }
   /** An error that another run may not have: a timeout, or a member that has not caught up yet. */
   | { readonly type: "transient" }
+  /** Nothing was run, because the member cannot write its audit log. */
+  | { readonly type: "unaudited" }
   /** The repair waits until its schedule is sent again; see `lib/checks/corrections.ts`. */
   | { readonly type: "awaits_resend" }
   /** No value of a check with `same` has a majority. `groups` has the members of each, between `|`. */

@@ -31,6 +31,7 @@ const CODES = list(
     log_lines: { text: part, news: optional(part) },
     lines_lost: { text: part },
     transient: { text: part },
+    unaudited: { text: part },
     awaits_resend: { text: part },
     no_majority: { text: part, noun: part, scope: part, groups: part },
   }),

@@ -5,6 +5,7 @@
 import type { Batch } from "../model/batch.ts";
 import type { BodySummary } from "../model/body.ts";
 import type { BatchId } from "../model/id.ts";
+import { ReasonError } from "../model/private_span.ts";
 import { BoundedMap } from "../base/bounded_map.ts";
 import { HostError } from "../base/errors.ts";
 import type { BatchRefused } from "../batches/types.ts";
@@ -182,7 +183,7 @@ export class AuditTrail {
     const recordOf = ({ event, ...entry }: RunAuditEntry) =>
       ({ event, ...subject(), ...entry }) as AuditRecord;
     return {
-      before: (entry) => this.#options.file?.record(recordOf(entry)),
+      before: (entry) => this.#require(recordOf(entry)),
       after: (entry) => this.#try(recordOf(entry)),
     };
   }
@@ -203,7 +204,7 @@ export class AuditTrail {
   }
 
   #recordAccepted(batch: Batch, { runsHere, summary }: AcceptedBatch): void {
-    this.#options.file?.record({
+    this.#require({
       event: "batch_accepted",
       ...this.#of(batch),
       runs_here: runsHere,
@@ -220,6 +221,16 @@ export class AuditTrail {
     const leftOut = this.#leftOut;
     this.#leftOut = undefined;
     if (leftOut !== undefined) this.#try({ event: "batches_refused", ...leftOut });
+  }
+
+  /** Records what is about to run. Raises `ReasonError`. */
+  #require(record: AuditRecord): void {
+    try {
+      this.#options.file?.record(record);
+    } catch (error) {
+      if (!(error instanceof HostError)) throw error;
+      throw new ReasonError(error.message, { codes: [{ type: "unaudited", text: error.message }] });
+    }
   }
 
   /** Records what has happened already; if that fails it is logged. */

@@ -2,6 +2,7 @@
  * Runs the batches of this node, from acceptance to report.
  * @module
  */
+import { errorOutcome } from "../../checks/outcomes.ts";
 import type { Batch } from "../../model/batch.ts";
 import { guardOf, type ReadBody, readBody } from "../../model/body.ts";
 import { type Check, type CheckResult, type Outcome, resultOf } from "../../model/check.ts";
@@ -307,7 +308,7 @@ export class BatchRuns {
       trust.authorize(batch);
     } catch (error) {
       if (!(error instanceof HostError)) throw error;
-      return uniformReport(body, { status: "error", reason: error.message });
+      return uniformReport(body, errorOutcome(error));
     }
     switch (body.type) {
       case "unreadable":

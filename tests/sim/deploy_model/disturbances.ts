@@ -34,12 +34,13 @@ export const DISTURBANCES: Readonly<
   "full disk": {
     begin({ member, linux }) {
       member.disk.isFull = true;
+      member.isAuditFull = member.audit.length % 2 === 0;
       linux.folders.beforeChange = (change) => {
         if (/^(?:create|write|link)/.test(change)) throw new HostError("no space left on device");
       };
     },
     end({ member, linux }) {
-      member.disk.isFull = false;
+      member.disk.isFull = member.isAuditFull = false;
       linux.folders.beforeChange = () => {};
     },
   },

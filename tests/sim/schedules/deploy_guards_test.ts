@@ -3,7 +3,7 @@ import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from 
 import { HostError } from "../../../lib/base/errors.ts";
 import { check, notifying } from "../simulator/daemons.ts";
 import { shopRole } from "../simulator/service.ts";
-import { listRetained, managed, OLD, shop, startHosts, startLab } from "./deploy_lab.ts";
+import { fleetOf, listRetained, managed, OLD, shop, startHosts, startLab } from "./deploy_lab.ts";
 
 Deno.test('"no" at the prompt sends nothing', async () => {
   using lab = await startLab(1);
@@ -89,4 +89,22 @@ Deno.test("a deployment without its client raises a warning until it is continue
     ) => [it.kind, it.severity, it.state]),
     [["deployment", "warning", "firing"], ["deployment", "warning", "resolved"]],
   );
+});
+
+Deno.test("a member that cannot write its audit log is left out, and catches up", async () => {
+  using lab = await startLab(3);
+  const { world, files, run } = lab;
+  files["fleet.json"] = fleetOf({ app: { nodes: "*", every: "1m" }, other: { nodes: "*" } });
+  for (const name of ["app", "other"]) {
+    files[`${name}.json`] = { conf: managed(`/srv/${name}`, "1") };
+  }
+  await run("deploy fleet.json");
+  world.daemons[1].isAuditFull = true;
+  files["app.json"] = { conf: managed("/srv/app", "2") };
+  const printed = await run("deploy fleet.json", 3);
+  assertMatch(printed, /n1 is left out: audit log: no space/);
+  assertMatch(printed, /schedule app deployed to 2 members/);
+  world.daemons[1].isAuditFull = false;
+  await world.pass(180_000);
+  await run("status");
 });

@@ -197,6 +197,8 @@ export class WorldDaemon {
   privateLog = "";
   /** The lines of its audit log. */
   readonly audit: Record<string, unknown>[] = [];
+  /** Whether the audit log takes no further line. On a full disk, its last block still has some room. */
+  isAuditFull = false;
   /** The runs of its schedules, over all restarts. */
   readonly runs: ScheduleRan[] = [];
   /** Its settings at each start, beside those of the world. */
@@ -580,10 +582,11 @@ export class WorldDaemon {
       untilAnswered: () => Promise.resolve(),
       stateFile: ({ file }) => file === "backups" ? "/backups" : file,
       openAppendFile: (path) => ({
-        append: (line) =>
-          path === "private.log"
-            ? (this.privateLog += line).length
-            : this.audit.push(JSON.parse(line)),
+        append: (line) => {
+          if (path === "private.log") return (this.privateLog += line).length;
+          if (this.isAuditFull) throw new HostError("audit log: no space left on device");
+          return this.audit.push(JSON.parse(line));
+        },
         rotate() {},
         reopen() {},
         close() {},

@@ -85,7 +85,10 @@ export async function previewFile(
     draft && (runsAtOnce(draft) || !context.settings.dryRun) ? draft.checks : []
   );
   await uploadContents(context, facts.access === "admin" ? checks : []);
-  const previews = await previewSchedules(context, edits, facts);
+  const unable = new Map<string, string>();
+  const onUnable = (node: string, reason: string) => unable.set(node, reason);
+  const previews = await previewSchedules(context, edits, { ...facts, onUnable });
+  for (const [node, reason] of unable) warn(context, `${node} is left out: ${reason}`);
   for (const { plan, draft, results } of previews) {
     const nodes = Array.from(results, ([node, own]) => (
       { node, state: "done", about: "checks", results: [...own.values()] } as const
