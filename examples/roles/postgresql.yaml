@@ -159,7 +159,7 @@ no file overrides the settings of postgresql:
     - -XAtc
     - >-
         SELECT format('run ALTER DATABASE %1$I OWNER TO %1$I', datname) FROM pg_database
-        WHERE datname = current_database() AND NOT pg_has_role(datname, datdba, 'USAGE')
+        WHERE datname = current_database() AND NOT pg_has_role(current_database(), datdba, 'USAGE')
   stdout: ""
   severity: warning
   depends_on: "{{vars.name}} can log in"

@@ -28,7 +28,9 @@ async function tryAccess(host, isInUse) {
   await addClient(host);
   await assertLogin(host);
   await assertOpen(host, "80 81 3508");
-  if (!isInUse) await tryLockouts(host, parameters);
+  if (isInUse) return;
+  await startMember(host);
+  await tryLockouts(host, parameters);
 }
 
 for (const [profile, preparation] of Object.entries(PROFILES)) {

@@ -113,9 +113,11 @@ export async function tryPostgresql(host: Container, isInUse: boolean): Promise<
     const other = await run(host, "postgresql", [{ ...shop, postgresql_connections: 300 }]);
     assertMatch(other.printed, /max_connections is overridden in/);
     assertEquals(await readPid(), pid);
+    const remedy = "ALTER DATABASE shop OWNER TO shop";
+    assertMatch((await run(host, "postgresql", [shop])).printed, new RegExp(remedy));
+    await host.sh(`cd /; runuser -u postgres -- psql -c '${remedy}'`);
   }
-  const { warning } = await assertPasses(host, "postgresql", shop);
-  assertEquals(warning, isInUse ? ["shop owns its database"] : undefined);
+  await assertPasses(host, "postgresql", shop);
   if (!isInUse) {
     await assertPasses(host, "postgresql", { ...shop, name: `a'b"/c=d`, clients: [] });
     await assertRefuses(host, "postgresql", shop, [

@@ -75,11 +75,11 @@ export async function trySshd(
 export async function tryLockouts(host: Container, parameters): Promise<void> {
   const moved = await run(host, "firewall", [{ cluster: NETWORKS }]);
   assertEquals(moved.ends.fail, ["firewall has followed sshd to its port"], moved.printed);
-  const listWarnings = async (more: object) =>
-    (await assertPasses(host, "firewall", { cluster: NETWORKS, ...more })).warning;
-  assertEquals(await listWarnings({ tcp: [80] }), ["firewall lets SSH in"]);
-  assertEquals(await listWarnings({ ssh: "closed" }), undefined);
-  assertEquals(await listWarnings({ restricted: { "2200-2299": NETWORKS } }), undefined);
+  const { ends } = await run(host, "firewall", [{ cluster: NETWORKS, tcp: [80] }]);
+  assertEquals([ends.fail, ends.warning], [undefined, ["firewall lets SSH in"]]);
+  for (const more of [{ ssh: "closed" }, { restricted: { "2200-2299": NETWORKS } }]) {
+    await assertPasses(host, "firewall", { cluster: NETWORKS, ...more });
+  }
 
   const administrators = [{ ...parameters.administrators[0], name: "root" }];
   await assertPasses(host, "sshd", { ...parameters, administrators });
