@@ -74,7 +74,8 @@ export async function trySshd(
 /** Parameters that can leave nobody a login. sshd must be set up with `parameters`, on port 2222. */
 export async function tryLockouts(host: Container, parameters): Promise<void> {
   const moved = await run(host, "firewall", [{ cluster: NETWORKS }]);
-  assertEquals(moved.ends.fail, ["firewall has followed sshd to its port"], moved.printed);
+  assertMatch(moved.printed, /was undone.*port 2222 is blocked/);
+  await assertLogin(host);
   const { ends } = await run(host, "firewall", [{ cluster: NETWORKS, tcp: [80] }]);
   assertEquals([ends.fail, ends.warning], [undefined, ["firewall lets SSH in"]]);
   for (const more of [{ ssh: "closed" }, { restricted: { "2200-2299": NETWORKS } }]) {
