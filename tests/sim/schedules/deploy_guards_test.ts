@@ -1,5 +1,11 @@
 /** The guards of `gcheck deploy` and `purge` whose loss would do the most damage. */
-import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
+import {
+  assertEquals,
+  assertLess,
+  assertMatch,
+  assertNotMatch,
+  assertStringIncludes,
+} from "@std/assert";
 import { HostError } from "../../../lib/base/errors.ts";
 import { check, notifying } from "../simulator/daemons.ts";
 import { shopRole } from "../simulator/service.ts";
@@ -107,4 +113,20 @@ Deno.test("a member that cannot write its audit log is left out, and catches up"
   world.daemons[1].isAuditFull = false;
   await world.pass(180_000);
   await run("status");
+});
+
+Deno.test("a check that has failed all its own attempts delays the rollback no further", async () => {
+  using lab = await startLab(1);
+  const { world, files, run } = lab;
+  const [member] = world.daemons;
+  const answers = check("answers", { after: "conf", retry: { attempts: 2, delay: "20s" } });
+  files["app.json"] = { conf: managed("/srv/conf", "good"), ...answers };
+  await run("deploy app.json -nodes n0 -every 1h");
+  files["app.json"].conf = managed("/srv/conf", "bad");
+  member.machine.onChecked = () => {
+    member.machine.broken[lab.texts("/srv/conf")[0] === "bad" ? "add" : "delete"]("answers");
+  };
+  const startMs = world.nowMs;
+  assertMatch(await run("deploy app.json", 1), /check answers[^]*rolled back/);
+  assertLess(world.nowMs - startMs, 75_000);
 });
