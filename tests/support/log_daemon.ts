@@ -5,7 +5,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { freePort } from "./free_port.ts";
 import { type CommandLine, eventually, mustRun, runCommand, TestProcess } from "./process.ts";
-import { commandOf } from "./programs.ts";
+import { commandOf, elsewhere } from "./programs.ts";
 
 /** A daemon that can be killed and started again. `wrap` changes where the programs run. */
 export function logDaemon(stateDirectory: string, wrap = (line: CommandLine) => line) {
@@ -21,7 +21,8 @@ export function logDaemon(stateDirectory: string, wrap = (line: CommandLine) => 
     async startUnit(): Promise<void> {
       const variables = Object.entries({ DENO_DIR: "/var/cache/deno", ...line.environment })
         .map(([name, value]) => `--setenv=${name}=${value}`);
-      const args = ["--unit=node", ...variables, line.program, ...line.args];
+      const { program, args: given } = elsewhere(line, "/");
+      const args = ["--unit=node", ...variables, program, ...given];
       await mustRun(wrap({ program: "systemd-run", args }));
       await ready();
     },
