@@ -167,9 +167,7 @@ async function deployChanges(test) {
         try {
           const outageMs = await measureOutage(company, { isKilled });
           print(`requests failed for ${Math.round(outageMs / 1_000)} s`);
-          // A password fails as soon as the database has it, before the canary's drain and restart.
-          const limitMs = name.includes("password") ? 75_000 : 60_000;
-          assertLessOrEqual(outageMs, isKilled ? 120_000 : limitMs);
+          assertLessOrEqual(outageMs, isKilled ? 120_000 : 60_000);
           await eventually(async () => assertEquals(await onAll(CONTENTS), contents), WAIT);
         } finally {
           await lb.sh("rm -r /fleet; mv /good /fleet");
