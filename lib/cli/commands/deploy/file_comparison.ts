@@ -85,10 +85,9 @@ export async function previewFile(
     draft && (runsAtOnce(draft) || !context.settings.dryRun) ? draft.checks : []
   );
   await uploadContents(context, facts.access === "admin" ? checks : []);
-  const unable = new Map<string, string>();
-  const onUnable = (node: string, reason: string) => unable.set(node, reason);
-  const previews = await previewSchedules(context, edits, { ...facts, onUnable });
-  for (const [node, reason] of unable) warn(context, `${node} is left out: ${reason}`);
+  const previews = await previewSchedules(context, edits, facts);
+  const auditErrors = new Map(previews.flatMap((preview) => [...preview.auditErrors]));
+  for (const [node, reason] of auditErrors) warn(context, `${node} is left out: ${reason}`);
   for (const { plan, draft, results } of previews) {
     const nodes = Array.from(results, ([node, own]) => (
       { node, state: "done", about: "checks", results: [...own.values()] } as const
