@@ -13,8 +13,8 @@ const { program, args } = calledProgram(process.argv0, Deno.args);
 const { [program]: needed, gossipcheck: granted } = configuration.permissions;
 keepPermissions(needed, { granted });
 if (isHelperMode(args[0])) {
-  const { runHelper } = await import("./lib/workers/writer.ts");
-  await runHelper(args[0]);
+  const { runHelperMode } = await import("./lib/workers/writer.ts");
+  await runHelperMode(args[0]);
 } else if (program === "gossipcheckd") {
   // SIGHUP would end the program while it loads. No reload is lost: nothing has been read yet.
   Deno.addSignalListener("SIGHUP", () => {});

@@ -19,7 +19,7 @@ import {
 } from "../base/called_program.ts";
 
 /** Runs the writer, or the reader of `gcheck fetch`, and exits with its status. */
-export function runHelper(mode: HelperMode): Promise<never> {
+export function runHelperMode(mode: HelperMode): Promise<never> {
   switch (mode) {
     case SERVE_WRITES:
       return serveOrders((order: ComparingOrder, system) =>
