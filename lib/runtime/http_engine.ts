@@ -14,7 +14,7 @@ export interface HttpEngineOptions {
 
 /** Parses requests, and writes their answers. */
 export interface HttpEngine {
-  /** Opens a connection for the bytes of one client. Rejects with `StreamError`. */
+  /** Opens a connection for the bytes of one client. Rejects with `StreamError` or `HostError`. */
   connect(): Promise<Omit<ByteStream, "remote">>;
   /** Closes each connection after its present answer; resolves when none is open. */
   close(): Promise<void>;

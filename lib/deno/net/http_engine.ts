@@ -12,8 +12,35 @@ import { sendAll } from "./service_socket.ts";
 /** The room for a path in the address of a Unix socket, on Linux and the BSDs. */
 const SOCKET_PATH_MAX_BYTES = 103;
 
-/** Starts the engine. Raises `HostError`. */
-export function startHttpEngine({ socketPath, answer }: HttpEngineOptions): HttpEngine {
+/**
+ * Starts the engine. If its socket is deleted, with the state directory or by a cleaner of temporary files, the
+ * next connection makes a new one in `TMPDIR`. Raises `HostError`.
+ */
+export function startHttpEngine(options: HttpEngineOptions): HttpEngine {
+  /** The last one is in use. The earlier ones still serve their open connections. */
+  const servers = [listen(options)];
+  let isClosed = false;
+  return {
+    async connect() {
+      const server = servers.at(-1)!;
+      try {
+        return await server.connect();
+      } catch (error) {
+        const isDeleted = error instanceof StreamError &&
+          error.cause instanceof Deno.errors.NotFound;
+        if (!isDeleted || isClosed) throw error;
+        if (server === servers.at(-1)) servers.push(listen({ ...options, socketPath: undefined }));
+        return await servers.at(-1)!.connect();
+      }
+    },
+    async close() {
+      isClosed = true;
+      await Promise.all(servers.map((server) => server.close()));
+    },
+  };
+}
+
+function listen({ socketPath, answer }: HttpEngineOptions): HttpEngine {
   try {
     const fits = socketPath !== undefined && utf8Length(socketPath) <= SOCKET_PATH_MAX_BYTES;
     const path = fits ? socketPath : join(Deno.makeTempDirSync({ prefix: "gossipcheck-" }), "http");

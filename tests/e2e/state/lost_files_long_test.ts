@@ -2,6 +2,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
 import { TestCluster } from "../../support/cluster.ts";
+import { httpUrlOf } from "../../support/http_client.ts";
 import { runCommand } from "../../support/process.ts";
 
 /** By node: what happens to the files in its directory, and what its result then says. */
@@ -35,4 +36,13 @@ Deno.test("a node whose state or audit log was removed or replaced says so, and 
     const result = answer.result(name, "stamp");
     assertStringIncludes(result?.action?.reason ?? result?.reason ?? "", expected, name);
   }
+});
+
+Deno.test("HTTP is still served after the state directory was removed", async () => {
+  await using cluster = new TestCluster();
+  const node = await cluster.add("a", { flags: ["-http=127.0.0.1:0"] });
+  Deno.removeSync(cluster.path("state/a"), { recursive: true });
+  const ask = async () => await (await fetch(`${httpUrlOf(node)}readyz`)).text();
+  assertEquals(await Promise.all([ask(), ask(), ask()]), ["ok\n", "ok\n", "ok\n"]);
+  await node.leave();
 });
