@@ -88,3 +88,20 @@ Deno.test("a command needs no program in its own PATH", async () => {
   const fields = { command: "echo $PATH >&2", environment: { PATH: "/none" }, stderr: "/none" };
   assertEquals(await probeHere({ type: "command", ...fields }), { status: "pass" });
 });
+
+Deno.test("a killed program fails with the name of the signal, also under timeout(1)", async () => {
+  for (
+    const [command, cause] of [
+      ["sh -c 'kill -s KILL $$'", "137 (killed by SIGKILL, as by the OOM killer or a timeout)"],
+      ["timeout -s KILL 0.1 sleep 9", "137 (killed by SIGKILL"],
+      [
+        "echo no answer; timeout --preserve-status 0.1 sleep 9",
+        "143 (killed by SIGTERM: no answer)",
+      ],
+    ]
+  ) {
+    const { status, reason } = await probeHere({ type: "command", command });
+    assertEquals(status, "fail");
+    assert(reason.includes(cause), reason);
+  }
+});

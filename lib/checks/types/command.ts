@@ -21,6 +21,7 @@ import {
   COMMAND_LINE,
   type CommandEnd,
   digestSetup,
+  explainExit,
   runCommand,
   statusText,
   VARIABLES,
@@ -33,7 +34,6 @@ import type { Quantity } from "../fields/quantity.ts";
 import { makeDetachedStart } from "../probes/detached_start.ts";
 import { OutputCapture, withoutLineEnds } from "../probes/output_capture.ts";
 import { hiddenValue, sameField, shownValue, withCompared } from "../fields/same.ts";
-import { findErrorLine } from "../../base/error_line.ts";
 
 /** The definition of `command`. */
 export const COMMAND_TYPE: CheckType = defineCheckType({
@@ -196,7 +196,7 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
           read: () => end.status,
           text: () => statusText(shown()),
           code: () => {
-            const line = findErrorLine(shown().stderr, shown().stdout);
+            const line = explainExit(shown());
             if (secret || line === "" || status?.expected !== SUCCESS.expected) return undefined;
             return { type: "command_failed", command: quote(command), status: end.status, line };
           },
