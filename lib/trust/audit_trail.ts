@@ -103,7 +103,7 @@ export class AuditTrail {
     return {
       requested: () => this.#try({ event: "fetch_requested", ...fetch }),
       refused: (reason) => this.#refused({ event: "fetch_refused", ...unverified, reason }),
-      starting: () => this.#options.file?.record({ event: "fetch_started", ...fetch }),
+      starting: () => this.#require({ event: "fetch_started", ...fetch }),
       ended: (end) => this.#try({ event: "fetch_ended", ...fetch, ...end }),
     };
   }
@@ -156,7 +156,7 @@ export class AuditTrail {
 
   /** Records that a value is about to be stored or given. Raises `HostError`. */
   secretMoving(move: AuditedSecretMove): void {
-    this.#options.file?.record(move);
+    this.#require(move);
   }
 
   /** Records that a value was deleted. If that fails it is logged. */
@@ -171,7 +171,7 @@ export class AuditTrail {
 
   /** Records the tags that a batch is about to give this node. Raises `HostError`. */
   tagsChanging(batch: Batch, tags: Readonly<Record<string, string>>): void {
-    this.#options.file?.record({ event: "tags_changed", ...this.#of(batch), tags });
+    this.#require({ event: "tags_changed", ...this.#of(batch), tags });
   }
 
   /** Records a request of a named token. If that fails it is logged. */
@@ -223,13 +223,17 @@ export class AuditTrail {
     if (leftOut !== undefined) this.#try({ event: "batches_refused", ...leftOut });
   }
 
-  /** Records what is about to run. Raises `ReasonError`. */
+  /** Records what is about to happen, and must not happen unrecorded. Raises `ReasonError`. */
   #require(record: AuditRecord): void {
     try {
       this.#options.file?.record(record);
     } catch (error) {
       if (!(error instanceof HostError)) throw error;
-      throw new ReasonError(error.message, { codes: [{ type: "unaudited", text: error.message }] });
+      // This becomes the reason of a check, where the bare error would read like a finding of that check.
+      const reason = record.event === "command_started"
+        ? `the check did not run, because the daemon cannot record it: ${error.message}`
+        : error.message;
+      throw new ReasonError(reason, { codes: [{ type: "unaudited", text: error.message }] });
     }
   }
 
