@@ -125,6 +125,8 @@ export interface AlertNews extends AlertSubject {
   readonly over?: true;
   /** For `resolved`: when the problem was over, in ISO 8601. */
   readonly ended_at?: string;
+  /** For `resolved`: set if the previous message had more members, whose problem ended earlier. */
+  readonly ended_earlier?: true;
 }
 
 /** One message to a receiver. A webhook and a command get it as JSON. */

@@ -37,6 +37,7 @@ export const OPTIONAL_FIELDS: {
     past: [],
     over: false,
     ended_at: "",
+    ended_earlier: false,
   },
 };
 

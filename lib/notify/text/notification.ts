@@ -9,6 +9,7 @@ import type { AlertNews, Notification } from "../alert.ts";
 import { type Receiver, TEXT_MIN_BYTES } from "../receiver_settings.ts";
 import {
   describeAlerts,
+  describeEarlierEnds,
   describeMembers,
   describeReturn,
   isInHeadline,
@@ -168,7 +169,7 @@ function renderText(
       .sort((a, b) => rankUrgency(a) - rankUrgency(b) || alerts.indexOf(a) - alerts.indexOf(b))
       .flatMap((news) => [
         [
-          makeHeadline(news) + describeReturn(news, Date.parse(at)),
+          makeHeadline(news) + describeReturn(news, Date.parse(at)) + describeEarlierEnds(news),
           cut(describeMembers(news, { afterHeadline: true }), detailBytes),
         ].filter(Boolean).join(": "),
         ...advised.includes(news) ? listAdvice(news, (text) => cut(text, detailBytes)) : [],

@@ -212,6 +212,11 @@ export function describeReturn(news: AlertNews, nowMs: number): string {
   return returns ? ` after ${ageText(ageMs)}` : `${where}, ${ageText(ageMs)} after it began`;
 }
 
+/** Accounts for the members that the end of an alert does not name. They got no message of their own. */
+export function describeEarlierEnds(news: AlertNews): string {
+  return news.ended_earlier ? "; it ended earlier on all other members" : "";
+}
+
 /**
  * The members of some alerts by their names if they are few, or else by their number. That is a lower
  * bound if alerts have different lists that are folded or cut.
