@@ -14,7 +14,9 @@ const LATE_SAMPLES = 8;
 const WINDOW_SAMPLES = 12;
 /** A problem ends after this many good samples in a row. */
 const RECOVERY_SAMPLES = 3;
-/** The size of a test write. A small record may still fit into a page of the database on a full disk. */
+/** A daemon without write errors tests its disk once in this many samples. */
+const ROUTINE_TEST_SAMPLES = 12;
+/** The size of a write that tests for recovery. A small record may still fit into a page of the database on a full disk. */
 const TEST_BYTES = 16 * 1024;
 
 export interface SelfMonitorOptions extends Pick<Runtime, "clock" | "timers"> {
@@ -31,6 +33,7 @@ export class SelfMonitor {
   /** Whether each of the last samples was late, the oldest first. */
   #samples: boolean[] = [];
   #goodWrites = 0;
+  #sampleCount = 0;
 
   constructor(options: SelfMonitorOptions) {
     this.#options = options;
@@ -53,7 +56,8 @@ export class SelfMonitor {
     const dueMs = clock.nowMs() + SAMPLE_MS;
     timers.after(SAMPLE_MS, () => {
       this.#addSample(clock.nowMs() - dueMs >= LATE_MS);
-      if (this.#problems.has("state_unwritable")) void this.#testWrite();
+      if (this.#problems.has("state_unwritable")) void this.#testWrite(TEST_BYTES);
+      else if (++this.#sampleCount % ROUTINE_TEST_SAMPLES === 0) void this.#testWrite(1);
       this.start();
     });
   }
@@ -68,10 +72,10 @@ export class SelfMonitor {
     }
   }
 
-  /** A daemon may write nothing for a long time, so the absence of errors proves no recovery. */
-  async #testWrite(): Promise<void> {
+  /** A daemon may write nothing for a long time, so the absence of errors proves nothing. */
+  async #testWrite(bytes: number): Promise<void> {
     const { records } = this.#options;
-    const error = await records.put("test", new Uint8Array(TEST_BYTES)) ??
+    const error = await records.put("test", new Uint8Array(bytes)) ??
       await records.put("test", undefined, { lazy: true });
     if (error !== undefined) this.writeFailed();
     else if (++this.#goodWrites >= RECOVERY_SAMPLES) this.#set("state_unwritable", false);

@@ -41,3 +41,43 @@ Deno.test("a lasting stall is a warning, and a single freeze is none", async () 
   await world.pass(90_000);
   assertMatch(world.web.take().join(), /^\[RESOLVED\] n1 is no longer degraded/);
 });
+
+Deno.test("a daemon with nothing to write notices that its disk takes no writes", async () => {
+  const http = { hostname: "127.0.0.1", port: 8080 };
+  using world = await DaemonWorld.of(1, { settings: { http } });
+  const [n0] = world.daemons;
+  await world.pass(400_000);
+  n0.disk.isFull = true;
+  await world.pass(65_000);
+  assertMatch(await (await n0.http("/metrics")).text(), /degraded\{reason="state_unwritable"\} 1/);
+});
+
+Deno.test("a recovery also accounts for the members that recovered earlier", async () => {
+  using world = await DaemonWorld.of(3, { settings: notifying() });
+  const [n0, ...sick] = world.daemons;
+  for (const { disk } of sick) disk.isFull = true;
+  await n0.addSchedule("base", "-every 10s", check("motd"));
+  await world.pass(60_000);
+  assertMatch(world.web.take().join(), /degraded daemon on n1, n2/);
+  for (const { disk } of sick) {
+    disk.isFull = false;
+    await world.pass(90_000);
+  }
+  assertMatch(
+    world.web.take().join(),
+    /^\[RESOLVED\] n2 is no longer degraded.*; it ended earlier on all other members/,
+  );
+});
+
+Deno.test("status and alert say that a command which cannot be audited did not run", async () => {
+  using world = await DaemonWorld.of(2, { settings: notifying() });
+  const [n0, n1] = world.daemons;
+  n1.isAuditFull = true;
+  await n0.addSchedule("base", "-every 10s -nodes n1", {
+    up: { type: "command", command: "true" },
+  });
+  await world.pass(90_000);
+  const cause = /the check did not run, because the daemon cannot record it: audit log: no space/;
+  assertMatch((await n0.gcheck("status")).stdout, cause);
+  assertMatch(world.web.take().join(), cause);
+});

@@ -31,9 +31,9 @@ Deno.test("a restart on a full disk is no recovery, and is not green", async () 
   const [n0, n1] = world.daemons;
   n1.disk.failure = FULL;
   n1.break("disk");
-  await world.passUntil(() => world.web.notifications.length > 0, 4 * MINUTE);
+  await world.passUntil(() => world.web.notifications.length > 1, 4 * MINUTE);
   // A sender that is stopped before it has the answer of the receiver sends the message again.
-  assertEquals(await world.after(1_000), [FAILS, DEGRADED]);
+  assertEquals(await world.after(1_000), [DEGRADED, FAILS]);
   await n1.start();
   assertEquals(await world.after(40_000), []);
   assertEquals((await n0.status()).members[1].standing, "unknown");
