@@ -36,8 +36,10 @@ const CATCH_UP_ROUND_MS = 2_000;
 const FAN_OUT = 4;
 /** Members of one subtree that are tried as its root, and peers that `sync` tries. */
 const ATTEMPTS = 3;
-/** A delegate asks a member that lacks an entry again after this: the push may be under way. */
-const PUSH_MS = 500;
+/** A member that lacks an entry is asked again after each of these pauses: the push may be under way. */
+const PUSH_PAUSES_MS = [10, 20, 40, 80, 160, 320];
+/** From this size on, sending an entry twice costs more than waiting for its push. */
+const LARGE_ENTRY_BYTES = 16 * 1024;
 /** How long the read of a client waits for one peer. */
 const REFRESH_PAUSE_MS = 500;
 /** From this many keys on, two nodes compare sums and do not list all versions. */
@@ -112,12 +114,8 @@ export class Replication {
       this.#maps.get(version.name)?.receipt(version) ??
         { state: "refused", reason: `its version has no ${version.name}` } as const);
     serveAsDelegate(calls, PUSH_RECEIPT, async (member, version) => {
-      let asked = await calls.call(member, PUSH_RECEIPT, version);
-      if (asked.ok && asked.response.state === "missing") {
-        await new Promise<void>((resolve) => this.#timers.after(PUSH_MS, resolve));
-        asked = await calls.call(member, PUSH_RECEIPT, version);
-      }
-      return asked.ok && asked.response.state !== "missing" ? asked.response : undefined;
+      const receipt = await this.#askReceipt(member, version, PUSH_PAUSES_MS);
+      return receipt?.state === "missing" ? undefined : receipt;
     });
     this.#scheduleRound(FIRST_ROUND_MS);
   }
@@ -155,15 +153,12 @@ export class Replication {
 
   /** Asks a member for its receipt of an entry, which it is sent if it lacks it; `undefined` if it does not answer. */
   async confirm(member: string, entry: Entry): Promise<Receipt | undefined> {
-    const { calls } = this.#options;
-    const ask = async () => {
-      const asked = await calls.call(member, PUSH_RECEIPT, { ...entry, name: entry.collection });
-      return asked.ok ? asked.response : undefined;
-    };
-    const receipt = await ask();
+    const version = { ...entry, name: entry.collection };
+    const pausesMs = entry.content.length < LARGE_ENTRY_BYTES ? [] : PUSH_PAUSES_MS;
+    const receipt = await this.#askReceipt(member, version, pausesMs);
     if (receipt?.state !== "missing") return receipt;
-    await calls.call(member, PUSH, { entry });
-    return await ask();
+    await this.#options.calls.call(member, PUSH, { entry });
+    return await this.#askReceipt(member, version, []);
   }
 
   /** Takes a member's entry of one key, if that member answers and its entry is newer. */
@@ -227,6 +222,20 @@ export class Replication {
   /** Ends anti-entropy. */
   close(): void {
     this.#timers.close();
+  }
+
+  /** Asks again after each pause while the member lacks the version; `undefined` if it does not answer. */
+  async #askReceipt(
+    member: string,
+    version: Version & { readonly name: string },
+    [pauseMs, ...laterMs]: readonly number[],
+  ): Promise<Receipt | undefined> {
+    const { calls, timers } = this.#options;
+    const asked = await calls.call(member, PUSH_RECEIPT, version);
+    if (!asked.ok) return undefined;
+    if (asked.response.state !== "missing" || pauseMs === undefined) return asked.response;
+    await new Promise<void>((resolve) => timers.after(pauseMs, resolve));
+    return await this.#askReceipt(member, version, laterMs);
   }
 
   #peers(): string[] {

@@ -44,6 +44,34 @@ Deno.test("a new entry reaches each member once, without anti-entropy", async ()
   assertEquals(calls.called, Array(40).fill("replica.push"));
 });
 
+Deno.test("the receipts of 500 members arrive soon after their entry", async () => {
+  const { time, nodes } = cluster(500);
+  const entry = await nodes[0]!.map.write("a", Uint8Array.of(7));
+  const names = nodes.map((_, index) => `n${index}`);
+  let count = 0;
+  nodes[0]!.replication.receipts(names, entry, new AbortController().signal)
+    .then(({ size }) => count = size);
+  await time.pass(100);
+  assertEquals(count, 500);
+});
+
+Deno.test("a large entry is sent again only to a member that its push has missed", async () => {
+  const { time, calls, nodes, down } = cluster(40);
+  const confirm = async (names: string[], entry) => {
+    const receipts = Promise.all(names.map((name) => nodes[0]!.replication.confirm(name, entry)));
+    await time.pass(1_000);
+    assertEquals(await receipts, names.map(() => ({ state: "held" })));
+    return calls.called.splice(0).filter((name) => name === "replica.push").length;
+  };
+  await time.pass(2_000);
+  down.add("n9");
+  const entry = await nodes[0]!.map.write("a", new Uint8Array(100_000));
+  const up = nodes.map((_, index) => `n${index}`).filter((name) => !down.has(name));
+  assertEquals(await confirm(up, entry), 39);
+  down.clear();
+  assertEquals(await confirm(["n9"], entry), 1);
+});
+
 Deno.test("a member that refuses an entry does not keep it from those below it", async () => {
   const { time, nodes, values } = cluster(
     13,
