@@ -28,6 +28,8 @@ const ENTITIES: Readonly<Record<string, readonly string[]>> = {
  * The separators in wrapped base64, including those of LDIF, of JSON, and of lines that a shell has joined.
  */
 const WRAPS = ["\n", "\r\n", "\n ", "\\n", "\\r\\n", " "];
+/** Matches all `WRAPS`, and a little more. Their exact list would compile to 250 kB for each value. */
+const ANY_WRAP = `[${literal(WRAPS.join(""))}]{0,${Math.max(...WRAPS.map((it) => it.length))}}`;
 /** Matches the end of a line that cannot be wrapped base64. */
 const ORDINARY_LINE_END = /(?<![A-Za-z0-9+/]{16}\r?)\n$/;
 
@@ -101,10 +103,14 @@ export class Redacted {
       ...bytes && isLong(bytes) ? [Array.from(bytes, listByteSpellings)] : [],
     ]);
     this.#plain = [...Array.from(texts, toPattern), ...this.#parts];
-    this.#patterns = [...this.#plain, ...base64Forms(value).filter(isLong).map(wrappedPattern)];
-    const starts = this.#patterns.map((pattern) =>
-      pattern.slice(0, leastLength).map((each) => `(?:${each.map(literal).join("|")})`).join("")
-    );
+    const encoded = base64Forms(value).filter(isLong);
+    this.#patterns = [...this.#plain, ...encoded.map(wrappedPattern)];
+    const listFirst = (pattern: Pattern) =>
+      pattern.slice(0, leastLength).map((each) => `(?:${each.map(literal).join("|")})`);
+    const starts = [
+      ...this.#plain.map((pattern) => listFirst(pattern).join("")),
+      ...encoded.map((form) => listFirst(toPattern(form)).join(ANY_WRAP)),
+    ];
     this.#starts = new RegExp(starts.join("|") || "(?!)", "g");
   }
 
