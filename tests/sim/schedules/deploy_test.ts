@@ -164,3 +164,20 @@ for (const failing of ["app", "other"]) {
     await run("status");
   });
 }
+
+Deno.test("the warnings of a deployed schedule do not run again for each later schedule", async () => {
+  const countRuns = async (later: string[]) => {
+    using lab = await startLab(1);
+    const counts = { rule: 0, health: 0, other: 0 };
+    lab.world.daemons[0].machine.onChecked = (name) => counts[name]++;
+    lab.files["audit.json"] = { ...check("rule", { severity: "warning" }), ...check("health") };
+    for (const name of later) lab.files[`${name}.json`] = check("other");
+    lab.files["fleet.json"] = fleetOf(
+      Object.fromEntries(["audit", ...later].map((it) => [it, {}])),
+    );
+    await lab.run("deploy fleet.json");
+    return counts;
+  };
+  const [alone, first] = [await countRuns([]), await countRuns(["a", "b", "c"])];
+  assertEquals([first.rule - alone.rule, first.health - alone.health], [0, 3]);
+});
