@@ -22,13 +22,22 @@ import { isInUnitFolder } from "./unit_reload.ts";
 /**
  * Runs a systemctl command on a unit. It resets the unit first, since systemd refuses to start a unit that
  * has started too often. On failure it prints the unit's journal.
+ *
+ * If somebody else stops the unit meanwhile, as a package upgrade does, systemd cancels the job. That says
+ * nothing about the unit's files, so the command is retried twice, each time after the stop has ended.
  */
 const RESTART = {
   name: "restart-unit",
   text: `${TOOL_ENVIRONMENT}
 systemctl reset-failed -- "$2" 2>/dev/null
 since=$(date +%s)
-problem=$(systemctl --no-ask-password "$1" -- "$2" 2>&1) && exit
+for retries in 2 1 0; do
+  problem=$(systemctl --no-ask-password "$1" -- "$2" 2>&1) && exit
+  case $problem in *"Job for "*" canceled."*) ;; *) break ;; esac
+  [ "$retries" != 0 ] || break
+  sleep 1
+  while [ "$(systemctl is-active -- "$2")" = deactivating ]; do sleep 1; done
+done
 journalctl --sync 2>/dev/null
 journalctl -q -o cat -n 20 --since "@$since" --unit="$2" 2>/dev/null
 printf '%s\\n' "$problem" | head -n 1

@@ -76,7 +76,7 @@ export const DISTURBANCES: Readonly<Record<Disturbance["kind"], DisturbanceSteps
   "edit and restart": {
     begin(host, player) {
       edit(host, player);
-      void restart(host);
+      void restart(host, player);
     },
   },
   "silence": hold("silence add -check shop/conf"),
@@ -123,10 +123,11 @@ function boot({ member, linux }: ShopHost): Promise<void> {
  * The operator also starts the worker. If the restart has failed for a missing disk, no change has seen the
  * worker stop, so the operator starts it when the service runs again.
  */
-async function restart(host: ShopHost): Promise<void> {
+async function restart(host: ShopHost, { story }: Player): Promise<void> {
   const { linux } = host;
   if (!linux.systemd.isBooted) return;
-  const status = await linux.run("systemctl restart shop && systemctl start worker");
+  const command = story.stopsFirst ? "systemctl stop shop; systemctl start" : "systemctl restart";
+  const status = await linux.run(`${command} shop && systemctl start worker`);
   if (status === 0 || host.isMounted) return;
   await linux.run("until systemctl -q is-active shop; do sleep 1; done; " + START_ALL);
 }

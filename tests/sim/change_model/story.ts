@@ -120,6 +120,8 @@ export interface Story {
   readonly hasTimer?: boolean;
   /** Whether a reload that `dies` hangs, like each further one until a restart. */
   readonly hangsInReload?: boolean;
+  /** Whether the operator restarts it with `stop` and `start`, which cancels a running job. */
+  readonly stopsFirst?: boolean;
   /** Whether it has never run, and the first round adds the schedule. It then has no worker. */
   readonly isNew?: boolean;
   /** Whether its health check logs in with the secret. */
@@ -159,6 +161,7 @@ export function drawStory(seed: number): Story {
     hasSocket: random.chance(0.3),
     hasTimer: random.chance(0.3),
     hangsInReload: random.chance(0.5),
+    stopsFirst: seed % 2 === 0,
   };
   // After other failures, a first installation keeps its files, since nothing has worked before.
   const canInstall = first.part !== "key" && ["fine", "refused"].includes(first.effect);

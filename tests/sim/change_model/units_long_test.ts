@@ -25,3 +25,13 @@ const STORIES = {
 for (const [name, story] of Object.entries(STORIES)) {
   Deno.test(name, async () => void await assertHolds({ seed: 1, size: 1, ...story }));
 }
+
+for (const verb of ["reload", "restart"]) {
+  for (const effect of ["fine", "dies", "sick", "crashes"]) {
+    Deno.test(`a change whose ${verb} is cancelled is judged by its files: ${effect}`, async () => {
+      const disturbances = [{ kind: "restart by hand", at: "restart", afterMs: 100 }];
+      const rounds = [{ ...round("conf", effect), disturbances }];
+      await assertHolds({ seed: 1, size: 1, reloads: verb === "reload", stopsFirst: true, rounds });
+    });
+  }
+}

@@ -3,6 +3,7 @@
  * of its own. None looks at a unit at a moment at which it changes.
  * @module
  */
+import { unitProgram } from "../../../../lib/checks/repairs/units.ts";
 
 /** The functions that the scenarios use. */
 export const PRELUDE = `
@@ -13,6 +14,7 @@ export const PRELUDE = `
   mark() { id=$(value $1 InvocationID); }
   compare() { if [ "$id" = "$(value $1 InvocationID)" ]; then echo same; else echo new; fi; }
   await() { until [ "$(value $1 $2)" = $3 ]; do sleep 0.2; done; }
+  soon() { unit $1 '[Service]' "ExecStart=/bin/sh -c 'sleep 1; systemctl $2'"; systemctl start $1; }
   runs='ExecStart=/bin/sleep 600'
 `;
 
@@ -205,6 +207,42 @@ export const SYSTEMD_SCENARIOS: Readonly<Record<string, SystemdScenario>> = {
       "timeout",
       "restart n: exit 0",
       "success",
+    ],
+  },
+  "a restart is merged with a running reload, and a stop cancels a reload or a start": {
+    script: `
+      unit o '[Service]' "$runs" 'ExecReload=/bin/sleep 600' \\
+        "ExecStartPre=/bin/sh -c '! test -e /run/o.slow || sleep 600'"
+      try start o; mark o; soon o1 'restart o'; try reload-or-restart o; compare o
+      soon o2 'stop o'; systemctl reload-or-restart o 2>&1; await o2 ActiveState inactive
+      echo >/run/o.slow; soon o3 'stop o'; systemctl restart o 2>&1`,
+    lines: [
+      "start o: exit 0",
+      "reload-or-restart o: exit 0",
+      "new",
+      "Job for o.service canceled.",
+      "Job for o.service canceled.",
+    ],
+  },
+  "a change retries a cancelled job twice, lets the stop finish, and retries no failed job": {
+    script: `
+      change() { (${unitProgram("reload", "").script.text}) >/dev/null; echo "$*: exit $?"; }
+      unit p '[Service]' "$runs" 'ExecReload=/bin/sleep 600' 'ExecStop=/bin/sleep 2'
+      try start p; soon p1 'stop p'; change reload-or-restart p; state p; state p1
+      unit q '[Service]' "$runs" "ExecStartPre=/bin/sh -c 'echo q >>/run/q; systemctl start q1; sleep 600'"
+      unit q1 '[Service]' "ExecStart=/bin/sh -c 'sleep 1; systemctl stop q'"
+      change restart q; cat /run/q
+      unit r '[Service]' "$runs" "ExecStartPre=/bin/sh -c 'echo r >>/run/r; exit 1'"
+      change restart r; cat /run/r`,
+    lines: [
+      "start p: exit 0",
+      "reload-or-restart p: exit 0",
+      "p: active running success 0",
+      "p1: inactive dead success 0",
+      "restart q: exit 1",
+      ...["q", "q", "q"],
+      "restart r: exit 1",
+      "r",
     ],
   },
   "a linked unit keeps its old command until the units are reloaded": {

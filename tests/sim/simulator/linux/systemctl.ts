@@ -16,9 +16,11 @@ export async function systemctl(systemd: Systemd, call: ProgramCall): Promise<nu
   const units = names.map((name) => systemd.unit(name));
   const unit = units[0]!;
   const runJobs = async (job: (unit: SimulatedUnit) => Promise<boolean> | boolean) => {
+    const stops = new Map(units.map((each) => [each, each.stops]));
     const results = await Promise.all(units.map(job));
     const failed = units[results.indexOf(false)];
-    if (failed) printError(`Job for ${failed.id} failed.\n`);
+    const end = failed?.stops === stops.get(failed) ? "failed" : "canceled";
+    if (failed) printError(`Job for ${failed.id} ${end}.\n`);
     return failed ? (failed.settings ? 1 : 5) : 0;
   };
   switch (verb) {

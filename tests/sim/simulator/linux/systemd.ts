@@ -28,7 +28,9 @@ export class SimulatedUnit {
   state: readonly [string, string] = ["inactive", "dead"];
   result = "success";
   reloadResult = "success";
-  /** Ends a reload that is running. */
+  /** How often a stop has cancelled its jobs. */
+  stops = 0;
+  /** Ends a reload that is running. A restart gives its own job as the reason. */
   reloading = new AbortController();
   /** For a timer: whether it is going to fire. */
   isArmed = false;
@@ -155,9 +157,10 @@ export class Systemd {
     return this.#enqueue(unit, () => unit.state[0] === "active" || this.#start(unit, 0));
   }
 
-  /** Also stops its parts, and the units that require it. */
+  /** Also stops its parts, and the units that require it. Cancels a running start or reload. */
   stop(unit: SimulatedUnit): Promise<boolean> {
-    unit.reloading.abort();
+    unit.stops++;
+    unit.processes.abort();
     return this.#enqueue(unit, () => this.#stop(unit));
   }
 
@@ -166,16 +169,19 @@ export class Systemd {
     const dependents = this.listDependents(unit).filter(({ isUp }) => isUp);
     const parts = this.listParts(unit).filter(({ isUp }) => isUp);
     const job = () => !unit.hasBadSetting && this.#stop(unit) && this.#start(unit, restarts);
-    unit.reloading.abort();
-    const hasStarted = await this.#enqueue(unit, job);
+    const restarting = this.#enqueue(unit, job);
+    unit.reloading.abort(restarting);
+    const hasStarted = await restarting;
     for (const each of [...parts, ...hasStarted ? dependents : []]) await this.start(each);
     return hasStarted;
   }
 
-  reload(unit: SimulatedUnit): Promise<boolean> {
-    return this.#enqueue(unit, async () => {
+  /** A restart during the reload is merged with it, so both have the result of the restart. */
+  async reload(unit: SimulatedUnit): Promise<boolean> {
+    const reloading = new AbortController();
+    const hasReloaded = await this.#enqueue(unit, async () => {
       if (unit.state[0] !== "active" || !unit.settings?.ExecReload) return false;
-      const reloading = unit.reloading = new AbortController();
+      unit.reloading = reloading;
       const signal = AbortSignal.any([reloading.signal, unit.processes.signal]);
       const timeoutMs = 1_000 * Number(unit.settings.TimeoutStartSec ?? 90);
       const cancel = this.#host.time.after(timeoutMs, () => reloading.abort());
@@ -186,6 +192,8 @@ export class Systemd {
       if (unit.state[0] === "reloading") this.#enter(unit, "active", "running");
       return unit.reloadResult === "success";
     });
+    const { reason } = reloading.signal;
+    return reason instanceof Promise ? await reason : hasReloaded;
   }
 
   resetFailed(unit: SimulatedUnit): void {
