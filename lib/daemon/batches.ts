@@ -62,6 +62,7 @@ export class Batches {
     this.runs = new BatchRuns({
       events,
       queue: this.order.queue,
+      ageMs: (id) => dissemination.ageMs(id),
       earlier: new EarlierBatches({
         node,
         hasLostState: () => !state.wasInUse && node.hasRefuted,

@@ -74,6 +74,7 @@ export function createRunner(core: Core, stores: Stores): Running {
     maxParallel: settings.maxParallel ?? Math.min(PARALLEL_PER_CORE * runtime.cores, checks),
     detached,
     owedActions: common.records(OWED_RECORDS),
+    pathOrder: common.records("run.path_order"),
     serviceChanges: common.records(CHANGE_RECORDS),
     endActions: runtime.endActions,
     peers: {

@@ -103,7 +103,7 @@ export class TaskClaims implements Disposable {
   fill({ check, real }: { readonly check: Check; readonly real: Check }): void {
     this.#check = check;
     const managed = this.#path && findManagedPath(real);
-    if (managed) this.#path.moveTo(managed);
+    if (managed) this.#path.moveTo(managed, findManagedPath(check));
   }
 
   /**
@@ -204,9 +204,9 @@ export class TaskClaims implements Disposable {
     this.#turn?.release();
   }
 
-  /** Records that the check has passed or was repaired. */
-  succeeded(): void {
-    this.#path?.succeeded();
+  /** Call this with the final result of the check. */
+  decided({ outcome: { status } }: CheckResult): void {
+    if (status === "pass" || status === "repaired") this.#path?.succeeded();
   }
 
   /**

@@ -5,23 +5,36 @@
  * A check of a batch first waits for earlier batches, so the change that was sent later wins. Every check
  * then waits for the checks that are writing the path. Neither wait can form a cycle: the first is only for
  * earlier runs, and a check that is writing needs no further claim.
+ *
+ * The last batch that has set the content of each path is stored, so that a slow roll-out does not overwrite
+ * a later batch, even after a restart.
  * @module
  */
+import { BoundedMap } from "../base/bounded_map.ts";
 import { CHECK_TIMEOUT_MS } from "../base/limits.ts";
+import { count, encodeMessage, oneOf, row, text, tryDecode } from "../base/msgpack_codec.ts";
 import { isWithin } from "../base/paths.ts";
 import type { ManagedPath } from "../checks/repairs/repair.ts";
 import type { Host } from "../runtime/host.ts";
 import { onAbort, within } from "../runtime/on_abort.ts";
-import type { Timers } from "../runtime/runtime.ts";
+import type { Records } from "../runtime/records.ts";
+import type { Clock, Timers } from "../runtime/runtime.ts";
 import type { RunContext } from "./types.ts";
 
-/** How many finished changes are remembered, so that a slow roll-out does not overwrite a later batch. */
-const FINISHED_MAX = 1_000;
+/** Maximum number of paths whose last batch is remembered. The oldest are evicted. */
+const FINISHED_MAX = 10_000;
+
+/** A `FinishedClaim` as it is stored. The key of the record has its path. */
+const STORED_CLAIM = row<{ id: string; rank: number; extent: ManagedPath["extent"] }>({
+  id: text({ max: 255 }),
+  rank: count(),
+  extent: oneOf(["file", "folder"]),
+});
 
 /** One check's claim on its path, from the start of its run until the check is decided. */
 export interface PathClaim extends Disposable {
-  /** Updates the path after the values of secrets are filled in. */
-  moveTo(managed: ManagedPath): void;
+  /** Updates the path after the values of secrets are filled in. `redacted` has their placeholders. */
+  moveTo(managed: ManagedPath, redacted: ManagedPath | undefined): void;
   /** Waits for earlier batches that manage the path. Resolves with false if `signal` aborts first. */
   awaitEarlier(signal: AbortSignal): Promise<boolean>;
   /**
@@ -40,11 +53,29 @@ export interface PathClaim extends Disposable {
 
 export interface PathLocksOptions {
   readonly host: Pick<Host, "realPath" | "fileStatus">;
+  readonly clock: Clock;
   readonly timers: Timers;
+  /** Stores the last batch of each path. Absent without a daemon. */
+  readonly pathOrder?: Records;
 }
 
-interface Claim {
+interface ClaimedPath {
   managed: ManagedPath;
+  realPath?: Promise<string> | undefined;
+}
+
+/** The claim of a batch whose content was already in place, or was written. */
+interface FinishedClaim extends ClaimedPath {
+  readonly id: string;
+  readonly rank: number;
+  /** Whether an earlier session has stored it. */
+  readonly isRestored: boolean;
+}
+
+interface Claim extends ClaimedPath {
+  /** The path without the values of secrets, which must not be stored. */
+  redacted: ManagedPath;
+  readonly sentAtLocalMs: number | undefined;
   /** The id and the rank of the run. A schedule has no rank. */
   readonly id: string | undefined;
   readonly rank: number | undefined;
@@ -52,7 +83,6 @@ interface Claim {
   /** The changes that have ended since the check ran, and may affect its path. */
   missed: Claim[];
   owner?: object;
-  realPath?: Promise<string> | undefined;
 }
 
 /** The claims of one node. */
@@ -62,23 +92,42 @@ export class PathLocks {
   readonly #claims = new Set<Claim>();
   /** The claims that write or wait to write, in order. */
   readonly #queue = new Set<Claim>();
-  /** The most recent claims of batches whose content was already in place, or was written. */
-  readonly #finished: Claim[] = [];
+  /** By the result of `makeKey`. */
+  readonly #finished = new BoundedMap<string, FinishedClaim>({ max: FINISHED_MAX });
+  readonly #startedAtMs: number;
 
+  /** Raises `StoreError`. */
   constructor(options: PathLocksOptions) {
     this.#options = options;
+    this.#startedAtMs = options.clock.nowMs();
+    const stored = (options.pathOrder?.list() ?? []).flatMap(([key, bytes]) => {
+      const claim = tryDecode(STORED_CLAIM, bytes);
+      return claim ? { key, ...claim } : [];
+    });
+    for (const { key, id, rank, extent } of stored.sort((a, b) => a.rank - b.rank)) {
+      this.#remember(key, { managed: { ...parseKey(key), extent }, id, rank, isRestored: true });
+    }
   }
 
   /** Registers a claim. Call this at the start of a run. */
-  claim(managed: ManagedPath, { id, rank }: RunContext): PathClaim {
-    const claim: Claim = { managed, id, rank, ended: Promise.withResolvers(), missed: [] };
+  claim(managed: ManagedPath, { id, rank, sentAtLocalMs }: RunContext): PathClaim {
+    const claim: Claim = {
+      managed,
+      redacted: managed,
+      id,
+      rank,
+      sentAtLocalMs,
+      ended: Promise.withResolvers(),
+      missed: [],
+    };
     const earlier = rank === undefined
       ? []
       : [...this.#claims].filter((other) => other.rank !== undefined && other.id !== id);
     let isStale = false;
     this.#claims.add(claim);
     return {
-      moveTo(managed) {
+      moveTo(managed, redacted = claim.redacted) {
+        claim.redacted = redacted;
         if (managed.path !== claim.managed.path) {
           Object.assign(claim, { managed, realPath: undefined });
         }
@@ -100,10 +149,7 @@ export class PathLocks {
         return isStale;
       },
       findLater: () => this.#findLater(claim),
-      succeeded: () => {
-        if (rank === undefined || !isContent(claim.managed)) return;
-        if (this.#finished.push(claim) > FINISHED_MAX) this.#finished.shift();
-      },
+      succeeded: () => this.#finish(claim),
       [Symbol.dispose]: () => this.#end(claim),
     };
   }
@@ -117,10 +163,43 @@ export class PathLocks {
     claim.ended.resolve();
   }
 
+  #finish(claim: Claim): void {
+    const { managed, realPath, id, rank } = claim;
+    if (id === undefined || rank === undefined || !isContent(managed)) return;
+    const key = makeKey(claim.redacted);
+    const last = this.#finished.get(key);
+    if (last && this.#isLater(last, claim)) return;
+    this.#remember(key, { managed, realPath, id, rank, isRestored: false });
+    const bytes = encodeMessage(STORED_CLAIM, { id, rank, extent: managed.extent });
+    // The record reaches the disk together with the report of its batch.
+    void this.#options.pathOrder?.put(key, bytes, { lazy: true });
+  }
+
+  #remember(key: string, claim: FinishedClaim): void {
+    const evicted = this.#finished.setAndEvict(key, claim);
+    if (evicted) void this.#options.pathOrder?.put(evicted[0], undefined, { lazy: true });
+  }
+
+  /**
+   * Whether the batch of `finished` was sent after that of a claim. No batch of an earlier session is later
+   * than one sent during this session, so a rank from a wrong clock cannot block a path permanently.
+   */
+  #isLater(
+    finished: FinishedClaim,
+    { rank = Infinity, sentAtLocalMs = -Infinity }: Claim,
+  ): boolean {
+    return finished.rank > rank && (!finished.isRestored || sentAtLocalMs < this.#startedAtMs);
+  }
+
   async #findLater(claim: Claim): Promise<string | undefined> {
-    const { managed, rank = Infinity } = claim;
-    for (const other of isContent(managed) ? this.#finished.toReversed() : []) {
-      if (other.rank! <= rank || !mayOverlap(managed, other.managed)) continue;
+    const { managed, redacted, rank } = claim;
+    if (rank === undefined || !isContent(managed)) return undefined;
+    // A restored path that contains a secret can be found only by its key.
+    const last = this.#finished.get(makeKey(redacted));
+    if (last?.isRestored && this.#isLater(last, claim)) return last.id;
+    const later = this.#finished.values()
+      .filter((other) => this.#isLater(other, claim) && mayOverlap(managed, other.managed));
+    for (const other of later.toArray().reverse()) {
       if (await this.#resolve(claim) === await this.#resolve(other)) return other.id;
     }
     return undefined;
@@ -148,7 +227,7 @@ export class PathLocks {
   /**
    * Resolves the links in a claim's path. If the file system does not respond, the path is used as written.
    */
-  #resolve(claim: Claim): Promise<string> {
+  #resolve(claim: ClaimedPath): Promise<string> {
     const { host, timers } = this.#options;
     const { path, nameInside } = claim.managed;
     const names = splitPath(path);
@@ -193,6 +272,16 @@ function listLastNames(managed: ManagedPath): readonly string[] {
     LAST_NAMES.set(managed, names);
   }
   return names;
+}
+
+/** The key of a path's record. Its last component is `nameInside`, or empty. */
+function makeKey({ path, nameInside = "" }: ManagedPath): string {
+  return `${path}/${nameInside}`;
+}
+
+function parseKey(key: string): Pick<ManagedPath, "path" | "nameInside"> {
+  const slash = key.lastIndexOf("/");
+  return { path: key.slice(0, slash), nameInside: key.slice(slash + 1) || undefined };
 }
 
 function isContent({ extent }: ManagedPath): boolean {

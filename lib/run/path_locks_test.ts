@@ -1,16 +1,23 @@
 import { assertEquals } from "@std/assert";
 import { FakeHost } from "../../tests/support/fakes/fake_host.ts";
+import { memoryRecords } from "../journal/records.ts";
+import type { Records } from "../runtime/records.ts";
 import { PathLocks } from "./path_locks.ts";
 
 const { signal } = new AbortController();
 
-function setUp() {
+function setUp(pathOrder?: Records) {
   const host = new FakeHost();
   host.files.set("/srv", { kind: "directory" });
   host.links.set("/alias", "/srv");
-  const locks = new PathLocks({ host, timers: { after: () => () => {} } });
-  return (rank: number | undefined, path: string, more = {}) =>
-    locks.claim({ path, extent: "file", ...more }, { id: `b${rank}`, rank });
+  const locks = new PathLocks({
+    host,
+    pathOrder,
+    clock: { nowMs: () => 0 },
+    timers: { after: () => () => {} },
+  });
+  return (rank: number | undefined, path: string, more = {}, run = {}) =>
+    locks.claim({ path, extent: "file", ...more }, { id: `b${rank}`, rank, ...run });
 }
 
 async function hasResolved(promise: Promise<unknown>): Promise<boolean> {
@@ -54,4 +61,51 @@ Deno.test("a roll-out that reaches a member late does not overwrite a later chan
     await Promise.all(others.map((each) => each.findLater())),
     ["b5", undefined, undefined, undefined],
   );
+});
+
+Deno.test("the latest batch of a path is known after a restart, however the path is named", async () => {
+  const records = memoryRecords()("order");
+  const before = setUp(records);
+  for (const rank of [2, 5, 3]) before(rank, "/srv", { nameInside: "a" }).succeeded();
+  const claim = setUp(records);
+  assertEquals(await claim(4, "/alias/a").findLater(), "b5");
+  assertEquals(await claim(6, "/alias/a").findLater(), undefined);
+  assertEquals(await claim(4, "/srv", { nameInside: "b" }).findLater(), undefined);
+});
+
+Deno.test("a stored rank from a wrong clock does not block a batch that is sent after the restart", async () => {
+  const records = memoryRecords()("order");
+  setUp(records)(9_999, "/srv/a").succeeded();
+  const fresh = setUp(records)(5, "/srv/a", {}, { sentAtLocalMs: 1 });
+  assertEquals(await fresh.findLater(), undefined);
+  fresh.succeeded();
+  assertEquals(await setUp(records)(4, "/srv/a").findLater(), "b5");
+});
+
+Deno.test("a path with a secret keeps its order, and the secret is not stored", async () => {
+  const records = memoryRecords()("order");
+  const claimAfterRestart = (rank: number) => {
+    const path = "/srv/{{secrets.a}}";
+    const claim = setUp(records)(rank, path);
+    claim.moveTo({ path: "/srv/hunter2", extent: "file" }, { path, extent: "file" });
+    return claim;
+  };
+  claimAfterRestart(5).succeeded();
+  assertEquals(await claimAfterRestart(4).findLater(), "b5");
+  const [[key, bytes]] = records.list();
+  assertEquals((key + new TextDecoder().decode(bytes)).includes("hunter2"), false);
+});
+
+Deno.test("the oldest path is evicted from the store, also after a restart", async () => {
+  const records = memoryRecords()("order");
+  const before = setUp(records);
+  for (let rank = 2; rank <= 10_001; rank++) {
+    using claim = before(rank, `/srv/${rank}`);
+    claim.succeeded();
+  }
+  const claim = setUp(records);
+  claim(10_002, "/srv/new").succeeded();
+  assertEquals(records.list().length, 10_000);
+  assertEquals(await claim(1, "/srv/2").findLater(), undefined);
+  assertEquals(await claim(1, "/srv/3").findLater(), "b3");
 });

@@ -69,6 +69,8 @@ export interface RunContext {
   readonly secretVersions?: readonly NamedVersion[] | undefined;
   /** For a batch: its rank. If two batches write the same path, the higher rank wins. */
   readonly rank?: number;
+  /** For a batch: when it was sent, by this node's monotonic clock. */
+  readonly sentAtLocalMs?: number;
   /** Set if checks read their memories without changing them, so that a `log` check consumes no lines. */
   readonly isReadOnly?: boolean;
   /** Whether a dry run shows the lines that would change in files. */

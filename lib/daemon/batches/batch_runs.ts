@@ -49,6 +49,8 @@ export interface BatchRunsOptions {
   readonly runner: Pick<Runner, "run" | "resume">;
   /** Orders the batches that change this host. Default: each starts at once. */
   readonly queue?: Pick<BatchQueue, "enter" | "resume">;
+  /** Time since the issue of a batch; `undefined` if it has expired. */
+  readonly ageMs?: (batchId: BatchId) => number | undefined;
   /** Decides whether a batch from before this session may run. By default, all of them run. */
   readonly earlier?: Pick<EarlierBatches, "objection">;
   /** Default: no origin is forgotten. */
@@ -396,7 +398,7 @@ export class BatchRuns {
   }
 
   #contextOf(batch: Batch, signal: AbortSignal): RunContext {
-    const { enterPhase, isOwn, origins, store, trust } = this.#options;
+    const { ageMs, clock, enterPhase, isOwn, origins, store, trust } = this.#options;
     const actionStarting = async (check: Check, found: CheckResult) => {
       if (batch.held) enterPhase?.(batch, isPlainReboot(check) ? "rebooting" : "changing");
       const outlives = isDetached(check) && this.#options.detached !== undefined;
@@ -423,6 +425,7 @@ export class BatchRuns {
       origin: origins.of(batch),
       sentAtMs: batch.issuedAtMs,
       rank: rankOf(batch),
+      sentAtLocalMs: clock.nowMs() - (ageMs?.(batch.id) ?? Infinity),
       journal: { actionStarting, keep, ...(this.#options.detached && { actionEnded }) },
       onWait: (check, what) => this.#awayReports(batch.id).waits(check, what),
       signal,
