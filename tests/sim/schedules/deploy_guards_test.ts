@@ -130,3 +130,24 @@ Deno.test("a check that has failed all its own attempts delays the rollback no f
   assertMatch(await run("deploy app.json", 1), /check answers[^]*rolled back/);
   assertLess(world.nowMs - startMs, 75_000);
 });
+
+Deno.test("the failed attempts of a stage's own run count toward the confirmation", async () => {
+  const countAttempts = async (delay: string) => {
+    using lab = await startLab(1);
+    const { world: { daemons: [{ machine }] }, files, run } = lab;
+    const answers = check("answers", { after: "conf", retry: { attempts: 3, delay } });
+    files["app.json"] = { conf: managed("/srv/conf", "good"), ...answers };
+    await run("deploy app.json -nodes n0 -every 1h");
+    files["app.json"].conf = managed("/srv/conf", "bad");
+    let failed = 0;
+    machine.onChecked = () => {
+      const isBad = lab.texts("/srv/conf")[0] === "bad";
+      machine.broken[isBad ? "add" : "delete"]("answers");
+      failed += Number(isBad);
+    };
+    await run("deploy app.json", 1);
+    return failed;
+  };
+  // Quick attempts prove too little, so they still need a further run.
+  assertEquals([await countAttempts("1s"), await countAttempts("100ms")], [9, 12]);
+});
