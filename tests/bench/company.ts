@@ -14,7 +14,8 @@ import { formatKeyringFile } from "../../lib/cluster/wire/keyring.ts";
 
 const MEMBERS = 4;
 const COMMAND_MAX_MS = 30 * 60_000;
-const REST_MS = 60_000;
+/** One interval of the schedules. A shorter time would have a random share of their runs. */
+const REST_MS = 5 * 60_000;
 const TICK_MS = 10;
 
 /** `release`: the folder with the executables of an earlier release, which is measured first. */
