@@ -97,6 +97,10 @@ export async function serve(configuration: Configuration, { args, output, native
   const { settings, given } = configuration;
   const failing = { output, showStack: settings.logLevel === "debug" };
   const log = logTo(output, settings);
+  const closeLog = () => {
+    log.flush();
+    return output.close(LOG_GRACE_MS);
+  };
   watchUncaught(log, failing);
   for (const message of configuration.warnings) log.write("warn", "doubtful_setting", message);
   reapAsFirstProcess(log, waitCalls);
@@ -123,6 +127,7 @@ export async function serve(configuration: Configuration, { args, output, native
   };
   if (settings.checkConfig) {
     await namingSources(given, () => checkSettings(settings, runtime));
+    await closeLog();
     return printOut(describeConfiguration(configuration));
   }
   const stopping = stopSignal();
@@ -161,6 +166,5 @@ export async function serve(configuration: Configuration, { args, output, native
   } catch (error) {
     await fail(error, failing);
   }
-  log.flush();
-  await output.close(LOG_GRACE_MS);
+  await closeLog();
 }
