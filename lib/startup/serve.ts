@@ -95,8 +95,10 @@ export async function serve(configuration: Configuration, { args, output, native
   const variables = readEnvironment();
   const machine = { ...CONFIG_MACHINE, variable: (name: string) => variables[name] };
   const { settings, given } = configuration;
-  const failing = { output, showStack: settings.logLevel === "debug" };
   const log = logTo(output, settings);
+  const failing = { output, log, showStack: settings.logLevel === "debug" };
+  // The caller reports a failed start, and does not have the log.
+  using _flushing = { [Symbol.dispose]: () => log.flush() };
   const closeLog = () => {
     log.flush();
     return output.close(LOG_GRACE_MS);

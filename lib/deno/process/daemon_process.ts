@@ -13,11 +13,17 @@ import { withoutTokens } from "../../base/secret_paths.ts";
 /** How the program says why it ends. */
 export interface FailOptions {
   readonly output: LogOutput;
+  /** Its counts of suppressed events are written before the error. */
+  readonly log?: StderrLog;
   readonly showStack: boolean;
 }
 
 /** Prints an error as one line and exits with its status; an unknown error is an internal error. */
-export async function fail(thrown: unknown, { output, showStack }: FailOptions): Promise<never> {
+export async function fail(
+  thrown: unknown,
+  { output, log, showStack }: FailOptions,
+): Promise<never> {
+  log?.flush();
   const error = explainPermission(thrown);
   const known = error instanceof GossipcheckError;
   const message = withoutTokens(errorText(error));

@@ -88,6 +88,15 @@ Deno.test("-check-config reads the files that the settings name", async () => {
   assertStringIncludes(stderr, "signers does not exist");
 });
 
+Deno.test("-check-config prints or counts all its warnings, also before an error", async () => {
+  const peers = Array.from({ length: 30 }, (_, index) => `127.0.0.0${index + 1}:2000`);
+  const flags = `-check-config -config none -state-dir none -bind 127.0.0.1:2000 -peers ${peers}`;
+  const check = async (line: string) =>
+    (await runCommand(commandOf("gossipcheckd", line.split(" ")), WAIT)).stderr;
+  assertMatch(await check(flags), /127.0.0.020 .*\n.*suppressed 10 more/);
+  assertMatch(await check(`${flags} -trusted-keys absent`), /suppressed 10 more.*\n.*absent.*\n$/);
+});
+
 Deno.test("a file that is missing is reported with the line that names it", async () => {
   await using cluster = new TestCluster();
   const start = "state-dir: none\nno-cli: true\nbind: 127.0.0.1:0\n";

@@ -104,10 +104,3 @@ Deno.test(
       assertEquals((await runCommand(start(`${trial} -state-dir none`), WAIT)).code, 0);
     }),
 );
-
-Deno.test("-check-config prints or counts all its warnings before it exits", async () => {
-  const peers = Array.from({ length: 30 }, (_, index) => `127.0.0.0${index + 1}:2000`);
-  const flags = `-config none -state-dir none -bind 127.0.0.1:2000 -peers ${peers}`;
-  const { stderr } = await runCommand(withhold([], `main.ts -check-config ${flags}`), WAIT);
-  assertMatch(stderr, /127.0.0.020 .*\n.*suppressed 10 more/);
-});
