@@ -41,11 +41,18 @@ export function managesPath(check: Check): boolean {
   return check.action !== undefined && findManagedPath(check) !== undefined;
 }
 
-/** The checks of a schedule that tell whether a deployment has broken something. */
-export function selectJudged({ definition, isStaged }: Schedule, isWhole: boolean): Check[] {
+/**
+ * The checks of a schedule that tell whether a deployment has broken something. Warnings are included only
+ * until the schedule's own step `hasPassed`: they cannot count against another, and an audit has hundreds.
+ */
+export function selectJudged(
+  { definition, isStaged }: Schedule,
+  { isWhole, hasPassed = false }: { readonly isWhole: boolean; readonly hasPassed?: boolean },
+): Check[] {
   return definition.checks.filter((check) =>
     !check.skip && !managesPath(check) &&
-    (isStaged || !sameOf(check) && check.severity !== "warning") &&
+    (isStaged || !sameOf(check)) &&
+    (isStaged && !hasPassed || check.severity !== "warning") &&
     (isWhole || checkType(check.type)?.seesOtherHosts)
   );
 }

@@ -151,3 +151,27 @@ Deno.test("the failed attempts of a stage's own run count toward the confirmatio
   // Quick attempts prove too little, so they still need a further run.
   assertEquals([await countAttempts("1s"), await countAttempts("100ms")], [9, 12]);
 });
+
+for (const [when, texts] of [["before the stage", "old,"], ["that has recovered", "new,old"]]) {
+  Deno.test(`a failed run ${when} does not confirm a later failure`, async () => {
+    using lab = await startLab(1);
+    const { world: { daemons: [{ machine }] }, files, run } = lab;
+    const role = { nodes: "*", every: "2h" };
+    files["fleet.json"] = fleetOf({ app: role, other: role });
+    const answers = check("answers", { after: "conf", retry: { attempts: 3, delay: "1s" } });
+    const deploy = (text: string) => {
+      files["app.json"] = { conf: managed("/srv/app", text), ...answers };
+      files["other.json"] = { conf: managed("/srv/other", text) };
+      return run("deploy fleet.json");
+    };
+    // How many attempts fail, by the contents of both files. A stage runs its checks twice.
+    const failures = { [texts]: 6, "new,new": 3 };
+    machine.onChecked = () => {
+      const state = `${lab.texts("/srv/app")},${lab.texts("/srv/other")}`;
+      machine.broken[state in failures && failures[state]-- > 0 ? "add" : "delete"]("answers");
+    };
+    await deploy("old");
+    await deploy("new");
+    assertLess(Math.max(...Object.values(failures)), 0);
+  });
+}
