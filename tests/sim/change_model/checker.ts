@@ -249,6 +249,7 @@ class Checker {
     for (const alert of this.select("alert").filter(isInRound)) {
       const { atMs, state, isCritical, text } = alert;
       if (state !== "firing" || !isCritical || this.#isAboutFault(alert)) continue;
+      if (this.#isCausedByBadChange(alert)) continue;
       this.violations.push({ assertion: 4, atMs, rule: "a good change pages", detail: text });
     }
   }
@@ -268,6 +269,15 @@ class Checker {
         this.violations.push({ assertion: "leak", atMs, rule: `${what} in: ${place}`, detail });
       }
     }
+  }
+
+  /** Whether an alert reports services that have crashed with the files of an earlier change, and are still down. */
+  #isCausedByBadChange({ atMs, subject, nodes }: FactOf<"alert">): boolean {
+    return subject === "check shop runs" && nodes.length > 0 && nodes.every((node) => {
+      const state = this.#findLast("host", atMs, node)!;
+      return hasEffect(state.files, "late") && !state.loaded &&
+        state.atMs === this.#findLast("crash", atMs, node)?.atMs;
+    });
   }
 
   /** Whether a fault of the last minute explains the kind of an alert, and each member that it names. */

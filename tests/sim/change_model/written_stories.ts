@@ -187,6 +187,20 @@ export const WRITTEN_STORIES: Readonly<Record<string, Partial<Story> & Pick<Stor
       disturbances: [{ kind: "silence", at: "validate", isElsewhere: true, forMs: 70_000 }],
     }],
   },
+  "a late failure may still page while its fix waits for a slot": {
+    seed: 418,
+    size: 3,
+    drains: true,
+    editsLines: true,
+    role: "view",
+    hangsInReload: true,
+    stopsFirst: true,
+    rounds: [{
+      part: "private",
+      effect: "late",
+      disturbances: [{ kind: "maintenance", at: "validate", isElsewhere: true, forMs: 80_000 }],
+    }, { part: "private", effect: "fine" }],
+  },
   "a restart by hand does not cut the verification short": {
     rounds: [{
       part: "conf",
