@@ -38,6 +38,8 @@ const FAN_OUT = 4;
 const ATTEMPTS = 3;
 /** A member that lacks an entry is asked again after each of these pauses: the push may be under way. */
 const PUSH_PAUSES_MS = [10, 20, 40, 80, 160, 320];
+/** How long the lower levels of the tree may still push an entry after this node's own pushes. */
+const SUBTREE_PUSH_MS = PUSH_PAUSES_MS.reduce((sum, pauseMs) => sum + pauseMs);
 /** From this size on, sending an entry twice costs more than waiting for its push. */
 const LARGE_ENTRY_BYTES = 16 * 1024;
 /** How long the read of a client waits for one peer. */
@@ -81,6 +83,8 @@ export class Replication {
   readonly #timers: TimerSet;
   readonly #maps = new Map<string, ReplicatedMap>();
   readonly #catchUp: CatchUp;
+  /** The hashes of the large entries that this node has sent down the tree, until they should have arrived. */
+  readonly #pushing = new Set<string>();
   #hasFetched = false;
 
   constructor(options: ReplicationOptions) {
@@ -154,7 +158,7 @@ export class Replication {
   /** Asks a member for its receipt of an entry, which it is sent if it lacks it; `undefined` if it does not answer. */
   async confirm(member: string, entry: Entry): Promise<Receipt | undefined> {
     const version = { ...entry, name: entry.collection };
-    const pausesMs = entry.content.length < LARGE_ENTRY_BYTES ? [] : PUSH_PAUSES_MS;
+    const pausesMs = this.#pushing.has(entry.hash) ? PUSH_PAUSES_MS : [];
     const receipt = await this.#askReceipt(member, version, pausesMs);
     if (receipt?.state !== "missing") return receipt;
     await this.#options.calls.call(member, PUSH, { entry });
@@ -324,9 +328,15 @@ export class Replication {
   #push(entry: Entry, members: string[]): void {
     members.sort();
     const size = Math.ceil(members.length / FAN_OUT);
+    const pushes: Promise<void>[] = [];
     for (let start = 0; start < members.length; start += size) {
-      void this.#pushToSubtree(entry, members.slice(start, start + size));
+      pushes.push(this.#pushToSubtree(entry, members.slice(start, start + size)));
     }
+    if (entry.content.length < LARGE_ENTRY_BYTES) return;
+    this.#pushing.add(entry.hash);
+    void Promise.all(pushes).then(() =>
+      this.#timers.after(SUBTREE_PUSH_MS, () => this.#pushing.delete(entry.hash))
+    );
   }
 
   /** If the first member does not answer, or refuses the entry, the next one takes its place. */

@@ -57,19 +57,22 @@ Deno.test("the receipts of 500 members arrive soon after their entry", async () 
 
 Deno.test("a large entry is sent again only to a member that its push has missed", async () => {
   const { time, calls, nodes, down } = cluster(40);
-  const confirm = async (names: string[], entry) => {
-    const receipts = Promise.all(names.map((name) => nodes[0]!.replication.confirm(name, entry)));
-    await time.pass(1_000);
-    assertEquals(await receipts, names.map(() => ({ state: "held" })));
+  const confirm = async (names: string[], entry, withinMs: number) => {
+    let receipts;
+    Promise.all(names.map((name) => nodes[0]!.replication.confirm(name, entry)))
+      .then((all) => receipts = all);
+    await time.pass(withinMs);
+    assertEquals(receipts, names.map(() => ({ state: "held" })));
     return calls.called.splice(0).filter((name) => name === "replica.push").length;
   };
   await time.pass(2_000);
   down.add("n9");
   const entry = await nodes[0]!.map.write("a", new Uint8Array(100_000));
   const up = nodes.map((_, index) => `n${index}`).filter((name) => !down.has(name));
-  assertEquals(await confirm(up, entry), 39);
+  assertEquals(await confirm(up, entry, 1_000), 39);
   down.clear();
-  assertEquals(await confirm(["n9"], entry), 1);
+  // The push has ended, so there is nothing to wait for.
+  assertEquals(await confirm(["n9"], entry, 100), 1);
 });
 
 Deno.test("a member that refuses an entry does not keep it from those below it", async () => {
