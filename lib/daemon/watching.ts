@@ -82,6 +82,7 @@ export function startWatching(
       findMaintenance(silences.own("drain"))({ name, drain: drains.status(name) }),
     heldBy: () => rechecks.heldBy(),
     isRollingOut: () => node.dissemination.isRollingOut(),
+    testAuditLog: () => trust.testAuditLog(),
     accepted: () => silences.own("accept"),
     schedules,
   });

@@ -22,6 +22,8 @@ const TEST_BYTES = 16 * 1024;
 export interface SelfMonitorOptions extends Pick<Runtime, "clock" | "timers"> {
   /** For test writes. */
   readonly records: Records;
+  /** Whether the audit log can be written. */
+  readonly testAuditLog: () => boolean;
   /** Called when `list` has changed. */
   readonly onChange: () => void;
 }
@@ -52,11 +54,12 @@ export class SelfMonitor {
 
   /** Takes samples until the timers are closed. */
   start(): void {
-    const { clock, timers } = this.#options;
+    const { clock, timers, testAuditLog } = this.#options;
     const dueMs = clock.nowMs() + SAMPLE_MS;
     timers.after(SAMPLE_MS, () => {
       this.#addSample(clock.nowMs() - dueMs >= LATE_MS);
-      if (this.#problems.has("state_unwritable")) void this.#testWrite(TEST_BYTES);
+      if (!testAuditLog()) this.writeFailed();
+      else if (this.#problems.has("state_unwritable")) void this.#testWrite(TEST_BYTES);
       else if (++this.#sampleCount % ROUTINE_TEST_SAMPLES === 0) void this.#testWrite(1);
       this.start();
     });

@@ -2,10 +2,14 @@
  * The audit log: one JSON line for every batch that a node accepts or refuses and for every command.
  * @module
  */
+import { HostError } from "../base/errors.ts";
 import { jsonText } from "../base/printable.ts";
 import type { RunAuditEntry } from "../run/types.ts";
 import type { AuthorRecord } from "../status/author.ts";
 import type { AppendFile, Clock } from "../runtime/runtime.ts";
+
+/** The length of the line that tests for recovery. A short one may still fit into the file's last block on a full disk. */
+const TEST_LINE_BYTES = 4_096;
 
 /** Which batch a record is about. */
 export interface AuditedBatch {
@@ -165,6 +169,7 @@ export type AuditRecord =
   | AuditedFetch & { readonly event: "fetch_refused"; readonly reason: string }
   | AuditedFetch & AuditedFetchEnd & { readonly event: "fetch_ended" }
   | AuditedRequest & { readonly event: "change_requested" }
+  | { readonly event: "log_resumed" }
   | AuditedBatch & RunAuditEntry;
 
 /** Writes records, and rotates the file past its maximum size. */
@@ -174,6 +179,7 @@ export class AuditLog {
   readonly #maxBytes: number;
   /** Of the file, after the last record. */
   #bytes = 0;
+  #hasFailed = false;
 
   /** `maxBytes`: past this size the file is rotated before the next record. */
   constructor(options: { file: AppendFile; clock: Clock; maxBytes: number }) {
@@ -184,11 +190,39 @@ export class AuditLog {
 
   /** Appends one record. Raises `HostError`: what cannot be recorded must not run. */
   record(record: AuditRecord): void {
-    if (this.#bytes >= this.#maxBytes) this.#file.rotate();
+    this.#append(this.#format(record));
+  }
+
+  /** Whether records can be written. After a failure, it finds out by writing `log_resumed`. */
+  testWritable(): boolean {
+    if (!this.#hasFailed) return true;
+    try {
+      this.#append(this.#format({ event: "log_resumed" }).padEnd(TEST_LINE_BYTES));
+      this.#hasFailed = false;
+    } catch (error) {
+      if (!(error instanceof HostError)) throw error;
+    }
+    return !this.#hasFailed;
+  }
+
+  #format(record: AuditRecord): string {
     const when = new Date(this.#clock.wallMs()).toISOString();
     const oldNames = record.event === "batch_accepted" &&
       { runsHere: record.runs_here, dryRun: record.dry_run };
-    this.#bytes = this.#file.append(`${jsonText({ when, ...record, ...oldNames })}\n`);
+    return jsonText({ when, ...record, ...oldNames });
+  }
+
+  #append(line: string): void {
+    try {
+      if (this.#bytes >= this.#maxBytes) {
+        this.#file.rotate();
+        this.#bytes = 0;
+      }
+      this.#bytes = this.#file.append(`${line}\n`);
+    } catch (error) {
+      this.#hasFailed = true;
+      throw error;
+    }
   }
 
   /** Opens the file again after something else has moved it away (SIGHUP). */

@@ -1,11 +1,14 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertThrows } from "@std/assert";
+import { HostError } from "../base/errors.ts";
 import { printable } from "../base/printable.ts";
 import type { AppendFile } from "../runtime/runtime.ts";
 import { AuditLog } from "./audit.ts";
 
 class MemoryFile implements AppendFile {
   readonly files: string[] = [""];
+  freeBytes = Infinity;
   append(line: string): number {
+    if (line.length > this.freeBytes) throw new HostError("no space");
     this.files[0] += line;
     return this.files[0]!.length;
   }
@@ -58,4 +61,17 @@ Deno.test("a file past its bound is rotated before the next record, never in the
     [...Array(10).keys()].map((n) => `B${n}`),
   );
   assertEquals(file.files.length, 5);
+});
+
+Deno.test("a log on a full disk is rotated only once, and records its recovery once", () => {
+  const file = new MemoryFile();
+  const log = new AuditLog({ file, clock: CLOCK, maxBytes: 100 });
+  const record = () => log.record({ event: "batches_refused", count: 1, reason: "x".repeat(200) });
+  record();
+  file.freeBytes = 200;
+  assertThrows(record, HostError);
+  assertEquals(log.testWritable(), false);
+  file.freeBytes = Infinity;
+  assertEquals([log.testWritable(), log.testWritable()], [true, true]);
+  assertEquals(file.files.map((it) => JSON.parse(it).event), ["log_resumed", "batches_refused"]);
 });

@@ -121,6 +121,7 @@ const RELOAD_LATE_MS = 5_000;
 export class Trust {
   readonly #options: TrustOptions;
   readonly #gate: TrustGate;
+  readonly #auditLog: AuditLog | undefined;
   readonly #trail: AuditTrail;
   readonly #networkActionsRefusal: string | undefined;
   /** Whether a reload waits for the file of the trusted keys. */
@@ -156,8 +157,9 @@ export class Trust {
       random,
     });
     this.#mustNotBeOpen();
+    this.#auditLog = this.#openAudit();
     this.#trail = new AuditTrail({
-      file: this.#openAudit(),
+      file: this.#auditLog,
       signerOf: (batch) => this.#gate.signerOf(batch),
       log,
       clock,
@@ -401,6 +403,11 @@ export class Trust {
   get auditPath(): string | undefined {
     const { name, runtime } = this.#options;
     return runtime.stateFile({ name, file: "audit.log" });
+  }
+
+  /** As `AuditLog.testWritable`; true if no audit log is kept. */
+  testAuditLog(): boolean {
+    return this.#auditLog?.testWritable() ?? true;
   }
 
   #openAudit(): AuditLog | undefined {

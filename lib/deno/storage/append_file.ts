@@ -63,7 +63,10 @@ export class RotatingFile implements AppendFile {
    */
   rotate(): void {
     this.#guarded(() => {
-      for (let number = this.#keep; number >= 1; number--) {
+      // Only the files before the first gap move, so that retries of a failed rotation delete nothing.
+      let free = 1;
+      while (free < this.#keep && statusAt(`${this.#path}.${free}`)) free++;
+      for (let number = statusAt(this.#path) ? free : 0; number >= 1; number--) {
         const from = number === 1 ? this.#path : `${this.#path}.${number - 1}`;
         try {
           Deno.renameSync(from, `${this.#path}.${number}`);

@@ -107,3 +107,16 @@ Deno.test("what is no regular file is refused, and does not block", () =>
     file.close();
     assertEquals(Deno.readTextFileSync(path), "one\n");
   }));
+
+Deno.test("a rotation that an earlier attempt has left unfinished deletes no older file", () =>
+  inTemporaryFolder((folder) => {
+    const path = join(folder, "audit.log");
+    const file = new RotatingFile({ path, keep: 3 });
+    for (const number of [2, 3]) Deno.writeTextFileSync(`${path}.${number}`, `${number}`);
+    file.append("1");
+    file.rotate();
+    Deno.removeSync(path);
+    file.rotate();
+    file.close();
+    assertEquals([1, 2, 3].map((it) => Deno.readTextFileSync(`${path}.${it}`)), ["1", "2", "3"]);
+  }));

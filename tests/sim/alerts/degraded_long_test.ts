@@ -27,6 +27,18 @@ Deno.test("a full state disk is one warning until it has room, also across a res
   assertNotMatch((await n0.gcheck("status")).stdout, /cannot write/);
 });
 
+Deno.test("a full audit log is one warning until it has room, without a further command", async () => {
+  using world = await DaemonWorld.of(3, { settings: notifying() });
+  const [n0, , n2] = world.daemons;
+  n2.isAuditFull = true;
+  await n0.addSchedule("base", "-every 10s", check("motd"));
+  await world.pass(180_000);
+  assertMatch(world.web.take().join(), /^\[WARNING\] .* on n2: the daemon cannot write[^[]*$/);
+  n2.isAuditFull = false;
+  await world.pass(90_000);
+  assertMatch(world.web.take().join(), /^\[RESOLVED\] n2 is no longer degraded/);
+});
+
 Deno.test("a lasting stall is a warning, and a single freeze is none", async () => {
   using world = await DaemonWorld.of(3, { settings: notifying() });
   const [n0, n1] = world.daemons;
