@@ -67,7 +67,8 @@ export class Haproxy implements AsyncDisposable {
   /** The names of the servers that get requests now. */
   async serving(): Promise<string[]> {
     const rows = (await this.#exchange("stats", "show stat web 4 -1\n")).split("\n");
-    return rows.map((row) => row.split(",")).filter((row) => row[17] === "UP" && row[18] !== "0")
+    // Until its first health check, a server is `UP 1/3`, and already gets requests.
+    return rows.map((row) => row.split(",")).filter((row) => row[17]?.startsWith("UP") && row[18] !== "0")
       .map((row) => row[1]!);
   }
 

@@ -31,7 +31,7 @@ Deno.test(
       timeout server 10s
       default-server check agent-check agent-addr 127.0.0.2 agent-port ${port} agent-inter 1s
       server web 127.0.0.1:${port}
-      default-server agent-send "weight\\n"
+      default-server source 127.0.0.3 agent-send "weight\\n"
       server weighted 127.0.0.1:${port} weight 20
       server manual 127.0.0.1:${port}`,
     });
