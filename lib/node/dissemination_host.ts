@@ -38,7 +38,7 @@ export interface DisseminationHostOptions
   /** Whether no message may be exchanged with a member. Default: all members may. */
   readonly excludes?: ((name: string) => boolean) | undefined;
   /** Lengthens the timeouts of calls and of retransmissions. Default: none. */
-  readonly slowdown?: Pick<Slowdown, "factor">;
+  readonly slowdown?: Pick<Slowdown, "factor" | "isSlow">;
   /** The journal. */
   readonly store: Pick<BatchStore, "keep">;
   /** Handles the events of dissemination. */
@@ -74,7 +74,7 @@ export class DisseminationHost {
     this.#timers = timers;
     this.#ages = new SuspendClock(options.clock);
     const drop: LinkEffects["drop"] = (reason, input) => drops.add({ reason, ...input });
-    const slowdown = this.#slowdown = options.slowdown ?? { factor: 1 };
+    const slowdown = this.#slowdown = options.slowdown ?? { factor: 1, isSlow: false };
     this.transport = new Transport({
       ...options,
       slowdown,

@@ -29,7 +29,7 @@ export interface SwimHostOptions {
   readonly network: Network;
   readonly timers: Timers;
   /** Lengthens exchanges and suspicions, since a slow node reads replies and refutations late. Default: none. */
-  readonly slowdown?: Pick<Slowdown, "factor">;
+  readonly slowdown?: Pick<Slowdown, "factor" | "recentFactor">;
   /** Opens replies. */
   readonly envelope: Envelope;
   /** The membership machine; called only after it has asked for something. */
@@ -65,7 +65,7 @@ export class SwimHost implements SwimEffects {
   /** Calls the machine with `timer` after `delayMs`, unless the returned function is called before. */
   setTimer(delayMs: number, timer: SwimTimer): () => void {
     // Not the timers of a probe: a probe whose deadline comes late is abandoned, and finds no failure.
-    const factor = timer.type === "suspicion" && this.#options.slowdown?.factor || 1;
+    const factor = timer.type === "suspicion" && this.#options.slowdown?.recentFactor || 1;
     return this.#timers.after(delayMs * factor, () => this.#options.machine.fire(timer));
   }
 

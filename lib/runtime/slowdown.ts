@@ -11,6 +11,8 @@ const WINDOW_SAMPLES = 50;
 /** Above this lag, timeouts grow in proportion to it. */
 const NORMAL_LAG_MS = 150;
 const FACTOR_MAX = 6;
+/** A process that has saved work may look healthy for a while, although it has no more CPU time. */
+const RECOVERY_MS = 120_000;
 
 /** Measures the lag of the event loop on timers that exist anyway. */
 export class Slowdown {
@@ -18,6 +20,8 @@ export class Slowdown {
   #delaysMs: number[] = [];
   #sampledMs = -Infinity;
   #factor = 1;
+  /** The factors that no later one has reached, the highest first. */
+  #peaks: { readonly factor: number; readonly untilMs: number }[] = [];
 
   constructor(clock: Pick<Clock, "nowMs">) {
     this.#clock = clock;
@@ -26,6 +30,16 @@ export class Slowdown {
   /** By how much to multiply a timeout: 1 on a healthy host, also after one freeze of any length. */
   get factor(): number {
     return this.#factor;
+  }
+
+  /** The highest factor within `RECOVERY_MS`. */
+  get recentFactor(): number {
+    return this.#peaks.find(({ untilMs }) => this.#clock.nowMs() < untilMs)?.factor ?? 1;
+  }
+
+  /** Whether the factor has been above 1 lately, so that optional work should wait. */
+  get isSlow(): boolean {
+    return this.recentFactor > 1;
   }
 
   /** Returns timers whose delays are measured. */
@@ -50,5 +64,9 @@ export class Slowdown {
     if (this.#factor === 1 && delayMs <= NORMAL_LAG_MS) return;
     const lagMs = this.#delaysMs.toSorted((a, b) => b - a)[LATE_SAMPLES - 1] ?? 0;
     this.#factor = Math.min(FACTOR_MAX, Math.max(1, lagMs / NORMAL_LAG_MS));
+    this.#peaks = this.#peaks.filter((it) =>
+      it.factor > this.#factor && it.untilMs > this.#sampledMs
+    );
+    this.#peaks.push({ factor: this.#factor, untilMs: this.#sampledMs + RECOVERY_MS });
   }
 }

@@ -15,4 +15,7 @@ Deno.test("repeated delays lengthen timeouts up to a bound, and one freeze does 
   };
   assertEquals([factorAfter(20, 100), factorAfter(1, 60_000)], [1, 1]);
   assertEquals([factorAfter(3, 450), factorAfter(3, 9_000), factorAfter(50, 0)], [3, 6, 1]);
+  assertEquals([slowdown.isSlow, slowdown.recentFactor], [true, 6]);
+  factorAfter(120, 0);
+  assertEquals([slowdown.isSlow, slowdown.recentFactor], [false, 1]);
 });

@@ -61,7 +61,7 @@ export interface CallsOptions extends DeliveryRuntime {
   /** How long a message that is read now may have waited for this process. */
   readonly stalledMs: () => number;
   /** Multiplies the timeout of each call, and the delays between its attempts. */
-  readonly slowdown: Pick<Slowdown, "factor">;
+  readonly slowdown: Pick<Slowdown, "factor" | "isSlow">;
   /** Counts input that is dropped, and handlers that fail. */
   readonly drop: LinkEffects["drop"];
 }
@@ -120,7 +120,7 @@ export class Calls implements PeerCalls {
   }
 
   isSlow(name: string): boolean {
-    return this.#options.slowdown.factor > 1 || this.#options.transport.isSlow(name);
+    return this.#options.slowdown.isSlow || this.#options.transport.isSlow(name);
   }
 
   async call<Request, Response>(
