@@ -108,3 +108,25 @@ Deno.test("after a long stall, a service has more time to answer, but not for ev
     assertEquals((await found).outcome.status, expected);
   }
 });
+
+Deno.test("a stall repeats a warning only if it may have caused it, or an action follows", async () => {
+  const countRuns = async (check, type = {}) => {
+    const parts = makeParts();
+    const probe = () => (parts.clock.lostMs += 2_000, { status: "fail", reason: "missing" });
+    const found = new Prober(parts).find({
+      check: { name: "audit", type: "file_exists", fields: {}, severity: "warning", ...check },
+      type: { probe, ...type },
+      stopping: new AbortController().signal,
+      options: { node: "a", batchId: "1" },
+      mayRepeat: true,
+    });
+    await parts.timers.pass(2_000);
+    await found;
+    return parts.clock.lostMs / 2_000;
+  };
+  assertEquals(await countRuns({}), 1);
+  assertEquals(await countRuns({ severity: "critical" }), 2);
+  assertEquals(await countRuns({ action: "restart" }), 2);
+  assertEquals(await countRuns({}, { seesOtherHosts: true }), 2);
+  assertEquals(await countRuns({}, { needsProcesses: true }), 2);
+});
