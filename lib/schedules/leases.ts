@@ -49,6 +49,12 @@ const RETRIED_MAX = 100;
 /** An arbiter that leaves this many releases unanswered does not count toward the quorum for a new lease. */
 const BACKLOG_MAX = 8;
 
+/**
+ * After a refusal, a slow node waits for a random time of up to `factor` times the duration of its request.
+ * Requests that overlap split the votes, so without this nobody might get the lease.
+ */
+const SLOW_BACKOFF = { factor: 10, maxMs: 30_000 };
+
 /** The releases that a slow arbiter has not answered. */
 interface ReleaseBacklog {
   /** The ids of up to `BACKLOG_MAX` of their leases. */
@@ -120,6 +126,8 @@ export class Leases {
   readonly #held = new Set<string>();
   /** By arbiter, from an unanswered release until the next answer. */
   readonly #backlogs = new Map<string, ReleaseBacklog>();
+  /** By schedule: the refusal that a slow node repeats without asking. */
+  readonly #refusals = new Map<string, RepairBlock>();
   #retried = 0;
 
   /** The leases that an earlier session did not release. */
@@ -151,6 +159,20 @@ export class Leases {
 
   /** Gets a lease that covers a repair of `repairMs`. Resolves with the reason if none is available now. */
   async acquire(schedule: Schedule, repairMs: number): Promise<Lease | RepairBlock> {
+    const { calls, clock, random, self, timers } = this.#options;
+    const refusal = this.#refusals.get(schedule.name);
+    if (refusal !== undefined) return refusal;
+    const startMs = clock.nowMs();
+    const result = await this.#findLease(schedule, repairMs);
+    if ("why" in result && result.why === "no_lease" && calls.isSlow(self)) {
+      const maxMs = Math.min(SLOW_BACKOFF.maxMs, SLOW_BACKOFF.factor * (clock.nowMs() - startMs));
+      this.#refusals.set(schedule.name, result);
+      timers.after(random.next() * maxMs, () => this.#refusals.delete(schedule.name));
+    }
+    return result;
+  }
+
+  async #findLease(schedule: Schedule, repairMs: number): Promise<Lease | RepairBlock> {
     const { isUp, random, rosters, targeted } = this.#options;
     const { maxRepairing } = schedule.definition.brakes;
     const roster = rosters.current(schedule);
