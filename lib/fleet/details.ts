@@ -24,7 +24,8 @@ const MEMBERS_MAX = 25;
 const WAIT_MS = 1_000;
 /** Details are used for this long, unless the summary of their runs changes. */
 const KEPT_MS = 30_000;
-const KEPT_IF_SLOW_MS = 120_000;
+/** If either node is slow, they are used for this long, unless an outcome changes. */
+const KEPT_IF_SLOW_MS = 300_000;
 
 /** Returns one page of runs. `runs` must be sorted by schedule. */
 export function checksPage(runs: readonly RunState[], request: ChecksRequest): ChecksPage {
@@ -63,6 +64,14 @@ export async function fetchChecks(
 
 /** A call for the findings of a member, and its result. */
 interface Fetched {
+  /** The fingerprints of the runs that lack details: with the details that they have, and without. */
+  readonly summary: string;
+  readonly outcomes: string;
+  /** The member with these details, by the member without. Later steps cache by object identity. */
+  readonly members: WeakMap<MemberStatus, MemberStatus>;
+  /** Set after `KEPT_MS`. */
+  isOld?: true;
+  hasFailed?: boolean;
   /** Resolves when the member has answered or failed to, and after `WAIT_MS` at the latest. */
   readonly ready: Promise<void>;
   runs?: readonly RunState[] | undefined;
@@ -72,7 +81,7 @@ interface Fetched {
 export class Details {
   readonly #calls: PeerCalls;
   readonly #timers: Timers;
-  /** By member, and the fingerprint of its runs that lack details. */
+  /** By member. */
   readonly #fetched = new Map<string, Fetched>();
 
   constructor(calls: PeerCalls, timers: Timers) {
@@ -87,30 +96,44 @@ export class Details {
     if (asked.size === 0) return status;
     await Promise.all(Array.from(asked.values(), ({ ready }) => ready));
     const members = status.members.map((member) => {
-      const fetched = asked.get(member)?.runs;
-      if (fetched === undefined) return member;
-      const runs = member.runs.map((run) => detailed(run, fetched, infos.get(run.schedule)));
-      return { ...member, runs };
+      const fetched = asked.get(member);
+      if (fetched?.runs === undefined) return member;
+      const whole = fetched.members.get(member) ?? {
+        ...member,
+        runs: member.runs.map((run) => detailed(run, fetched.runs!, infos.get(run.schedule))),
+      };
+      fetched.members.set(member, whole);
+      return whole;
     });
     return { ...status, members };
   }
 
   #fetch(member: MemberStatus): Fetched {
-    const key = fingerprintOf(
-      { ...NO_SUMMARY, runs: member.runs.filter(({ omitted }) => omitted) },
-      () => 1,
-    ) +
-      `${member.name} ${member.stamp?.session}`;
-    const known = this.#fetched.get(key);
-    if (known !== undefined) return known;
+    const { name, stamp } = member;
+    const cut = member.runs.filter(({ omitted }) => omitted);
+    const identify = (runs: readonly RunState[]) =>
+      fingerprintOf({ ...NO_SUMMARY, runs }, () => 1) + stamp?.session;
+    const [summary, outcomes] = [
+      identify(cut),
+      identify(cut.map((run) => ({ ...run, checks: [] }))),
+    ];
+    const known = this.#fetched.get(name);
+    const isCurrent = known?.summary === summary && !known.isOld;
+    const mayDo = known?.outcomes === outcomes && !known.hasFailed && this.#calls.isSlow(name);
+    if (isCurrent || mayDo) return known!;
     const { promise: ready, resolve } = Promise.withResolvers<void>();
-    const fetched: Fetched = { ready };
-    this.#fetched.set(key, fetched);
+    const fetched: Fetched = { summary, outcomes, ready, members: new WeakMap() };
+    this.#fetched.set(name, fetched);
     this.#timers.after(WAIT_MS, resolve);
-    const keptMs = this.#calls.isSlow(member.name) ? KEPT_IF_SLOW_MS : KEPT_MS;
-    this.#timers.after(keptMs, () => this.#fetched.delete(key));
-    void fetchChecks(this.#calls, member.name, { findings: true }).then((runs) => {
+    const drop = () => void (this.#fetched.get(name) === fetched && this.#fetched.delete(name));
+    this.#timers.after(KEPT_MS, () => {
+      fetched.isOld = true;
+      if (this.#calls.isSlow(name)) this.#timers.after(KEPT_IF_SLOW_MS - KEPT_MS, drop);
+      else drop();
+    });
+    void fetchChecks(this.#calls, name, { findings: true }).then((runs) => {
       fetched.runs = runs;
+      fetched.hasFailed = runs === undefined;
       resolve();
     });
     return fetched;
