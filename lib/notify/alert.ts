@@ -200,5 +200,24 @@ export function listOwed({ incidents, held }: Alert): readonly Incident[] {
  */
 export function narrowAlert(alert: Alert, isKept: (incident: Incident) => boolean): Alert[] {
   const [incidents, held] = [alert.incidents.filter(isKept), alert.held.filter(isKept)];
-  return incidents.length + held.length > 0 ? [{ ...alert, incidents, held }] : [];
+  const count = incidents.length + held.length;
+  if (count === 0) return [];
+  // Later steps cache by object identity.
+  const isWhole = count === alert.incidents.length + alert.held.length;
+  return [isWhole ? alert : { ...alert, incidents, held }];
+}
+
+/** Whether two alerts are equal in all their fields and incidents. */
+export function isSameAlert(one: Alert, other: Alert): boolean {
+  const areSame = (ones: readonly Incident[], others: readonly Incident[]) =>
+    ones.length === others.length && ones.every((each, at) => hasSameFields(each, others[at]!));
+  return areSame(one.incidents, other.incidents) && areSame(one.held, other.held) &&
+    hasSameFields(one, { ...other, incidents: one.incidents, held: one.held });
+}
+
+function hasSameFields<Value extends object>(one: Value, other: Value): boolean {
+  if (one === other) return true;
+  for (const field in one) if (one[field] !== other[field]) return false;
+  for (const field in other) if (one[field] !== other[field]) return false;
+  return true;
 }

@@ -149,7 +149,12 @@ export class Notifier {
     });
     this.#timers = new TimerSet(timers);
     this.#pauses = new Pauses(clock, this.#timers);
-    const client = receiverClient(host, timers, this.#stopping.signal);
+    const client = receiverClient(
+      host,
+      timers,
+      this.#stopping.signal,
+      () => calls.isSlow(members.self),
+    );
     const isolation = new Isolation({ ...members, calls, client, clock });
     this.#observer = new Observer(options, isolation);
     this.#host = {
@@ -335,7 +340,9 @@ export class Notifier {
       channel.configure(receiver);
       channel.health.expire();
       const observation = observed && this.#select(observed, receiver);
-      channel.round({ observation, rank, waitMs: this.#settings.notifyWaitMs, isCurrent });
+      const senders = [this.#host.self, ...this.#senders.others(own.name)];
+      const isSlow = senders.some((name) => this.#options.calls.isSlow(name));
+      channel.round({ observation, rank, waitMs: this.#settings.notifyWaitMs, isCurrent, isSlow });
     }
     this.#workMs = this.#host.clock.nowMs() - startMs;
     if (beats) void this.#beat(observed);

@@ -22,21 +22,34 @@ import { Shares } from "./shares.ts";
 export const CHECK_ALERTS_MAX = 500;
 /** Maximum open alerts of single members, for a receiver with `per_member`. */
 export const SINGLE_ALERTS_MAX = 200;
+/** This many new warnings of one schedule would keep a slow sender busy for minutes, and delay its pages. */
+const FLOOD_WARNINGS = 100;
 
-/** The alerts as a receiver gets them, by key. With `listsAll`, there is no limit and no `overflow` alert. */
+/**
+ * The alerts as a receiver gets them, by key. With `listsAll`, there is no limit and no `overflow` alert. With
+ * `isSlow`, a flood of warnings gets no slots.
+ */
 export function assignSlots(
   alerts: readonly Alert[],
   logged: ReadonlyMap<string, LoggedAlert>,
-  { perMember = 0, listsAll = false } = {},
+  { perMember = 0, listsAll = false, isSlow = false } = {},
 ): Map<string, Alert> {
   const open = [...logged.values()]
     .filter(({ message, incidents }) => incidents.length > 0 || !isQuiet(message));
-  const assigned = splitByMember(listsAll ? alerts : withOverflow(alerts, open), open, perMember);
+  const assigned = splitByMember(
+    listsAll ? alerts : withOverflow(alerts, open, { isSlow }),
+    open,
+    perMember,
+  );
   return new Map(assigned.map((alert) => [alertKey(alert), alert]));
 }
 
 /** The alerts that have or get a slot, plus an `overflow` alert for each schedule that has others. */
-function withOverflow(alerts: readonly Alert[], open: readonly LoggedAlert[]): Alert[] {
+function withOverflow(
+  alerts: readonly Alert[],
+  open: readonly LoggedAlert[],
+  { isSlow }: { readonly isSlow: boolean },
+): Alert[] {
   const shares = new Shares(CHECK_ALERTS_MAX);
   const known = new Set<string>();
   const take = (subject: AlertSubject, severity: Severity) => {
@@ -54,14 +67,23 @@ function withOverflow(alerts: readonly Alert[], open: readonly LoggedAlert[]): A
         ? "listed"
         : findWorst(alert.incidents),
   );
+  const flood = isSlow ? findFlood(warning) : undefined;
   const rest = [...critical, ...warning].filter((alert) => {
     const holder = { schedule: alert.schedule, severity: findWorst(alert.incidents) };
-    if (listOwed(alert).length === 0 || shares.roomFor(holder) === 0) return true;
+    if (flood?.has(alert) || listOwed(alert).length === 0 || shares.roomFor(holder) === 0) {
+      return true;
+    }
     take(alert, holder.severity);
     listed.push(alert);
     return false;
   });
   return [...listed, ...Map.groupBy(rest, ({ schedule }) => schedule).values().map(makeOverflow)];
+}
+
+function findFlood(warnings: readonly Alert[]): Set<Alert> {
+  const owed = warnings.filter((alert) => listOwed(alert).length > 0);
+  const bySchedule = Map.groupBy(owed, ({ schedule }) => schedule);
+  return new Set(bySchedule.values().flatMap((all) => all.length >= FLOOD_WARNINGS ? all : []));
 }
 
 /**

@@ -56,7 +56,7 @@ export interface IncidentGroup {
   /** Set if they are `ending` while suppressed. */
   readonly isHeld?: boolean;
   /** For how long this session has had the record. */
-  readonly ageMs: number;
+  readonly readAgeMs: () => number;
   /** As in `OpenIncident`. */
   readonly isSettled: boolean;
 }
@@ -72,6 +72,11 @@ export interface ComparedAlert {
   readonly groups: readonly IncidentGroup[];
   /** The incidents that have no record yet, but must be sent now or when their suppression ends. */
   readonly unrecorded: readonly Incident[];
+  /**
+   * Whether the status and the log have the same open incidents, and all are settled. There is then nothing to
+   * open or close, and the comparison stays valid until the alert or its records change.
+   */
+  readonly isUnchanged: boolean;
 }
 
 /** The members of one record, split by whether the status shows them. */
@@ -85,6 +90,8 @@ interface Divided {
   readonly alert: Alert | undefined;
   readonly divisions: readonly Division[];
   readonly unrecorded: readonly Incident[];
+  /** The last comparison, if it has `isUnchanged`. */
+  unchanged?: ComparedAlert;
 }
 
 /** A cache by object identity. An alert and its records remain the same objects until they change. */
@@ -99,24 +106,41 @@ export function compareAlerts(
 ): ComparedAlert[] {
   return [...new Set([...alerts.keys(), ...log.keys()])].sort().map((key) => {
     const [alert, logged] = [alerts.get(key), log.get(key)];
+    const divided = divide(alert, logged);
+    if (divided.unchanged) return divided.unchanged;
     const { subject = alert!, message, messageVersions = [], incidents = [] } = logged ?? {};
-    const { divisions, unrecorded } = divide(alert, logged);
+    const { divisions, unrecorded } = divided;
     const groups = incidents.flatMap((version, index) => {
-      const ageMs = ages.ageMs(version);
-      const age = { ageMs, isSettled: ages.isOwn(version) || ageMs >= SETTLE_MS };
+      // A closure would keep the observation in memory for as long as the group is cached.
+      const readAgeMs = ages.ageMs.bind(ages, version);
+      const age = { readAgeMs, isSettled: ages.isOwn(version) || readAgeMs() >= SETTLE_MS };
       const { present, absent } = divisions[index]!;
       const gone = absent.length === 0 ? [] : judgeAbsent(
         { subject, record: narrowRecord(version.value, absent), ...age },
         observation,
       );
-      // Object spread is several times slower, and each round runs this for each incident.
+      // Object spread is several times slower, and this runs for each incident.
       const groups = present.map(({ record, state, incidents, severity }): IncidentGroup => (
-        { record, state, incidents, severity, ageMs, isSettled: age.isSettled }
+        { record, state, incidents, severity, readAgeMs, isSettled: age.isSettled }
       ));
       for (const group of gone) groups.push({ ...group, ...age });
       return groups;
     });
-    return { key, subject, alert, message, messageVersions, groups, unrecorded };
+    const isUnchanged = unrecorded.length === 0 &&
+      divisions.every(({ absent }) => absent.length === 0) &&
+      groups.every(({ state, isSettled }) => isSettled && state !== "closed");
+    const compared = {
+      key,
+      subject,
+      alert,
+      message,
+      messageVersions,
+      groups,
+      unrecorded,
+      isUnchanged,
+    };
+    if (isUnchanged) divided.unchanged = compared;
+    return compared;
   });
 }
 
@@ -169,14 +193,14 @@ function divide(alert: Alert | undefined, logged: LoggedAlert | undefined): Divi
 
 /** Groups the members of a record that the status no longer shows, by whether their end is proven. */
 function judgeAbsent(
-  { subject, record, isSettled, ageMs }: {
+  { subject, record, isSettled, readAgeMs }: {
     subject: AlertSubject;
     record: IncidentRecord;
     isSettled: boolean;
-    ageMs: number;
+    readAgeMs: () => number;
   },
   { proofs, isHeld }: Observation,
-): Omit<IncidentGroup, "ageMs" | "isSettled">[] {
+): Omit<IncidentGroup, "readAgeMs" | "isSettled">[] {
   const { severity, stamp } = record;
   if (record.resolution !== undefined) {
     return [{ record, state: "closed", severity, incidents: [] }];
@@ -188,7 +212,7 @@ function judgeAbsent(
     // The member still lists the event. If the record were closed and the check came back, it would be sent
     // again.
     const mayReturn = found && isEvent(subject) && isFinal(found) && found !== "forgotten" &&
-      ageMs < REPAIR_NEWS_MS;
+      readAgeMs() < REPAIR_NEWS_MS;
     const resolution = mayReturn ? "" : found ?? "";
     const isKeptBack = mayReturn && !proofs.selects(subject, node) ||
       node !== undefined && isHeld(subject, node);

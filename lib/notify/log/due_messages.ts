@@ -130,8 +130,8 @@ function isUnsent({ record, state, isSettled }: IncidentGroup): boolean {
 }
 
 /** Whether a problem has become constant. In a flapping alert, that causes an update. */
-function isSteady({ state, incidents, ageMs }: IncidentGroup): boolean {
-  return state === "shown" && ageMs >= FLAP_WINDOW_MS &&
+function isSteady({ state, incidents, readAgeMs }: IncidentGroup): boolean {
+  return state === "shown" && readAgeMs() >= FLAP_WINDOW_MS &&
     incidents.some(({ isFlapping, isStale, isAcknowledged }) =>
       !isFlapping && !isStale && !isAcknowledged
     );
@@ -208,22 +208,24 @@ function findUpdate(
   const message = compared.message!;
   const hasSettled = message.state === "flapping" && groups.some(isSteady);
   const record = hasSettled ? { ...message, state: "firing", starts: 1 } as const : message;
-  const update = makeMessage(compared, "update", unsent, record);
-  if (message.severity === "warning" && update.record.severity === "critical") return update;
+  // Each round runs this for each open alert, and few are due.
+  const update = () => makeMessage(compared, "update", unsent, record);
+  const mayRise = message.severity === "warning" && findWorst(groups) === "critical";
+  if (mayRise && update().record.severity === "critical") return update();
   const ageMs = Math.min(...messageVersions.map((each) => ages.ageMs(each)));
   if (unsent.length > 0) {
     const holdsUpEnd = !groups.some(needsEnd) && message.state === "firing";
     // While a failure spreads, its members share one update.
     const spreadMs = alert?.held.some(({ rising }) => rising) && alert.spreadMs || 0;
-    if (holdsUpEnd || ageMs >= Math.max(UPDATE_WAITS * waitMs, spreadMs)) return update;
+    if (holdsUpEnd || ageMs >= Math.max(UPDATE_WAITS * waitMs, spreadMs)) return update();
   }
   // These wait like a new alert, because the first run after a pause or a silence may end the problem.
-  if (hasSettled && ageMs >= UPDATE_WAITS * waitMs) return { ...update, delayMs: waitMs };
+  if (hasSettled && ageMs >= UPDATE_WAITS * waitMs) return { ...update(), delayMs: waitMs };
   const isReminded = !isEvent(subject) && repeatMs > 0 && ageMs >= repeatMs - waitMs &&
     groups.some(({ state, incidents }) =>
       state === "shown" && incidents.some(({ isAcknowledged }) => !isAcknowledged)
     );
-  return isReminded ? { ...update, state: "reminder", delayMs: waitMs } : undefined;
+  return isReminded ? { ...update(), state: "reminder", delayMs: waitMs } : undefined;
 }
 
 /** An alert is over when every incident that the receiver may know of is closed. */
@@ -279,8 +281,9 @@ function findChanges(
 ): DueMessage | undefined {
   const { groups } = compared;
   const lowered = groups.filter((each) => isLowered(each) && !reported.includes(each));
-  const ended = groups.filter(({ state, record, ageMs }) =>
-    state === "closed" && !isOwed(record.delivery) && (!record.isLate || ageMs >= LATE_INCIDENT_MS)
+  const ended = groups.filter(({ state, record, readAgeMs }) =>
+    state === "closed" && !isOwed(record.delivery) &&
+    (!record.isLate || readAgeMs() >= LATE_INCIDENT_MS)
   );
   if (reported.length + lowered.length + ended.length === 0) return undefined;
   const state = ended.length === groups.length ? "resolved" : "firing";

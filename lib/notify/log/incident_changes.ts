@@ -71,7 +71,8 @@ export function findIncidentChanges(
   context: ChangeContext,
 ): IncidentChange[] {
   const shares = new Shares(SHARED_RECORDS_MAX);
-  for (const { subject: { schedule }, groups } of compared) {
+  const needsRoom = compared.some(({ unrecorded }) => unrecorded.length > 0);
+  for (const { subject: { schedule }, groups } of needsRoom ? compared : []) {
     const amount = Math.max(0, countSingles(groups) - GUARANTEED_RECORDS);
     shares.take({ schedule, severity: findWorst(groups) }, amount);
   }
@@ -79,6 +80,7 @@ export function findIncidentChanges(
     const { key, subject } = each;
     const change = (type: IncidentChange["type"], { put = [], drop = [] }: RecordEdits) =>
       put.length + drop.length > 0 ? [{ key, subject, type, put, drop }] : [];
+    if (each.isUnchanged) return change("immediate", tidyIncidents(each, context));
     const named = change("immediate", nameCounted(each, context));
     if (named.length > 0) return named;
     const isJoining = joinsQuietly(each, context);

@@ -6,6 +6,7 @@
  * whole log. Merging therefore works as it does without deltas.
  * @module
  */
+import { memoize } from "../../base/memoize.ts";
 import { type Codec, count, list, row } from "../../base/msgpack_codec.ts";
 import { alertKey, hashIncident } from "../alert.ts";
 import { NOTIFICATION_LOG } from "./log_codec.ts";
@@ -14,6 +15,8 @@ import { type AlertRecords, type NotificationLog, versionId } from "./notificati
 /** The buckets and their checksums are part of the protocol between nodes. */
 const BUCKETS = 64;
 const CHECKSUM_MODULUS = 2 ** 48;
+/** A log with fewer alerts is cheap to send and to store whole. */
+const LARGE_ALERTS = 100;
 
 /** A log without some of its buckets. */
 export interface LogDelta {
@@ -35,6 +38,11 @@ interface AlertHashes {
 
 /** The records of an alert stay the same object until they change. */
 const HASHES = new WeakMap<AlertRecords, AlertHashes>();
+
+/** Whether deltas are worthwhile for a log. */
+export function isLarge({ alerts }: NotificationLog): boolean {
+  return alerts.size >= LARGE_ALERTS;
+}
 
 /** The delta for a node whose copy has the checksums `known`. */
 export function makeDelta(log: NotificationLog, known: readonly number[]): LogDelta {
@@ -58,14 +66,14 @@ function selectBuckets(log: NotificationLog, isWanted: (bucket: number) => boole
   return log.alerts.entries().filter(([, records]) => isWanted(hashAlert(records).bucket));
 }
 
-function sumBuckets({ alerts }: NotificationLog): number[] {
+const sumBuckets = memoize(({ alerts }: NotificationLog): readonly number[] => {
   const sums = new Array<number>(BUCKETS).fill(0);
   for (const records of alerts.values()) {
     const { bucket, checksum } = hashAlert(records);
     sums[bucket] = (sums[bucket]! + checksum) % CHECKSUM_MODULUS;
   }
   return sums;
-}
+});
 
 function hashAlert(records: AlertRecords): AlertHashes {
   const known = HASHES.get(records);

@@ -6,12 +6,12 @@
  *   last writer's copy, so a node publishes again if its records are missing there.
  * @module
  */
-import { boolean, encodeMessage, optional, row, tryDecode } from "../../base/msgpack_codec.ts";
+import { boolean, encodeMessage, optional, row } from "../../base/msgpack_codec.ts";
 import { ENTRY_NAME } from "../../cluster/replication/entry.ts";
 import type { ReplicatedMap } from "../../cluster/replication/replicated_map.ts";
 import type { Method, PeerCalls } from "../../cluster/transport/peer_calls.ts";
 import { within } from "../../runtime/on_abort.ts";
-import { readRecord, type Records } from "../../runtime/records.ts";
+import type { Records } from "../../runtime/records.ts";
 import type { Runtime } from "../../runtime/runtime.ts";
 import type { VersionAges } from "./comparison.ts";
 import { decodeLog, NOTIFICATION_LOG } from "./log_codec.ts";
@@ -28,17 +28,14 @@ import {
   versionId,
 } from "./notification_log.ts";
 import { BoundedMap } from "../../base/bounded_map.ts";
-import { expandDelta, LOG_DELTA, type LogDelta, makeDelta } from "./log_delta.ts";
+import { expandDelta, isLarge, LOG_DELTA, type LogDelta, makeDelta } from "./log_delta.ts";
 import { dropShadowed } from "./logged_alerts.ts";
+import { StoredLog } from "./stored_log.ts";
 
 /** A notification waits this long for the disk and for the other senders. */
 const RECORD_TIMEOUT_MS = 2_000;
 /** How long a notification waits for a slow sender, and how long that exchange may go on. */
 const SLOW = { waitMs: 4_000, timeoutMs: 10_000 };
-/** A slow node stores a large log only this often. If all senders crash meanwhile, they repeat notifications. */
-const SLOW_STORE_MS = 60_000;
-/** A log with fewer alerts is cheap to send and to store whole. */
-const LARGE_ALERTS = 100;
 /** If the other copy keeps changing, the whole log is sent after this many deltas. */
 const DELTA_ATTEMPTS = 3;
 
@@ -94,6 +91,7 @@ export interface LogHost extends Runtime {
 export class SharedLog implements VersionAges {
   readonly #receiver: string;
   readonly #host: LogHost;
+  readonly #stored: StoredLog;
   #log = EMPTY_LOG;
   /** The id of this session, from its first edit on. */
   #writer: number | undefined;
@@ -104,7 +102,6 @@ export class SharedLog implements VersionAges {
   /** By other sender: the checksums that its copy had last. */
   readonly #checksums = new BoundedMap<string, readonly number[]>({ max: 8 });
   readonly #slowExchanges = new Map<string, Promise<void>>();
-  #cancelWrite: (() => void) | undefined;
   #isPublished = true;
   #isExchanged = true;
   #storing: Promise<unknown> = Promise.resolve();
@@ -113,8 +110,8 @@ export class SharedLog implements VersionAges {
   constructor(receiver: string, host: LogHost) {
     this.#receiver = receiver;
     this.#host = host;
-    const bytes = readRecord(host.stored, receiver);
-    this.#replace(bytes && tryDecode(NOTIFICATION_LOG, bytes) || EMPTY_LOG, true);
+    this.#stored = new StoredLog(receiver, host.stored);
+    this.#replace(this.#stored.read(), true);
   }
 
   /** The present copy. It stays the same object until a record changes. */
@@ -253,21 +250,6 @@ export class SharedLog implements VersionAges {
 
   /** If the disk refuses the copy, this session and the other senders still have it. */
   #store(): void {
-    const { calls, otherSenders, self, timers } = this.#host;
-    const mayWait = isLarge(this.#log) && calls.isSlow(self) &&
-      otherSenders(this.#receiver, {}).length > 0;
-    if (mayWait) this.#cancelWrite ??= timers.after(SLOW_STORE_MS, () => this.#write());
-    else this.#write();
+    this.#storing = this.#stored.write(this.#log);
   }
-
-  #write(): void {
-    this.#cancelWrite?.();
-    this.#cancelWrite = undefined;
-    const bytes = encodeMessage(NOTIFICATION_LOG, this.#log);
-    this.#storing = this.#host.stored.put(this.#receiver, bytes);
-  }
-}
-
-function isLarge({ alerts }: NotificationLog): boolean {
-  return alerts.size >= LARGE_ALERTS;
 }

@@ -2,8 +2,8 @@
  * Reads the status for this node's senders, and recomputes the alerts only if the status has changed.
  *
  * Invariants:
- * - `observe` returns the same object while nothing relevant changes, for up to `KEPT_MS`. Later steps cache
- *   by object identity.
+ * - `observe` returns the same object while nothing relevant changes, for up to `KEPT_MS`. An alert that has
+ *   not changed also stays the same object. Later steps cache by object identity.
  * - If no collector responds, there is no observation, so no incident is opened or closed.
  * - A suppressed incident stays in its alert's `held` list, so suppression never looks like a recovery.
  * - An incident ends only through `Proofs`. A missing result proves nothing. A missing member ends its
@@ -11,6 +11,7 @@
  * @module
  */
 import { BoundedMap } from "../../base/bounded_map.ts";
+import type { PeerCalls } from "../../cluster/transport/peer_calls.ts";
 import type { Clock } from "../../runtime/runtime.ts";
 import { findHold } from "../../silences/holds.ts";
 import { fingerprintOf } from "../../status/fleet/fingerprint.ts";
@@ -19,7 +20,7 @@ import { judgeFleet } from "../../status/fleet/fleet_verdict.ts";
 import { isUp } from "../../status/read_model.ts";
 import { checkOf, type DeploymentEnd } from "../../status/schedule_model.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";
-import { type Alert, ALERT_RECORDS_MAX, alertKey, type Incident } from "../alert.ts";
+import { type Alert, ALERT_RECORDS_MAX, alertKey, type Incident, isSameAlert } from "../alert.ts";
 import { isEvent } from "../kinds.ts";
 import type { Isolation } from "./isolation.ts";
 import { KeptIncidents } from "./kept_incidents.ts";
@@ -36,6 +37,8 @@ const KEPT_MS = 5 * 60_000;
 const KEPT_WITH_GAPS_MS = 30_000;
 /** How long after one member's repair the next queued member may take to request its lease. */
 const HANDOVER_MS = 60_000;
+/** Replaces `HANDOVER_MS` while daemons lack CPU time. It then also applies to the first request. */
+const SLOW_HANDOVER_MS = 5 * 60_000;
 /** Maximum names of present and former members that are remembered. */
 const LISTED_MAX = 20_000;
 
@@ -51,6 +54,7 @@ export interface ObservedFleet extends Pick<FleetView, "status" | "detailed"> {
 
 export interface ObserverOptions {
   readonly fleet: ObservedFleet;
+  readonly calls: Pick<PeerCalls, "isSlow">;
   readonly deploymentEnds?: () => readonly DeploymentEnd[];
   /** The silences that have not ended. */
   readonly silences: () => readonly SilenceInfo[];
@@ -122,8 +126,9 @@ export class Observer {
     const down = members.filter(isUp).flatMap(({ receivers }) => receivers)
       .filter(({ error }) => error);
     const byName = new Map(members.map((member) => [member.name, member]));
+    const alerts = this.#explain(findAlerts(verdict, context, this.#kept), status, settings);
     const observation: Observation = {
-      alerts: this.#explain(findAlerts(verdict, context, this.#kept), status, settings),
+      alerts: reuseAlerts(alerts, last?.observation.alerts ?? []),
       proofs: new Proofs(verdict, {
         alertsOfLeft: context.notBack !== undefined,
         isForgotten: (node) => this.#isForgotten(node),
@@ -173,9 +178,11 @@ export class Observer {
       return before.get(key) ?? nowMs;
     };
     const dated = (alert: Alert, incidents: readonly Incident[]) =>
-      incidents.map((each) => (
-        { ...each, sinceMs: each.sinceMs ?? see(alertKey({ ...alert, node: each.node })) }
-      ));
+      incidents.map((each) =>
+        each.sinceMs === undefined
+          ? { ...each, sinceMs: see(alertKey({ ...alert, node: each.node })) }
+          : each
+      );
     return alerts.map((alert) => ({
       ...alert,
       // The members of a large failure of a check share one record, and so one time.
@@ -202,12 +209,26 @@ export class Observer {
       // A repair that runs changes the sum in each round.
       for (const { schedule } of repairing) add(schedule, nowMs);
     }
+    const slow = this.#listSlowlyQueued(members);
+    for (const schedule of slow) add(schedule, 1);
     this.#repairs = new Map(Array.from(sums, ([schedule, sum]) => {
       const before = this.#repairs.get(schedule);
       return [schedule, before?.sum === sum ? before : { sum, atMs: nowMs }];
     }));
-    return [...this.#repairs].filter(([, { atMs }]) => nowMs - atMs < HANDOVER_MS)
+    return [...this.#repairs].filter(([schedule, { atMs }]) =>
+      nowMs - atMs < (slow.has(schedule) ? SLOW_HANDOVER_MS : HANDOVER_MS)
+    )
       .map(([schedule]) => schedule);
+  }
+
+  /** The schedules for which a member waits for a lease, while it or this node lacks CPU time. */
+  #listSlowlyQueued(members: readonly MemberStatus[]): Set<string> {
+    const slow = members.filter(({ name, degraded }) =>
+      degraded?.includes("stalled") || this.#options.calls.isSlow(name)
+    );
+    const queued = slow.flatMap(({ runs }) => runs)
+      .filter(({ checks }) => checks.some(({ held }) => held === "no_lease"));
+    return new Set(queued.map(({ schedule }) => schedule));
   }
 
   /**
@@ -219,6 +240,14 @@ export class Observer {
     return clock.nowMs() - this.#startMs > forgetAfterMs ||
       node !== undefined && (this.#listed.get(node) !== undefined || forgotten().includes(node));
   }
+}
+
+function reuseAlerts(alerts: readonly Alert[], before: readonly Alert[]): Alert[] {
+  const byKey = new Map(before.map((alert) => [alertKey(alert), alert]));
+  return alerts.map((alert) => {
+    const known = byKey.get(alertKey(alert));
+    return known && isSameAlert(known, alert) ? known : alert;
+  });
 }
 
 function isSame(before: readonly MemberStatus[], { members, schedules }: FleetStatus): boolean {

@@ -32,6 +32,8 @@ import { type HttpDelivery, postWebhook, request, type Response } from "./http.t
 /** `EX_DATAERR` of sysexits.h: the exit code by which a command refuses a notification. */
 const REFUSED_STATUS = 65;
 const CONNECT_TIMEOUT_MS = 10_000;
+/** The default timeout on a slow node, which may read a response late, and would then send a duplicate. */
+const SLOW_TIMEOUT_MS = 2 * SEND_TIMEOUT_MS;
 
 /**
  * Called after the receiver's server has accepted the connection, or before a command runs. If it resolves
@@ -57,15 +59,22 @@ export interface ReceiverClient {
   ): Promise<Response | DeliveryFailure>;
 }
 
-/** Sends from a host; `signal` ends the attempts. */
-export function receiverClient(host: Host, timers: Timers, signal: AbortSignal): ReceiverClient {
+/** Sends from a host; `signal` ends the attempts. `isSlow` says whether this node lacks CPU time. */
+export function receiverClient(
+  host: Host,
+  timers: Timers,
+  signal: AbortSignal,
+  isSlow: () => boolean = () => false,
+): ReceiverClient {
+  const findTimeoutMs = (timeoutMs?: number) =>
+    timeoutMs ?? (isSlow() ? SLOW_TIMEOUT_MS : SEND_TIMEOUT_MS);
   const attempt = async (
-    { caFile, timeoutMs = SEND_TIMEOUT_MS }: Pick<Endpoint, "caFile" | "timeoutMs">,
+    { caFile, timeoutMs }: Pick<Endpoint, "caFile" | "timeoutMs">,
     isStillDue: IsStillDue | undefined,
   ): Promise<Attempt> => ({
     services: isStillDue ? askAfterConnect(host.services, isStillDue) : host.services,
     further: caFile === undefined ? [] : await requiredCertificates(caFile, { host, signal }),
-    timeoutMs,
+    timeoutMs: findTimeoutMs(timeoutMs),
     signal,
   });
   const send = async (
@@ -86,7 +95,12 @@ export function receiverClient(host: Host, timers: Timers, signal: AbortSignal):
       }
       case "command":
         if (await isStillDue?.() === false) throw outdated();
-        return pipe(receiver, notification, host, signal);
+        return pipe(
+          { ...receiver, timeoutMs: findTimeoutMs(receiver.timeoutMs) },
+          notification,
+          host,
+          signal,
+        );
     }
   };
   return {
@@ -127,7 +141,7 @@ function outdated(): DeliveryError {
 
 /** Runs a command with the notification as one line of JSON on its stdin. */
 async function pipe(
-  { command, timeoutMs = SEND_TIMEOUT_MS }: Receiver & { readonly kind: "command" },
+  { command, timeoutMs }: { readonly command: string; readonly timeoutMs: number },
   notification: Notification,
   host: Host,
   signal: AbortSignal,

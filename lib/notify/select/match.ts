@@ -128,9 +128,7 @@ export function selectIncidents(
  * not end its incident.
  */
 function withoutWarnings(alert: Alert): Alert[] {
-  const incidents = alert.incidents.filter(({ severity }) => severity === "critical");
-  const held = alert.held.filter(({ severity }) => severity === "critical");
-  return incidents.length + held.length > 0 ? [{ ...alert, incidents, held }] : [];
+  return narrowAlert(alert, ({ severity }) => severity === "critical");
 }
 
 /** A receiver hears either of the repairs of a deployment, or of its outcome. */

@@ -35,4 +35,6 @@ export interface ChannelRound {
   readonly waitMs: number;
   /** Whether this node has caught up with the others since its start. If not, it ends no alert. */
   readonly isCurrent: boolean;
+  /** Whether this node or another sender lacks CPU time. */
+  readonly isSlow: boolean;
 }

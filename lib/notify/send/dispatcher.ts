@@ -51,6 +51,8 @@ import type { LogDelta } from "../log/log_delta.ts";
  * How much longer each rank waits than the previous rank. A sender whose attempt takes longer keeps its turn.
  */
 const TAKEOVER_MS = 20_000;
+/** The same for a warning while a sender is slow. Its duplicate would only add to the load of all senders. */
+const SLOW_TAKEOVER_MS = 120_000;
 
 /** If the connection to a receiver has taken this long, the network may have been down meanwhile. */
 const SLOW_CONNECT_MS = 1_000;
@@ -231,13 +233,13 @@ export class Dispatcher {
 
   /** The same array within a round, until the log changes. */
   #compare(round: SenderRound): readonly ComparedAlert[] {
-    const [{ observation }, { log }] = [round, this.#log];
+    const [{ observation, isSlow }, { log }] = [round, this.#log];
     if (this.#compared?.round === round && this.#compared.log === log) return this.#compared.alerts;
-    const inputs = [observation, log, this.#receiver];
+    const inputs = [observation, log, this.#receiver, isSlow];
     if (this.#assigned?.inputs.every((each, index) => each === inputs[index]) !== true) {
       const logged = readLog(log);
       const [{ perMember }, listsAll] = [this.#receiver, this.#sendsEachIncident];
-      const alerts = assignSlots(observation.alerts, logged, { perMember, listsAll });
+      const alerts = assignSlots(observation.alerts, logged, { perMember, listsAll, isSlow });
       this.#assigned = { inputs, alerts, logged };
     }
     const { alerts, logged } = this.#assigned!;
@@ -269,10 +271,14 @@ export class Dispatcher {
       `${state === "resolved"} ${state === "reminder"} ${message?.serial ?? 0} ${key}`;
     this.#waits.messages.keep(all.map(name));
     const lateMs = (due: DueMessage) => this.#waits.messages.read(name(due)) - due.delayMs;
-    // If this node should send one message, it sends the other ready messages with it.
-    const isOwn = all.some((due) => lateMs(due) >= round.rank * TAKEOVER_MS);
     const ready = all.filter((due) => lateMs(due) >= 0);
-    this.#due = isOwn ? ready : [];
+    const offered = ready.filter((due) =>
+      !round.isSlow || due.record.severity === "critical" ||
+      lateMs(due) >= round.rank * SLOW_TAKEOVER_MS
+    );
+    // If this node should send one message, it sends the other ready messages with it.
+    const isOwn = offered.some((due) => lateMs(due) >= round.rank * TAKEOVER_MS);
+    this.#due = isOwn ? offered : [];
     this.#refusals.retain(new Set(ready.map(({ compared }) => compared.key)));
     // An incident that is about to be closed is due again then.
     const isEnding = ({ state, record, isHeld }: IncidentGroup) =>

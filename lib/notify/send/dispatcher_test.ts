@@ -199,3 +199,16 @@ Deno.test("a deferred recipient gets the mail later, also after a restart, and t
   assertMatch(health.state.refusal, /450 greylisted$/);
   assertEquals(transmitter.deferred.size, 0);
 });
+
+Deno.test("a slow sender doubles the default timeout, but not one that was set", async () => {
+  const timeouts = [];
+  const runShell = (_, { timeoutMs }) => {
+    timeouts.push(timeoutMs);
+    return { end: { type: "exited", code: 0 } };
+  };
+  for (const [isSlow, timeoutMs] of [[false], [true], [true, 5_000]]) {
+    const client = receiverClient({ runShell }, new VirtualTime(), undefined, () => isSlow);
+    await client.deliver({ kind: "command", command: "page", timeoutMs }, {});
+  }
+  assertEquals(timeouts, [30_000, 60_000, 5_000]);
+});

@@ -94,7 +94,7 @@ export function listFiringSets(
         if (known === undefined && (isPending || node === "")) continue;
         // The log keeps an event until its member drops it. A member that is down never does, so stop posting
         // it.
-        if (isEvent(subject) && !isNews && !isWaning && group.ageMs > EVENT_MAX_MS) continue;
+        if (isEvent(subject) && !isNews && !isWaning && group.readAgeMs() > EVENT_MAX_MS) continue;
         if (known === undefined && !take(subject.schedule, severity)) {
           rest.push({ ...incident, severity });
           continue;
