@@ -126,14 +126,19 @@ async function run(): Promise<[string, boolean][]> {
   await lab.formed();
   const token = ["token", "create", "scraper", "-role", "metrics", "-out", lab.path("token")];
   await lab.members[0]!.gcheck(signed(lab, ...token));
+  const isWarned = (name: string) =>
+    lab.evidence.notices.some(({ receiver, about }) => receiver === name && /^audit/.test(about));
+  // The warnings either begin under the quota, or are all open when it begins.
+  let lift = Number(seed) % 2 === 1 ? lab.throttle(lab.members) : undefined;
   await addSchedules();
   for (const feature of features) await feature.start?.();
-  const isTold = (name: string) => lab.evidence.notices.some(({ receiver }) => receiver === name);
-  await eventually(() => assert(RECEIVERS.every(isTold), "the warnings were not sent"), {
-    timeoutMs: 180_000,
-  });
+  if (lift === undefined) {
+    await eventually(() => assert(RECEIVERS.every(isWarned), "the warnings were not sent"), {
+      timeoutMs: 180_000,
+    });
+    lift = lab.throttle(lab.members);
+  }
 
-  const lift = lab.throttle(lab.members);
   const drifting = setInterval(drift, DRIFT_MS);
   const durationMs = Math.max(PAGE_MS, minutes * 60_000);
   const asking = timeStatus(Date.now() + durationMs);
@@ -144,6 +149,7 @@ async function run(): Promise<[string, boolean][]> {
   Deno.removeSync(broken.file("shop"));
   const statusMs = Math.max(...await asking);
   clearInterval(drifting);
+  const warned = RECEIVERS.filter(isWarned);
   lift();
   const recoveryMs = Math.max(...await Promise.all(lab.members.map(timeRecovery)));
 
@@ -164,6 +170,7 @@ async function run(): Promise<[string, boolean][]> {
     [`necessary repairs: ${heal.length}`, heal.length > 0],
     [`false repairs: ${needless.length}`, needless.length === 0],
     [`false critical alerts: ${subjects.size}`, subjects.size === 0],
+    [`receivers warned of the audit: ${warned.length}`, warned.length === RECEIVERS.length],
     [`slowest answer of status: ${seconds(statusMs)}`, statusMs < Infinity],
     [`all receivers paged: ${seconds(pagedMs)}`, pagedMs <= PAGE_MS],
     [`all queues empty: ${seconds(recoveryMs)}`, recoveryMs <= RECOVERY_MS],
