@@ -244,6 +244,7 @@ class Player implements Disposable {
   async #join(node: string): Promise<void> {
     const member = await this.#world.add(node, this.#settings(node));
     this.#members.set(node, member);
+    if (this.#story.isSlow) member.daemon.calls.isSlow = () => true;
     const { machine } = member;
     machine.files.set(COMPARED_PATH, "a");
     if (this.#story.isMeasured) {

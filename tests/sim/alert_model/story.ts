@@ -76,6 +76,8 @@ export interface Story {
   readonly senders: readonly string[];
   /** For how many members `CROWD` stands in the status that the senders read. */
   readonly crowd: number;
+  /** Whether the daemons save work as if they lacked CPU time, until they restart. */
+  readonly isSlow?: boolean;
   /** Whether `LOG` reads a log, and `disk` is a measured value. */
   readonly isMeasured: boolean;
   readonly waitMs: number;
@@ -156,6 +158,7 @@ export function drawStory(seed: number, options: StoryOptions = {}): Story {
     members,
     senders: size === undefined ? senders : ["n0"],
     crowd,
+    isSlow: seed % 4 === 1,
     // A crowd has one record for many members, without their words.
     isMeasured: seed % 3 === 0 && crowd === 1,
     ...hours === undefined
