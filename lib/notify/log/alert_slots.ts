@@ -16,6 +16,7 @@ import {
 } from "../alert.ts";
 import { findRules } from "../kinds.ts";
 import { isQuiet, type LoggedAlert } from "./logged_alerts.ts";
+import { COUNTED } from "./notification_log.ts";
 import { Shares } from "./shares.ts";
 
 /** Maximum open alerts of checks. Alerts of members and of whole schedules are few, and always listed. */
@@ -67,17 +68,28 @@ function withOverflow(
         ? "listed"
         : findWorst(alert.incidents),
   );
+  const overflows = open.filter(({ subject }) => subject.kind === "overflow");
   const flood = isSlow ? findFlood(warning) : undefined;
   const rest = [...critical, ...warning].filter((alert) => {
     const holder = { schedule: alert.schedule, severity: findWorst(alert.incidents) };
-    if (flood?.has(alert) || listOwed(alert).length === 0 || shares.roomFor(holder) === 0) {
-      return true;
-    }
+    if (flood?.has(alert) || shares.roomFor(holder) === 0) return true;
+    // A suppressed alert keeps an overflow open only if it has been a part of it.
+    if (listOwed(alert).length === 0) return overflows.some((each) => mayHavePart(each, alert));
     take(alert, holder.severity);
     listed.push(alert);
     return false;
   });
   return [...listed, ...Map.groupBy(rest, ({ schedule }) => schedule).values().map(makeOverflow)];
+}
+
+/** An older sender records only the number of parts. */
+function mayHavePart({ indexes }: LoggedAlert, part: Alert): boolean {
+  return indexes.has(hashIncident(partKey(part))) || indexes.has(COUNTED);
+}
+
+/** Identifies a part among the incidents of an `overflow` alert. No member has such a name. */
+function partKey(part: Alert): string {
+  return `\0${alertKey(part)}`;
 }
 
 function findFlood(warnings: readonly Alert[]): Set<Alert> {
@@ -100,7 +112,7 @@ function makeOverflow(alerts: readonly Alert[]): Alert {
       const marks = { isStale, ...(isAcknowledged && { isAcknowledged }) };
       incidents.set(node, { id: hashIncident(node), node, reason, severity, ...marks });
     }
-    const key = `\0${alertKey(part)}`;
+    const key = partKey(part);
     const whole = { id: hashIncident(key), node: "", reason, severity: findWorst(part.incidents) };
     const isAcknowledged = part.incidents.every((each) => each.isAcknowledged);
     (part.incidents.length > 0 ? incidents : held)

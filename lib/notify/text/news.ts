@@ -2,6 +2,7 @@
  * Turns a message that is due into its JSON. A pure function.
  * @module
  */
+import { utf8Length } from "../../base/utf8.ts";
 import { withUntoldLines } from "../../model/log_reason.ts";
 import { NAMED_MEMBERS_MAX } from "../../status/fleet/headline.ts";
 import { sortNames } from "../../status/name_list.ts";
@@ -12,6 +13,9 @@ import { isOwed } from "../log/deliveries.ts";
 import { type DueMessage, isFlapping, listOpen } from "../log/due_messages.ts";
 import type { Observation } from "../observe/observation.ts";
 import { END_TEXTS, groupReasons, makeLink, type Named } from "./wording.ts";
+
+/** The room for the names of unlisted alerts, so that a reason is not cut. */
+const PARTS_BYTES = 230;
 
 /** A due message as a receiver gets it. */
 export function describeMessage(due: DueMessage, observation: Observation): AlertNews {
@@ -95,9 +99,14 @@ function summarizeParts(listed: readonly (Named & Partial<Incident>)[]): readonl
     parts.values().flatMap(({ incidents }) => incidents).map(({ node }) => node),
   );
   const severity = findWorst(listed);
-  const names = new Set(parts.map(({ check }) => check));
+  const names = [...new Set(parts.map(({ check }) => check))];
+  let bytes = 0;
+  const named = names.filter((name, at) =>
+    (bytes += utf8Length(`${name}, `)) <= PARTS_BYTES || at === 0
+  );
+  const more = names.length > named.length ? `, and ${names.length - named.length} more` : "";
   const reason = `${parts.length} further alert${parts.length === 1 ? "" : "s"}, which ` +
-    `"gcheck status" shows: ${[...names].join(", ")}`;
+    `"gcheck status" shows: ${named.join(", ")}${more}`;
   return Array.from(nodes, (node) => ({ node, reason, severity }));
 }
 

@@ -22,13 +22,15 @@ Deno.test("a flood of warnings is one alert until the senders have recovered", a
   using world = await DaemonWorld.of(3, { settings: notifying() });
   const [n0] = world.daemons;
   const recover = await starve(world);
-  await n0.addSchedule("audit", "-every 1m -alert-after 1", { ...makeAudit(120), ...SHOP });
+  await n0.addSchedule("audit", "-every 1m", { ...makeAudit(121), ...SHOP });
+  await n0.gcheck("silence add -check audit/control_120 -for 1h");
   await n0.addSchedule("few", "-every 1m -alert-after 1", makeAudit(1));
   await world.pass(180_000);
   const list = (state: string) =>
     world.web.notifications.flatMap(({ alerts }) => alerts).filter((each) => each.state === state)
       .map(({ kind, schedule, check }) => `${schedule}/${check ?? kind}`).sort();
   assertEquals(list("firing"), ["audit/overflow", "audit/up", "few/control_0"]);
+  assertMatch(world.web.notifications.map(({ text }) => text).join(), /control_\d+, and \d+ more/);
   recover();
   await world.pass(300_000);
   assertEquals([list("firing").length, new Set(list("firing")).size], [123, 123]);
@@ -36,6 +38,18 @@ Deno.test("a flood of warnings is one alert until the senders have recovered", a
   await starve(world);
   await world.pass(120_000);
   assertEquals([list("firing").length, list("resolved").length], [123, 1]);
+});
+
+Deno.test("a silence does not resolve a flood that a receiver has heard of", async () => {
+  using world = await DaemonWorld.of(2, { settings: notifying() });
+  const recover = await starve(world);
+  await world.daemons[0].addSchedule("audit", "-every 1m -alert-after 1", makeAudit(100));
+  await world.pass(120_000);
+  assertMatch(world.web.take().join(), /too many alerts/);
+  await world.daemons[0].gcheck("silence add -check audit/control_7 -for 1h");
+  recover();
+  await world.pass(400_000);
+  assertNotMatch(world.web.take().join(), /RESOLVED|ENDED/);
 });
 
 Deno.test("slow members send small summaries, and status still has every reason", async () => {
