@@ -5,6 +5,7 @@
 import { REPORT_NOTES_MAX } from "../base/limits.ts";
 import type { ReadBody } from "../model/body.ts";
 import { mayChangeHost } from "../checks/effects.ts";
+import { findCode } from "../model/reason_patterns.ts";
 import type { Report } from "../model/report.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
 import { silenceNotes } from "../status/text/silences.ts";
@@ -22,7 +23,8 @@ export function withSilenceNotes(
   const commands = body.checks.filter((check) => mayChangeHost({ ...check, action: undefined }));
   const acted = report.results.filter(({ check, outcome, action }) =>
     action === undefined
-      ? outcome.status !== "skipped" && commands.some(({ name }) => name === check)
+      ? outcome.status !== "skipped" && !findCode(outcome, "unaudited") &&
+        commands.some(({ name }) => name === check)
       : action.end.type !== "refused"
   );
   const notes = silenceNotes(silences, acted.map(({ check }) => check), () => SILENCED_NOTE);

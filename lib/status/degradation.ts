@@ -6,7 +6,7 @@
 /** The problems, by their names in JSON and metrics. */
 export const DEGRADATIONS = {
   state_unwritable:
-    "daemon cannot write its state, so it cannot repair; its disk may be full or read-only",
+    "daemon cannot write its state or audit log, so it cannot repair; a disk may be full or read-only",
   stalled: "daemon keeps stalling, so its results may be late; its host may lack CPU or memory",
 } as const;
 

@@ -92,4 +92,8 @@ Deno.test("status and alert say that a command which cannot be audited did not r
   const cause = /the check did not run, because the daemon cannot record it: audit log: no space/;
   assertMatch((await n0.gcheck("status")).stdout, cause);
   assertMatch(world.web.take().join(), cause);
+  await n0.gcheck("silence add -for 1h -nodes n1");
+  const { stdout, stderr } = await n0.gcheck("run -nodes n1 true");
+  assertMatch(stdout + stderr, /audit log/);
+  assertNotMatch(stdout + stderr, /acted although/);
 });

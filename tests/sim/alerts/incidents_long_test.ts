@@ -8,7 +8,7 @@ const MINUTE = 60_000;
 const FAILS = "[CRITICAL] base/disk fails on n1: /checks/disk does not exist";
 const FAILED = FAILS.replace("fails", "failed");
 const DEGRADED = "[WARNING] the cluster has a degraded daemon on n1: the daemon cannot write its " +
-  "state, so it cannot repair; its disk may be full or read-only";
+  "state or audit log, so it cannot repair; a disk may be full or read-only";
 const FULL = ({ sql }) => /INSERT/.test(sql) && /record/.test(sql) ? "disk is full" : undefined;
 const NOTES = / for \d+[sm](?=:)|, \w+ after it began|(?<=again) after \w+| \(cluster \w+\)/g;
 const RESOLVED = "[RESOLVED] base/disk no longer fails on n1";
