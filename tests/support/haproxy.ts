@@ -68,7 +68,9 @@ export class Haproxy implements AsyncDisposable {
   async serving(): Promise<string[]> {
     const rows = (await this.#exchange("stats", "show stat web 4 -1\n")).split("\n");
     // Until its first health check, a server is `UP 1/3`, and already gets requests.
-    return rows.map((row) => row.split(",")).filter((row) => row[17]?.startsWith("UP") && row[18] !== "0")
+    return rows.map((row) => row.split(",")).filter((row) =>
+      row[17]?.startsWith("UP") && row[18] !== "0"
+    )
       .map((row) => row[1]!);
   }
 
