@@ -259,6 +259,7 @@ export class Notifier {
   close(): void {
     this.#timers.close();
     this.#stopping.abort();
+    for (const channel of this.#channels.values()) channel.close();
   }
 
   #withProblems(): ReceiverState[] {

@@ -92,8 +92,11 @@ function partKey(part: Alert): string {
   return `\0${alertKey(part)}`;
 }
 
+/** Log lines are never a part of a flood, because they expire unless the log records them. */
 function findFlood(warnings: readonly Alert[]): Set<Alert> {
-  const owed = warnings.filter((alert) => listOwed(alert).length > 0);
+  const owed = warnings.filter(({ incidents, held }) =>
+    incidents.some(({ isStale }) => !isStale) && ![...incidents, ...held].some((it) => it.hasLines)
+  );
   const bySchedule = Map.groupBy(owed, ({ schedule }) => schedule);
   return new Set(bySchedule.values().flatMap((all) => all.length >= FLOOD_WARNINGS ? all : []));
 }

@@ -200,6 +200,11 @@ export class SharedLog implements VersionAges {
     this.readPublished();
   }
 
+  /** To be called when the node stops. */
+  close(): void {
+    this.#stored.compact(this.#log);
+  }
+
   /** A slow sender gets one large exchange at a time, and enough time to finish it. */
   #exchangeSlowly(sender: string): Promise<void> {
     if (this.#slowExchanges.has(sender)) this.#isExchanged = false;

@@ -47,6 +47,12 @@ export class StoredLog {
     if (await written !== undefined) this.#checksums = undefined;
   }
 
+  /** Starts to write a snapshot of a large log. After a downgrade, release 0.7.0 reads only that. */
+  compact(log: NotificationLog): void {
+    this.#checksums = undefined;
+    if (isLarge(log)) void this.write(log);
+  }
+
   #decode<Value>(key: string, codec: Codec<Value>): Value | undefined {
     const bytes = readRecord(this.#records, key);
     return bytes && tryDecode(codec, bytes);

@@ -47,4 +47,7 @@ Deno.test("one changed alert writes little, and leaves a log that 0.7.0 reads", 
   await stored.write(editLog(LARGE, 1, [edit(7)]));
   assertLess(disk.sizes[1], disk.sizes[0] / 5);
   assertEquals(listIds(decodeLog(readRecord(disk, "ops"))), listIds(LARGE));
+  const edited = stored.read();
+  stored.compact(edited);
+  assertEquals(listIds(decodeLog(readRecord(disk, "ops"))), listIds(edited));
 });

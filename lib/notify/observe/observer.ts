@@ -22,6 +22,7 @@ import { checkOf, type DeploymentEnd } from "../../status/schedule_model.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";
 import { type Alert, ALERT_RECORDS_MAX, alertKey, type Incident, isSameAlert } from "../alert.ts";
 import { isEvent } from "../kinds.ts";
+import { Stopwatches } from "../stopwatches.ts";
 import type { Isolation } from "./isolation.ts";
 import { KeptIncidents } from "./kept_incidents.ts";
 import { type AlertContext, findAlerts, type Observation } from "./observation.ts";
@@ -91,6 +92,8 @@ export class Observer {
   readonly #deadlines = new RunDeadlines();
   /** The names of the members that any observation has had. */
   readonly #listed = new BoundedMap<string, true>({ max: LISTED_MAX });
+  /** By schedule: the wait for its lease. */
+  readonly #queues: Stopwatches;
   #last: Last | undefined;
   /** By the key of each alert, and of each incident that has no start: when it was first observed. */
   #seenAtMs = new Map<string, number>();
@@ -100,6 +103,7 @@ export class Observer {
   constructor(options: ObserverOptions, isolation: Isolation) {
     this.#options = options;
     this.#isolation = isolation;
+    this.#queues = new Stopwatches(options.clock);
     this.#startMs = options.clock.nowMs();
   }
 
@@ -209,26 +213,32 @@ export class Observer {
       // A repair that runs changes the sum in each round.
       for (const { schedule } of repairing) add(schedule, nowMs);
     }
-    const slow = this.#listSlowlyQueued(members);
-    for (const schedule of slow) add(schedule, 1);
     this.#repairs = new Map(Array.from(sums, ([schedule, sum]) => {
       const before = this.#repairs.get(schedule);
       return [schedule, before?.sum === sum ? before : { sum, atMs: nowMs }];
     }));
-    return [...this.#repairs].filter(([schedule, { atMs }]) =>
-      nowMs - atMs < (slow.has(schedule) ? SLOW_HANDOVER_MS : HANDOVER_MS)
-    )
-      .map(([schedule]) => schedule);
+    const sinceRepairMs = (schedule: string) =>
+      nowMs - (this.#repairs.get(schedule)?.atMs ?? -Infinity);
+    const slow = this.#timeSlowQueues(members);
+    return schedules.map(({ name }) => name).filter((name) =>
+      slow.has(name)
+        ? Math.min(sinceRepairMs(name), slow.get(name)!) < SLOW_HANDOVER_MS
+        : sinceRepairMs(name) < HANDOVER_MS
+    );
   }
 
-  /** The schedules for which a member waits for a lease, while it or this node lacks CPU time. */
-  #listSlowlyQueued(members: readonly MemberStatus[]): Set<string> {
-    const slow = members.filter(({ name, degraded }) =>
+  /** By schedule: for how long members have waited for a lease, if one of them or this node lacks CPU time. */
+  #timeSlowQueues(members: readonly MemberStatus[]): Map<string, number> {
+    const listQueued = ({ runs }: MemberStatus) =>
+      runs.filter(({ checks }) => checks.some(({ held }) => held === "no_lease")).map((
+        { schedule },
+      ) => schedule);
+    const queued = members.filter((member) => listQueued(member).length > 0);
+    this.#queues.keep(queued.flatMap(listQueued));
+    const slow = queued.filter(({ name, degraded }) =>
       degraded?.includes("stalled") || this.#options.calls.isSlow(name)
     );
-    const queued = slow.flatMap(({ runs }) => runs)
-      .filter(({ checks }) => checks.some(({ held }) => held === "no_lease"));
-    return new Set(queued.map(({ schedule }) => schedule));
+    return new Map(slow.flatMap(listQueued).map((name) => [name, this.#queues.read(name)]));
   }
 
   /**

@@ -42,7 +42,7 @@ import { ReceiverHealth } from "./receiver_health.ts";
 import { Refusals } from "./refusals.ts";
 import { SENDERS_MAX } from "./senders.ts";
 import { type DeltaAnswer, SharedLog } from "../log/shared_log.ts";
-import { Stopwatches } from "./stopwatches.ts";
+import { Stopwatches } from "../stopwatches.ts";
 import { type FailedTransmission, Transmitter } from "./transmitter.ts";
 import { RENEW_MS } from "./turns.ts";
 import type { LogDelta } from "../log/log_delta.ts";
@@ -158,6 +158,11 @@ export class Dispatcher {
   /** Starts to ask the other senders what they have done, if this node has been one. */
   catchUp(): void {
     if (this.#rank !== undefined) void this.#log.exchange();
+  }
+
+  /** To be called when the node stops. */
+  close(): void {
+    this.#log.close();
   }
 
   /** Starts to send what is due. */

@@ -2,7 +2,7 @@
  * Measures how long each of several conditions has been true without interruption.
  * @module
  */
-import type { Clock } from "../../runtime/runtime.ts";
+import type { Clock } from "../runtime/runtime.ts";
 
 /** One stopwatch for each name. */
 export class Stopwatches {
