@@ -12,6 +12,8 @@ import { TestCluster } from "../../support/cluster.ts";
 import { eventually } from "../../support/process.ts";
 
 const BATCHES = RESULTS_IN_MEMORY_MAX + 400;
+/** The first report may come only after all batches have run, and a lost one is repeated within a minute. */
+const CATCH_UP_MS = 300_000;
 const BODY = encodeBody({
   type: "checks",
   checks: [{ name: "root", type: "file_exists", fields: { path: "/" }, actionTimeoutMs: 1_000 }],
@@ -51,7 +53,7 @@ Deno.test(`of ${BATCHES} batches a node that was down runs all, and all results 
         const { code, stdout, stderr } = await cluster.origin.gcheck(["results", ids[index]!]);
         assertStringIncludes(stdout, "PASS  2 nodes answered", `batch ${index}: ${stderr}`);
         assertEquals([code, stderr], [0, ""]);
-      }, { timeoutMs: 60_000 });
+      }, { timeoutMs: CATCH_UP_MS });
     }
   };
   await shown();
