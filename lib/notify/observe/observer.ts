@@ -229,16 +229,16 @@ export class Observer {
 
   /** By schedule: for how long members have waited for a lease, if one of them or this node lacks CPU time. */
   #timeSlowQueues(members: readonly MemberStatus[]): Map<string, number> {
-    const listQueued = ({ runs }: MemberStatus) =>
-      runs.filter(({ checks }) => checks.some(({ held }) => held === "no_lease")).map((
-        { schedule },
-      ) => schedule);
-    const queued = members.filter((member) => listQueued(member).length > 0);
-    this.#queues.keep(queued.flatMap(listQueued));
-    const slow = queued.filter(({ name, degraded }) =>
-      degraded?.includes("stalled") || this.#options.calls.isSlow(name)
-    );
-    return new Map(slow.flatMap(listQueued).map((name) => [name, this.#queues.read(name)]));
+    const [queued, slow] = [new Set<string>(), new Set<string>()];
+    for (const { name, degraded, runs } of members) {
+      for (const { schedule, checks } of runs) {
+        if (!checks.some(({ held }) => held === "no_lease")) continue;
+        queued.add(schedule);
+        if (degraded?.includes("stalled") || this.#options.calls.isSlow(name)) slow.add(schedule);
+      }
+    }
+    this.#queues.keep([...queued]);
+    return new Map(Array.from(slow, (schedule) => [schedule, this.#queues.read(schedule)]));
   }
 
   /**
