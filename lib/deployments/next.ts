@@ -18,9 +18,8 @@
  * - A schedule outside the file counts only with `judgesAll`.
  * @module
  */
-import { CAUSE_MAX_BYTES, type Deployment, findStepIndex } from "./record.ts";
+import { type Deployment, findStepIndex } from "./record.ts";
 import { findProgress, type MemberAnswer, type NewFailure } from "./report.ts";
-import { truncateUtf8 } from "../base/utf8.ts";
 import { describeAbsence } from "./absences.ts";
 
 /** A failure on a member. Without `check`, it concerns the whole member. */
@@ -163,15 +162,6 @@ export function next(deployment: Deployment, situation: Situation): DeployDecisi
     doubtful: doubtful.map(withoutMember),
     transition,
   };
-}
-
-/** Names the first failure for the record of a deployment, which every token may read. */
-export function describeCause([first]: readonly DeployFailure[]): string {
-  const { node, schedule, check, summary } = first!;
-  const head = check === undefined
-    ? `${node} did not pass`
-    : `${schedule}/${check} failed on ${node}`;
-  return truncateUtf8(summary ? `${head}: ${summary}` : head, CAUSE_MAX_BYTES).text;
 }
 
 /** The index of the last step that shares a new secret with a step; -1 if that has none. */

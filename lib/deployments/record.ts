@@ -25,6 +25,7 @@ import type { Definition } from "../schedules/definition.ts";
 import { digestChecks } from "../schedules/release_marks.ts";
 import { ENTRY_NAME } from "../cluster/replication/entry.ts";
 import type { DeploymentStageRecord } from "../status/records/deployment_records.ts";
+import { ROLLBACK_END, type RollbackEnd } from "./recovery.ts";
 
 /** The collection of the records, by id. */
 export const DEPLOYMENTS = "deployments";
@@ -96,6 +97,10 @@ export interface Deployment {
   readonly cause?: string | undefined;
   /** The schedules that the abort has withdrawn, or has prevented from being sent. */
   readonly rolledBack: readonly string[];
+  /** The last lines of the service that has caused the abort. Only for `admin`. */
+  readonly log?: readonly string[] | undefined;
+  /** Present once the members have rolled back those schedules. */
+  readonly rollbackEnd?: RollbackEnd | undefined;
 }
 
 /** A stage in a record and in replies. */
@@ -134,6 +139,8 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
   state: oneOf(["running", "committed", "aborted", "continued"]),
   cause: optional(text({ max: CAUSE_MAX_BYTES })),
   rolledBack: list(SCHEDULE_NAME),
+  log: optional(list(text({ max: CAUSE_MAX_BYTES }))),
+  rollbackEnd: optional(ROLLBACK_END),
 });
 
 const DIGESTS = new WeakMap<Definition, string>();

@@ -44,6 +44,10 @@ export interface NewFailure {
   readonly isFlaky?: boolean | undefined;
   /** What every token may read of the reason. */
   readonly summary?: string | undefined;
+  /** The error of its repair or of its service, which every token may read. */
+  readonly error?: string | undefined;
+  /** The last lines of that service. */
+  readonly log?: readonly string[] | undefined;
 }
 
 /** How far a member is with its version of one schedule. */
@@ -139,6 +143,8 @@ const REGRESSIONS = list(record<NewFailure>({
   isNew: optional(boolean),
   isFlaky: optional(boolean),
   summary: optional(TEXT),
+  error: optional(TEXT),
+  log: optional(list(TEXT)),
 }));
 
 const REPORT = record<DeploymentReport>({

@@ -6,7 +6,7 @@
  */
 import { resolveAmount } from "../../model/amount.ts";
 import { matchesTarget } from "../../model/target.ts";
-import { describeCause, next, NO_TRANSITION, type Participant } from "../next.ts";
+import { next, NO_TRANSITION, type Participant } from "../next.ts";
 import { type Deployment, DEPLOYMENT_LEASE_MS, listRolledBack } from "../record.ts";
 import type { DeploymentReport, MemberAnswer, ReportQuery } from "../report.ts";
 import type { DeploymentHost } from "./host.ts";
@@ -15,6 +15,7 @@ import { within } from "../../runtime/on_abort.ts";
 import { AbsenceTimer, describeLoss } from "../absences.ts";
 import { findExcuse } from "./excuses.ts";
 import { INSPECTION_INTERVAL_MS } from "./rounds.ts";
+import { describeCause } from "../cause.ts";
 
 /** How long the members judge after the last change. */
 export const UNATTENDED_MS: number = 10 * 60_000;

@@ -57,3 +57,16 @@ export interface DeploymentStageRecord {
   /** The first ten of them. */
   readonly nodes: readonly string[];
 }
+
+/** A check that fails after a rollback, or whose change stays. */
+export interface DeploymentRemarkRecord {
+  readonly schedule: string;
+  /** Absent if it concerns the whole member, such as one that is down. */
+  readonly check?: string;
+  /** The number of its members. */
+  readonly count: Integer;
+  /** The first ten of them. */
+  readonly nodes: readonly string[];
+  /** As the first member has reported it. Only for `admin`, and if a client has seen the rollback end. */
+  readonly reason?: string;
+}

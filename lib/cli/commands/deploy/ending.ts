@@ -4,13 +4,13 @@
  * @module
  */
 import { UsageError } from "../../../base/errors.ts";
-import type { Participant } from "../../../deployments/next.ts";
+import type { Recovery } from "../../../deployments/recovery.ts";
+import { describeRollbackWait, readRecovery } from "../../../deployments/rollback_reports.ts";
 import { CAUSE_MAX_BYTES, listRolledBack, promotesSecret } from "../../../deployments/record.ts";
 import { findProgress } from "../../../deployments/report.ts";
 import { encodeDefinition } from "../../../schedules/definition.ts";
 import { runsAtOnce } from "../../../schedules/timing.ts";
 import { type DefinitionVersions, withoutStage } from "../../../schedules/versions.ts";
-import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
 import type { WrittenEntry } from "../../../api/entry_changes.ts";
 import { writeVersions } from "../schedules/schedule_entry.ts";
 import { readStored, type Stored } from "../schedules/schedule_plan.ts";
@@ -24,30 +24,25 @@ import { warn } from "../../safety_checks.ts";
 /** The most paths in one line. */
 const PATHS_MAX = 10;
 
-/** How the rollback of one schedule has ended. */
-export interface Recovery {
-  /** The members that are not back in the old state. */
-  readonly failures: StageFailureRecord[];
-  /** The changes that could not be reverted. */
-  readonly lasting: readonly StageFailureRecord[];
-}
-
 /**
  * Withdraws the stages from the step `from` on, and waits for their members. Resolves with the result for
  * each schedule that had a stage, except for those in `known`.
  */
 export async function abortDeployment(
   session: DeploymentSession,
-  { from, cause }: { readonly from: number; readonly cause: string },
+  { from, cause, log }: { from: number; cause: string; log?: readonly string[] | undefined },
   known: ReadonlyMap<string, Recovery> = new Map(),
 ): Promise<Map<string, Recovery>> {
   const { deployment } = await session.read();
   const rolledBack = listRolledBack(deployment, from);
   const staged = await readStaged(session, rolledBack.filter((name) => !known.has(name)));
+  const isRepeated = rolledBack.length === deployment.rolledBack.length;
   await session.write({
     state: "aborted",
     cause: truncateUtf8(deployment.cause ?? cause, CAUSE_MAX_BYTES).text,
+    log: deployment.cause === undefined ? log : deployment.log,
     rolledBack,
+    rollbackEnd: isRepeated ? deployment.rollbackEnd : undefined,
   });
   const recoveries = new Map(known);
   for (const stored of staged) recoveries.set(stored.name, await awaitRollback(session, stored));
@@ -138,14 +133,11 @@ async function awaitRollback(
   session.announce(`rolling back schedule ${schedule}`);
   const parts = assignPart(stage!.nodes, "stage");
   const order = { parts, query: { schedule }, definition: present ?? stage!.definition };
-  const members = await awaitEach(session, order, (member) => {
-    const { isStaged, phase, rollback, activity } = findProgress(member, schedule)!;
-    if (isStaged) return "it has not received the abort";
-    const isOpen = rollback?.state === "pending" ||
-      runsAtOnce(present) && rollback?.state !== "failed";
-    const isBusy = isOpen && (phase === "running" || phase === "waiting");
-    return isBusy ? activity ?? "it runs the old version" : undefined;
-  });
+  const members = await awaitEach(
+    session,
+    order,
+    (member) => describeRollbackWait(findProgress(member, schedule)!, present),
+  );
   for (const verb of ["restored", "removed"] as const) {
     const all = members.flatMap((each) => findProgress(each, schedule)?.rollback?.[verb] ?? []);
     const paths = [...new Set(all)];
@@ -159,22 +151,5 @@ async function awaitRollback(
       warn(context, `on ${member.node}, ${text}`);
     }
   }
-  return {
-    failures: members.flatMap((member) => listUnrecovered(member, schedule)),
-    lasting: members.flatMap((member) =>
-      findProgress(member, schedule)?.rollback?.lasting.map((it) => ({
-        node: member.node,
-        ...it,
-      })) ?? []
-    ),
-  };
-}
-
-function listUnrecovered(member: Participant, schedule: string): StageFailureRecord[] {
-  const { node, lost, excuse } = member;
-  if (excuse === "gone") return [];
-  if (lost !== undefined) return [{ node, reason: `${lost}; it rolls back as soon as it can` }];
-  const { rollback, failures, repairs } = findProgress(member, schedule)!;
-  const found = rollback?.failures.length ? rollback.failures : repairs > 0 ? failures : [];
-  return found.map(({ check, reason }) => ({ node, ...check && { check }, reason }));
+  return readRecovery(members, schedule);
 }

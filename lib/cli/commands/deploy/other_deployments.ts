@@ -11,8 +11,9 @@ import { pause } from "../../../runtime/on_abort.ts";
 import type { Signer } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";
 import { failureText } from "./deploy_output.ts";
-import { abortDeployment, closeSecrets, closeStages, type Recovery } from "./ending.ts";
+import { abortDeployment, closeSecrets, closeStages } from "./ending.ts";
 import { DeploymentSession, readOpenDeployments, untilAnswered } from "./session.ts";
+import type { Recovery } from "../../../deployments/recovery.ts";
 
 const POLL_MS = 1_000;
 

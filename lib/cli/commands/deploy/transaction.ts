@@ -13,16 +13,13 @@
  * @module
  */
 import { printable } from "../../../base/printable.ts";
-import { type DeployFailure, describeCause } from "../../../deployments/next.ts";
-import { promotesSecret } from "../../../deployments/record.ts";
-import { pause } from "../../../runtime/on_abort.ts";
+import { describeCause } from "../../../deployments/cause.ts";
 import { runsAtOnce } from "../../../schedules/timing.ts";
 import type { DeployedScheduleRecord, DeployRecord } from "../../../status/records/plan_records.ts";
-import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
 import type { CommandContext } from "../context.ts";
 import { printNextRuns } from "../schedules/schedule_add.ts";
 import { describeResult, printFailures, printProgress } from "./deploy_output.ts";
-import { abortDeployment, awaitFinalRun, closeStages, type Recovery } from "./ending.ts";
+import { awaitFinalRun } from "./ending.ts";
 import { type FileComparison, previewAgain } from "./file_comparison.ts";
 import { findResult, hasFilesToPurge, makeFinalPlan, withFinalPlan } from "./final_plan.ts";
 import { DeploymentFailed, DeploymentJudge } from "./judge.ts";
@@ -39,10 +36,9 @@ import {
   writeDeployment,
 } from "./session.ts";
 import { storeVersions } from "./stored_versions.ts";
-import { listUnrestorable, withSecretsAsStage } from "./adoption.ts";
-
-/** How long the system has to recover after a rollback, for example until a load balancer has noticed. */
-const RECOVERY_MS = 15_000;
+import { withSecretsAsStage } from "./adoption.ts";
+import { type AbortOrder, abortTransaction } from "./abort.ts";
+import { toFailureRecords } from "./verified_rollback.ts";
 
 type Result = DeployRecord["result"];
 
@@ -59,6 +55,7 @@ export class DeployTransaction {
   /** The steps that have had a turn. */
   readonly #begun = new Set<ScheduleStep>();
   #finalRecords: DeployedScheduleRecord[] | undefined;
+  #session: DeploymentSession | undefined;
 
   constructor(
     context: CommandContext,
@@ -77,6 +74,11 @@ export class DeployTransaction {
     return this.#finalRecords ?? this.#steps.map(({ record }) => record);
   }
 
+  /** Its record; undefined if there was nothing to do. */
+  get deployment(): DeploymentSession["deployment"] | undefined {
+    return this.#session?.deployment;
+  }
+
   /** The last schedule that has a stage. */
   get unfinished(): string | undefined {
     return this.#steps.findLast(({ state }) => state === "staged")?.plan.name;
@@ -90,6 +92,7 @@ export class DeployTransaction {
     const [plans, known] = [steps.map(({ plan }) => plan), await readOpenDeployments(context)];
     const deployment = makeDeployment(context, this.#compared, { plans, changing, known });
     await using session = new DeploymentSession(context, signer, deployment);
+    this.#session = session;
     const targets = steps.map(({ plan, order }) => hasNewDefinition(plan) ? order : []);
     const running = { session, steps, judge: new DeploymentJudge(session, targets) };
     await this.#begin(session);
@@ -276,7 +279,7 @@ export class DeployTransaction {
   #report(error: unknown): "failed" {
     if (!(error instanceof DeploymentFailed)) throw error;
     const step = this.#steps[this.#turn]!;
-    step.outcome = { result: "failed", failures: toRecords(error.failures, step.plan.name) };
+    step.outcome = { result: "failed", failures: toFailureRecords(error.failures, step.plan.name) };
     printFailures(this.#context, "failed", step.outcome.failures);
     return "failed";
   }
@@ -294,97 +297,14 @@ export class DeployTransaction {
     await this.#abort(running, { from: this.#turn, cause: error.message });
   }
 
-  async #abort(
-    running: RunningDeployment,
-    { failures = [], ...abort }: {
-      from: number;
-      cause: string;
-      failures?: readonly DeployFailure[];
-    },
-  ): Promise<void> {
-    const [{ session }, { secrets }] = [running, this.#compared];
-    const isUndone = (name = "") => session.deployment.rolledBack.includes(name);
-    let recoveries = await abortDeployment(session, abort);
-    let lasting = await this.#findUnrecovered(running, recoveries);
-    // If the rollback has not ended the failure of another schedule, an earlier step has caused it.
-    const isEarlier = lasting.some(({ schedule }) =>
-      !recoveries.has(schedule!) && failures.some((each) => each.schedule === schedule)
-    );
-    if (
-      isEarlier && this.#steps.some(({ state, plan }) => state === "staged" && !isUndone(plan.name))
-    ) {
-      recoveries = await abortDeployment(session, { ...abort, from: 0 }, recoveries);
-      lasting = await this.#findUnrecovered(running, recoveries);
-    }
-    for (const failure of lasting) {
-      const name = recoveries.has(failure.schedule!)
-        ? failure.schedule!
-        : [...recoveries.keys()][0]!;
-      recoveries.get(name)!.failures.push(...toRecords([failure], name));
-    }
-    await closeStages(session);
-    for (const step of this.#steps) {
-      const { plan, state, outcome } = step;
-      if (!isUndone(plan.name) || !hasNewDefinition(plan)) continue;
-      const recovery = state === "stored" && await step.restore()
-        ? { failures: [], lasting: [] }
-        : recoveries.get(plan.name);
-      step.outcome = recovery
-        ? {
-          ...outcome,
-          result: "rolled_back",
-          rollback_failures: recovery.failures,
-          not_rolled_back: [...recovery.lasting, ...listUnrestorable(plan.versions)],
-        }
-        : { ...outcome, result: outcome.result === "failed" ? "failed" : "skipped" };
-    }
-    await this.#store(
-      this.#steps.filter(({ state, plan }) => state === "unsent" && !isUndone(plan.name)),
-    );
-    const staged = session.deployment.secrets.map(({ name }) => name);
-    await secrets?.drop(staged.filter((name) => !promotesSecret(session.deployment, name)));
-    await secrets?.promote();
-    await this.#awaitFinalRuns(session);
-  }
-
-  /** The checks that passed in the baseline, and still fail although all members have rolled back. */
-  async #findUnrecovered(
-    { judge }: RunningDeployment,
-    recoveries: ReadonlyMap<string, Recovery>,
-  ): Promise<readonly DeployFailure[]> {
-    if (recoveries.size === 0 || recoveries.values().some((it) => it.failures.length > 0)) {
-      return [];
-    }
-    const { clock, timers, interrupted } = this.#context;
-    for (const node of this.#steps.flatMap(({ record }) => record.reached)) {
-      judge.changed.set(node, this.#turn);
-    }
-    let hasExplained = false;
-    for (const deadlineMs = clock.nowMs() + RECOVERY_MS;; await pause(1_000, timers, interrupted)) {
-      try {
-        await judge.inspect({ step: this.#turn, nodes: [], ends: "rollback" });
-        return [];
-      } catch (error) {
-        if (!(error instanceof DeploymentFailed)) throw error;
-        if (clock.nowMs() >= deadlineMs) return error.failures;
-        if (hasExplained) continue;
-        hasExplained = true;
-        const [{ node, schedule, check }] = error.failures as [DeployFailure];
-        this.#context.printError(
-          `${printable(`  waiting for ${node}: ${schedule}/${check} still fails`)}\n`,
-        );
-      }
-    }
+  async #abort(running: RunningDeployment, order: AbortOrder): Promise<void> {
+    const { secrets } = this.#compared;
+    const store = (steps: readonly ScheduleStep[]) => this.#store(steps);
+    await abortTransaction({ ...running, secrets, store, turn: this.#turn }, order);
+    await this.#awaitFinalRuns(running.session);
   }
 }
 
 function hasWork({ plan, preview }: ScheduleStep): boolean {
   return plan.change.change !== "unchanged" || preview.steps.length > 0;
-}
-
-/** A failure names its schedule if that is not `own`. */
-function toRecords(failures: readonly DeployFailure[], own: string): StageFailureRecord[] {
-  return failures.map(({ node, schedule = own, check, reason }) => (
-    { node, ...schedule !== own && { schedule }, ...check !== undefined && { check }, reason }
-  ));
 }

@@ -1,0 +1,103 @@
+/**
+ * Aborts the deployment that this client runs.
+ * @module
+ */
+import { findCulprit } from "../../../deployments/cause.ts";
+import type { DeployFailure } from "../../../deployments/next.ts";
+import { promotesSecret } from "../../../deployments/record.ts";
+import type { Recovery } from "../../../deployments/recovery.ts";
+import { listUnrestorable } from "./adoption.ts";
+import { printProgress } from "./deploy_output.ts";
+import { abortDeployment, closeStages } from "./ending.ts";
+import type { FileComparison } from "./file_comparison.ts";
+import { hasNewDefinition } from "./planned_versions.ts";
+import type { RunningDeployment, ScheduleStep } from "./schedule_step.ts";
+import { findUnrecovered, recordRecovery, withUnrecovered } from "./verified_rollback.ts";
+
+/** Why a deployment is aborted. */
+export interface AbortOrder {
+  /** The index of the first step to roll back. */
+  readonly from: number;
+  readonly cause: string;
+  readonly failures?: readonly DeployFailure[];
+}
+
+/** What an abort needs of its transaction. */
+export interface AbortedTransaction extends RunningDeployment, Pick<FileComparison, "secrets"> {
+  /** The index of the step in progress. */
+  readonly turn: number;
+  /** Gives the final versions of these steps to all members. */
+  store(steps: readonly ScheduleStep[]): Promise<void>;
+}
+
+/** Rolls back, records how that has ended, and completes the steps and secrets that stay. */
+export async function abortTransaction(
+  transaction: AbortedTransaction,
+  order: AbortOrder,
+): Promise<void> {
+  const { session, steps, secrets } = transaction;
+  const recoveries = await rollBack(transaction, order);
+  const kept = listKept(transaction);
+  const undone = steps.filter((step) => !kept.includes(step) && hasNewDefinition(step.plan));
+  for (const step of undone) {
+    const recovery = await completeRollback(step, recoveries.get(step.plan.name));
+    if (recovery) recoveries.set(step.plan.name, recovery);
+    step.outcome = describeOutcome(step, recovery);
+  }
+  await recordRecovery(session, recoveries);
+  await closeStages(session);
+  await transaction.store(kept.filter(({ state }) => state === "unsent"));
+  const staged = session.deployment.secrets.map(({ name }) => name);
+  await secrets?.drop(staged.filter((name) => !promotesSecret(session.deployment, name)));
+  await secrets?.promote();
+}
+
+async function rollBack(
+  transaction: AbortedTransaction,
+  { from, cause, failures = [] }: AbortOrder,
+): Promise<Map<string, Recovery>> {
+  const { session, steps, turn } = transaction;
+  const reach = { step: turn, changed: steps.flatMap(({ record }) => record.reached) };
+  const log = findCulprit(failures)?.log;
+  for (const line of log ?? []) printProgress(session.context, `  | ${line}`);
+  const recoveries = await abortDeployment(session, { from, cause, log });
+  const unrecovered = await findUnrecovered(transaction, recoveries, reach);
+  // If the rollback has not ended the failure of another schedule, an earlier step has caused it.
+  const blamesEarlier = unrecovered.some(({ schedule = "" }) =>
+    !recoveries.has(schedule) && failures.some((each) => each.schedule === schedule)
+  );
+  const hasEarlier = listKept(transaction).some(({ state }) => state === "staged");
+  if (!blamesEarlier || !hasEarlier) return withUnrecovered(recoveries, unrecovered);
+  const all = await abortDeployment(session, { from: 0, cause }, recoveries);
+  return withUnrecovered(all, await findUnrecovered(transaction, all, reach));
+}
+
+function listKept({ session, steps }: RunningDeployment): ScheduleStep[] {
+  return steps.filter(({ plan }) => !session.deployment.rolledBack.includes(plan.name));
+}
+
+/** Covers what the members cannot undo: a version that was stored without stages, and an adopted stage. */
+async function completeRollback(
+  step: ScheduleStep,
+  reported: Recovery | undefined,
+): Promise<Recovery | undefined> {
+  const isRestored = step.state === "stored" && await step.restore();
+  const recovery = isRestored ? { failures: [], lasting: [] } : reported;
+  if (recovery === undefined) return undefined;
+  return { ...recovery, lasting: [...recovery.lasting, ...listUnrestorable(step.plan.versions)] };
+}
+
+function describeOutcome(
+  { outcome }: ScheduleStep,
+  recovery: Recovery | undefined,
+): ScheduleStep["outcome"] {
+  if (recovery === undefined) {
+    return { ...outcome, result: outcome.result === "failed" ? "failed" : "skipped" };
+  }
+  return {
+    ...outcome,
+    result: "rolled_back",
+    rollback_failures: recovery.failures,
+    not_rolled_back: recovery.lasting,
+  };
+}

@@ -1,0 +1,88 @@
+/**
+ * Finds out whether a rollback has helped, and writes the answer into the record.
+ * @module
+ */
+import { printable } from "../../../base/printable.ts";
+import type { DeployFailure } from "../../../deployments/next.ts";
+import { type Recovery, summarizeRecoveries } from "../../../deployments/recovery.ts";
+import { pause } from "../../../runtime/on_abort.ts";
+import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
+import { DeploymentFailed, type DeploymentJudge } from "./judge.ts";
+import type { DeploymentSession } from "./session.ts";
+
+/** How long the system has to recover after a rollback, for example until a load balancer has noticed. */
+const RECOVERY_MS = 15_000;
+const RETRY_MS = 1_000;
+
+/** By schedule. */
+export type Recoveries = ReadonlyMap<string, Recovery>;
+
+/**
+ * The checks that passed in the baseline, and still fail although all members have rolled back. `changed` are the
+ * members that the deployment had reached by `step`.
+ */
+export async function findUnrecovered(
+  { session, judge }: { readonly session: DeploymentSession; readonly judge: DeploymentJudge },
+  recoveries: Recoveries,
+  { step, changed }: { readonly step: number; readonly changed: readonly string[] },
+): Promise<readonly DeployFailure[]> {
+  const hasFailed = recoveries.values().some(({ failures }) => failures.length > 0);
+  if (recoveries.size === 0 || hasFailed) return [];
+  const { clock, timers, interrupted, printError } = session.context;
+  for (const node of changed) judge.changed.set(node, step);
+  const deadlineMs = clock.nowMs() + RECOVERY_MS;
+  for (let attempt = 1;; attempt++) {
+    const failures = await inspect(judge, step);
+    const [first] = failures;
+    if (first === undefined || clock.nowMs() >= deadlineMs) return failures;
+    const wait = `  waiting for ${first.node}: ${first.schedule}/${first.check} still fails`;
+    if (attempt === 1) printError(`${printable(wait)}\n`);
+    await pause(RETRY_MS, timers, interrupted);
+  }
+}
+
+/** Adds each failure to its schedule, or to the first one if its own was not rolled back. */
+export function withUnrecovered(
+  recoveries: Recoveries,
+  unrecovered: readonly DeployFailure[],
+): Map<string, Recovery> {
+  const [first = ""] = recoveries.keys();
+  const byOwner = Map.groupBy(
+    unrecovered,
+    ({ schedule = first }) => recoveries.has(schedule) ? schedule : first,
+  );
+  return new Map(Array.from(recoveries, ([name, recovery]) => {
+    const added = toFailureRecords(byOwner.get(name) ?? [], name);
+    return [name, { ...recovery, failures: [...recovery.failures, ...added] }];
+  }));
+}
+
+/** Ends the record. To be called before the stages are closed: until then, the members can do it instead. */
+export async function recordRecovery(
+  session: DeploymentSession,
+  recoveries: Recoveries,
+): Promise<void> {
+  if (recoveries.size === 0) return;
+  const rollbackEnd = summarizeRecoveries(recoveries, session.context.clock.wallMs());
+  await session.write({ rollbackEnd });
+}
+
+/** A failure names its schedule if that is not `own`. */
+export function toFailureRecords(
+  failures: readonly DeployFailure[],
+  own: string,
+): StageFailureRecord[] {
+  return failures.map(({ node, schedule = own, check, reason }) => (
+    { node, ...schedule !== own && { schedule }, ...check !== undefined && { check }, reason }
+  ));
+}
+
+async function inspect(judge: DeploymentJudge, step: number): Promise<readonly DeployFailure[]> {
+  try {
+    await judge.inspect({ step, nodes: [], ends: "rollback" });
+    return [];
+  } catch (error) {
+    if (!(error instanceof DeploymentFailed)) throw error;
+    return error.failures;
+  }
+}
