@@ -79,23 +79,43 @@ export interface ComparedAlert {
   readonly isUnchanged: boolean;
 }
 
-/** The members of one record, split by whether the status shows them. */
-interface Division {
-  readonly present: readonly Pick<IncidentGroup, "record" | "state" | "incidents" | "severity">[];
-  readonly absent: readonly number[];
+/** How long this session has had a record. It changes with time, unlike the rest of a group. */
+type RecordAge = Pick<IncidentGroup, "readAgeMs" | "isSettled">;
+
+/** A group of incidents that the status has. */
+type PresentGroup = Pick<IncidentGroup, "record" | "state" | "incidents" | "severity">;
+
+/** The incidents in the status that belong to one record. */
+type RecordIncidents = Record<Severity | "held", Incident[]>;
+
+/** The incidents of one record, split by whether the status has them. */
+interface RecordMatch {
+  readonly version: RecordVersion<IncidentRecord>;
+  readonly present: readonly PresentGroup[];
+  readonly absentIds: readonly number[];
 }
 
-/** The divisions of the records of one alert. */
-interface Divided {
+/** The incidents of one alert, matched with its records. This part of a comparison does not depend on time. */
+interface AlertMatch {
   readonly alert: Alert | undefined;
-  readonly divisions: readonly Division[];
+  readonly records: readonly RecordMatch[];
   readonly unrecorded: readonly Incident[];
   /** The last comparison, if it has `isUnchanged`. */
   unchanged?: ComparedAlert;
 }
 
+/** A record with only the incidents that the status no longer has. */
+interface AbsentRecord {
+  readonly subject: AlertSubject;
+  readonly record: IncidentRecord;
+  readonly age: RecordAge;
+}
+
+/** What is known of an incident that the status no longer has. */
+type AbsentState = Pick<IncidentGroup, "state" | "resolution" | "isHeld">;
+
 /** A cache by object identity. An alert and its records remain the same objects until they change. */
-const DIVIDED = new WeakMap<LoggedAlert | Alert, Divided>();
+const MATCH_CACHE = new WeakMap<LoggedAlert | Alert, AlertMatch>();
 
 /** Compares each alert, in the order of the keys. */
 export function compareAlerts(
@@ -104,42 +124,26 @@ export function compareAlerts(
   observation: Observation,
   ages: VersionAges,
 ): ComparedAlert[] {
-  return [...new Set([...alerts.keys(), ...log.keys()])].sort().map((key) => {
-    const [alert, logged] = [alerts.get(key), log.get(key)];
-    const divided = divide(alert, logged);
-    if (divided.unchanged) return divided.unchanged;
-    const { subject = alert!, message, messageVersions = [], incidents = [] } = logged ?? {};
-    const { divisions, unrecorded } = divided;
-    const groups = incidents.flatMap((version, index) => {
-      // A closure would keep the observation in memory for as long as the group is cached.
-      const readAgeMs = ages.ageMs.bind(ages, version);
-      const age = { readAgeMs, isSettled: ages.isOwn(version) || readAgeMs() >= SETTLE_MS };
-      const { present, absent } = divisions[index]!;
-      const gone = absent.length === 0 ? [] : judgeAbsent(
-        { subject, record: narrowRecord(version.value, absent), ...age },
-        observation,
-      );
-      // Object spread is several times slower, and this runs for each incident.
-      const groups = present.map(({ record, state, incidents, severity }): IncidentGroup => (
-        { record, state, incidents, severity, readAgeMs, isSettled: age.isSettled }
-      ));
-      for (const group of gone) groups.push({ ...group, ...age });
-      return groups;
-    });
-    const isUnchanged = unrecorded.length === 0 &&
-      divisions.every(({ absent }) => absent.length === 0) &&
-      groups.every(({ state, isSettled }) => isSettled && state !== "closed");
-    const compared = {
+  const keys = new Set([...alerts.keys(), ...log.keys()]);
+  return [...keys].sort().map((key) => {
+    const alert = alerts.get(key);
+    const logged = log.get(key);
+    const match = matchAlertCached(alert, logged);
+    if (match.unchanged) return match.unchanged;
+
+    const subject = logged?.subject ?? alert!;
+    const groups = match.records.flatMap((each) => listGroups(subject, each, observation, ages));
+    const compared: ComparedAlert = {
       key,
       subject,
       alert,
-      message,
-      messageVersions,
+      message: logged?.message,
+      messageVersions: logged?.messageVersions ?? [],
       groups,
-      unrecorded,
-      isUnchanged,
+      unrecorded: match.unrecorded,
+      isUnchanged: isUnchanged(match, groups),
     };
-    if (isUnchanged) divided.unchanged = compared;
+    if (compared.isUnchanged) match.unchanged = compared;
     return compared;
   });
 }
@@ -156,73 +160,150 @@ export function countMembers({ members, count = 1 }: IncidentRecord): number {
   return members?.length ?? count;
 }
 
-function divide(alert: Alert | undefined, logged: LoggedAlert | undefined): Divided {
-  // All receivers share an alert, but each has its own records.
-  const cacheKey = logged ?? alert!;
-  const known = DIVIDED.get(cacheKey);
-  if (known !== undefined && known.alert === alert) return known;
-  const records = logged?.incidents.map(({ value }) => value) ?? [];
-  const parts = records.map(() => (
-    { critical: [] as Incident[], warning: [] as Incident[], held: [] as Incident[] }
-  ));
-  const partOf = ({ id }: Incident) => parts[logged?.indexes.get(id) ?? -1];
-  const unrecorded = alert?.incidents.filter((each) => !partOf(each)?.[each.severity].push(each));
-  for (const each of alert?.held ?? []) {
-    if (!partOf(each)?.held.push(each) && each.isSilenced) unrecorded!.push(each);
-  }
-  const divisions = records.map((whole, index): Division => {
-    const [ids, lists] = [listIds(whole), Object.entries(parts[index]!)];
-    const present = lists.filter(([, some]) => some.length > 0).map(([part, some]) => {
-      const record = some.length === ids.length
-        ? whole
-        : narrowRecord(whole, some.map(({ id }) => id));
-      const state = whole.resolution ? "closed" : part === "held" ? "held" : "shown";
-      const { severity } = state === "shown" ? some[0]! : whole;
-      const incidents = part === "held" ? some.filter(({ isSilenced }) => isSilenced) : some;
-      return { record, state, severity, incidents } as const;
-    });
-    const found = lists.reduce((sum, [, some]) => sum + some.length, 0);
-    if (found === 0 || found === ids.length) return { present, absent: found === 0 ? ids : [] };
-    const isPresent = new Set(present.flatMap(({ record }) => listIds(record)));
-    return { present, absent: ids.filter((id) => !isPresent.has(id)) };
-  });
-  const divided = { alert, divisions, unrecorded: unrecorded ?? [] };
-  DIVIDED.set(cacheKey, divided);
-  return divided;
+function isUnchanged(match: AlertMatch, groups: readonly IncidentGroup[]): boolean {
+  if (match.unrecorded.length > 0) return false;
+  if (match.records.some(({ absentIds }) => absentIds.length > 0)) return false;
+  return groups.every(({ state, isSettled }) => isSettled && state !== "closed");
 }
 
-/** Groups the members of a record that the status no longer shows, by whether their end is proven. */
-function judgeAbsent(
-  { subject, record, isSettled, readAgeMs }: {
-    subject: AlertSubject;
-    record: IncidentRecord;
-    isSettled: boolean;
-    readAgeMs: () => number;
-  },
-  { proofs, isHeld }: Observation,
-): Omit<IncidentGroup, "readAgeMs" | "isSettled">[] {
-  const { severity, stamp } = record;
-  if (record.resolution !== undefined) {
-    return [{ record, state: "closed", severity, incidents: [] }];
+function matchAlertCached(alert: Alert | undefined, logged: LoggedAlert | undefined): AlertMatch {
+  // All receivers share an alert, but each has its own records.
+  const cacheKey = logged ?? alert!;
+  const cached = MATCH_CACHE.get(cacheKey);
+  if (cached !== undefined && cached.alert === alert) return cached;
+
+  const match = matchAlert(alert, logged);
+  MATCH_CACHE.set(cacheKey, match);
+  return match;
+}
+
+/** Finds the record of each incident in the status. */
+function matchAlert(alert: Alert | undefined, logged: LoggedAlert | undefined): AlertMatch {
+  const versions = logged?.incidents ?? [];
+  const byRecord = versions.map((): RecordIncidents => ({ critical: [], warning: [], held: [] }));
+  const unrecorded: Incident[] = [];
+  for (const incident of alert?.incidents ?? []) {
+    const index = logged?.indexes.get(incident.id);
+    if (index !== undefined) byRecord[index]![incident.severity].push(incident);
+    else unrecorded.push(incident);
   }
-  const byVerdict = Map.groupBy(listIds(record), (id) => {
-    if (id === COUNTED) return "";
-    const node = record.node || proofs.findName(id);
-    const found = proofs.resolve(subject, { node, stamp, isSettled });
-    // The member still lists the event. If the record were closed and the check came back, it would be sent
-    // again.
-    const mayReturn = found && isEvent(subject) && isFinal(found) && found !== "forgotten" &&
-      readAgeMs() < REPAIR_NEWS_MS;
-    const resolution = mayReturn ? "" : found ?? "";
-    const isKeptBack = mayReturn && !proofs.selects(subject, node) ||
-      node !== undefined && isHeld(subject, node);
-    return isKeptBack ? `${resolution} held` : resolution;
+  for (const incident of alert?.held ?? []) {
+    const index = logged?.indexes.get(incident.id);
+    if (index !== undefined) byRecord[index]!.held.push(incident);
+    else if (incident.isSilenced) unrecorded.push(incident);
+  }
+  const records = versions.map((version, index) => matchRecord(version, byRecord[index]!));
+  return { alert, records, unrecorded };
+}
+
+/** Splits a record into its critical, warning, held and absent incidents. */
+function matchRecord(version: RecordVersion<IncidentRecord>, found: RecordIncidents): RecordMatch {
+  const ids = listIds(version.value);
+  const present: PresentGroup[] = [];
+  let presentCount = 0;
+  for (const category of ["critical", "warning", "held"] as const) {
+    const incidents = found[category];
+    if (incidents.length === 0) continue;
+    const record = incidents.length === ids.length
+      ? version.value
+      : narrowRecord(version.value, incidents.map(({ id }) => id));
+    present.push(makePresentGroup(record, category, incidents));
+    presentCount += incidents.length;
+  }
+
+  // The two usual cases need no set.
+  if (presentCount === 0) return { version, present, absentIds: ids };
+  if (presentCount === ids.length) return { version, present, absentIds: [] };
+  const presentIds = new Set(present.flatMap(({ record }) => listIds(record)));
+  const absentIds = ids.filter((id) => !presentIds.has(id));
+  return { version, present, absentIds };
+}
+
+function makePresentGroup(
+  record: IncidentRecord,
+  category: keyof RecordIncidents,
+  found: readonly Incident[],
+): PresentGroup {
+  const incidents = category === "held" ? found.filter(({ isSilenced }) => isSilenced) : found;
+  if (record.resolution) return { record, state: "closed", severity: record.severity, incidents };
+  if (category === "held") return { record, state: "held", severity: record.severity, incidents };
+  return { record, state: "shown", severity: category, incidents };
+}
+
+/** The groups of one record: first those that the status has, and then the others. */
+function listGroups(
+  subject: AlertSubject,
+  { version, present, absentIds }: RecordMatch,
+  observation: Observation,
+  ages: VersionAges,
+): IncidentGroup[] {
+  // A closure would keep the observation in memory for as long as the group is cached.
+  const readAgeMs = ages.ageMs.bind(ages, version);
+  const isSettled = ages.isOwn(version) || readAgeMs() >= SETTLE_MS;
+  // Object spread is several times slower, and this runs for each incident.
+  const presentGroups = present.map(({ record, state, incidents, severity }): IncidentGroup => (
+    { record, state, incidents, severity, readAgeMs, isSettled }
+  ));
+  if (absentIds.length === 0) return presentGroups;
+
+  const record = narrowRecord(version.value, absentIds);
+  const absentGroups = groupAbsent({ subject, record, age: { readAgeMs, isSettled } }, observation);
+  return [...presentGroups, ...absentGroups];
+}
+
+/** Groups the incidents that the status no longer has by their state. */
+function groupAbsent(absent: AbsentRecord, observation: Observation): IncidentGroup[] {
+  const { record, age } = absent;
+  const common = { severity: record.severity, incidents: [], ...age };
+  if (record.resolution !== undefined) return [{ ...common, record, state: "closed" }];
+
+  const groups: { readonly found: AbsentState; readonly ids: number[] }[] = [];
+  for (const id of listIds(record)) {
+    const found = findAbsentState(id, absent, observation);
+    const group = groups.find((each) => isSameState(each.found, found));
+    if (group === undefined) groups.push({ found, ids: [id] });
+    else group.ids.push(id);
+  }
+  return groups.map(({ found, ids }) => ({
+    ...common,
+    ...found,
+    record: narrowRecord(record, ids),
+  }));
+}
+
+function isSameState(a: AbsentState, b: AbsentState): boolean {
+  return a.state === b.state && a.resolution === b.resolution && a.isHeld === b.isHeld;
+}
+
+/** Decides whether the end of one incident is proven, and whether the incident is suppressed. */
+function findAbsentState(
+  id: number,
+  { subject, record, age }: AbsentRecord,
+  observation: Observation,
+): AbsentState {
+  // Nothing can be proven about members that the record only counts.
+  if (id === COUNTED) return { state: "unknown" };
+
+  const { proofs } = observation;
+  const node = record.node || proofs.findName(id);
+  const resolution = proofs.resolve(subject, {
+    node,
+    stamp: record.stamp,
+    isSettled: age.isSettled,
   });
-  return Array.from(byVerdict, ([verdict, ids]) => {
-    const [resolution, held] = verdict.split(" ") as [Resolution | "", string?];
-    const group = { record: narrowRecord(record, ids), severity, incidents: [] };
-    return resolution
-      ? { ...group, state: "ending", resolution, isHeld: held !== undefined }
-      : { ...group, state: held ? "held" : "unknown" };
-  });
+  const isHeld = node !== undefined && observation.isHeld(subject, node);
+  if (resolution === undefined) return { state: isHeld ? "held" : "unknown" };
+  if (!mayEventReturn(subject, resolution, age)) return { state: "ending", resolution, isHeld };
+
+  const maySend = !isHeld && proofs.selects(subject, node);
+  return { state: maySend ? "unknown" : "held" };
+}
+
+/**
+ * Whether the member still lists an event whose check is removed or no longer selected. Its record must stay
+ * open: if the check came back, the event would be sent again.
+ */
+function mayEventReturn(subject: AlertSubject, resolution: Resolution, age: RecordAge): boolean {
+  if (!isEvent(subject) || !isFinal(resolution) || resolution === "forgotten") return false;
+  return age.readAgeMs() < REPAIR_NEWS_MS;
 }
