@@ -311,6 +311,7 @@ export const SCHEDULE_INFO = record<ScheduleInfo>({
 export const MEMBER_STATUS = record<Omit<MemberStatus, "stamp" | "repairNotes">>({
   ...SUMMARY_FIELDS,
   degraded: optional(list(FREE_TEXT)),
+  isSlow: optional(boolean),
   name: NODE_NAME,
   state: oneOf(["alive", "suspect", "left", "failed"]),
   tags: dictionary(FREE_TEXT),

@@ -146,7 +146,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   MemberStatus: {
     open: "name state tags version standing why stale heardAtMs failedAtMs schedules overdue " +
       "waiting heldBy " +
-      "rollingOut degraded",
+      "rollingOut degraded isSlow",
     parts: {
       runs: "RunState",
       repairing: "Repair",

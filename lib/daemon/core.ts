@@ -19,6 +19,7 @@ import { readBody } from "../model/body.ts";
 import type { Bound } from "../node/bind.ts";
 import { clusterEnvelope } from "../node/keyring_source.ts";
 import { Node } from "../node/node.ts";
+import type { Lag } from "../runtime/lag.ts";
 import type { OpenRecords } from "../runtime/records.ts";
 import type { Runtime, StreamListener } from "../runtime/runtime.ts";
 import type { Trust } from "../trust/trust.ts";
@@ -63,6 +64,7 @@ export interface Resources {
 export interface Common extends Runtime {
   readonly members: MemberView;
   readonly calls: PeerCalls;
+  readonly lag: Lag;
   readonly records: OpenRecords;
   readonly replication: Replication;
 }
@@ -138,9 +140,9 @@ export class Core {
       }));
     this.tags.configure(settings.tags);
 
-    const { membership, peers, calls } = node;
+    const { membership, peers, calls, lag } = node;
     const members = memberView(node, claim, facts, awaited);
-    const common = { clock, timers, random, log, members, calls, records };
+    const common = { clock, timers, random, log, members, calls, lag, records };
     const before = membersBefore({
       known,
       peers,

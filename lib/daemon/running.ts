@@ -21,7 +21,6 @@ import {
 } from "../runtime/folders.ts";
 import type { DetachedActions } from "../runtime/host.ts";
 import { CHANGE_RECORDS, OWED_RECORDS } from "../runtime/records.ts";
-import { StallMeter } from "../runtime/stall_meter.ts";
 import type { Core } from "./core.ts";
 import type { Stores } from "./stores.ts";
 import { type Spreading, startSpreading } from "./spreading.ts";
@@ -70,7 +69,7 @@ export function createRunner(core: Core, stores: Stores): Running {
     host: runtime.host,
     clock: common.clock,
     timers: common.timers,
-    stalls: new StallMeter(common),
+    stalls: common.lag,
     maxParallel: settings.maxParallel ?? Math.min(PARALLEL_PER_CORE * runtime.cores, checks),
     detached,
     owedActions: common.records(OWED_RECORDS),

@@ -49,7 +49,7 @@ function selectMembers(status: FleetStatus, name: string | undefined): readonly 
 function isPassing(member: MemberStatus): boolean {
   const { standing, why, stale, drain, runs, repairing, waiting, overdue, receivers } = member;
   return standing === "ok" && why === undefined && !stale && drain === undefined &&
-    !member.degraded &&
+    !member.degraded && !member.isSlow &&
     repairing.length + waiting.length + overdue.length === 0 && runs.length > 0 &&
     runs.every(hasNoFinding) && receivers.every((each) => receiverProblems(each).length === 0);
 }

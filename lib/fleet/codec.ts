@@ -22,6 +22,7 @@ import {
   row,
   taggedRow,
   text,
+  trailing,
 } from "../base/msgpack_codec.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
 import {
@@ -144,7 +145,7 @@ export const RECEIVER: Codec<ReceiverState> = record<ReceiverState>({
 });
 
 /** The fields of a summary that clients get too. */
-export const SUMMARY_FIELDS: Fields<Omit<OwnState, "repairNotes" | "degraded">> = {
+export const SUMMARY_FIELDS: Fields<Omit<OwnState, "repairNotes" | "degraded" | "isSlow">> = {
   runs: list(RUN_STATE),
   overdue: list(SCHEDULE_NAME),
   waiting: list(SCHEDULE_NAME),
@@ -160,6 +161,7 @@ export const SUMMARY: Codec<OwnState> = row<OwnState>({
   ...SUMMARY_FIELDS,
   repairNotes: optional(list(REPAIR_NOTE)),
   degraded: optional(list(TOKEN)),
+  isSlow: trailing(boolean),
 });
 
 const CHECK_EVENT = {

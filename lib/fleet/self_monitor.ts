@@ -1,30 +1,26 @@
 /**
- * Detects that this daemon cannot write its state, or that it keeps stalling.
+ * Reports that this daemon cannot write its state, is slow, or keeps stalling.
  * @module
  */
+import type { Lag, LagReport } from "../runtime/lag.ts";
 import type { Records } from "../runtime/records.ts";
 import type { Runtime } from "../runtime/runtime.ts";
-import type { Degradation } from "../status/degradation.ts";
+import { type Degradation, SLOW_DAEMON } from "../status/degradation.ts";
 
-const SAMPLE_MS = 5_000;
-/** A sample is late if its timer is delayed by this much. One freeze of any length delays only one sample. */
-const LATE_MS = 1_000;
-/** The daemon is stalled if `LATE_SAMPLES` of the last `WINDOW_SAMPLES` were late. */
-const LATE_SAMPLES = 8;
-const WINDOW_SAMPLES = 12;
-/** A problem ends after this many good samples in a row. */
+/** The state is writable again after this many good samples in a row. */
 const RECOVERY_SAMPLES = 3;
 /** A daemon without write errors tests its disk once in this many samples. */
 const ROUTINE_TEST_SAMPLES = 12;
 /** The size of a write that tests for recovery. A small record may still fit into a page of the database on a full disk. */
 const TEST_BYTES = 16 * 1024;
 
-export interface SelfMonitorOptions extends Pick<Runtime, "clock" | "timers"> {
+export interface SelfMonitorOptions extends Pick<Runtime, "log" | "timers"> {
+  readonly lag: Pick<Lag, "report">;
   /** For test writes. */
   readonly records: Records;
   /** Whether the audit log can be written. */
   readonly testAuditLog: () => boolean;
-  /** Called when `list` has changed. */
+  /** Called when `list` or `isSlow` has changed. */
   readonly onChange: () => void;
 }
 
@@ -32,13 +28,17 @@ export interface SelfMonitorOptions extends Pick<Runtime, "clock" | "timers"> {
 export class SelfMonitor {
   readonly #options: SelfMonitorOptions;
   readonly #problems = new Set<Degradation>();
-  /** Whether each of the last samples was late, the oldest first. */
-  #samples: boolean[] = [];
+  #isSlow = false;
   #goodWrites = 0;
   #sampleCount = 0;
 
   constructor(options: SelfMonitorOptions) {
     this.#options = options;
+  }
+
+  /** Whether the daemon has acted as a slow node for a minute. Unlike a problem, that raises no alert. */
+  get isSlow(): boolean {
+    return this.#isSlow;
   }
 
   /** The current problems. */
@@ -52,27 +52,25 @@ export class SelfMonitor {
     this.#set("state_unwritable", true);
   }
 
-  /** Takes samples until the timers are closed. */
+  /** Takes a sample with each report of the lag, until the timers are closed. */
   start(): void {
-    const { clock, timers, testAuditLog } = this.#options;
-    const dueMs = clock.nowMs() + SAMPLE_MS;
-    timers.after(SAMPLE_MS, () => {
-      this.#addSample(clock.nowMs() - dueMs >= LATE_MS);
+    const { lag, timers, testAuditLog } = this.#options;
+    lag.report(timers, (report) => {
+      this.#noteLag(report);
       if (!testAuditLog()) this.writeFailed();
       else if (this.#problems.has("state_unwritable")) void this.#testWrite(TEST_BYTES);
       else if (++this.#sampleCount % ROUTINE_TEST_SAMPLES === 0) void this.#testWrite(1);
-      this.start();
     });
   }
 
-  #addSample(isLate: boolean): void {
-    const samples = this.#samples = [...this.#samples, isLate].slice(-WINDOW_SAMPLES);
-    if (!this.#problems.has("stalled")) {
-      this.#set("stalled", samples.filter(Boolean).length >= LATE_SAMPLES);
-    } else if (!samples.slice(-RECOVERY_SAMPLES).includes(true)) {
-      this.#samples = [];
-      this.#set("stalled", false);
-    }
+  #noteLag({ staysSlow, keepsStalling }: LagReport): void {
+    const { log, onChange } = this.#options;
+    this.#set("stalled", keepsStalling);
+    if (staysSlow === this.#isSlow) return;
+    this.#isSlow = staysSlow;
+    if (staysSlow) log.write("warn", "daemon_slow", `the ${SLOW_DAEMON}`);
+    else log.write("info", "daemon_slow_ended", "the daemon is no longer slow");
+    onChange();
   }
 
   /** A daemon may write nothing for a long time, so the absence of errors proves nothing. */

@@ -15,13 +15,12 @@ import type { Session } from "../cluster/transport/header.ts";
 import { Transport, type TransportMembers } from "../cluster/transport/transport.ts";
 import type { LinkEffects, StreamEnd, StreamSend } from "../cluster/transport/types.ts";
 import type { Address, Network, Timers } from "../runtime/runtime.ts";
-import { SuspendClock } from "../runtime/suspend_clock.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
 import type { Envelope } from "../cluster/wire/envelope.ts";
 import { StreamReader } from "../cluster/wire/stream_reader.ts";
 import type { Drops } from "./drops.ts";
 import { readMessage, withStream } from "./stream_io.ts";
-import type { Slowdown } from "../runtime/slowdown.ts";
+import { Lag } from "../runtime/lag.ts";
 
 export interface DisseminationHostOptions
   extends Omit<DisseminationOptions, "transport" | "effects" | "ages"> {
@@ -37,8 +36,8 @@ export interface DisseminationHostOptions
   readonly maxSessions?: number;
   /** Whether no message may be exchanged with a member. Default: all members may. */
   readonly excludes?: ((name: string) => boolean) | undefined;
-  /** Lengthens the timeouts of calls and of retransmissions. Default: none. */
-  readonly slowdown?: Pick<Slowdown, "factor" | "isSlow">;
+  /** Lengthens the timeouts of calls and of retransmissions. Default: a meter that watches no timer. */
+  readonly lag?: Lag;
   /** The journal. */
   readonly store: Pick<BatchStore, "keep">;
   /** Handles the events of dissemination. */
@@ -56,9 +55,8 @@ export interface DisseminationHostOptions
 export class DisseminationHost {
   readonly #options: DisseminationHostOptions;
   readonly #timers: TimerSet;
-  readonly #slowdown: Pick<Slowdown, "factor">;
-  /** Counts suspends too, so that the transport drops messages whose batch ages are stale. */
-  readonly #ages: SuspendClock;
+  /** Its clock counts suspends too, so that the transport drops messages whose batch ages are stale. */
+  readonly #lag: Lag;
 
   /** Takes the user messages that come in packets. */
   readonly transport: Transport;
@@ -72,14 +70,13 @@ export class DisseminationHost {
     const timers = new TimerSet(options.timers);
     this.#options = options;
     this.#timers = timers;
-    this.#ages = new SuspendClock(options.clock);
     const drop: LinkEffects["drop"] = (reason, input) => drops.add({ reason, ...input });
-    const slowdown = this.#slowdown = options.slowdown ?? { factor: 1, isSlow: false };
+    const lag = this.#lag = options.lag ?? new Lag(options);
     this.transport = new Transport({
       ...options,
-      slowdown,
+      lag,
       timers,
-      clock: this.#ages,
+      clock: lag.suspendClock,
       // A user message has one byte for its type in front of the payload.
       packetRoomBytes: () => envelope.packetRoomBytes() - envelope.partOverheadBytes - 1,
       versionOf: messageVersion,
@@ -98,19 +95,19 @@ export class DisseminationHost {
       drop,
       sessionChanged: options.onSession,
     });
-    const stalledMs = () => this.#ages.waitedMs();
+    const stalledMs = () => lag.waitedMs();
     this.calls = new Calls({
       ...options,
       timers,
       transport: this.transport,
       drop,
       stalledMs,
-      slowdown,
+      lag,
     });
     this.dissemination = new Dissemination({
       ...options,
       restored,
-      ages: this.#ages,
+      ages: { nowMs: () => lag.suspendClock.nowMs(), waitedMs: stalledMs },
       transport: this.transport,
       effects: {
         setTimer: (_purpose, delayMs, callback) => timers.after(delayMs, callback),
@@ -135,11 +132,6 @@ export class DisseminationHost {
     return this.transport.notice(to, maxBytes, (bytes) => this.dissemination.notice(bytes));
   }
 
-  /** Notes that this process runs. To be called at least once a second. */
-  awake(): void {
-    this.#ages.awake();
-  }
-
   /** Ends all timers; no message and no answer of the journal is handled any more. */
   close(): void {
     this.#timers.close();
@@ -151,18 +143,20 @@ export class DisseminationHost {
     const { network, timers, envelope, drops } = this.#options;
     const { to: { address: to, name } } = send;
     // Other messages may carry the ages of batches, which must not become stale.
-    const timeoutMs = send.timeoutMs * (isCallMessage(send.message) ? this.#slowdown.factor : 1);
-    const connectTimeoutMs = Math.min(timeoutMs, send.connectTimeoutMs * this.#slowdown.factor);
+    const timeoutMs = send.timeoutMs * (isCallMessage(send.message) ? this.#lag.factor : 1);
+    const connectTimeoutMs = Math.min(timeoutMs, send.connectTimeoutMs * this.#lag.factor);
     let isConnected = false;
     const sealed = this.#seal(concat([send.header, send.message]), { reply: false });
-    const untilMs = this.#ages.nowMs() + timeoutMs;
+    const untilMs = this.#lag.suspendClock.nowMs() + timeoutMs;
     const unanswered = { type: "closed", answer: new Uint8Array(0) } as const;
     try {
       return await withStream(
         { network, timers, to, timeoutMs, connectTimeoutMs },
         async (stream) => {
           // Timers stand still while the machine is suspended.
-          if (this.#ages.nowMs() > untilMs) throw new StreamError("connected after the deadline");
+          if (this.#lag.suspendClock.nowMs() > untilMs) {
+            throw new StreamError("connected after the deadline");
+          }
           isConnected = true;
           connected();
           await stream.write(sealed);
@@ -174,7 +168,7 @@ export class DisseminationHost {
     } catch (error) {
       if (error instanceof StreamError) {
         // TCP works, and a slow node would need ten times the CPU time to send the message in packets.
-        return isConnected && this.#slowdown.factor > 1 ? unanswered : { type: "failed" };
+        return isConnected && this.#lag.factor > 1 ? unanswered : { type: "failed" };
       }
       if (!(error instanceof WireError)) throw error;
       drops.add({ reason: error.reason, from: name, detail: error.message });

@@ -51,7 +51,7 @@ import { StreamServer } from "./stream_server.ts";
 import { SwimHost } from "./swim_host.ts";
 import { NODE_PROTOCOL, VERSION } from "../base/version.ts";
 import { BulkStreams } from "../cluster/streams/bulk_streams.ts";
-import { Slowdown } from "../runtime/slowdown.ts";
+import { Lag } from "../runtime/lag.ts";
 
 const BULK_CONNECT_MS = 5_000;
 
@@ -108,7 +108,6 @@ export interface NodeOptions {
 export class Node {
   readonly #options: NodeOptions;
   readonly #swimHost: SwimHost;
-  readonly #slowdown: Slowdown;
   readonly #disseminationHost: DisseminationHost;
   readonly #streams: StreamServer;
   readonly #finder: PeerFinder;
@@ -131,6 +130,8 @@ export class Node {
   readonly calls: PeerCalls;
   /** Lasting streams for large data. */
   readonly bulk: BulkStreams;
+  /** Measures the lag of this process. */
+  readonly lag: Lag;
   /** Counts input that was dropped. */
   readonly drops: Drops;
   /** Changes the keys of this node. */
@@ -140,7 +141,7 @@ export class Node {
   constructor(options: NodeOptions) {
     const { runtime, settings, envelope } = options;
     const { clock, random, timers, log, network } = runtime;
-    this.#slowdown = new Slowdown(clock);
+    this.lag = new Lag(runtime);
     this.#options = options;
     this.#tags = settings.tags;
     this.drops = new Drops({ log, timers });
@@ -202,7 +203,7 @@ export class Node {
     this.#streams = new StreamServer({
       openFilesMax: runtime.openFilesMax,
       listener: options.sockets.streams,
-      slowdown: this.#slowdown,
+      lag: this.lag,
       envelope,
       timers,
       drops: this.drops,
@@ -234,7 +235,7 @@ export class Node {
    * `IdentityError` if this node's name is that of a live member elsewhere.
    */
   async run(): Promise<void> {
-    this.#disseminationHost.awake();
+    this.lag.start();
     this.membership.start();
     this.dissemination.start();
     this.#warnOfUnpublishedHttp();
@@ -398,15 +399,12 @@ export class Node {
     return new SwimHost({
       socket: sockets.datagrams,
       network,
-      timers: this.#slowdown.watch(timers),
+      timers: this.lag.watch(timers),
       // It extends the local health awareness of Lifeguard, and is off with it.
-      ...this.#options.swimSettings?.awarenessMaxMultiplier !== 1 && { slowdown: this.#slowdown },
+      ...this.#options.swimSettings?.awarenessMaxMultiplier !== 1 && { lag: this.lag },
       envelope,
       machine: {
-        fire: (timer) => {
-          this.#disseminationHost.awake();
-          this.membership.fire(timer);
-        },
+        fire: (timer) => this.membership.fire(timer),
         receiveReply: (exchange, message) => this.membership.receiveReply(exchange, message),
         exchangeFailed: (exchange, reason) => this.membership.exchangeFailed(exchange, reason),
       },
@@ -418,7 +416,7 @@ export class Node {
     const { runtime: { network, timers, clock, random }, envelope, settings, state } = this
       .#options;
     return new DisseminationHost({
-      slowdown: this.#slowdown,
+      lag: this.lag,
       network,
       timers,
       clock,

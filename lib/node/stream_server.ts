@@ -19,7 +19,7 @@ import { StreamReader } from "../cluster/wire/stream_reader.ts";
 import type { StreamMessage } from "../cluster/wire/messages.ts";
 import type { Drops } from "./drops.ts";
 import { readMessage } from "./stream_io.ts";
-import type { Slowdown } from "../runtime/slowdown.ts";
+import type { Lag } from "../runtime/lag.ts";
 import { isCallMessage } from "../cluster/transport/call_codec.ts";
 import { decodeLinkHeader } from "../cluster/transport/header.ts";
 
@@ -36,7 +36,7 @@ export interface StreamServerOptions {
   /** Ends connections at their deadline. */
   readonly timers: Timers;
   /** Lengthens the deadline for calls and for the membership. Default: none. */
-  readonly slowdown?: Pick<Slowdown, "factor">;
+  readonly lag?: Pick<Lag, "factor">;
   /** Counts input that is dropped. */
   readonly drops: Pick<Drops, "add">;
   /** Handles a message; returns the sealed reply to write, if any. */
@@ -139,7 +139,7 @@ export class StreamServer {
     let [late, isAdopted] = [false, false];
     let cancel = timers.after(STREAM_DEADLINE_MS, () => {
       late = true;
-      const extraMs = STREAM_DEADLINE_MS * ((this.#options.slowdown?.factor ?? 1) - 1);
+      const extraMs = STREAM_DEADLINE_MS * ((this.#options.lag?.factor ?? 1) - 1);
       if (extraMs > 0) cancel = timers.after(extraMs, () => stream.close());
       else stream.close();
     });

@@ -10,7 +10,7 @@ import { StreamReader } from "../cluster/wire/stream_reader.ts";
 import type { StreamMessage } from "../cluster/wire/messages.ts";
 import { readMessage, withStream } from "./stream_io.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
-import type { Slowdown } from "../runtime/slowdown.ts";
+import type { Lag } from "../runtime/lag.ts";
 
 /** The calls of a `SwimHost` into the membership machine. */
 export interface SwimInput {
@@ -29,7 +29,7 @@ export interface SwimHostOptions {
   readonly network: Network;
   readonly timers: Timers;
   /** Lengthens exchanges and suspicions, since a slow node reads replies and refutations late. Default: none. */
-  readonly slowdown?: Pick<Slowdown, "factor" | "recentFactor">;
+  readonly lag?: Pick<Lag, "factor" | "recentFactor">;
   /** Opens replies. */
   readonly envelope: Envelope;
   /** The membership machine; called only after it has asked for something. */
@@ -59,13 +59,13 @@ export class SwimHost implements SwimEffects {
     request: Uint8Array,
     timeoutMs: number,
   ): void {
-    void this.#exchange(exchange, request, timeoutMs * (this.#options.slowdown?.factor ?? 1));
+    void this.#exchange(exchange, request, timeoutMs * (this.#options.lag?.factor ?? 1));
   }
 
   /** Calls the machine with `timer` after `delayMs`, unless the returned function is called before. */
   setTimer(delayMs: number, timer: SwimTimer): () => void {
     // Not the timers of a probe: a probe whose deadline comes late is abandoned, and finds no failure.
-    const factor = timer.type === "suspicion" && this.#options.slowdown?.recentFactor || 1;
+    const factor = timer.type === "suspicion" && this.#options.lag?.recentFactor || 1;
     return this.#timers.after(delayMs * factor, () => this.#options.machine.fire(timer));
   }
 

@@ -30,6 +30,7 @@ import {
 import type { Host } from "../runtime/host.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
+import type { Lag } from "../runtime/lag.ts";
 import type { OpenRecords } from "../runtime/records.ts";
 import type { ChannelHost } from "./send/channel.ts";
 import { explainIdleMatch, findUnmatched } from "./select/coverage.ts";
@@ -48,7 +49,6 @@ import {
   type ObserverOptions,
   type ObserverSettings,
 } from "./observe/observer.ts";
-import { Pauses } from "./observe/pauses.ts";
 import type { Receiver } from "./receiver_settings.ts";
 import { ERROR_MAX_BYTES } from "./receivers/attempt.ts";
 import { receiverClient } from "./receivers/deliver.ts";
@@ -65,6 +65,8 @@ const SLOW_ROUNDS = { factor: 6, maxMs: 8_000 };
 export const HEARTBEAT_MS = 60_000;
 /** How long a newly started node waits for a peer's logs before it sends alerts based on its own log. */
 const START_MS = 15_000;
+/** For how long a sender skips its rounds after a freeze. */
+const REST_MS = 10_000;
 /** The heartbeat in the lists of senders; no receiver can have this name. */
 const HEARTBEAT = "/heartbeat";
 
@@ -92,6 +94,7 @@ export interface NotifierOptions extends Runtime, ObserverOptions {
   readonly cluster: ClusterName;
   readonly replication: Pick<Replication, "map" | "synced">;
   readonly calls: PeerCalls;
+  readonly lag: Pick<Lag, "lastFreezeEndMs" | "suspendClock">;
   readonly host: Host;
   readonly records: OpenRecords;
   readonly fleet: ObservedFleet & { setReceivers(receivers: readonly ReceiverState[]): void };
@@ -114,7 +117,6 @@ export class Notifier {
   /** By receiver: the last observation, and the part of it that the receiver gets. */
   readonly #selected = new WeakMap<Receiver, readonly [Observation, Observation]>();
   readonly #observer: Observer;
-  readonly #pauses: Pauses;
   readonly #stopping = new AbortController();
   readonly #timers: TimerSet;
   readonly #startMs: number;
@@ -129,6 +131,10 @@ export class Notifier {
   #isRunning = false;
   /** For how long the last round has blocked the event loop. */
   #workMs = 0;
+  /** The end of the last freeze that a round has noticed. */
+  #freezeEndMs = -Infinity;
+  /** Present from a freeze until the first round after its rest. */
+  #restUntilMs: number | undefined;
   #nextBeatMs = 0;
   /** Why the heartbeat was last not called, or failed. */
   #beatProblem: string | undefined;
@@ -148,7 +154,6 @@ export class Notifier {
       isMember: (name) => members.member(name) !== undefined,
     });
     this.#timers = new TimerSet(timers);
-    this.#pauses = new Pauses(clock, this.#timers);
     const client = receiverClient(
       host,
       timers,
@@ -305,14 +310,11 @@ export class Notifier {
 
   #scheduleRound(): void {
     this.#isRunning = this.#keys().length > 0 || this.#senders.own().length > 0;
-    if (!this.#isRunning) return this.#pauses.reset();
-    const extraMs = Math.min(SLOW_ROUNDS.maxMs, SLOW_ROUNDS.factor * this.#workMs) - ROUND_MS;
+    if (!this.#isRunning) return;
+    const slowMs = Math.min(SLOW_ROUNDS.maxMs, SLOW_ROUNDS.factor * this.#workMs);
     this.#workMs = 0;
-    this.#timers.after(ROUND_MS, async () => {
+    this.#timers.after(Math.max(ROUND_MS, slowMs), async () => {
       const { replication, clock } = this.#options;
-      if (extraMs > 0) {
-        await this.#pauses.watch(new Promise<void>((done) => this.#timers.after(extraMs, done)));
-      }
       if (replication.synced || clock.nowMs() - this.#startMs >= START_MS) await this.#round();
       this.#scheduleRound();
     });
@@ -327,11 +329,9 @@ export class Notifier {
     const ranks = new Map(keys.map((key) => [key, this.#senders.claim(key)]));
     const beats = ranks.get(HEARTBEAT) === 0 && this.#host.clock.nowMs() >= this.#nextBeatMs;
     const sends = this.#channels.keys().some((name) => ranks.get(name) !== undefined);
-    const observed = sends || beats
-      ? await this.#pauses.watch(this.#observer.observe(this.#settings))
-      : undefined;
+    const observed = sends || beats ? await this.#observer.observe(this.#settings) : undefined;
     if (this.#timers.closed) return;
-    if (this.#pauses.mustRest()) return this.#channels.forEach((channel) => channel.catchUp());
+    if (this.#mustRest()) return this.#channels.forEach((channel) => channel.catchUp());
     this.#reviewMatches(sends ? observed : undefined);
     const isCurrent = this.#options.replication.synced || this.#options.members.isAlone();
     const startMs = this.#host.clock.nowMs();
@@ -347,6 +347,20 @@ export class Notifier {
     }
     this.#workMs = this.#host.clock.nowMs() - startMs;
     if (beats) void this.#beat(observed);
+  }
+
+  /**
+   * Whether to skip this round. After a freeze, the status and the log are old: this node's own runs look
+   * overdue, and other senders may have sent its pending messages. Further freezes do not extend the rest, so
+   * that it always ends.
+   */
+  #mustRest(): boolean {
+    const { lag } = this.#options;
+    const freezeEndMs = lag.lastFreezeEndMs();
+    if (freezeEndMs > this.#freezeEndMs) this.#restUntilMs ??= freezeEndMs + REST_MS;
+    this.#freezeEndMs = freezeEndMs;
+    if (lag.suspendClock.nowMs() >= (this.#restUntilMs ?? 0)) this.#restUntilMs = undefined;
+    return this.#restUntilMs !== undefined;
   }
 
   /** A receiver with the settings that its senders have agreed on. */

@@ -4,14 +4,14 @@ import { FakeHost } from "../../tests/support/fakes/fake_host.ts";
 import { VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { ProcessError } from "../base/errors.ts";
 import { Prober } from "../checks/probe.ts";
-import { StallMeter } from "../runtime/stall_meter.ts";
+import { Lag } from "../runtime/lag.ts";
 import { Runner } from "./runner.ts";
 import { serviceCall } from "../checks/probes/service.ts";
 
 function makeParts() {
   const timers = new VirtualTime();
   const clock = { lostMs: 0, nowMs: () => timers.nowMs() + clock.lostMs, wallMs: () => 0 };
-  return { host: new FakeHost(), clock, timers, stalls: new StallMeter({ clock, timers }) };
+  return { host: new FakeHost(), clock, timers, stalls: new Lag({ clock, timers }) };
 }
 
 /** Runs a command check whose attempts end as given. Returns the commands that were started. */

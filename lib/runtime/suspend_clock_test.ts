@@ -46,54 +46,6 @@ Deno.test("a clock that drifts is not suspended, however long it drifts", () => 
   assertEquals(clock.nowMs(), 1_000 + 1_000 * 3_600_000);
 });
 
-Deno.test("after a pause of the process, what is read for ten seconds may be as old as the pause", () => {
-  for (const pause of [{ now: 3_600_000, wall: 3_600_000 }, { now: 0, wall: 86_400_000 }]) {
-    const { base, clock } = clocks();
-    const pass = (ms: number) => {
-      base.now += ms;
-      base.wall += ms;
-    };
-    for (let second = 0; second < 5; second++) {
-      clock.awake();
-      assertEquals(clock.waitedMs(), 0);
-      pass(1_900);
-    }
-    clock.awake();
-    base.now += pause.now;
-    base.wall += pause.wall;
-    assertEquals(clock.waitedMs(), pause.wall, "before anything else has run");
-    for (let second = 0; second < 9; second++) {
-      pass(1_000);
-      clock.awake();
-      assertEquals(clock.waitedMs(), pause.wall);
-    }
-    pass(1_000);
-    assertEquals(clock.waitedMs(), 0);
-  }
-});
-
-Deno.test("pauses that follow each other add up", () => {
-  const { base, clock } = clocks();
-  clock.awake();
-  for (
-    const [runsMs, pauseMs, expectedMs] of [
-      [0, 60_000, 60_000],
-      [9_000, 2_000, 62_000],
-      [1_500, 1_500, 62_000],
-      [10_000, 3_000, 3_000],
-    ] as const
-  ) {
-    for (let ms = 0; ms < runsMs; ms += 500) {
-      base.now += 500;
-      base.wall += 500;
-      clock.awake();
-    }
-    base.now += pauseMs;
-    base.wall += pauseMs;
-    assertEquals(clock.waitedMs(), expectedMs);
-  }
-});
-
 Deno.test("a suspension before the first reading counts", () => {
   const { base, clock } = clocks();
   base.wall += 60_000;

@@ -10,17 +10,25 @@ export const DEGRADATIONS = {
   stalled: "daemon keeps stalling, so its results may be late; its host may lack CPU or memory",
 } as const;
 
+/** Describes a daemon that acts as a slow node. It is not in `DEGRADATIONS`, because each of those alerts. */
+export const SLOW_DAEMON =
+  "daemon is slow, so it uses longer timeouts; its host may lack CPU or memory";
+
 /** The name of a problem. */
 export type Degradation = keyof typeof DEGRADATIONS;
 
 /** Describes the current problems of a member's daemon. A problem of a later release is shown by its name. */
 export function describeDegradations(
-  { degraded = [], stale }: {
+  { degraded = [], isSlow, stale }: {
     readonly degraded?: readonly string[] | undefined;
+    readonly isSlow?: boolean | undefined;
     readonly stale?: boolean | undefined;
   },
 ): string[] {
-  return (stale ? [] : degraded).map((name) =>
+  if (stale) return [];
+  const texts = degraded.map((name) =>
     Object.hasOwn(DEGRADATIONS, name) ? DEGRADATIONS[name as Degradation] : `daemon reports ${name}`
   );
+  if (isSlow && !degraded.includes("stalled")) texts.push(SLOW_DAEMON);
+  return texts;
 }

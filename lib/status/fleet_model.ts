@@ -168,6 +168,8 @@ export interface OwnState {
   readonly repairNotes?: readonly RepairNote[] | undefined;
   /** The problems of the daemon itself; see `degradation.ts`. */
   readonly degraded?: readonly string[] | undefined;
+  /** Whether the daemon has acted as a slow node for a minute, and still does. */
+  readonly isSlow?: boolean | undefined;
 }
 
 /** The overall statuses of a member. Every status except `ok` is a problem. */

@@ -117,6 +117,7 @@ export function startFleet([self, ...others], schedule, time, onCall = () => {})
   const handlers = new Map();
   const fleet = new Fleet({
     accepted: () => [],
+    lag: { report: () => {} },
     peers: { self, peers: () => others, peer: (name) => byName.get(name) },
     self: () => self,
     unjoinedPeers: () => [],

@@ -24,7 +24,7 @@ import type { MessageSender } from "./transport.ts";
 import { type LinkEffects, type LinkPeer, reads } from "./types.ts";
 import { CallDelays } from "./call_delays.ts";
 import type { OutgoingMessage } from "./send_queue.ts";
-import type { Slowdown } from "../../runtime/slowdown.ts";
+import type { Lag } from "../../runtime/lag.ts";
 
 /** Deadline of a call that states none. */
 const CALL_TIMEOUT_MS = 5_000;
@@ -61,7 +61,7 @@ export interface CallsOptions extends DeliveryRuntime {
   /** How long a message that is read now may have waited for this process. */
   readonly stalledMs: () => number;
   /** Multiplies the timeout of each call, and the delays between its attempts. */
-  readonly slowdown: Pick<Slowdown, "factor" | "isSlow">;
+  readonly lag: Pick<Lag, "factor" | "isSlow">;
   /** Counts input that is dropped, and handlers that fail. */
   readonly drop: LinkEffects["drop"];
 }
@@ -120,7 +120,7 @@ export class Calls implements PeerCalls {
   }
 
   isSlow(name: string): boolean {
-    return this.#options.slowdown.isSlow || this.#options.transport.isSlow(name);
+    return this.#options.lag.isSlow || this.#options.transport.isSlow(name);
   }
 
   async call<Request, Response>(
@@ -131,7 +131,7 @@ export class Calls implements PeerCalls {
   ): Promise<CallResult<Response>> {
     if (this.#closed || this.#options.peers.peer(to) === undefined) return UNANSWERED;
     if (!this.supports(to)) return UNSUPPORTED;
-    timeoutMs *= this.#options.slowdown.factor;
+    timeoutMs *= this.#options.lag.factor;
     try {
       const body = encodeBody(method.request, request);
       const answer = await new Promise<(AnswerMessage & { from: string }) | undefined>((resolve) =>
@@ -183,7 +183,7 @@ export class Calls implements PeerCalls {
     timeoutMs: number,
     hasPriority = false,
   ): DeliveryPlan {
-    const { clock, slowdown: { factor } } = this.#options;
+    const { clock, lag: { factor } } = this.#options;
     const untilMs = clock.nowMs() + timeoutMs;
     const copy = (datagram: boolean): CallMessage => {
       const sentMs = Math.max(0, Math.floor(clock.nowMs()));

@@ -17,7 +17,7 @@ Deno.test("a call that has timed out in the send queue is not sent", async () =>
   });
   const calls = new Calls({
     ...common,
-    slowdown: { factor: 1 },
+    lag: { factor: 1 },
     peers: { self: { name: "a" }, peer: (name) => ({ name }) },
     transport: { send: (outgoing) => queue.send(outgoing), sendDatagram: () => false },
   });
@@ -43,7 +43,7 @@ function makePair() {
       random: new SeededRandom(1),
       drop() {},
       stalledMs: () => node.stalledMs,
-      slowdown: node,
+      lag: node,
       peers: { self: { name }, peer: (name) => ({ name, session: name, protocol: 4 }) },
       transport: { send: (outgoing) => node.sent.push(outgoing) > 0, sendDatagram: () => false },
     });

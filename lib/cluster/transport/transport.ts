@@ -19,7 +19,7 @@ import type { Address, Timers } from "../../runtime/runtime.ts";
 import { Link, type LinkOptions, PACKETS_FIRST_MAX_BYTES } from "./link.ts";
 import { type OutgoingMessage, type SendLimits, SendQueue } from "./send_queue.ts";
 import { type LinkEffects, reads, type StreamEnd, type StreamSend } from "./types.ts";
-import type { Slowdown } from "../../runtime/slowdown.ts";
+import type { Lag } from "../../runtime/lag.ts";
 
 /** A message is overdue after this many retransmission timeouts. */
 const OVERDUE_TIMEOUTS = 2;
@@ -66,7 +66,7 @@ export interface TransportOptions
   readonly members: TransportMembers;
   readonly timers: Timers;
   /** Delays retransmissions. Default: none. */
-  readonly slowdown?: Pick<Slowdown, "factor">;
+  readonly lag?: Pick<Lag, "factor">;
   /** Writes a message to a new stream. Calls back later when it is open, and with how it has ended. */
   readonly openStream: (
     send: StreamSend,
@@ -105,7 +105,7 @@ export class Transport implements MessageSender {
       sendPacket: (to, payload) => members.sendUserPacket(to, payload),
       setTimer: (delayMs, timer) => {
         const isRetry = timer.type === "retransmit" || timer.type === "incomplete";
-        const factor = isRetry && options.slowdown?.factor || 1;
+        const factor = isRetry && options.lag?.factor || 1;
         return timers.after(delayMs * factor, () => this.#link.fire(timer));
       },
       sent: (id, ok) => this.#sent(id, ok),

@@ -159,9 +159,9 @@ class AlertFinder {
   #findOfDegraded(): Alert {
     const { members } = this.#verdict.status;
     const incidents = members.filter(({ degraded, stale }) => degraded && !stale).map(
-      (member): Incident => {
-        const reason = describeDegradations(member).map((text) => `the ${text}`).join("; ");
-        return { id: this.#idOf(member.name), node: member.name, reason, severity: "warning" };
+      ({ name: node, degraded }): Incident => {
+        const reason = describeDegradations({ degraded }).map((text) => `the ${text}`).join("; ");
+        return { id: this.#idOf(node), node, reason, severity: "warning" };
       },
     );
     return this.#group({ kind: "daemon_degraded" }, incidents);

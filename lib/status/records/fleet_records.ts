@@ -111,6 +111,8 @@ export interface MemberStatusRecord {
   readonly receivers: readonly ReceiverState[];
   /** The problems of the daemon itself: `state_unwritable`, `stalled`. Absent if it has none. */
   readonly daemon_degraded?: readonly string[];
+  /** True if the daemon has been slow for a minute or more, and uses longer timeouts. It raises no alert. */
+  readonly daemon_slow?: boolean;
 }
 
 /** The output of `gcheck status`. */
@@ -282,6 +284,7 @@ export function memberStatusRecord(
     repairs: member.repairs.map(repairRecord),
     receivers: member.receivers,
     ...(member.degraded && { daemon_degraded: member.degraded }),
+    ...(member.isSlow && { daemon_slow: true }),
   };
 }
 

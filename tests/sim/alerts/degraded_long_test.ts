@@ -54,6 +54,27 @@ Deno.test("a lasting stall is a warning, and a single freeze is none", async () 
   assertMatch(world.web.take().join(), /^\[RESOLVED\] n1 is no longer degraded/);
 });
 
+Deno.test("a daemon that is slow for a minute says so in its log and status, without an alert", async () => {
+  using world = await DaemonWorld.of(2, { settings: notifying() });
+  const [n0, n1] = world.daemons;
+  const listLogged = () => JSON.stringify(n1.logged).match(/daemon_slow\w*/g) ?? [];
+  await n0.addSchedule("base", "-every 1h", check("motd"));
+  const recover = n1.slowDown({ stallMs: 600, runMs: 100 });
+  await world.pass(55_000);
+  assertEquals(listLogged(), []);
+  await world.pass(25_000);
+  const { stdout, status } = await n0.gcheck("status");
+  assertMatch(stdout, /daemon is slow.*n1/s);
+  assertEquals(status, 0);
+  const { nodes } = JSON.parse((await n0.gcheck("status -output json")).stdout);
+  assertEquals(nodes.map((node) => node.daemon_slow), [undefined, true]);
+  recover();
+  await world.pass(190_000);
+  assertNotMatch((await n0.gcheck("status")).stdout, /slow/);
+  assertEquals(listLogged(), ["daemon_slow", "daemon_slow_ended"]);
+  assertEquals(world.web.take(), []);
+});
+
 Deno.test("a daemon with nothing to write notices that its disk takes no writes", async () => {
   const http = { hostname: "127.0.0.1", port: 8080 };
   using world = await DaemonWorld.of(1, { settings: { http } });

@@ -354,10 +354,10 @@ function Drained({ members }: { members: readonly MemberStatusRecord[] }): VNode
 /** Problems that do not change the headline: degraded daemons, checks that flap, and receivers that are down. */
 function Troubles({ members }: { members: readonly MemberStatusRecord[] }): VNode | null {
   const all = members.filter(({ stale }) => !stale).flatMap((
-    { node, results, receivers, daemon_degraded: degraded },
+    { node, results, receivers, daemon_degraded: degraded, daemon_slow: isSlow },
   ) =>
     [
-      ...describeDegradations({ degraded }).map((text) => `The ${text}`),
+      ...describeDegradations({ degraded, isSlow }).map((text) => `The ${text}`),
       ...flappingTexts(results),
       ...receivers.flatMap(receiverProblems).map((text) => `The ${text}`),
     ].map((text) => ({ node, text }))
