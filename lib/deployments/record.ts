@@ -18,6 +18,7 @@ import {
   row,
   text,
 } from "../base/msgpack_codec.ts";
+import { AMOUNT, type Amount } from "../model/amount.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
 import { NAMED_VERSIONS, type NamedVersion } from "../model/secret_versions.ts";
 import { AUTHOR, type Author } from "../model/sender.ts";
@@ -54,6 +55,11 @@ export interface DeploymentStep {
   readonly newKey?: string | undefined;
   /** Its stages so far, for people. */
   readonly stages?: readonly DeploymentStageRecord[] | undefined;
+  /** Its `-batch-size` and `-stage-delay`, if they were given. Its rollback uses them too. */
+  readonly batchSizes?: readonly Amount[] | undefined;
+  readonly stageDelayMs?: number | undefined;
+  /** If a rollback restores a version with a later target: the key of that version with its own target. */
+  readonly restoredKey?: string | undefined;
 }
 
 /** The members that run a schedule's checks of other hosts for a deployment, even if it does not change them. */
@@ -128,6 +134,9 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
     oldKey: optional(ENTRY_NAME),
     newKey: optional(ENTRY_NAME),
     stages: optional(list(STAGE)),
+    batchSizes: optional(list(AMOUNT)),
+    stageDelayMs: optional(count()),
+    restoredKey: optional(ENTRY_NAME),
   })),
   secrets: NAMED_VERSIONS,
   observers: list(row<Observers>({ schedule: SCHEDULE_NAME, nodes: list(MEMBER) })),

@@ -17,7 +17,7 @@ import {
   hasNamedArbiters,
 } from "../schedules/definition.ts";
 import { pack } from "../schedules/packing.ts";
-import { isDeployed, VERSIONS_STORED } from "./record.ts";
+import { type Deployment, isDeployed, VERSIONS_STORED } from "./record.ts";
 import type { DeploymentStore } from "./store.ts";
 
 /** The collection of the versions. */
@@ -78,26 +78,29 @@ export function openVersions(
     maxKeys: KEYS_MAX,
     byOperators: true,
     refusal: ({ value }) => value && tryDecode(STORED, value) ? undefined : "it is not a version",
-    needs: (key) => (needed ??= listNeeded(store, catalog)).has(key),
+    needs(key) {
+      needed ??= listStoredKeys(store.all(), (name) => catalog.entry(name)?.removals ?? 0);
+      return needed.has(key);
+    },
   });
 }
 
-function listNeeded(store: DeploymentStore, catalog: Catalog): Set<string> {
-  const steps = store.all().flatMap((deployment) =>
+/** The keys of the versions that members store. `all` has the newest first. */
+export function listStoredKeys(
+  all: readonly Deployment[],
+  countRemovals: (schedule: string) => number,
+): Set<string> {
+  const steps = all.flatMap((deployment) =>
     deployment.steps.map((step) => ({ ...step, hasPassed: isDeployed(deployment, step.schedule) }))
   );
-  return new Set(
-    Map.groupBy(steps, (it) => it.schedule).entries().flatMap(([name, own]) => {
-      const prefix = `${name}/${catalog.entry(name)?.removals ?? 0}/`;
-      const select = (keys: readonly (string | undefined)[], max: number) =>
-        [...new Set(keys)].flatMap((key) => key?.startsWith(prefix) ? key : []).slice(0, max);
-      return [
-        ...select(
-          own.flatMap((it) => it.hasPassed ? [it.newKey, it.oldKey] : it.oldKey),
-          VERSIONS_STORED,
-        ),
-        ...select(own.flatMap((it) => it.hasPassed ? [] : it.newKey), FAILED_STORED),
-      ];
-    }),
-  );
+  const stored: string[] = [];
+  for (const [name, own] of Map.groupBy(steps, (it) => it.schedule)) {
+    const prefix = `${name}/${countRemovals(name)}/`;
+    const select = (keys: readonly (string | undefined)[], max: number) =>
+      [...new Set(keys)].flatMap((key) => key?.startsWith(prefix) ? key : []).slice(0, max);
+    const deployed = own.flatMap((it) => it.hasPassed ? [it.newKey, it.oldKey] : it.oldKey);
+    const failed = own.flatMap((it) => it.hasPassed ? [] : it.newKey);
+    stored.push(...select(deployed, VERSIONS_STORED), ...select(failed, FAILED_STORED));
+  }
+  return new Set(stored);
 }

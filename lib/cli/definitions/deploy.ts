@@ -87,7 +87,8 @@ const ROLLING = {
       "- You have given a schedule a target that looks like a typo, such as `rloe=web`, or " +
       "that no longer selects any member.\n" +
       "- No member can test the change, for example because all are down. The schedule is " +
-      "then stored untested.",
+      "then stored untested.\n" +
+      "- A rollback restores the check of a file that another schedule now manages.",
   },
   ignore: {
     field: "ignored",
@@ -224,12 +225,15 @@ export const DEPLOY_COMMANDS = {
       "With a SCHEDULE, the command goes back one version, and one more each time that you " +
       "repeat it. With -to, it restores the versions of that deployment, however often you " +
       "repeat it. With neither, it offers to take back the last deployment, which needs a " +
-      "terminal. It needs no local files, restores no secret, and removes no schedule.",
+      "terminal. It needs no local files, restores no secret, and removes no schedule.\n\n" +
+      "Without -batch-size and -stage-delay, it uses those of the deployment that it takes " +
+      "back. Members that are failing come first.",
     exitCodes: {
       0: "The older versions are deployed.",
       1: "The rollback failed or was refused.",
-      2: "The command line is invalid, the version is gone, or the last deployment was " +
-        "aborted or is unfinished. Nothing was sent.",
+      2: "The command line is invalid, or the version is gone or conflicts with another " +
+        "schedule. Or the last deployment is rolled back already, or has changed only a " +
+        "secret. Nothing was sent.",
       3: "The rollback is incomplete, because a member is down or silenced, or a schedule is " +
         "paused.",
       4: NO_DAEMON,

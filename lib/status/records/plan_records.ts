@@ -103,6 +103,8 @@ export interface DeployedScheduleRecord {
   readonly left_out: readonly string[];
   /** Those of them whose release is too old to take part. Absent if there are none. */
   readonly too_old?: readonly string[];
+  /** The members that the schedule no longer targets. They keep what it has done. Absent if there are none. */
+  readonly left_target?: readonly string[];
   /** Present if the schedule cannot repair on any member, because it is in this state. */
   readonly state?: "paused" | "halted" | "blocked";
   readonly failures: readonly StageFailureRecord[];

@@ -3,7 +3,11 @@
  * @module
  */
 import { runsAtOnce } from "../../../schedules/timing.ts";
-import type { DeployedScheduleRecord, DeployRecord } from "../../../status/records/plan_records.ts";
+import type {
+  DeployedScheduleRecord,
+  DeployRecord,
+  PlannedScheduleRecord,
+} from "../../../status/records/plan_records.ts";
 import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
 import { plural } from "../../../status/text/counts.ts";
 import { paint, type TextOptions } from "../../../status/text/table.ts";
@@ -13,6 +17,9 @@ import { RedrawnLines } from "../../redrawn_lines.ts";
 import type { CommandContext } from "../context.ts";
 import { findProgress, type MemberAnswer } from "../../../deployments/report.ts";
 import { KEPT_DAYS } from "../../../checks/repairs/archive.ts";
+
+/** Without `-v`, a line names at most this many things that stay on a member. */
+const SUBJECTS_MAX = 10;
 
 /** The line for a schedule that has not failed; undefined if it is unchanged. */
 export function describeResult(
@@ -108,6 +115,7 @@ export function endText({ result, plan, schedules }: DeployRecord, options: Text
           "it is repaired when the acceptance ends";
       })
     ),
+    ...schedules.flatMap((each, at) => describeLeavers(each, plan.schedules[at]!, options) ?? []),
     ...result === "deployed" ? [] : list("these schedules stay deployed", select("deployed")),
     ...list("not deployed", select("skipped")),
   ];
@@ -118,6 +126,22 @@ export function endText({ result, plan, schedules }: DeployRecord, options: Text
     : ["Deploy incomplete.", "yellow"] as const;
   return rollbacks.join("") + linesText(notes, options) +
     `${paint(summary, { style, color: options.color })}\n`;
+}
+
+function describeLeavers(
+  { schedule, left_target: leavers }: DeployedScheduleRecord,
+  { left_behind: left }: PlannedScheduleRecord,
+  options: TextOptions,
+): string | undefined {
+  if (leavers === undefined) return undefined;
+  const head = `schedule ${schedule} no longer runs on ${listNames(leavers, options)}`;
+  if (left.length === 0) return head;
+  const subjects = left.map(({ subject }) => subject);
+  const named = options.verbose ? subjects : subjects.slice(0, SUBJECTS_MAX);
+  const more = named.length < subjects.length
+    ? ` and ${subjects.length - named.length} more (-v)`
+    : "";
+  return `${head}; left there unchanged: ${named.join(", ")}${more}`;
 }
 
 /** Prints a line of progress, if the format is text. */

@@ -66,8 +66,9 @@ export async function compareInput(
   const access = caller.role === "admin" || caller.role === "check" ? caller.role : "view";
   return {
     ...{ file, secrets, signer, unlisted, caller },
-    edits: steps.map(({ name, plan }, index) => ({
+    edits: steps.map(({ name, plan, recordOrigin }, index) => ({
       plan,
+      recordOrigin,
       draft: drafts.get(name),
       placeholders: listPlaceholders(plan, steps.slice(index + 1).map((later) => later.plan)),
     })),

@@ -6,7 +6,12 @@ import { UsageError } from "../../../base/errors.ts";
 import { rendezvous } from "../../../base/rendezvous.ts";
 import { checkType } from "../../../checks/registry.ts";
 import { mayUseSecret } from "../../../checks/secrets/named.ts";
-import { type Deployment, digestVersion, type Observers } from "../../../deployments/record.ts";
+import {
+  type Deployment,
+  type DeploymentStep,
+  digestVersion,
+  type Observers,
+} from "../../../deployments/record.ts";
 import type { DeploymentView } from "../../../deployments/report.ts";
 import { newBatchId } from "../../../model/id.ts";
 import { runsAtOnce } from "../../../schedules/timing.ts";
@@ -52,7 +57,7 @@ export function makeDeployment(
   },
 ): Deployment {
   const { random, settings: { argument = "", ignored = [], judgesAll = false } } = context;
-  const [author, secrets] = [authorOf(context), compared.secrets?.toStage ?? []];
+  const author = authorOf(context);
   const continued = known.map(({ deployment }) => deployment)
     .filter(({ id }) => plans.some(({ versions }) => versions.stage?.deployment === id));
   return {
@@ -62,17 +67,8 @@ export function makeDeployment(
     source: compared.file.rollback ?? argument,
     commit: compared.file.origin?.commit,
     isRollback: compared.file.rollback !== undefined,
-    steps: plans.map(({ name, current, versions: { present: old }, next: { present } }, index) => ({
-      schedule: name,
-      counter: current.entry?.counter ?? 0,
-      from: old && digestVersion(old),
-      to: present && digestVersion(present),
-      oldKey: old && findKey(plans[index]!, old),
-      newKey: present && findKey(plans[index]!, present),
-      isChanged: present !== old,
-      secrets: secrets.map((it) => it.name).filter((it) => present && mayUseSecret(present, it)),
-    })),
-    secrets,
+    steps: plans.map((plan) => makeStep(plan, compared)),
+    secrets: compared.secrets?.toStage ?? [],
     observers: chooseObservers(compared, changing),
     ignored,
     siblings: listSiblings(compared),
@@ -81,6 +77,25 @@ export function makeDeployment(
     turn: 0,
     state: "running",
     rolledBack: [],
+  };
+}
+
+function makeStep(plan: Plan, { secrets, file }: FileComparison): DeploymentStep {
+  const { name, current, versions: { present: old }, next: { present } } = plan;
+  const { rollout, watchMs } = plan.context.settings;
+  const staged = secrets?.toStage.map((it) => it.name) ?? [];
+  return {
+    schedule: name,
+    counter: current.entry?.counter ?? 0,
+    from: old && digestVersion(old),
+    to: present && digestVersion(present),
+    oldKey: old && findKey(plan, old),
+    newKey: present && findKey(plan, present),
+    isChanged: present !== old,
+    secrets: staged.filter((it) => present && mayUseSecret(present, it)),
+    batchSizes: rollout && [...rollout.firstSizes ?? [], rollout.size],
+    stageDelayMs: watchMs && Math.ceil(watchMs),
+    restoredKey: file.wanted.find(({ draft }) => draft.name === name)?.restoredKey,
   };
 }
 

@@ -39,6 +39,7 @@ import {
   type JudgedStage,
   type PassedStage,
 } from "./judge.ts";
+import { FailingMembers } from "./failing_members.ts";
 import { listNames } from "./plan_output.ts";
 import { hasNewDefinition, withPlaceholders, withStagedMark } from "./planned_versions.ts";
 import type { SchedulePreview } from "./preview.ts";
@@ -87,6 +88,9 @@ export class ScheduleStep {
    * further member gets the schedule meanwhile.
    */
   #openWatch: { readonly nodes: readonly string[]; readonly endMs: number } | undefined;
+  readonly #failing: FailingMembers;
+  /** The length of a watch that was put off for the sake of failing members. */
+  #owedWatchMs = 0;
 
   readonly plan: Plan;
   /** The newest plan of what the step does to the members. */
@@ -105,12 +109,14 @@ export class ScheduleStep {
     this.#current = preview.plan.current;
     this.plan = preview.steps.some(isChange) ? withStagedMark(preview.plan) : preview.plan;
     this.preview = preview;
+    this.#failing = new FailingMembers(this.plan.context, this.plan.name);
   }
 
   /** What it has done so far. A stage is followed by one more version, which ends it. */
   get record(): DeployedScheduleRecord {
     const { preview: { unreached, silenced, state }, outcome: { result, ...rest } } = this;
     const version = (this.#current.entry?.counter ?? 0) + Number(this.state === "staged");
+    const leaving = result === "deployed" ? this.plan.leaving ?? [] : [];
     return {
       schedule: this.plan.name,
       result,
@@ -118,6 +124,7 @@ export class ScheduleStep {
       reached: [...this.#reached],
       left_out: sortNames(new Set([...unreached, ...silenced, ...this.#leftOut])),
       ...this.#tooOld.size > 0 && { too_old: sortNames(this.#tooOld) },
+      ...leaving.length > 0 && { left_target: sortNames(leaving.map(({ name }) => name)) },
       ...state && { state },
       ...rest,
     };
@@ -174,6 +181,7 @@ export class ScheduleStep {
   async run(running: RunningDeployment): Promise<boolean> {
     const { plan, order, plan: { context, name, versions: { stage }, next: { present } } } = this;
     const due = new Set(this.isPostponed ? this.#postponed : order);
+    const { isRollback } = running.session.deployment;
     if (order.length === 0) return false;
     if (this.isPostponed) await this.finishWatch(running, { step: this.#index, ends: "stage" });
     else {
@@ -184,15 +192,22 @@ export class ScheduleStep {
       else if (stage && this.state === "unsent") await this.store();
       this.#staged = new Set(this.#resumed);
       this.#passedStage = 0;
+      const hasChoice = order.length > (isRollback ? 1 : 2);
+      if (hasChoice) await this.#failing.read(this.#present, this.preview.steps);
     }
     this.#postponed.clear();
     this.#isDeferred = false;
     await runStages({
-      order,
+      // The canary of a new version must be healthy to prove anything. An old version has been proven.
+      order: isRollback ? this.#failing.sort(order) : order,
+      isUrgent: (node) => this.#failing.isUrgent(node),
       sizes: context.settings.rollout ?? DEPLOY_STAGES,
       resumed: this.#resumed,
       passed: this.#passedStage,
-      select: (queue) => this.#selectAble(running, queue.filter((node) => due.has(node))),
+      select: async (queue) => {
+        const able = await this.#selectAble(running, queue.filter((node) => due.has(node)));
+        return this.#passedStage > 0 ? this.#failing.sort(able) : able;
+      },
       run: (each) => this.#runStage(running, { ...each, isLast: each.isLast && !this.isPostponed }),
     });
     return this.#passedStage > 0;
@@ -219,6 +234,7 @@ export class ScheduleStep {
 
   /** Gives the final version to all members. */
   async store(): Promise<void> {
+    if (!this.hasWritten) await this.preview.recordOrigin?.();
     const plan = { ...this.plan, current: await this.#requireOwnEntry(), isLeftBehindShown: true };
     const change = await writePlan(plan, this.#signer);
     this.#current = (await readStored(plan.context, plan.name)).current;
@@ -243,7 +259,7 @@ export class ScheduleStep {
 
   async #runStage(
     running: RunningDeployment,
-    { number, added, isFirst, isLast }: MemberStage,
+    { number, added, isFirst, isLast, waiting }: MemberStage,
   ): Promise<"passed" | "untried"> {
     const [{ judge }, { context, name }] = [running, this.plan];
     for (const [node, why] of await judge.prepare(added, { withWarnings: isFirst })) {
@@ -277,7 +293,7 @@ export class ScheduleStep {
     const hasRestarted = own.some((member) => findProgress(member, name)?.hasRestarted);
     const watchMs = chooseWatchMs({ isFirst, isLast, hasRestarted }, context.settings.watchMs);
     const changed = { ...stage, nodes };
-    const passed = await this.#judgeStage(running, changed, { isFirst, watchMs });
+    const passed = await this.#judgeStage(running, changed, { isFirst, watchMs, waiting });
     this.leaveOutUnjudged(passed.unjudged);
     if (listJudged(changed, passed).length === 0) return "untried";
     if (passed.deferred.length > 0) this.#defer(running, passed);
@@ -289,12 +305,16 @@ export class ScheduleStep {
   async #judgeStage(
     running: RunningDeployment,
     stage: JudgedStage,
-    { isFirst, watchMs }: { readonly isFirst: boolean; readonly watchMs: number },
+    { isFirst, waiting, watchMs: ownMs }: Pick<MemberStage, "isFirst" | "waiting"> & {
+      readonly watchMs: number;
+    },
   ): Promise<PassedStage> {
     const { judge } = running;
     const { context, name } = this.plan;
     let passed = await judge.inspect(stage, { withWarnings: isFirst });
     if (listJudged(stage, passed).length === 0) return passed;
+    if (running.session.deployment.isRollback) await this.#failing.noteRecoveries(stage.nodes);
+    const watchMs = this.#planWatch(running, ownMs, waiting);
     const watch = { nodes: stage.nodes, endMs: context.clock.nowMs() + watchMs };
     const awaitsLaterStep = stage.ends === "step" && judge.isInTransition;
     if (!awaitsLaterStep && passed.deferred.length === 0) {
@@ -312,6 +332,20 @@ export class ScheduleStep {
       stage,
       judged.map((node) => ({ node, reason, summary: reason })),
     );
+  }
+
+  /** How long to watch now. While members wait for a proven fix, the watch moves to a later stage. */
+  #planWatch({ session }: RunningDeployment, ownMs: number, waiting: readonly string[]): number {
+    const watchMs = Math.max(ownMs, this.#owedWatchMs);
+    const urgent = waiting.filter((node) => this.#failing.isUrgent(node));
+    if (urgent.length === 0 || watchMs === 0) {
+      this.#owedWatchMs = 0;
+      return watchMs;
+    }
+    const names = listNames(urgent, this.plan.context);
+    session.announce(`  recovered; going on at once, because the failure lasts on ${names}`);
+    this.#owedWatchMs = watchMs;
+    return 0;
   }
 
   #defer({ session, steps }: RunningDeployment, { deferred, transition }: PassedStage): void {
@@ -385,6 +419,7 @@ export class ScheduleStep {
   }
 
   async #writeStage({ session, judge }: RunningDeployment, stage: StagedVersion): Promise<void> {
+    if (!this.hasWritten) await this.preview.recordOrigin?.();
     const deployment = session.deployment.id;
     const receipts = await this.#write(withStage(this.plan, { ...stage, deployment }));
     this.state = "staged";

@@ -7,6 +7,7 @@ import { VALUE_MAX_BYTES } from "../../../cluster/replication/entry.ts";
 import {
   decodeStoredVersion,
   encodeStoredVersion,
+  listStoredKeys,
   makeVersionKey,
   VERSIONS,
 } from "../../../deployments/versions.ts";
@@ -18,7 +19,11 @@ import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
 import type { Plan, Stored } from "../schedules/schedule_plan.ts";
 import type { DeploymentSession } from "./session.ts";
-import { VERSIONS_STORED } from "../../../deployments/record.ts";
+import { type Deployment, VERSIONS_STORED } from "../../../deployments/record.ts";
+import { pause } from "../../../runtime/on_abort.ts";
+
+const READ_ATTEMPTS = 8;
+const READ_PAUSE_MS = 1_000;
 
 /** The key of a version of a stored schedule. */
 export function findKey({ name, current }: Stored, definition: Definition): string {
@@ -50,26 +55,45 @@ export async function storeVersions(
   }
 }
 
-/** Reads a version. Raises `UsageError` if it, or one of its artifacts, is gone. */
+/**
+ * Reads a version, unless it is gone. If the deployments in `all` say that it is stored, this waits a little for
+ * a daemon that has just joined.
+ */
 export async function readVersion(
   context: CommandContext,
   stored: Stored,
-  key: string,
+  { key, all }: { readonly key: string; readonly all: readonly Deployment[] },
+): Promise<Definition | undefined> {
+  const { present } = stored.versions;
+  if (present && !stored.current.hidden && findKey(stored, present) === key) return present;
+  const isStored = listStoredKeys(all, () => stored.current.entry?.removals ?? 0).has(key);
+  for (let attempt = 1;; attempt++) {
+    const { entry } = await apiOf(context).entry(VERSIONS, key);
+    const definition = decodeStoredVersion(entry);
+    if (definition) return findKey(stored, definition) === key ? definition : undefined;
+    if (!isStored || attempt === READ_ATTEMPTS) return undefined;
+    await pause(READ_PAUSE_MS, context.timers, context.interrupted);
+  }
+}
+
+/** Resolves with the result of `readVersion`. Raises `UsageError` if it, or one of its artifacts, is gone. */
+export async function requireVersion(
+  context: CommandContext,
+  name: string,
+  definition: Definition | undefined,
 ): Promise<Definition> {
-  const api = apiOf(context);
   const refuse = (why: string) =>
     new UsageError(
-      `cannot restore schedule ${stored.name}: ${why}; deploy its old files instead; nothing was sent`,
+      `cannot restore schedule ${name}: ${why}; deploy its old files instead; nothing was sent`,
     );
-  const definition = decodeStoredVersion((await api.entry(VERSIONS, key)).entry);
-  if (definition === undefined || findKey(stored, definition) !== key) {
+  if (definition === undefined) {
     throw refuse(
       `that version is gone, since only the last ${VERSIONS_STORED} are stored, until the schedule is removed`,
     );
   }
   for (const check of definition.checks) {
     for (const { list: root } of listContents([check])) {
-      const { complete, isHere } = await api.ask({ type: "content_copies", root });
+      const { complete, isHere } = await apiOf(context).ask({ type: "content_copies", root });
       if (isHere || complete.length > 0) continue;
       throw refuse(
         `no member that is up still has the files of check ${JSON.stringify(check.name)}`,

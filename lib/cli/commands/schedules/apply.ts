@@ -77,6 +77,8 @@ export interface Wanted {
   readonly place: ValueSource;
   readonly draft: Draft;
   readonly variables?: GivenVariables | undefined;
+  /** As in `DeploymentStep`. */
+  readonly restoredKey?: string | undefined;
 }
 
 /** The change of one schedule; `members` get it in stages. */
@@ -84,6 +86,11 @@ export interface FleetStep {
   readonly name: string;
   readonly plan: Plan;
   readonly members: string[];
+  /**
+   * For a new schedule of a fleet file with a name: records its origin. To be called just before its first write,
+   * so that `-prune` finds the schedule even if the command is then interrupted.
+   */
+  readonly recordOrigin?: (() => Promise<void>) | undefined;
 }
 
 /** A fleet file with its checks and the values of its secrets. */
@@ -188,7 +195,12 @@ export async function compareFleet(
   const steps = withinLimit(writes, removals, cluster).map((step): FleetStep => {
     const before = { name: step.name, target: step.plan.versions.present?.target };
     const otherChecks = listCoveringChecks(before, remaining, cluster.members);
-    return { ...step, plan: { ...step.plan, otherChecks, remaining } };
+    const plan = { ...step.plan, otherChecks, remaining };
+    const needsOrigin = fleet !== undefined && plan.change.change === "added";
+    if (!needsOrigin || context.settings.dryRun) return { ...step, plan };
+    const recordOrigin = () =>
+      recordOrigins(context, { origin, wanted }, { plans: [plan], cluster, signer });
+    return { ...step, plan, recordOrigin };
   });
   for (const warning of sharedPathWarnings(remaining, cluster.members)) warn(context, warning);
   const others = staying.filter(isOwn).map(({ name }) => name);
@@ -298,6 +310,7 @@ async function sendSteps(
   for (const step of steps) {
     const { name, plan, members } = step;
     await printHeading(context, step);
+    await step.recordOrigin?.();
     const change = confirmed.get(name) ??
       await carryOut(plan, { members, signer }).catch((error) => {
         if (!(error instanceof Interrupted)) throw error;

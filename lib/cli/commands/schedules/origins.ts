@@ -106,6 +106,7 @@ export async function recordOrigins(
     if (last !== undefined && equals(value, encodeMessage(ORIGIN, last))) continue;
     try {
       const current = await apiOf(context).entry(ORIGINS, key);
+      if (current.entry?.value && equals(value, current.entry.value)) continue;
       await writerOf(context, signer).write(current, { collection: ORIGINS, key, value });
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;

@@ -13,6 +13,8 @@ export interface MemberStage {
   /** Whether no member has passed the version yet. */
   readonly isFirst: boolean;
   readonly isLast: boolean;
+  /** The members of the later stages. */
+  readonly waiting: readonly string[];
 }
 
 /** The members of a roll-out, and what to do with each stage. */
@@ -25,13 +27,15 @@ export interface StageLoop {
   readonly passed?: number;
   /** Those of the remaining members that can still take part. By default, all can. */
   select?(queue: readonly string[]): Promise<readonly string[]>;
+  /** Whether a member needs the version at once. A stage with such members has no others. */
+  isUrgent?(node: string): boolean;
   /** `untried`: no member could try the version, so the next stage has the same size. */
   run(stage: MemberStage): Promise<"passed" | "untried" | "failed">;
 }
 
 /** Runs the stages, up to the first that fails. */
 export async function runStages(
-  { order, sizes, resumed, select, run, passed = 0 }: StageLoop,
+  { order, sizes, resumed, select, isUrgent, run, passed = 0 }: StageLoop,
 ): Promise<void> {
   const rollout = resolveRollout(sizes, order.length);
   let queue = order;
@@ -40,9 +44,12 @@ export async function runStages(
     let number = passed + 1;
     let size = sizeOfStage(rollout, number);
     while (size < earlier.length) size += sizeOfStage(rollout, ++number);
-    const added = earlier.length > 0 ? earlier : queue.slice(0, size);
+    const urgent = queue.filter((node) => isUrgent?.(node));
+    const next = urgent.length > 0 ? urgent : queue;
+    const added = earlier.length > 0 ? earlier : next.slice(0, size);
     queue = [...new Set(queue).difference(new Set(added))];
-    const end = await run({ number, added, isFirst: passed === 0, isLast: queue.length === 0 });
+    const isLast = queue.length === 0;
+    const end = await run({ number, added, isFirst: passed === 0, isLast, waiting: queue });
     if (end === "failed") return;
     if (end === "passed") passed = number;
   }
