@@ -78,6 +78,7 @@ async function* measureCommand(
   const read = (): Figure[] => [
     { what: `${name}: time`, value: performance.now(), unit: "ms" },
     { what: `${name}: CPU of all daemons`, value: readCpuMs(cluster), unit: "ms" },
+    { what: `${name}: CPU of gcheck`, value: readChildrenCpuMs(), unit: "ms" },
     { what: `${name}: traffic`, value: readLoopbackBytes() / 1e6, unit: "MB" },
   ];
   const before = read();
@@ -90,9 +91,20 @@ async function* measureCommand(
 
 /** Of all daemons, with the processes that they have started and that have ended. */
 function readCpuMs({ nodes }: TestCluster): number {
-  const ticks = nodes.flatMap(({ pid }) =>
-    Deno.readTextFileSync(`/proc/${pid}/stat`).split(") ").at(-1)!.split(" ").slice(11, 15)
-  );
+  return sumCpuMs(nodes.flatMap(({ pid }) => readTicks(pid)));
+}
+
+/** Of the children of this process that have ended. */
+function readChildrenCpuMs(): number {
+  return sumCpuMs(readTicks(Deno.pid).slice(2));
+}
+
+/** The user and system time of a process, and then those of its children. */
+function readTicks(pid: number): string[] {
+  return Deno.readTextFileSync(`/proc/${pid}/stat`).split(") ").at(-1)!.split(" ").slice(11, 15);
+}
+
+function sumCpuMs(ticks: readonly string[]): number {
   return TICK_MS * ticks.reduce((sum, each) => sum + Number(each), 0);
 }
 

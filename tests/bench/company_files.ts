@@ -1,8 +1,10 @@
 /**
  * The fleet file of a company. Two roles are for all members: `base`, and an audit of 400 checks, of which 20
  * warn. Each other role is for one member. A role has 150 checks, of which 20 % write files.
+ * No two checks read the same file.
  * @module
  */
+import { existsSync } from "node:fs";
 import type { TestCluster } from "../support/cluster.ts";
 
 const ROLE_CHECKS = 150;
@@ -12,9 +14,9 @@ const SECRETS_PER_ROLE = 2.5;
 /** Writes the fleet file, its roles and its secrets into the folder of a cluster. Returns its path. */
 export function writeCompany(cluster: TestCluster, roles: number): string {
   for (const name of cluster.names) Deno.mkdirSync(cluster.path(name), { mode: 0o700 });
-  Deno.chmodSync(write(cluster, "stock.conf", makeText("stock", 3_000)), 0o644);
+  Deno.mkdirSync(cluster.path("stock"));
   const rules = Array.from({ length: AUDIT_CHECKS }, (_, at) => [`rule ${at}`, {
-    ...at % 20 ? makeProbe(cluster, at) : { type: "file_exists", path: `/missing/${at}` },
+    ...at % 20 ? makeProbe(cluster, "audit", at) : { type: "file_exists", path: `/missing/${at}` },
     severity: "warning",
     title: `Ensure that setting ${at} is as the benchmark says`,
   }]);
@@ -58,15 +60,20 @@ export function writeRole(
     ...secrets.map((each) => [each, managed(each, { content: `{{secrets.${each}}}\n` })]),
     ...Array.from({ length: ROLE_CHECKS - 3 - secrets.length }, (_, at) => [
       `${name} setting ${at}`,
-      at % 5 ? makeProbe(cluster, at) : managed(`${at}`, { content: makeText(name, 100) }),
+      at % 5 ? makeProbe(cluster, name, at) : managed(`${at}`, { content: makeText(name, 100) }),
     ]),
   ]);
 }
 
-function makeProbe(cluster: TestCluster, at: number): object {
+function makeProbe(cluster: TestCluster, role: string, at: number): object {
   if (at % 20 === 1) return { type: "command", command: `test ${at} -gt 0` };
   if (at % 20 === 2) return { type: "kernel_param", name: "kernel.ostype", value: "Linux" };
-  const path = cluster.path("stock.conf");
+  const path = cluster.path(`stock/${role}.${at}`);
+  // A new version of a role must not touch the files that it only reads.
+  if (!existsSync(path)) {
+    Deno.writeTextFileSync(path, makeText("stock", 3_000));
+    Deno.chmodSync(path, 0o644);
+  }
   return at % 2
     ? { type: "file_exists", path, mode: "0644" }
     : { type: "file_contains", path, check: "option_9" };
