@@ -537,12 +537,15 @@ const CHECK_FIELDS: Fields<SentCheck> = {
 /** The number of items that a check has in release 0.2.0. */
 const RELEASED_ITEMS = Object.keys(CHECK_FIELDS).indexOf("templates") + 1;
 
+const CHECK_ROW = row(CHECK_FIELDS);
+const CHECK_ITEMS = Object.keys(CHECK_FIELDS).length;
+
 /** One check as it travels in a batch's body. */
 export const CHECK: Codec<Check> = {
   encode: (check) => {
     const hasSecrets = listReferencedNames(check, "secrets").length > 0 || undefined;
     const detachesCommand = check.detach && check.action === undefined || undefined;
-    const items = row(CHECK_FIELDS).encode({
+    const items = CHECK_ROW.encode({
       ...check,
       hasSecrets,
       detachesCommand,
@@ -552,11 +555,11 @@ export const CHECK: Codec<Check> = {
     return items;
   },
   decode: (value, at) => {
-    const { hasSecrets: _, detachesCommand: _detaches, ...check } = row(CHECK_FIELDS).decode(
+    const { hasSecrets: _, detachesCommand: _detaches, ...check } = CHECK_ROW.decode(
       value,
       at,
     );
-    const further = Array.isArray(value) ? value.slice(Object.keys(CHECK_FIELDS).length) : [];
+    const further = Array.isArray(value) ? value.slice(CHECK_ITEMS) : [];
     if (further.every((item) => item === null)) return check;
     // Ignoring the unknown setting would not do what the operator asked for.
     const problem = "unsupported: the check has a setting that this node's version does not know";

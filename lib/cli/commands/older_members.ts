@@ -21,6 +21,7 @@ import { isTargeted } from "../../status/member_selection.ts";
 import { foldNames } from "../../status/name_list.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
 import { listTemplates } from "../../checks/templates/packed.ts";
+import { VERSION } from "../../base/version.ts";
 
 /** Finds a check type by its name. It is a parameter, since `run` starts sooner without the registry. */
 export type TypeLookup = (name: string) => CheckType | undefined;
@@ -46,6 +47,7 @@ export function warnOfOlderMembers(
   members: readonly MemberInfo[],
   checkType: TypeLookup,
 ): string[] {
+  if (!members.some((member) => lacks(member, VERSION))) return [];
   const warnings = new Map<string, string>();
   for (const check of checks) {
     // The newest requirement is enough: it excludes every member that an older one excludes.
@@ -130,7 +132,7 @@ function requireFact(fact: FactName): Requirement {
 }
 
 /** Whether a member is older than `release`. A missing version is no proof: its metadata may just be full. */
-function lacks({ runsGossipcheck, version }: MemberInfo, release: Release): boolean {
+function lacks({ runsGossipcheck, version }: MemberInfo, release: string): boolean {
   return runsGossipcheck && version !== undefined && isOlder(version, release);
 }
 

@@ -4,7 +4,7 @@
  */
 import { UsageError } from "../../../base/errors.ts";
 import { withSource } from "../../../base/flag_errors.ts";
-import { encodeBody } from "../../../model/body.ts";
+import { encodeChecks } from "../../../model/encoded_checks.ts";
 import type { Check } from "../../../model/check.ts";
 import { SCHEDULE_MAX_BYTES } from "../../../schedules/definition.ts";
 import { isPacked, pack, PACKED_MAX_BYTES } from "../../../schedules/packing.ts";
@@ -29,7 +29,7 @@ export function requireRoom(
 
 /** Why checks that were loaded for a schedule are too large for one. */
 export function findSizeProblem(checks: readonly Check[]): string | undefined {
-  const plain = encodeBody({ type: "checks", checks });
+  const plain = encodeChecks(checks);
   const { length } = plain.length > PACKED_MAX_BYTES ? pack(plain) : plain;
   if (length <= PACKED_MAX_BYTES) return undefined;
   return `too large to deploy: the checks are ${length} bytes long when compressed; maximum ` +
