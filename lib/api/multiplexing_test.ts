@@ -16,7 +16,12 @@ import { settle, VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { parseNamedToken, verifierOf } from "../access/named_token.ts";
 import type { ValidToken } from "../access/tokens.ts";
 import { UnreachableError } from "../base/errors.ts";
-import { CLIENT_FRAME_TIMEOUT_MS, CLIENT_PROMPT_MAX, CLIENT_WAITING_MAX } from "../base/limits.ts";
+import {
+  CLIENT_FRAME_TIMEOUT_MS,
+  CLIENT_PROMPT_MAX,
+  CLIENT_WAITING_MAX,
+  CLIENT_WAITING_REQUESTS_MAX,
+} from "../base/limits.ts";
 import type { ByteStream } from "../runtime/runtime.ts";
 import { Client, REUSE_MS } from "./client.ts";
 import { decodeReply, encodeReply } from "./codec.ts";
@@ -202,4 +207,23 @@ Deno.test("a request above the bound learns when it is queued, and when its turn
   gate.resolve();
   await Promise.all(asks);
   assertEquals(seen, ["0 false", "1 false"]);
+});
+
+Deno.test("a client that waits for many batches counts once, up to a bound for all clients", async () => {
+  const served = holding();
+  const waiting = { ...RESULTS, wait: true };
+  const asks = [];
+  while (asks.length < CLIENT_WAITING_REQUESTS_MAX) {
+    const client = served.client();
+    for (let count = 0; count < PARALLEL_REQUESTS_MAX; count++) {
+      asks.push(collect(client.request(waiting)).catch(() => {}));
+    }
+    await settle();
+    assertEquals(served.counts.open, asks.length);
+  }
+  const [refusal] = await collect(served.client().request(waiting));
+  assertEquals(refusal.code, "busy");
+  assertEquals(await collect(served.client().request(MEMBERS)), DONE);
+  await served[Symbol.asyncDispose]();
+  await Promise.all(asks);
 });

@@ -6,7 +6,7 @@
  * - The number of connections is limited. At the limit, the oldest unauthenticated connection is closed.
  * - The handshake, the sending of each reply and an idle connection have deadlines. So a client that has no
  *   open request, or does not read its replies, occupies a slot only briefly.
- * - Requests that wait for results have their own limit, so they cannot block short requests.
+ * - Clients that wait for results have their own limit, so they cannot block short requests.
  * @module
  */
 import { type Caller, confinementOf } from "../access/caller.ts";
@@ -19,6 +19,7 @@ import {
   CLIENT_HANDSHAKE_TIMEOUT_MS,
   CLIENT_PROMPT_MAX,
   CLIENT_WAITING_MAX,
+  CLIENT_WAITING_REQUESTS_MAX,
 } from "../base/limits.ts";
 import { shareFiles } from "../runtime/file_shares.ts";
 import { VERSION } from "../base/version.ts";
@@ -80,8 +81,8 @@ export class ClientServer {
   readonly #maxUnauthenticated: number;
   readonly #pause: EvictionPause;
   #limitLogged = false;
-  /** Number of open requests that wait for results. */
-  #waiting = 0;
+  /** The open requests that wait for results, each with its connection. */
+  readonly #waiting = new Map<Request, ByteStream>();
   #closed = false;
 
   constructor(options: ClientServerOptions) {
@@ -254,11 +255,14 @@ export class ClientServer {
   /** Counts a request; returns the refusal if the daemon has no room for it. */
   #admit(stream: ByteStream, request: Request): Reply | Disposable {
     const waits = waitsForResults(request);
-    if (!this.#limit.authenticate(stream) || (waits && this.#waiting >= CLIENT_WAITING_MAX)) {
-      return waits ? TOO_MANY_WAITING : BUSY;
+    if (!this.#limit.authenticate(stream)) return waits ? TOO_MANY_WAITING : BUSY;
+    if (waits) {
+      const clients = new Set(this.#waiting.values()).add(stream);
+      if (clients.size > CLIENT_WAITING_MAX) return TOO_MANY_WAITING;
+      if (this.#waiting.size >= CLIENT_WAITING_REQUESTS_MAX) return TOO_MANY_BATCHES;
+      this.#waiting.set(request, stream);
     }
-    this.#waiting += Number(waits);
-    return { [Symbol.dispose]: () => void (this.#waiting -= Number(waits)) };
+    return { [Symbol.dispose]: () => void this.#waiting.delete(request) };
   }
 }
 
@@ -275,6 +279,13 @@ const TOO_MANY_WAITING: Reply = {
   message:
     `${CLIENT_WAITING_MAX} clients wait for results of this daemon, its maximum: try again, ` +
     "or do not wait",
+};
+
+const TOO_MANY_BATCHES: Reply = {
+  type: "error",
+  code: "busy",
+  message: `clients wait for ${CLIENT_WAITING_REQUESTS_MAX} batches of this daemon, its maximum: ` +
+    "try again, or use another member",
 };
 
 /** Whether a request may take as long as the actions of a batch. */

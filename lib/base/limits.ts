@@ -153,8 +153,10 @@ export const DEFAULT_NODE_PORT = 3505;
 export const DEFAULT_CLIENT_PORT = 5924;
 /** Default port of `-cli-tls-bind`. */
 export const DEFAULT_CLIENT_TLS_PORT = 5925;
-/** Requests of `gcheck` that wait for results at once; a daemon refuses further ones. */
+/** Connections of `gcheck` that wait for results at once; a daemon refuses further ones. */
 export const CLIENT_WAITING_MAX = 64;
+/** Requests that wait for results on all those connections. A plan has one for each schedule, up to 32. */
+export const CLIENT_WAITING_REQUESTS_MAX = 512;
 /**
  * Requests that a daemon serves at once in addition to those that wait for results. A batch can therefore be
  * canceled even if the maximum number of clients is waiting.
