@@ -119,6 +119,12 @@ export class SourceFiles {
     return this.#listings.values().find(({ name }) => name.list === list);
   }
 
+  /** The files and links of all local sources so far. The links above each of them are resolved. */
+  listLocalFiles(): string[] {
+    return [...this.#listings.values()].filter((listing) => !this.#downloads.has(listing))
+      .flatMap(({ tree, paths }) => paths.map((path) => join(tree.top, path)));
+  }
+
   /** The absolute forms of a path: one as it was typed, and one with links resolved. */
   #absolutePaths(path: string): string[] {
     try {

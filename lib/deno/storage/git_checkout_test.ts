@@ -6,11 +6,17 @@ Deno.test("a file that is not in the commit, or differs from it, is dirty", asyn
   const cwd = Deno.makeTempDirSync();
   cleanUp.defer(() => Deno.removeSync(cwd, { recursive: true }));
   const script = `git init -q && echo ignored >.gitignore && touch role new ignored &&
-    git add role && git -c user.name=test -c user.email=test@example.org commit -qm first`;
+    mkdir sub && touch sub/role && ln -s . link &&
+    git add role sub && git -c user.name=test -c user.email=test@example.org commit -qm first`;
   const env = { PATH: "/usr/local/bin:/usr/bin:/bin" };
   await new Deno.Command("/bin/sh", { args: ["-c", script], cwd, env, clearEnv: true }).output();
   const isDirty = async (name) => (await locateFile(`${cwd}/${name}`)).commit.endsWith("-dirty");
   assertEquals(await Promise.all(["role", "new", "ignored"].map(isDirty)), [false, true, true]);
+  const isDirtyWith = async (used) =>
+    (await locateFile(`${cwd}/sub/role`, used)).commit.endsWith("-dirty");
+  assertEquals(await isDirtyWith({ read: [`${cwd}/link/role`, "-", "/bin/sh"] }), false);
+  assertEquals(await isDirtyWith({ read: [`${cwd}/link/new`] }), true);
+  assertEquals(await isDirtyWith({ listed: [Deno.realPathSync(`${cwd}/ignored`)] }), true);
   Deno.writeTextFileSync(`${cwd}/role`, "edited");
   assertEquals(await isDirty("role"), true);
 });
