@@ -10,7 +10,7 @@ import { warnOfSkippedChecks } from "../batches/skipped_checks.ts";
 import type { CommandContext } from "../context.ts";
 import { compareFleet, type FleetChange, type FleetFile } from "../schedules/apply.ts";
 import { uploadContents } from "../upload.ts";
-import { listPlaceholders } from "./moved_files.ts";
+import { listAdoptedFiles, listPlaceholders } from "./moved_files.ts";
 import {
   type PreviewFacts,
   previewSchedules,
@@ -71,6 +71,7 @@ export async function compareInput(
       recordOrigin,
       draft: drafts.get(name),
       placeholders: listPlaceholders(plan, steps.slice(index + 1).map((later) => later.plan)),
+      adopted: listAdoptedFiles(plan, steps.slice(0, index).map((earlier) => earlier.plan)),
     })),
     facts: { ...cluster, silences, secrets: secrets?.planned ?? [], signer, access },
   };

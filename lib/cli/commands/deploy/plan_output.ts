@@ -21,6 +21,9 @@ import type { FileComparison } from "./file_comparison.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { isChange, type PlanStep } from "./steps.ts";
 import { timeText } from "../../../status/text/times.ts";
+import { foldLines, splitDifference } from "./script_lines.ts";
+import { mayUseSecret } from "../../../checks/secrets/named.ts";
+import type { SecretChange } from "../secrets/secret_plan.ts";
 
 /** The sign of a step, what follows the name of its check, and its color. */
 const MARKS: Readonly<Record<PlanStepRecord["kind"], readonly [string, string, Style]>> = {
@@ -100,6 +103,7 @@ export function planText(
   const record = planRecord(compared, previews);
   const { secrets = [], unlisted, members_asked: isAsked } = record;
   const notes = [
+    ...compared.facts.secrets.flatMap((each) => describeStaleUsers(each, previews, options)),
     ...unlisted.length > 0
       ? [`not in the file, and kept without -prune: ${unlisted.join(", ")}`]
       : [],
@@ -111,7 +115,12 @@ export function planText(
   return linesText(secrets.flatMap((each) => describeSecret(each, options)), options) +
     schedulesText(record, previews, options) +
     linesText(notes, options) +
-    `${paint(proseText(summarize(record), options), { style: "bold", color: options.color })}\n`;
+    `${
+      paint(proseText(summarize(record, previews), options), {
+        style: "bold",
+        color: options.color,
+      })
+    }\n`;
 }
 
 /** On a terminal, a long plan first loses its diffs, and then its ordinary steps. */
@@ -178,6 +187,25 @@ function describeSecret(
   ];
 }
 
+/** Names the members that keep the old value of a secret, because they cannot repair. */
+function describeStaleUsers(
+  { secret: { name }, change, isSame, targeted = [] }: SecretChange,
+  previews: readonly SchedulePreview[],
+  options: TextOptions,
+): string[] {
+  if (change !== "changed" || isSame) return [];
+  const users = previews.filter(({ draft }) => draft && mayUseSecret(draft, name));
+  return users.flatMap((preview) => {
+    const blocked = new Set(preview.state ? preview.targeted : preview.silenced);
+    const nodes = targeted.filter((node) => blocked.has(node));
+    if (nodes.length === 0) return [];
+    return `schedule ${preview.plan.name} is ${preview.state ?? "silenced"} on ${
+      listNames(nodes, options)
+    }, ` +
+      `and keeps the old value of secret ${name} there: if a check then fails, the deploy may be rolled back`;
+  });
+}
+
 function scheduleText(
   record: PlannedScheduleRecord,
   preview: SchedulePreview,
@@ -209,7 +237,7 @@ function scheduleText(
     paint(proseText(printable(head), options), { style: "bold", color: options.color })
   }\n` +
     linesText(describeReplaced(preview), options) +
-    differenceText(differences, options).replace(/^(?=.)/gm, "  ") +
+    differenceText(differences.flatMap(splitDifference), options).replace(/^(?=.)/gm, "  ") +
     stepsText(steps, options) + linesText(notes.map((note) => `  ${note}`), options);
 }
 
@@ -264,7 +292,10 @@ export function stepsText(steps: readonly PlanStepRecord[], options: TextOptions
   ).join("");
 }
 
-function summarize({ schedules, secrets = [], empty, members_asked: isAsked }: PlanRecord): string {
+function summarize(
+  { schedules, secrets = [], empty, members_asked: isAsked }: PlanRecord,
+  previews: readonly SchedulePreview[],
+): string {
   const steps = schedules.flatMap((each) => each.steps);
   const count = (kind: PlanStepRecord["kind"]) =>
     steps.reduce((sum, step) => sum + (step.kind === kind ? step.nodes.length : 0), 0);
@@ -279,13 +310,14 @@ function summarize({ schedules, secrets = [], empty, members_asked: isAsked }: P
   const countSchedules = (...kinds: string[]) =>
     schedules.filter(({ change }) => kinds.includes(change)).length;
   const members = new Set(changes.flatMap(({ nodes }) => nodes)).size;
+  const isUnsure = previews.some(({ steps }) => steps.some((step) => step.mayNotRestart));
   const work = [
     ...some(countSchedules("added"), "schedule", " to add"),
     ...some(countSchedules("replaced", "rolled_back"), "schedule", " to change"),
     ...some(countSchedules("removed"), "schedule", " to remove"),
     ...some(secrets.filter(({ change }) => change !== "unchanged").length, "secret", " to change"),
     ...some(count("change") + count("drift"), "repair", ` on ${plural(members, "member")}`),
-    ...some(restarts.size, "restart"),
+    ...some(restarts.size, "restart").map((text) => isUnsure ? `up to ${text}` : text),
   ];
   const problems = [
     ...some(count("impossible"), "step", " cannot work"),
@@ -318,6 +350,7 @@ export function linesText(lines: readonly string[], options: TextOptions): strin
 function wrapIndented(line: string, options: TextOptions): string {
   const indent = /^ */.exec(line)![0];
   const columns = options.columns && options.columns - indent.length;
-  const text = printable(line.slice(indent.length));
+  // The bar keeps a line of a script, or of a member's reason, from passing for a line of the plan.
+  const text = foldLines(line.slice(indent.length), options).map(printable).join("\n    | ");
   return proseText(text, { completeHints: options.completeHints, columns }).replace(/^/gm, indent);
 }

@@ -14,12 +14,15 @@ import type { PlanStepRecord } from "../../../status/records/plan_records.ts";
 import { covers, effectsOf, type SilenceInfo, withEffect } from "../../../status/silence_model.ts";
 import type { ResultsByCheck } from "./ask_members.ts";
 import type { AdaptedChecks } from "./dry_run_checks.ts";
+import { namesSecret } from "../../../checks/secrets/named.ts";
 
 /** What one check would do on one member. */
 export interface PlanStep extends Omit<PlanStepRecord, "nodes"> {
   readonly node: string;
   /** Set on a `silenced` step if an acceptance blocks it. The member still takes part in the stages. */
   readonly isAccepted?: true;
+  /** Set if its file may already have the value of a secret that the member is going to get. */
+  readonly mayNotRestart?: true;
 }
 
 /** A dry run of one schedule on one member. */
@@ -36,6 +39,8 @@ export interface MemberDryRun {
   readonly followsUnplanned: boolean;
   /** Whether an earlier schedule changes the member. */
   readonly followsChange?: boolean;
+  /** The secrets whose new value is known to differ from the current one. */
+  readonly rotated: readonly string[];
   /** Whether a check differs from the version that the member runs. */
   isNew(check: string): boolean;
 }
@@ -107,8 +112,18 @@ export function listSteps(run: MemberDryRun): PlanStep[] {
     }
     if (found.kind !== "change") return [step];
     const restarts = services.map((each) => withoutMemberValues(findServiceTraits(each)!.name));
+    if (restarts.length > 0 && mayHaveValue(check, run)) {
+      const description = `${step.description} (unless the file already has the secret's value)`;
+      return [{ ...step, description, restarts, mayNotRestart: true }];
+    }
     return [{ ...step, kind: introduced ? "change" : "drift", restarts }];
   });
+}
+
+/** A plan sends no secret, so it cannot compare a file with one that the member does not have yet. */
+function mayHaveValue(check: Check, { adapted, rotated }: MemberDryRun): boolean {
+  return adapted.withNewSecret.has(check.name) && !adapted.omitted.has(check.name) &&
+    !rotated.some((name) => namesSecret([check], name));
 }
 
 function classify(

@@ -63,6 +63,8 @@ export interface SecretChange
   readonly secret: SecretInfo;
   /** The version of its value after the change. */
   readonly version: number;
+  /** Whether the value equals the one that the members have; undefined if it was not compared. */
+  readonly isSame?: boolean | undefined;
 }
 
 /** A change that is not sent yet. */
@@ -134,7 +136,8 @@ export async function planSecret(
   );
   const version = current.entry?.counter ?? 0;
   const blank = { name: wanted.name, version, origin: current.node, isSigned: false, members: [] };
-  const { isSame, ...chosen } = await chooseChange(context, wanted, facts, signer);
+  const chosen = await chooseChange(context, wanted, facts, signer);
+  const { isSame } = chosen;
   const planned = {
     ...chosen,
     version: chosen.change === "unchanged" ? present!.version : version + 1,
@@ -267,7 +270,7 @@ async function chooseChange(
   wanted: WantedSecret,
   facts: SecretFacts,
   signer: Signer | undefined,
-): Promise<Pick<SecretChange, "change" | "uncompared"> & { readonly isSame?: boolean }> {
+): Promise<Pick<SecretChange, "change" | "uncompared" | "isSame">> {
   const { present, members } = facts;
   if (present === undefined) return { change: "added" };
   const isMoved = !hasTarget(present, wanted.target);
