@@ -75,6 +75,20 @@ export async function putEntry(
   return { type: "entry_put", receipts: confirm ? await receiptsOf(entry, service, signal) : [] };
 }
 
+/** Answers `confirm_entry`; `signal` ends the collection of receipts. */
+export async function confirmEntry(
+  { collection, key, hash }: Request<"confirm_entry">,
+  service: EntryService,
+  signal: AbortSignal,
+): Promise<ReplyTo<"confirm_entry">> {
+  const map = service.replication.find(collection);
+  if (!map?.byOperators) return noCollection(collection);
+  await service.replication.refresh();
+  const entry = map.get(key);
+  if (entry?.hash !== hash) return { type: "entry_confirmed" };
+  return { type: "entry_confirmed", receipts: await receiptsOf(entry, service, signal) };
+}
+
 function noCollection(name: string): ReplyOf<"error"> {
   return badRequest(`this daemon has no collection ${JSON.stringify(name)} for clients`);
 }

@@ -32,7 +32,13 @@ import { denial, withSender } from "./authorization.ts";
 import type { BatchLookup } from "./batch_catalog.ts";
 import { BatchIssuer, type BatchIssuerOptions } from "./batch_issuer.ts";
 import { BatchResults, type BatchResultsOptions, unknownBatch } from "./batch_results.ts";
-import { type EntryService, putEntry, readEntry, scheduleEntries } from "./entry_requests.ts";
+import {
+  confirmEntry,
+  type EntryService,
+  putEntry,
+  readEntry,
+  scheduleEntries,
+} from "./entry_requests.ts";
 import { fetchFiles, type FetchService } from "./fetch_requests.ts";
 import { HiddenComparisons } from "./hidden_comparisons.ts";
 import { ReplyFilter } from "./hidden_replies.ts";
@@ -219,6 +225,7 @@ export class RequestHandler implements ClientService {
     entry: (request, _signal, caller) => readEntry(request, this.#options.entries, caller),
     put_entry: (request, signal, caller) =>
       putEntry(request, this.#options.entries, signal, caller),
+    confirm_entry: (request, signal) => confirmEntry(request, this.#options.entries, signal),
     compare_hidden: (request, signal) => this.#comparisons.compare(request, signal),
     secrets: async ({ name, waitMs }) => {
       await this.#options.entries.replication.refresh();

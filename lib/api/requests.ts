@@ -392,6 +392,15 @@ export const REQUESTS = {
     changes: ({ entry }) => `${entry.collection}/${entry.key}`,
   }),
   /**
+   * Asks all alive members for their receipts of a stored version, after an exchange with a peer. A member
+   * that lacks the version gets it.
+   */
+  confirm_entry: request({
+    role: "admin",
+    fields: { "0.9.0": { collection: ENTRY_NAME, key: ENTRY_NAME, hash: ENTRY_NAME } },
+    last: "entry_confirmed",
+  }),
+  /**
    * Compares checks with the values of a schedule that `entry` hides. After a difference, the next
    * reply for that schedule waits for a second.
    */
@@ -661,6 +670,11 @@ export const REPLIES = {
   entry_put: {
     /** With `confirm`: a receipt for each member that runs gossipcheck and has not left. */
     receipts: list(RECEIPT),
+  },
+  /** The result of `confirm_entry`. */
+  entry_confirmed: {
+    /** As in `entry_put`. Absent if the daemon does not have that version. */
+    receipts: optional(list(RECEIPT)),
   },
   /** The result of a comparison. */
   hidden_differences: {

@@ -134,7 +134,7 @@ export class ServedConnection {
     using ending = new LinkedAbort([cancelled, revoked]);
     let isAnswered = false;
     try {
-      const isOfEntry = request.type === "entry" || request.type === "put_entry";
+      const isOfEntry = ["entry", "put_entry", "confirm_entry"].includes(request.type);
       const mayStart = !isOfEntry || await slot.take(ending.signal);
       for await (const reply of mayStart ? handle(request, ending.signal) : []) {
         if (ending.signal.aborted) break;

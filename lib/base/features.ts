@@ -142,6 +142,8 @@ const FEATURES = {
   deployments: { since: "0.8.0", isAssumed: true },
   /** Runs a dry run that names a stored version of a schedule by its digest. */
   stored_dry_runs: { since: "0.8.0" },
+  /** Finds the members that have an entry from its hash, so that a client need not send it again. */
+  entry_confirmations: { since: "0.9.0" },
 } as const satisfies Record<string, FeatureRow>;
 
 /** The name of a feature that not every release has. */

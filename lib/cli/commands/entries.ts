@@ -4,13 +4,14 @@
  */
 import { equals } from "@std/bytes";
 import { EntryWriter, type WrittenEntry } from "../../api/entry_changes.ts";
-import type { ReplyOf } from "../../api/protocol.ts";
+import type { ReplyOf, Request } from "../../api/protocol.ts";
 import type { Entry } from "../../cluster/replication/entry.ts";
 import { readBatchSignature } from "../../trust/batch_signature.ts";
 import type { Signer } from "../signed_submission.ts";
 import type { CommandContext } from "./context.ts";
-import { apiOf } from "./daemon_replies.ts";
+import { apiOf, repliesIfKnown } from "./daemon_replies.ts";
 import type { Author } from "../../model/sender.ts";
+import type { MemberReceipt } from "../../api/message_parts.ts";
 
 /** A writer that names the local user and `-comment`, and signs if there is a signer. */
 export function writerOf(context: CommandContext, signer: Signer | undefined): EntryWriter {
@@ -20,6 +21,23 @@ export function writerOf(context: CommandContext, signer: Signer | undefined): E
 /** The local user with `-comment`, as the author of a change that is made now. */
 export function authorOf({ clock, user, settings: { comment } }: CommandContext): Author {
   return { user: user(), atMs: Math.floor(clock.wallMs()), comment };
+}
+
+/** The request of `askReceipts`. */
+export function makeConfirmation({ collection, key, hash }: Entry): Request<"confirm_entry"> {
+  return { type: "confirm_entry", collection, key, hash };
+}
+
+/**
+ * Finds out which members have an entry, without sending it to the daemon. Undefined if the daemon has
+ * another version, or lacks `entry_confirmations`.
+ */
+export async function askReceipts(
+  context: CommandContext,
+  entry: Entry,
+): Promise<readonly MemberReceipt[] | undefined> {
+  const replies = await repliesIfKnown(context, makeConfirmation(entry));
+  return replies?.find((reply) => reply.type === "entry_confirmed")?.receipts;
 }
 
 /** Removes an entry. If it is already removed, resends the removal to find out which members have it. */

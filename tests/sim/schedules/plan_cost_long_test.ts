@@ -83,3 +83,27 @@ Deno.test("the calls of a plan grow in proportion to the secrets of its file", a
   await run("plan fleet.json");
   assert(calls > 0 && calls < 8 * names.length, `${calls} calls`);
 });
+
+Deno.test("an unchanged schedule is not sent again, but a member that lacks it is found and gets it", async () => {
+  using lab = await startLab(3);
+  const { world, files, run } = lab;
+  files["fleet.json"] = fleetOf({ app: { nodes: "n1,n2" } });
+  files["app.json"] = { conf: managed("/srv/conf", "1") };
+  for (const each of world.daemons) each.callsPass = ({ to }) => to !== "n2" && each.name !== "n2";
+  await run("apply fleet.json", 3);
+  const collections = [];
+  const wrap = (client) => ({
+    request(request, options) {
+      if (request.type === "entry") collections.push(request.collection);
+      if (request.type === "put_entry") collections.push(request.entry.collection);
+      return client.request(request, options);
+    },
+  });
+  assertMatch(await run("apply fleet.json", 3, { wrap }), /unchanged[^]*n2/);
+  for (const each of world.daemons) each.callsPass = () => true;
+  await run("apply fleet.json", 0, { wrap });
+  await world.pass(5_000);
+  assertEquals(lab.texts("/srv/conf"), [undefined, "1", "1"]);
+  await run("deploy fleet.json", 0, { wrap });
+  assert(collections.length > 0 && !collections.includes("schedules"), collections.join());
+});

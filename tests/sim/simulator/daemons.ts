@@ -417,6 +417,8 @@ export class WorldDaemon {
     line: string | readonly string[],
     options: Partial<Pick<CommandParts, "file" | "input" | "folder" | "clock" | "context">> & {
       readonly token?: Token;
+      /** Replaces the client, for example to watch its requests. */
+      readonly wrap?: (client: CommandParts["client"]) => CommandParts["client"];
     } = {},
   ): Promise<CommandResult> {
     return await this.#world.until((await this.startGcheck(line, options)).ended, COMMAND_MAX_MS);
@@ -434,7 +436,7 @@ export class WorldDaemon {
       input: options.input,
       folder: options.folder,
       context: options.context,
-      client,
+      client: options.wrap?.(client) ?? client,
       clock: options.clock ?? world.operator.host.clock,
       timers: world.operator,
       random: new SeededRandom(`gcheck ${this.name} ${++this.#commands} ${world.seed}`),

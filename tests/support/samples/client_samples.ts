@@ -128,6 +128,7 @@ export const REQUESTS: {
   precedence: [{ type: "precedence" }],
   pause: [{ type: "pause", batchId: OTHER_ID }],
   resume: [{ type: "resume", batchId: OTHER_ID }],
+  confirm_entry: [{ type: "confirm_entry", collection: "schedules", key: "web", hash: ENTRY.hash }],
   put_entry: [{ type: "put_entry", entry: ENTRY, confirm: true }],
   check: [
     ...Object.values(ORDERS).flat().map((order) => ({
@@ -266,6 +267,10 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
   login_link: [{ type: "login_link", url: "http://[::1]:3507/#login=code", expiresAtMs: 1 }],
   identity: [{ type: "identity", sessions: ["0123456789abcdef"], token: "ci", role: "view" }],
   notify_tested: [{ type: "notify_tested", tests: [{ name: "ops", kind: "email", error: "why" }] }],
+  entry_confirmed: [{ type: "entry_confirmed" }, {
+    type: "entry_confirmed",
+    receipts: [{ node: "web-1", state: "refused", reason: "it is not signed" }],
+  }],
   entry_put: [{
     type: "entry_put",
     receipts: [{ node: "a", state: "held" }, { node: "b", state: "refused", reason: "why" }],

@@ -20,7 +20,7 @@ import { DEPLOY_STAGES } from "../../definitions/deploy.ts";
 import { warn } from "../../safety_checks.ts";
 import type { Signer } from "../../signed_submission.ts";
 import { apiOf } from "../daemon_replies.ts";
-import { writerOf } from "../entries.ts";
+import { askReceipts, writerOf } from "../entries.ts";
 import { awaitCopies } from "../schedules/content_copies.ts";
 import { writeVersions } from "../schedules/schedule_entry.ts";
 import {
@@ -235,9 +235,15 @@ export class ScheduleStep {
   /** Gives the final version to all members. */
   async store(): Promise<void> {
     if (!this.hasWritten) await this.preview.recordOrigin?.();
-    const plan = { ...this.plan, current: await this.#requireOwnEntry(), isLeftBehindShown: true };
+    const isKept = this.plan.change.change === "unchanged" && !this.plan.corrected;
+    // Receipts also prove that nobody has replaced the entry.
+    const receipts = isKept
+      ? await askReceipts(this.plan.context, this.#current.entry!)
+      : undefined;
+    const current = receipts ? this.#current : await this.#requireOwnEntry();
+    const plan = { ...this.plan, current, receipts, isLeftBehindShown: true };
     const change = await writePlan(plan, this.#signer);
-    this.#current = (await readStored(plan.context, plan.name)).current;
+    if (!receipts) this.#current = (await readStored(plan.context, plan.name)).current;
     this.state = "stored";
     if (this.hasWritten) await awaitCopies(plan, change);
     this.#failIfRefused(change.receipts ?? []);

@@ -68,6 +68,8 @@ import {
 } from "./origins.ts";
 import type { GivenVariables } from "../../../language/files/load.ts";
 import { hasFileContent } from "../../../schedules/file_difference.ts";
+import { supports } from "../../../base/features.ts";
+import { makeConfirmation } from "../entries.ts";
 
 /** A schedule of a fleet file, with its checks. */
 export interface Wanted {
@@ -232,7 +234,7 @@ export async function planApply(context: CommandContext): Promise<PlannedChange>
       // Upload even for an unchanged schedule, since the members may have lost its artifacts.
       if (!dryRun) await uploadContents(context, wanted.flatMap(({ draft }) => draft.checks));
       await secrets?.set(steps.map(({ plan }) => plan));
-      const changes = await sendSteps(context, steps, signer);
+      const changes = await sendSteps(context, steps, signer, cluster);
       // A schedule that was rolled back may still use the secrets, so prune them only after a success.
       if (!changes.some(({ failures }) => failures)) await secrets?.prune();
       // Without a name, `apply` only keeps the origins of deployed schedules current.
@@ -304,8 +306,9 @@ async function sendSteps(
   context: CommandContext,
   steps: readonly FleetStep[],
   signer: Signer | undefined,
+  cluster: ClusterFacts,
 ): Promise<ScheduleChange[]> {
-  const confirmed = await confirmUnchanged(context, steps, signer);
+  const confirmed = await confirmUnchanged(context, steps, signer, cluster);
   const changes: ScheduleChange[] = [];
   for (const step of steps) {
     const { name, plan, members } = step;
@@ -348,20 +351,22 @@ function describeChanged(changes: readonly ScheduleChange[]): string {
 }
 
 /**
- * Resends all unchanged entries at once. That only finds out which members have them, so order is
+ * Confirms all unchanged entries at once. That only finds out which members have them, so order is
  * irrelevant.
  */
 async function confirmUnchanged(
   context: CommandContext,
   steps: readonly FleetStep[],
   signer: Signer | undefined,
+  { members }: ClusterFacts,
 ): Promise<Map<string, ScheduleChange>> {
+  const takesHash = members.some((each) => each.self && supports(each, "entry_confirmations"));
   const unchanged = context.settings.dryRun ? [] : steps.filter(isUnchanged);
   const { client } = sendAhead(
     context,
     (api) =>
-      unchanged.map(({ plan }) =>
-        api.ask({ type: "put_entry", entry: plan.current.entry!, confirm: true })
+      unchanged.map(({ plan }) => plan.current.entry!).map((entry) =>
+        api.ask(takesHash ? makeConfirmation(entry) : { type: "put_entry", entry, confirm: true })
       ),
   );
   const confirmed = new Map<string, ScheduleChange>();

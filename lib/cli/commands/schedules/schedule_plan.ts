@@ -45,7 +45,7 @@ import type { Signer } from "../../signed_submission.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf, repliesIfKnown } from "../daemon_replies.ts";
-import { needsSignature, writerOf } from "../entries.ts";
+import { askReceipts, needsSignature, writerOf } from "../entries.ts";
 import { readSecretVersions } from "../secrets/secret_requests.ts";
 import {
   findWantedMark,
@@ -64,6 +64,7 @@ import {
 import type { LeftBehindRecord } from "../../../status/records/plan_records.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
 import { requireRoom } from "./schedule_size.ts";
+import type { EntryWriter, WrittenEntry } from "../../../api/entry_changes.ts";
 
 /** A schedule as an operator wants it; its arbiters are not chosen yet. */
 export interface Draft extends ScheduleSettings {
@@ -120,6 +121,8 @@ export interface Plan extends Stored {
   readonly remaining?: readonly TargetedChecks[];
   /** Set if a plan has shown what the change leaves behind, so that it needs no warning. */
   readonly isLeftBehindShown?: boolean;
+  /** For an unchanged schedule: the receipts of its entry, if the members were just asked for them. */
+  readonly receipts?: ScheduleChange["receipts"];
 }
 
 /** Reads the members, and the schedules as `readSchedules` does, in one round trip. */
@@ -310,10 +313,7 @@ export function withSignature(plan: Plan, signer: Signer | undefined): Plan {
   };
 }
 
-/**
- * Writes a change for all members at once. An unchanged entry is resent, to find out which members have
- * it.
- */
+/** Writes a change for all members at once. For an unchanged entry, finds out which members have it. */
 export async function writePlan(plan: Plan, signer: Signer | undefined): Promise<ScheduleChange> {
   const { context, name, current, change, next } = plan;
   warnOfDropped(plan);
@@ -329,11 +329,12 @@ export async function writePlan(plan: Plan, signer: Signer | undefined): Promise
   return { ...change, receipts };
 }
 
-/** Sends an unchanged schedule again, and brings up to date what an earlier release has stored of it. */
+/** Confirms an unchanged schedule, and brings up to date what an earlier release has stored of it. */
 async function resend(
-  { context, name, current, versions, wantedMark: wanted, corrected }: Plan,
+  plan: Plan,
   signer: Signer | undefined,
 ): Promise<Pick<ScheduleChange, "version" | "receipts">> {
+  const { context, name, current, versions, wantedMark: wanted, corrected } = plan;
   const writer = writerOf(context, signer);
   const isSigned = readBatchSignature(current.entry!.signature) !== undefined;
   const mayWrite = signer !== undefined || !isSigned;
@@ -344,11 +345,17 @@ async function resend(
     encodeVersions({ ...versions, present: corrected, isRollback: false });
   const { entry, receipts } = value
     ? await writer.write(current, { collection: DEFINITIONS, key: name, value })
-    : await writer.put(current.entry!);
+    : await confirmStored(plan, writer);
   if (mayWrite && wanted && !corrected) {
     await renewMark(context, name, wanted, signer);
   }
   return { version: entry.counter, receipts };
+}
+
+async function confirmStored(plan: Plan, writer: EntryWriter): Promise<WrittenEntry> {
+  const entry = plan.current.entry!;
+  const receipts = plan.receipts ?? await askReceipts(plan.context, entry);
+  return receipts ? { entry, receipts } : await writer.put(entry);
 }
 
 /** The parts of a plan that decide what it leaves behind. */

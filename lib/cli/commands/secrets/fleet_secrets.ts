@@ -42,6 +42,9 @@ import type { Companions, WantedSecret } from "./value_sender.ts";
 import { warnOfLackingFacts } from "../older_members.ts";
 import type { NamedVersion } from "../../../model/secret_versions.ts";
 
+/** Secrets that are compared at once. A member answers only 32 concurrent calls of one daemon. */
+const PARALLEL_COMPARISONS = 8;
+
 /** A secret of a fleet file, with its value. */
 export type FleetSecret = WantedSecret & Pick<ListedSecret, "place">;
 
@@ -211,16 +214,17 @@ export async function planFleetSecrets(
   const existing = (await askSecrets(context)).filter(({ target }) => target !== undefined);
   const writes: SecretPlan[] = [];
   const counters = new Map<string, Promise<number>>();
-  for (const each of wanted) {
+  const plan = async (each: FleetSecret) => {
     const present = existing.find(({ name }) => name === each.name);
     const current = await apiOf(context).entry(SECRETS, each.name);
     const facts = { members, present, current, counters };
-    writes.push(
-      await withSource(each.place, () => {
-        checkTarget(context, each, facts);
-        return planSecret(given, { ...each, stages }, facts, signer);
-      }),
-    );
+    return await withSource(each.place, () => {
+      checkTarget(context, each, facts);
+      return planSecret(given, { ...each, stages }, facts, signer);
+    });
+  };
+  for (let start = 0; start < wanted.length; start += PARALLEL_COMPARISONS) {
+    writes.push(...await Promise.all(wanted.slice(start, start + PARALLEL_COMPARISONS).map(plan)));
   }
   // A removed value cannot be recovered, so prune only the secrets that a fleet file has set.
   const pruned = existing.filter(({ name, fleetFile }) =>
