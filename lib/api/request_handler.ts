@@ -101,6 +101,8 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
   readonly contents?: ContentService;
   readonly replacedFiles: (query: HistoryQuery, signal: AbortSignal) => Promise<GatheredFiles>;
   readonly secrets: SecretService;
+  /** The members that operators have retired. */
+  readonly listForgotten?: () => readonly string[];
   readonly deployments: Pick<Deployments, "list" | "describe" | "find" | "renew" | "ask">;
 }
 
@@ -185,7 +187,9 @@ export class RequestHandler implements ClientService {
     },
     status: async ({ allKinds, target, brief, name }) => {
       const { fleet } = this.#options;
-      const silences = this.#silences(allKinds);
+      const silences = this.#silences(allKinds).filter(({ silence }) =>
+        !this.#areRetired(silence.nodes)
+      );
       const gaps = this.#options.secrets.survey.findGaps(target);
       const found = await fleet.detailed(await fleet.status(target));
       const status = { ...found, secretGaps: await gaps };
@@ -389,6 +393,12 @@ export class RequestHandler implements ClientService {
     const { batches, steering } = this.#options;
     if (!batches.hasSeen(batchId)) return unknownBatch(batchId);
     return await steering.steer({ batchId, step });
+  }
+
+  /** Their silence still applies if one of them returns, but is no part of the status. */
+  #areRetired(nodes: readonly string[] = []): boolean {
+    const forgotten = this.#options.listForgotten?.() ?? [];
+    return nodes.length > 0 && nodes.every((node) => forgotten.includes(node));
   }
 
   #silences(allKinds = false): ReplyOf<"silence">[] {

@@ -170,10 +170,10 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     admin: { news: "all", parts: "all" },
   },
   Series: { open: "runs recent flapping" },
-  Repair: { open: "schedule atMs deployment", parts: { result: "Result" } },
+  Repair: { open: "schedule atMs deployment isRolledBack", parts: { result: "Result" } },
   Event: {
     open:
-      "type atMs node schedule reason change seenBy kind name version signer detail check nodes deployment",
+      "type atMs node schedule reason change seenBy kind name version signer detail check nodes deployment isRolledBack",
     parts: { result: "Result", author: "Author", silence: "SilenceEdit" },
     admin: { id: "digest" },
   },
@@ -212,9 +212,15 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     open: "name type title severity hasAction description",
   },
   Deployment: {
-    open: "id started_at ended_at user token source commit comment outcome cause",
-    parts: { schedules: "DeploymentSchedule" },
+    open: "id started_at ended_at user token source commit comment outcome ending cause",
+    parts: {
+      schedules: "DeploymentSchedule",
+      not_recovered: "DeploymentRemark",
+      not_rolled_back: "DeploymentRemark",
+    },
+    admin: { log: "all" },
   },
+  DeploymentRemark: { open: "schedule check count nodes", admin: { reason: "all" } },
   DeploymentSchedule: {
     open: "schedule change state",
     parts: { stages: "DeploymentStage" },

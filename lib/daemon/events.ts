@@ -38,6 +38,8 @@ export type StateEvent =
   | { readonly type: "keys_changed" }
   /** This node has received a new version of an entry that an operator wrote. */
   | { readonly type: "operator_entry" }
+  /** The record or the lease of an aborted deployment has changed. */
+  | { readonly type: "rollback_changed" }
   /** This node has published new tags. */
   | { readonly type: "tags_changed" }
   /**

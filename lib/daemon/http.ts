@@ -122,6 +122,7 @@ export class HttpService {
       watch(changed) {
         const ends = BATCH_EVENTS.map((type) => events.on(type, () => changed("batches")));
         ends.push(events.on("member_changed", () => changed("members")));
+        ends.push(events.on("rollback_changed", () => changed("schedules")));
         return () => ends.forEach((end) => end());
       },
       page: this.#options.runtime.readPage?.(),

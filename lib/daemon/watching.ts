@@ -105,6 +105,7 @@ export function startWatching(
     drains,
     boot,
     isInMaintenance: (member) => silences.isInMaintenance(member),
+    isSecretStaged: (secret) => secrets.keeper.isStaged(secret),
     showResults: (probed) => fleet.probed(probed),
     fillPlain: (checks) => {
       const known = values();
@@ -115,5 +116,8 @@ export function startWatching(
   });
   for (const type of RUN_EVENTS) events.on(type, (event) => deployments.notice(event));
   events.on("holds_changed", () => deployments.holdsChanged());
+  store.onChange(({ state }) => {
+    if (state === "aborted") events.publish({ type: "rollback_changed" });
+  });
   return { schedules, fleet, deployments };
 }

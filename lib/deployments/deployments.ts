@@ -33,6 +33,9 @@ import { findOrigin } from "./origins.ts";
 import { listEnds, listHistory } from "./history.ts";
 import type { DeploymentRecord } from "../status/records/deployment_records.ts";
 import { findExcuse, UpkeepAnnouncer } from "./member/excuses.ts";
+import { RollbackWitness } from "./member/rollback_witness.ts";
+import { withRollbackMarks } from "./marked_repairs.ts";
+import type { FleetView } from "../status/fleet_model.ts";
 
 /** Members that are asked at once. */
 const PARALLEL_CALLS = 64;
@@ -120,6 +123,11 @@ export class Deployments {
   /** As `listEnds`. */
   listEnds(): DeploymentEnd[] {
     return listEnds(this.#host);
+  }
+
+  /** As `withRollbackMarks`. */
+  markRollbacks(fleet: FleetView): FleetView {
+    return withRollbackMarks(fleet, () => this.#host.store.all());
   }
 
   /** A deployment by its id. */
@@ -211,6 +219,8 @@ export class Deployments {
       ask: (nodes, query) => this.ask(nodes, query),
     });
     guard.update();
+    void new RollbackWitness(deployment, this.#host, (nodes, query) => this.ask(nodes, query))
+      .watch();
     if (this.#host.store.isOpen(id)) this.#guards.set(id, guard);
     else this.#guards.delete(id);
   }

@@ -16,12 +16,15 @@ import type { DeploymentHost } from "./member/host.ts";
 import { type Deployment, type DeploymentStep, isDeployed, shortenId } from "./record.ts";
 import { RECENT } from "./store.ts";
 import { decodeStoredVersion } from "./versions.ts";
+import { hasDeploymentEnded, summarizeDeployment } from "../status/deployment_story.ts";
+import { awaitsFinalEntry, findOutcome, type OutcomeHost } from "./outcome.ts";
+import { withoutReasons } from "./recovery.ts";
 
 /** The schedules of a deployment share this many lines of diffs. */
 const DIFF_LINES = 2_000;
 const LINE_BYTES = 300;
 
-type Host = Pick<DeploymentHost, "store" | "versions" | "clock">;
+type Host = OutcomeHost & Pick<DeploymentHost, "versions" | "clock">;
 
 /** The last deployments, or the one with this id and its details. Raises `UsageError`. */
 export function listHistory(host: Host, id: string | undefined): DeploymentRecord[] {
@@ -33,38 +36,41 @@ export function listHistory(host: Host, id: string | undefined): DeploymentRecor
     const diff = readDiff(steps[index]!, host, Math.floor(DIFF_LINES / steps.length));
     return { ...each, stages: steps[index]!.stages ?? [], ...diff && { diff } };
   });
-  return [{ ...summary, schedules }];
+  return [{ ...summary, log: deployment.log, schedules }];
 }
 
 /** The deployments that have ended lately, and had reached a member. */
-export function listEnds({ store, clock }: Host): DeploymentEnd[] {
-  return store.all().flatMap((deployment) => {
-    const { id, source, author: { user, comment }, endedAtMs: atMs = 0, state, cause, steps } =
-      deployment;
-    if (clock.wallMs() - atMs > REPAIR_NEWS_MS) return [];
+export function listEnds(host: Host): DeploymentEnd[] {
+  return host.store.all().flatMap((deployment) => {
+    // The time of the decision identifies the message, also for a sender of 0.8.0.
+    const { endedAtMs: atMs = 0, steps, rollbackEnd } = deployment;
+    if (host.clock.wallMs() - atMs > REPAIR_NEWS_MS) return [];
     const [node] = steps.flatMap(({ stages }) => stages?.[0]?.nodes ?? []);
-    const reason = `${source}${user ? ` by ${user}` : ""} ` +
-      (state === "committed" ? "is deployed" : `is being rolled back: ${cause}`) +
-      ` (${[shortenId(id), comment].filter(Boolean).join(", ")})`;
-    return node === undefined ? [] : { atMs, node, reason };
+    const open = { ...deployment, rollbackEnd: rollbackEnd && withoutReasons(rollbackEnd) };
+    const record = describe(open, host);
+    if (node === undefined || !hasDeploymentEnded(record)) return [];
+    return { atMs, node, reason: summarizeDeployment(record) };
   });
 }
 
-function describe(deployment: Deployment, { store }: Host): DeploymentRecord {
-  const { id, author: { atMs, user, token, comment }, source, commit, cause, endedAtMs } =
+function describe(deployment: Deployment, host: Host): DeploymentRecord {
+  const { id, author: { atMs, user, token, comment }, source, commit, cause, rollbackEnd } =
     deployment;
-  const outcomes = {
-    running: store.isLive(id) ? "running" : "abandoned",
-    committed: "deployed",
-    aborted: "aborted",
-    continued: "continued",
-  } as const;
+  const state = findOutcome(deployment, host);
+  const hasEnded = hasDeploymentEnded(state);
+  const endedAtMs = rollbackEnd?.atMs ?? deployment.endedAtMs;
   return {
     id: shortenId(id),
     started_at: isoTime(atMs),
-    ended_at: endedAtMs === undefined ? undefined : isoTime(endedAtMs),
-    ...{ user, token, source, commit, comment, outcome: outcomes[deployment.state], cause },
-    schedules: listActive(deployment).map((step) => describeStep(deployment, step)),
+    ended_at: hasEnded && endedAtMs !== undefined ? isoTime(endedAtMs) : undefined,
+    ...{ user, token, source, commit, comment, ...state, cause },
+    not_recovered: rollbackEnd?.failures,
+    not_rolled_back: rollbackEnd?.lasting,
+    schedules: listActive(deployment).map((step) => ({
+      schedule: step.schedule,
+      change: nameChange(step),
+      state: findStepState(deployment, step, { host, hasEnded }),
+    })),
   };
 }
 
@@ -72,16 +78,24 @@ function listActive({ steps }: Deployment): DeploymentStep[] {
   return steps.filter(({ isChanged, stages }) => isChanged || stages !== undefined);
 }
 
-function describeStep(
+function nameChange({ isChanged, from, to }: DeploymentStep): DeploymentScheduleRecord["change"] {
+  if (!isChanged) return "unchanged";
+  if (to === undefined) return "removed";
+  return from === undefined ? "added" : "replaced";
+}
+
+function findStepState(
   deployment: Deployment,
-  { schedule, from, to, isChanged, stages }: DeploymentStep,
-): DeploymentScheduleRecord {
-  const change = !isChanged ? "unchanged" : !to ? "removed" : from ? "replaced" : "added";
-  if (isDeployed(deployment, schedule)) return { schedule, change, state: "deployed" };
-  if (!stages) {
-    return { schedule, change, state: deployment.state === "running" ? "waiting" : "skipped" };
+  step: DeploymentStep,
+  { host, hasEnded }: { readonly host: Host; readonly hasEnded: boolean },
+): DeploymentScheduleRecord["state"] {
+  const isWithdrawn = deployment.rolledBack.includes(step.schedule);
+  if (isWithdrawn) return step.stages ? "rolled_back" : "skipped";
+  if (isDeployed(deployment, step.schedule) && !awaitsFinalEntry(deployment, step, host)) {
+    return "deployed";
   }
-  return { schedule, change, state: deployment.state === "aborted" ? "rolled_back" : "staged" };
+  if (step.stages) return "staged";
+  return hasEnded ? "skipped" : "waiting";
 }
 
 function readDiff(

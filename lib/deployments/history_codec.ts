@@ -10,6 +10,7 @@ import type {
   DeploymentScheduleRecord,
 } from "../status/records/deployment_records.ts";
 import { STAGE } from "./record.ts";
+import { DEPLOYMENT_REMARKS } from "./recovery.ts";
 
 const TEXT = text({ max: PATH_MAX_BYTES });
 
@@ -24,7 +25,20 @@ export const DEPLOYMENT_RECORD: Codec<DeploymentRecord> = record<DeploymentRecor
   commit: optional(TEXT),
   comment: optional(TEXT),
   outcome: oneOf(["running", "abandoned", "continued", "deployed", "aborted"]),
+  ending: optional(
+    oneOf([
+      "rolling_back",
+      "recovered",
+      "not_recovered",
+      "changes_stay",
+      "replaced",
+      "interrupted",
+    ]),
+  ),
   cause: optional(TEXT),
+  log: optional(list(TEXT)),
+  not_recovered: optional(DEPLOYMENT_REMARKS),
+  not_rolled_back: optional(DEPLOYMENT_REMARKS),
   schedules: list(record<DeploymentScheduleRecord>({
     schedule: SCHEDULE_NAME,
     change: oneOf(["added", "replaced", "removed", "unchanged"]),

@@ -133,7 +133,9 @@ export function next(deployment: Deployment, situation: Situation): DeployDecisi
   const { certain, doubtful } = weigh(found.filter(isOpen), deployment, situation);
   const counting = certain.filter((each) => canCount(each, deployment));
   const describe = ({ node, lost }: Participant) => ({ node, schedule, reason: lost! });
-  const lost = select("lost").map(describe);
+  const lost = select("lost").map((member) => (
+    { ...describe(member), ...!member.report && { summary: describeAbsence(member) } }
+  ));
   const waits = Array.from(states).flatMap(([{ node }, { activity }]) =>
     activity === undefined ? [] : { node, activity }
   );

@@ -6,6 +6,7 @@
  * wins against an abort that it races with.
  *
  * A third kind of note says that a member is being patched or rebooted, which it cannot report while it is down.
+ * A fourth says how a rollback without a client has ended. Every token can read notes.
  * @module
  */
 import {
@@ -34,8 +35,9 @@ import {
   VERSIONS_STORED,
 } from "./record.ts";
 import { createHash } from "node:crypto";
+import { ROLLBACK_END, type RollbackEnd, withoutReasons } from "./recovery.ts";
 
-/** The collection of the notes. A lease has the key `ID`, and an abort `ID/FIRST_SCHEDULE`. */
+/** The collection of the notes. A lease has the key `ID`, an abort `ID/FIRST_SCHEDULE`, and its end `ID/`. */
 const NOTES = "deployment_notes";
 /** This many of the newest records are always stored. */
 export const RECENT = 100;
@@ -51,6 +53,7 @@ interface DeploymentNote {
   readonly isReleased?: boolean | undefined;
   readonly cause?: string | undefined;
   readonly rolledBack?: readonly string[] | undefined;
+  readonly rollbackEnd?: RollbackEnd | undefined;
 }
 
 const NOTE = row<DeploymentNote>({
@@ -58,6 +61,7 @@ const NOTE = row<DeploymentNote>({
   isReleased: optional(boolean),
   cause: optional(text({ max: CAUSE_MAX_BYTES })),
   rolledBack: optional(list(SCHEDULE_NAME)),
+  rollbackEnd: optional(ROLLBACK_END),
 });
 
 /** The deployments of one node. */
@@ -148,6 +152,11 @@ export class DeploymentStore {
     return this.#announce(`${id}/${abort.rolledBack[0]}`, abort);
   }
 
+  /** Records how the rollback of the schedules that are withdrawn so far has ended. */
+  endRollback({ id, rolledBack }: Deployment, end: RollbackEnd): Promise<void> {
+    return this.#announce(`${id}/`, { rolledBack, rollbackEnd: withoutReasons(end) });
+  }
+
   /** Whether a member has announced a patch or a reboot, and not yet its end. */
   isInUpkeep(node: string): boolean {
     return readNote(this.#notes.get(upkeepKey(node)))?.isReleased === false;
@@ -179,12 +188,18 @@ export class DeploymentStore {
       const renewedAtMs = this.#clock.nowMs() - (isOld ? ageMs : 0);
       this.#leases.set(id, { renewedAtMs, next: counter + 1 });
     }
-    const deployment = this.#withAborts(signed);
+    const deployment = this.#withRollbackEnd(this.#withAborts(signed));
     this.#deployments.set(id, deployment);
     for (const known of this.#leases.keys()) {
       if (this.get(known) === undefined) this.#leases.delete(known);
     }
     for (const listener of this.#listeners) listener(deployment);
+  }
+
+  #withRollbackEnd(deployment: Deployment): Deployment {
+    const { rolledBack, rollbackEnd } = readNote(this.#notes.get(`${deployment.id}/`)) ?? {};
+    const isCurrent = rolledBack?.join() === deployment.rolledBack.join();
+    return isCurrent && !deployment.rollbackEnd ? { ...deployment, rollbackEnd } : deployment;
   }
 
   #withAborts(signed: Deployment): Deployment {

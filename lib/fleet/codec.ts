@@ -116,6 +116,7 @@ export const REPAIR: Codec<Repair> = row<Repair>({
   atMs: TIME,
   result: CHECK_RESULT,
   deployment: optional(TOKEN),
+  isRolledBack: trailing(boolean),
 });
 
 /** Several repairs. */
@@ -170,6 +171,7 @@ const CHECK_EVENT = {
   schedule: SCHEDULE_NAME,
   result: CHECK_RESULT,
   deployment: optional(TOKEN),
+  isRolledBack: trailing(boolean),
 };
 
 /** One event of the history. */

@@ -43,7 +43,7 @@ export interface HttpContext {
   /** Whether schedules and silences must be signed, which the daemon cannot do. */
   readonly needsSignatures: boolean;
   /** Calls back whenever a member or a batch has changed, until the returned function is called. */
-  readonly watch: (changed: (topic: "members" | "batches") => void) => () => void;
+  readonly watch: (changed: (topic: "members" | "batches" | "schedules") => void) => () => void;
   readonly metrics: MetricSource;
   readonly readReceivers: () => Promise<ReceiverSendersRecord[]>;
   readonly readHostFigures: HostFiguresReader;

@@ -50,6 +50,12 @@ export interface ServiceOutput {
   readonly text: string;
 }
 
+/** The parts of a `ServiceOutput` that may leave the member: `text` for `admin`, and `errorLine` for alerts. */
+export interface SortedOutput {
+  readonly text: string;
+  readonly errorLine?: string;
+}
+
 /** Redacts a string, and truncates it to `maxBytes`. */
 type Redact = (text: string, maxBytes: number) => string;
 
@@ -117,7 +123,7 @@ export class RunRedactor {
     { pipeline: { privateLog }, run: { schedule, id }, check }: RedactedTask,
     audience: Audience,
     { source, text: whole }: ServiceOutput,
-  ): { readonly text: string; readonly errorLine?: string } {
+  ): SortedOutput {
     const text = this.text(whole);
     if (text.trim() === "") return { text };
     if (audience === "member") {

@@ -12,7 +12,7 @@ import { listContents } from "../model/content.ts";
 import { withoutMemberValues } from "../model/member_values.ts";
 import { looksConfidential } from "../model/confidential_files.ts";
 import type { Definition } from "./definition.ts";
-import { diffDefinitions } from "./difference.ts";
+import { type DefinitionChange, diffDefinitions, writtenValue } from "./difference.ts";
 
 /** A diff with more changed lines than this is slow to compute, and too long to read. */
 const CHANGED_LINES_MAX = 5_000;
@@ -59,15 +59,40 @@ export function listVersionChanges(before: Definition | undefined, after: Defini
   const fields = diffDefinitions(before, after)
     .filter(({ check, name }) => name !== "content" || !files.has(check));
   return [
-    ...fields.flatMap(({ check, name, before, after }) =>
-      [["-", before], ["+", after]].flatMap(([sign, value]) =>
-        value === undefined
-          ? []
-          : `${sign}${check === undefined ? "" : `check ${check}: `}${name}: ${value}`
-      )
-    ),
+    ...fields.map((change) => withArtifacts(change, before, after)).flatMap(describeField),
     ...compareFiles(before?.checks ?? [], after.checks, isConfidential)
       .flatMap(({ head, lines = [] }) => [` ${head}`, ...lines]),
+  ];
+}
+
+/** Identifies a folder or a package in place of its hidden content. */
+function withArtifacts(
+  change: DefinitionChange,
+  before: Definition | undefined,
+  after: Definition,
+): DefinitionChange {
+  if (change.name !== "content") return change;
+  const describe = (definition: Definition | undefined) => {
+    const check = definition?.checks.find(({ name }) => name === change.check);
+    if (check === undefined || check.fields.secret) return undefined;
+    const [artifact] = listContents([check]);
+    return artifact && `artifact ${artifact.list.slice(0, 8)}, ${artifact.size} bytes`;
+  };
+  return {
+    ...change,
+    before: describe(before) ?? change.before,
+    after: describe(after) ?? change.after,
+  };
+}
+
+function describeField({ check, name, ...values }: DefinitionChange): string[] {
+  const field = check === undefined ? name : `check ${check}: ${name}`;
+  const before = writtenValue(name, values.before);
+  const after = writtenValue(name, values.after);
+  if (before !== undefined && before === after) return [` ${field}: changed, but confidential`];
+  return [
+    ...before === undefined ? [] : [`-${field}: ${before}`],
+    ...after === undefined ? [] : [`+${field}: ${after}`],
   ];
 }
 

@@ -167,6 +167,12 @@ export class SecretKeeper {
     return new Map(this.#listUsed(named).map(({ key, counter }) => [key, counter]));
   }
 
+  /** Whether this version of a secret is its staged value. */
+  isStaged({ name, version }: NamedVersion): boolean {
+    const entry = this.#options.map.get(name);
+    return entry?.counter === version && readSecretDefinition(entry)?.staged !== undefined;
+  }
+
   /** The secrets that a schedule must not use yet. */
   findAwaited(user: SecretUser): AwaitedSecret[] {
     const used = this.versions(user.secrets);

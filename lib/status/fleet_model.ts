@@ -126,6 +126,8 @@ export interface Repair {
   readonly result: CheckResult;
   /** As in `RepairEvent`. */
   readonly deployment?: string | undefined;
+  /** In replies: whether that deployment has rolled the schedule back. */
+  readonly isRolledBack?: boolean | undefined;
 }
 
 /** Repairs older than this are not notified, for example to a receiver that was just added. */
@@ -287,6 +289,8 @@ export type HistoryEvent =
     readonly result: CheckResult;
     /** As in `RepairEvent`. */
     readonly deployment?: string | undefined;
+    /** As in `Repair`. */
+    readonly isRolledBack?: boolean | undefined;
   }
   | EditLost & { readonly atMs: number; readonly node: string }
   /** `node` is the member through which the change was made. */

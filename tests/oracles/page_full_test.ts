@@ -323,8 +323,10 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
       await page.locator(".tile").getByText("waiting").waitFor();
       Deno.writeTextFileSync(gate, "");
       assertEquals((await deployed).code, 1);
-      await page.locator(".badge").getByText("rolled back").waitFor();
-      await page.getByRole("link", { name: "See its changes" }).click();
+      await page.locator(".card", { hasText: "Failed deployment" }).locator(".badge").getByText(
+        "rolled back, ",
+      ).waitFor();
+      await open("changes", "rolled back");
       await page.locator("details", { hasText: "rolled back" }).getByText("+ bad").first()
         .waitFor();
       await open("deployments", "conf/conf failed on web-");

@@ -16,6 +16,7 @@ import type { Drains } from "../../drains/drains.ts";
 import type { Boot } from "../../schedules/boot.ts";
 import type { ScheduleProbed } from "../../status/schedule_model.ts";
 import type { TargetedMember } from "../../model/target.ts";
+import type { NamedVersion } from "../../model/secret_versions.ts";
 
 /** The dependencies of `Deployments` and its parts. */
 export interface DeploymentHost extends Pick<Runtime, "clock" | "timers" | "random" | "log"> {
@@ -35,7 +36,10 @@ export interface DeploymentHost extends Pick<Runtime, "clock" | "timers" | "rand
     | "attach"
     | "isStopping"
   >;
-  readonly runner: Pick<Runner, "run" | "readUnit" | "readPorts" | "retained" | "upkeep">;
+  readonly runner: Pick<
+    Runner,
+    "run" | "readUnit" | "readPorts" | "retained" | "upkeep"
+  >;
   readonly members: Pick<SchedulerMembership, "self" | "isUp" | "asTarget" | "scheduling"> & {
     /** A member in any state. */
     member(
@@ -46,6 +50,8 @@ export interface DeploymentHost extends Pick<Runtime, "clock" | "timers" | "rand
   };
   readonly drains: Pick<Drains, "status">;
   readonly boot: Pick<Boot, "isBooting">;
+  /** Whether a staged value is neither promoted nor dropped. */
+  readonly isSecretStaged: (secret: NamedVersion) => boolean;
   readonly isInMaintenance: (node: string) => boolean;
   /** Gives the results of an inspection to the status of this node. */
   readonly showResults: (probed: ScheduleProbed) => void;

@@ -26,6 +26,7 @@ import { isIrreversible } from "../undo/scope.ts";
 import { findExcuse } from "./excuses.ts";
 import { findLostPorts } from "./listeners.ts";
 import { InspectionRounds } from "./rounds.ts";
+import { explainRepair } from "../cause.ts";
 
 type Outcome = Pick<ScheduleProgress, "phase" | "activity" | "failures">;
 
@@ -212,7 +213,8 @@ export class Reporter {
       const { check, outcome } = result;
       const reason = describeStageFailure(result, holds.has(check), repairs.get(check));
       const isRejected = result.isUndone || byName.get(check)?.isFollowed && !holds.has(check);
-      return { check, outcome, details: reason, isRejected };
+      const evidence = explainRepair(result, repairs.get(check));
+      return { check, outcome, details: reason, evidence, isRejected };
     });
     const hasRepair = ({ check }: { check: string }) => byName.get(check)?.action !== undefined;
     const judge = (some: typeof counted) =>

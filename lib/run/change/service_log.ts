@@ -16,7 +16,7 @@ const LAST_LINES = `timeout -s KILL 3 journalctl -q -o cat -n ${LINES_MAX} "$@" 
  * read. Never rejects.
  */
 export async function readServiceLog(
-  { task, unit }: ChangedService,
+  { task, unit }: Pick<ChangedService, "task" | "unit">,
   { sinceMs, untilMs }: { readonly sinceMs: number; readonly untilMs: number },
 ): Promise<string> {
   const [since, until] = [sinceMs, untilMs].map((timeMs) => `@${(timeMs / 1000).toFixed(3)}`);

@@ -10,11 +10,15 @@ export interface DeploymentsRecord {
   readonly deployments: readonly DeploymentRecord[];
 }
 
+/** The values of `ending`. */
+export type DeploymentEnding = NonNullable<DeploymentRecord["ending"]>;
+
 /** One run of `gcheck deploy` or `gcheck rollback`. */
 export interface DeploymentRecord {
   /** The short id, which `gcheck deployments` and `rollback -to` take. */
   readonly id: string;
   readonly started_at: Time;
+  /** After an abort, this is when the members had rolled back. */
   readonly ended_at?: Time;
   /** The local user who ran `gcheck`. */
   readonly user?: string;
@@ -26,12 +30,30 @@ export interface DeploymentRecord {
   readonly commit?: string;
   readonly comment?: string;
   /**
-   * `abandoned`: it is unfinished, and has no client. `continued`: a later deployment has taken it over.
+   * `abandoned`: it is unfinished, and has no client. `continued`: a later command has taken it over.
    * `aborted`: all or some of its schedules were rolled back.
    */
   readonly outcome: "running" | "abandoned" | "continued" | "deployed" | "aborted";
+  /**
+   * Refines `outcome`. An aborted deployment is `rolling_back`, and then `recovered`, `not_recovered` or
+   * `changes_stay`; absent if nobody has verified that. `replaced`: another command has overwritten all its
+   * stages. `interrupted`: its client has gone, and has left no stage.
+   */
+  readonly ending?:
+    | "rolling_back"
+    | "recovered"
+    | "not_recovered"
+    | "changes_stay"
+    | "replaced"
+    | "interrupted";
   /** Why it was aborted. */
   readonly cause?: string;
+  /** The last lines of the service that has failed. Only in the record of a single deployment, for `admin`. */
+  readonly log?: readonly string[];
+  /** The first ten checks that still failed after the rollback. */
+  readonly not_recovered?: readonly DeploymentRemarkRecord[];
+  /** The first ten checks whose changes stay, such as a migration. */
+  readonly not_rolled_back?: readonly DeploymentRemarkRecord[];
   /** The schedules that it changes or repairs, in the order of the file. */
   readonly schedules: readonly DeploymentScheduleRecord[];
 }

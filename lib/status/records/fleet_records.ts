@@ -67,6 +67,8 @@ export interface RepairRecord extends OutcomeRecord {
   readonly at: Time;
   /** The id of the deployment that has asked for the repair. Absent for drift. */
   readonly deployment?: string;
+  /** True if that deployment has rolled the schedule back. */
+  readonly rolled_back?: boolean;
 }
 
 /** The results of all schedules on one member. */
@@ -139,6 +141,8 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly node: string;
   /** The id of the deployment that has asked for the repair. Absent for drift. */
   readonly deployment?: string;
+  /** True if that deployment has rolled the schedule back. */
+  readonly rolled_back?: boolean;
   /**
    * The kind of event. An event about a check is `change`, `flapping`, `held` (its repair is blocked) or
    * `repair`. An event about a member is `member`. With `-timeline` there are three more: `edit` is a change
@@ -313,11 +317,12 @@ function checkRecord({ schedule, result, state, finding }: StatusResult): CheckS
   };
 }
 
-function repairRecord({ atMs, schedule, result, deployment }: Repair): RepairRecord {
+function repairRecord({ atMs, schedule, result, deployment, isRolledBack }: Repair): RepairRecord {
   return {
     at: isoTime(atMs),
     ...scheduledRecord(schedule, result),
     ...deployment && { deployment },
+    ...isRolledBack && { rolled_back: true },
   };
 }
 
@@ -365,6 +370,7 @@ function eventRecord(event: TimelineEvent): HistoryEventRecord {
     ...head,
     ...scheduledRecord(event.schedule, event.result),
     ...event.deployment && { deployment: event.deployment },
+    ...event.isRolledBack && { rolled_back: true },
   };
 }
 

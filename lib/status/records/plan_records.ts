@@ -84,6 +84,10 @@ export interface DeployRecord {
    * schedule had to be left out.
    */
   readonly result: "deployed" | "refused" | "failed" | "incomplete";
+  /** The id for `gcheck deployments`. Absent if there was nothing to do. */
+  readonly deployment?: string;
+  /** How its rollback has ended. */
+  readonly ending?: "recovered" | "not_recovered" | "changes_stay";
   readonly plan: PlanRecord;
   readonly schedules: readonly DeployedScheduleRecord[];
   /** Present if the file has the key `secrets`. */

@@ -226,12 +226,13 @@ function cellsOf(event: TimelineEvent, { terminal, ...whole }: CellLayout): Cell
     ];
   }
   const { type, schedule, result } = event;
+  const deployed = event.isRolledBack ? "rolled back" : "deployed";
   const style = type === "flapping" ? "yellow" : isSuccess(result.outcome) ? "green" : "red";
   return [
     { text: printableCell(`${schedule}/${result.check}`, whole) },
     {
       text: event.deployment && result.outcome.status === "repaired"
-        ? "deployed"
+        ? deployed
         : eventText(type, result, terminal),
       style,
     },

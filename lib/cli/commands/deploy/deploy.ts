@@ -32,6 +32,8 @@ import { DeploymentCollision, DeployTransaction } from "./transaction.ts";
 import { agreeOnPlan } from "./approval.ts";
 import { recordOrigins } from "../schedules/origins.ts";
 import { explainSlowRequests } from "./slow_requests.ts";
+import { judgeRollback } from "../../../deployments/outcome.ts";
+import { shortenId } from "../../../deployments/record.ts";
 
 /** Two clients that have begun at once try again within this time. */
 const COLLISION_MS = 5_000;
@@ -104,7 +106,14 @@ async function planAndRun(context: CommandContext, shown: FileComparison): Promi
     cluster: compared.facts,
     signer: compared.signer,
   });
-  return { result, plan, schedules, ...compared.secrets && { secrets: compared.secrets.records } };
+  const { deployment: stored } = deployment;
+  return {
+    result,
+    ...stored && { deployment: shortenId(stored.id), ending: judgeRollback(stored) },
+    plan,
+    schedules,
+    ...compared.secrets && { secrets: compared.secrets.records },
+  };
 }
 
 /**

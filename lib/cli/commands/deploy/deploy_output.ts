@@ -17,6 +17,7 @@ import { RedrawnLines } from "../../redrawn_lines.ts";
 import type { CommandContext } from "../context.ts";
 import { findProgress, type MemberAnswer } from "../../../deployments/report.ts";
 import { KEPT_DAYS } from "../../../checks/repairs/archive.ts";
+import { labelDeployment } from "../../../status/deployment_story.ts";
 
 /** Without `-v`, a line names at most this many things that stay on a member. */
 const SUBJECTS_MAX = 10;
@@ -60,7 +61,10 @@ export function failureText(
 }
 
 /** The final text of `deploy`: rollbacks, skipped members and schedules, and the summary line. */
-export function endText({ result, plan, schedules }: DeployRecord, options: TextOptions): string {
+export function endText(
+  { result, deployment, ending, plan, schedules }: DeployRecord,
+  options: TextOptions,
+): string {
   if (result === "refused" || result === "deployed" && plan.empty) return "";
   const rollbacks = schedules.map((each, index) => {
     const { schedule, rollback_failures: failures = [], not_rolled_back: lasting = [] } = each;
@@ -87,7 +91,9 @@ export function endText({ result, plan, schedules }: DeployRecord, options: Text
   const tooOld = [...new Set(schedules.flatMap((each) => each.too_old ?? []))];
   const absent = leftOut.filter((node) => !tooOld.includes(node));
   const hasDeployed = select("deployed").length > 0;
+  const { label } = labelDeployment({ outcome: "aborted", ending });
   const notes = [
+    ...ending && ending !== "recovered" ? [`deployment ${deployment}: ${label}`] : [],
     ...schedules.flatMap(({ schedule, state, result }) =>
       state && result !== "skipped"
         ? `schedule ${schedule} does not repair: ${describeState(schedule, state)}`

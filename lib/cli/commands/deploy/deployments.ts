@@ -13,15 +13,21 @@ import { timeText } from "../../../status/text/times.ts";
 import { printOutput } from "../../output.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
+import {
+  labelDeployedSchedule,
+  labelDeployment,
+  listAftermath,
+  nameNotedMembers,
+} from "../../../status/deployment_story.ts";
 
 const COLUMNS = [{ head: "ID", fixed: true }, { head: "TIME", fixed: true }, "BY", "SOURCE", {
   head: "OUTCOME",
   fixed: true,
 }, { head: "COMMENT; CAUSE", weight: 2 }];
 const STYLES: Readonly<Record<string, Style>> = {
-  "deployed": "green",
-  "aborted": "red",
-  "abandoned": "yellow",
+  "pass": "green",
+  "fail": "red",
+  "warning": "yellow",
   "+": "green",
   "-": "red",
 };
@@ -45,14 +51,16 @@ function listText(all: readonly DeploymentRecord[], options: TextOptions): strin
     ...[each.id, timeText(Date.parse(each.started_at)), nameAuthor(each), nameSource(each)].map((
       text,
     ) => ({ text: printable(text) })),
-    { text: each.outcome, style: STYLES[each.outcome] ?? "plain" },
+    describeState(each, options),
     { text: printable([each.comment, each.cause].filter(Boolean).join("; ")) },
   ]);
   return table(COLUMNS, { ...options, rows });
 }
 
-function detailText(record: DeploymentRecord, { color }: TextOptions): string {
-  const { id, outcome, comment, cause, started_at: start, ended_at: end } = record;
+function detailText(record: DeploymentRecord, options: TextOptions): string {
+  const { color } = options;
+  const state = describeState(record, options);
+  const { id, log = [], comment, cause, started_at: start, ended_at: end } = record;
   const [started, ended] = [start, end].map((time) => time && timeText(Date.parse(time)));
   const fields = {
     source: nameSource(record),
@@ -65,10 +73,15 @@ function detailText(record: DeploymentRecord, { color }: TextOptions): string {
   const line = (text: string, style: Style = "plain") =>
     `${paint(printable(text), { style, color })}\n`;
   return [
-    line(`deployment ${id}: ${outcome}`, STYLES[outcome]),
+    line(`deployment ${id}: ${state.text}`, state.style),
     ...Object.entries(fields).map(([name, value]) => value ? line(`  ${name}: ${value}`) : ""),
+    ...log.map((text) => line(`  | ${text}`)),
+    ...listAftermath(record).map((text) => line(`  ${text}`)),
     ...record.schedules.flatMap((each) => [
-      line(`schedule ${each.schedule} (${each.change}): ${each.state.replace("_", " ")}`, "bold"),
+      line(
+        `schedule ${each.schedule} (${each.change}): ${labelDeployedSchedule(record, each).label}`,
+        "bold",
+      ),
       ...describeStages(each).map((text) => line(`  ${text}`)),
       ...each.diff?.map((text) => line(`    ${text}`, STYLES[text[0] ?? ""])) ?? [],
     ]),
@@ -76,11 +89,17 @@ function detailText(record: DeploymentRecord, { color }: TextOptions): string {
 }
 
 function describeStages({ stages = [] }: DeploymentScheduleRecord): string[] {
-  return stages.map(({ count, nodes }, index) =>
-    `stage ${index + 1}: ${nodes.join(", ")}${
-      count > nodes.length ? ` and ${count - nodes.length} more` : ""
-    }`
-  );
+  return stages.map((stage, index) => `stage ${index + 1}: ${nameNotedMembers(stage)}`);
+}
+
+/** Piped output begins with the `outcome`, for scripts. */
+function describeState(
+  record: DeploymentRecord,
+  { terminal }: TextOptions,
+): { text: string; style: Style } {
+  const { label, tone } = labelDeployment(record);
+  const text = record.ending && !terminal ? `${record.outcome} (${label})` : label;
+  return { text, style: STYLES[tone] ?? "plain" };
 }
 
 function nameAuthor({ user = "", token }: DeploymentRecord): string {

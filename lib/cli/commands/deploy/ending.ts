@@ -106,6 +106,12 @@ export async function awaitFinalRun(
   });
 }
 
+/** The members in the stages of the deployment, including withdrawn stages. */
+export async function listStagedMembers(session: DeploymentSession): Promise<string[]> {
+  const staged = await readStaged(session, session.deployment.steps.map((it) => it.schedule));
+  return staged.flatMap(({ versions }) => versions.stage!.nodes);
+}
+
 /** The entries of those schedules that have a stage of the deployment. */
 async function readStaged(session: DeploymentSession, names: readonly string[]): Promise<Stored[]> {
   const { deployment: { id }, entries } = await session.read();

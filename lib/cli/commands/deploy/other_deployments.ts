@@ -11,9 +11,16 @@ import { pause } from "../../../runtime/on_abort.ts";
 import type { Signer } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";
 import { failureText } from "./deploy_output.ts";
-import { abortDeployment, closeSecrets, closeStages } from "./ending.ts";
+import { abortDeployment, closeSecrets, closeStages, listStagedMembers } from "./ending.ts";
 import { DeploymentSession, readOpenDeployments, untilAnswered } from "./session.ts";
 import type { Recovery } from "../../../deployments/recovery.ts";
+import { DeploymentJudge } from "./judge.ts";
+import {
+  findUnrecovered,
+  recordRecovery,
+  type Recoveries,
+  withUnrecovered,
+} from "./verified_rollback.ts";
 
 const POLL_MS = 1_000;
 
@@ -79,9 +86,11 @@ export async function endUnfinished(
   );
   const from = Math.min(...withdrawn.map((name) => findStepIndex(deployment, name)));
   const cause = `${context.user() ?? "an operator"} has rolled it back`;
-  const recoveries = deployment.state === "committed" && withdrawn.length === 0
+  const reported = deployment.state === "committed" && withdrawn.length === 0
     ? new Map<string, Recovery>()
     : await abortDeployment(session, { from, cause });
+  // A corrected version must not wait for the inspection of a rollback that nobody has asked for now.
+  const recoveries = withdrawn.length > 0 ? await verifyRollback(session, reported) : reported;
   const written = await closeStages(session);
   await closeSecrets(session);
   const print = context.settings.output === "text" ? context.print : context.printError;
@@ -92,4 +101,16 @@ export async function endUnfinished(
     );
   }
   return { recoveries, written };
+}
+
+async function verifyRollback(
+  session: DeploymentSession,
+  reported: Recoveries,
+): Promise<Recoveries> {
+  const judge = new DeploymentJudge(session, []);
+  const reach = { step: session.deployment.turn, changed: await listStagedMembers(session) };
+  const unrecovered = await findUnrecovered({ session, judge }, reported, reach);
+  const recoveries = withUnrecovered(reported, unrecovered);
+  await recordRecovery(session, recoveries);
+  return recoveries;
 }

@@ -54,6 +54,7 @@ export function eventLabel(
   if (event === "held") return { tone: "paused", label: "repair blocked" };
   if (record.undone && event === "repair") return { tone: "fail", label: "rolled back" };
   const tone = outcomeTone(record);
+  if (record.rolled_back && tone === "repaired") return { tone: "warning", label: "rolled back" };
   if (record.deployment && tone === "repaired") return { tone, label: "deployed" };
   if (event === "change" || succeeded(record)) return { tone, label: TONES[tone] };
   return { tone: "fail", label: action?.code === 0 ? "repair did not help" : "repair failed" };

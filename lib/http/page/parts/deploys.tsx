@@ -13,15 +13,28 @@ import { counted, numberText } from "../model/words.ts";
 import { Card } from "./layout.tsx";
 import { Badge, Shares } from "./marks.tsx";
 import { Tiles } from "./tiles.tsx";
+import { labelDeployment, selectNoteworthy } from "../../../status/deployment_story.ts";
+import type {
+  DeploymentRecord,
+  DeploymentsRecord,
+} from "../../../status/records/deployment_records.ts";
+import { useShell } from "../data/shell.ts";
+import { DeploymentCard } from "./deployment_summary.tsx";
 
 /** Reading the history queries every member, so it is done at most this often. */
 const PAUSE_MS = 30_000;
 
 /**
- * A card for each schedule that is being rolled out. The card then shows the result until the user leaves the
- * view.
+ * A card for each running or failed deployment, or `only` for those of one schedule. Then a card for each schedule
+ * that is being rolled out, which shows the result until the user leaves the view.
  */
-export function Deploys({ schedules }: { schedules: readonly ScheduleRecord[] }): VNode {
+export function Deploys(
+  { schedules, only }: { schedules: readonly ScheduleRecord[]; only?: string },
+): VNode {
+  const { deployments = [] } = useResource<DeploymentsRecord>("deployments", ["schedules"]).data ??
+    {};
+  const shown = selectNoteworthy(deployments, useShell().connection.now())
+    .filter((record) => only === undefined || hasSchedule(record, only));
   const seen = useRef(new Set<string>()).current;
   const running = new Map(
     schedules.flatMap((each) => each.staged_nodes ? [[each.name, each]] : []),
@@ -29,14 +42,19 @@ export function Deploys({ schedules }: { schedules: readonly ScheduleRecord[] })
   for (const name of running.keys()) seen.add(name);
   return (
     <>
+      {shown.map((record) => <DeploymentCard key={record.id} record={record} />)}
       {Array.from(seen, (name) => {
         const schedule = running.get(name);
-        return schedule
-          ? <Running key={name} schedule={schedule} />
-          : <Ended key={name} name={name} />;
+        const record = shown.find((each) => hasSchedule(each, name));
+        if (schedule) return <Running key={name} schedule={schedule} record={record} />;
+        return !record && <Ended key={name} name={name} />;
       })}
     </>
   );
+}
+
+function hasSchedule({ schedules }: DeploymentRecord, name: string): boolean {
+  return schedules.some(({ schedule }) => schedule === name);
 }
 
 function Title({ name }: { name: string }): VNode {
@@ -47,14 +65,19 @@ function Title({ name }: { name: string }): VNode {
   );
 }
 
-function Running({ schedule }: { schedule: ScheduleRecord }): VNode {
+function Running(
+  { schedule, record }: { schedule: ScheduleRecord; record: DeploymentRecord | undefined },
+): VNode {
+  const state = record?.outcome === "abandoned"
+    ? labelDeployment(record)
+    : { tone: "busy", label: "in progress" } as const;
   const { where, nodes } = schedule.target;
   const targeted = useStatus({ target: where, nodes: nodes?.join() }).data?.nodes ?? [];
   const members = useStatus({}).data?.nodes ?? [];
   const tiles = listDeployed(schedule, members, new Set(targeted.map(({ node }) => node)));
   const reached = tiles.filter(({ name }) => schedule.staged_nodes!.includes(name)).length;
   return (
-    <Card title={<Title name={schedule.name} />} aside={<Badge tone="busy" label="in progress" />}>
+    <Card title={<Title name={schedule.name} />} aside={<Badge {...state} />}>
       <div class="lines padded progress">
         <p>
           The new version is on {numberText(reached)} of {counted(tiles.length, "member")}.{" "}
@@ -64,9 +87,7 @@ function Running({ schedule }: { schedule: ScheduleRecord }): VNode {
           </span>
         </p>
         <Shares
-          tones={tiles.map(({ tone }) =>
-            tone
-          )}
+          tones={tiles.map(({ tone }) => tone)}
         />
       </div>
       <Tiles tiles={tiles} total={tiles.length} />

@@ -11,25 +11,16 @@ import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useResource } from "../data/resource.ts";
 import { href } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
-import type { Tone } from "../model/tones.ts";
-import { Card, Empty, Fields, Heading, Loaded, Members, Some } from "../parts/layout.tsx";
+import {
+  labelDeployedSchedule,
+  labelDeployment,
+  listAftermath,
+} from "../../../status/deployment_story.ts";
+import { DeploymentSummary } from "../parts/deployment_summary.tsx";
+import { Card, Caution, Empty, Fields, Heading, Loaded, Members, Some } from "../parts/layout.tsx";
 import { Badge } from "../parts/marks.tsx";
 import { Difference } from "../parts/results.tsx";
 import { Elapsed } from "../parts/time.tsx";
-
-type State = DeploymentRecord["outcome"] | DeploymentScheduleRecord["state"];
-
-const TONES: Readonly<Record<State, Tone>> = {
-  running: "busy",
-  staged: "busy",
-  waiting: "skipped",
-  skipped: "skipped",
-  continued: "skipped",
-  abandoned: "warning",
-  deployed: "pass",
-  aborted: "fail",
-  rolled_back: "fail",
-};
 
 /** The view `#/deployments`. */
 export function DeploymentsView(): VNode {
@@ -61,22 +52,26 @@ export function DeploymentView({ id }: { id: string }): VNode {
   const resource = useResource<DeploymentRecord>(`deployments/${encodeURIComponent(id)}`, [
     "schedules",
   ]);
-  const { comment, source, outcome } = resource.data ?? {};
+  const { comment, source } = resource.data ?? {};
   return (
     <>
       <Heading
         title={comment ?? source ?? id}
         kind={`Deployment ${id}`}
-        badge={outcome && <StateBadge state={outcome} />}
+        badge={resource.data && <Badge {...labelDeployment(resource.data)} />}
       />
       <Loaded resource={resource}>
         {(record) => (
           <>
             {record.cause && (
               <Card title="Cause">
-                <p class="lines padded">{record.cause}</p>
+                <div class="lines padded">
+                  <p>{record.cause}</p>
+                  {record.log && <pre tabIndex={0}>{record.log.join("\n")}</pre>}
+                </div>
               </Card>
             )}
+            {listAftermath(record).map((line) => <Caution key={line}>{line}</Caution>)}
             <Fields
               of={{
                 Source: record.source,
@@ -90,7 +85,13 @@ export function DeploymentView({ id }: { id: string }): VNode {
                 ),
               }}
             />
-            {record.schedules.map((each) => <Step key={each.schedule} step={each} />)}
+            {record.schedules.map((each) => (
+              <Step
+                key={each.schedule}
+                record={record}
+                step={each}
+              />
+            ))}
           </>
         )}
       </Loaded>
@@ -99,30 +100,26 @@ export function DeploymentView({ id }: { id: string }): VNode {
 }
 
 function Row({ record }: { record: DeploymentRecord }): VNode {
-  const { id, comment, source, user, commit, cause, schedules } = record;
-  const facts = [user, comment && source, commit, schedules.map((it) => it.schedule).join(", ")];
+  const { id, comment, source } = record;
   return (
     <div class="summary">
       <div class="lines">
         <h2 class="one-line">
           <a href={href({ view: "deployments", name: id })}>{comment ?? source}</a>
         </h2>
-        <p class="muted">
-          <code>{id}</code> · <Elapsed at={record.started_at} /> ago ·{" "}
-          {facts.filter(Boolean).join(" · ")}
-        </p>
-        {cause && <p>{cause}</p>}
+        <DeploymentSummary record={record} />
       </div>
       <div class="inline">
-        <StateBadge state={record.outcome} />
+        <Badge {...labelDeployment(record)} />
       </div>
     </div>
   );
 }
 
 function Step(
-  { step: { schedule, change, state, stages = [], diff } }: { step: DeploymentScheduleRecord },
+  { record, step }: { record: DeploymentRecord; step: DeploymentScheduleRecord },
 ): VNode {
+  const { schedule, change, stages = [], diff } = step;
   const isAdmin = useShell().session.role === "admin";
   const note = change === "removed"
     ? "This removes the schedule."
@@ -130,7 +127,7 @@ function Step(
     ? "Log in with an admin token to see the diff."
     : !diff && "This version is no longer stored.";
   return (
-    <Card title={`Schedule ${schedule}`} aside={<StateBadge state={state} />}>
+    <Card title={`Schedule ${schedule}`} aside={<Badge {...labelDeployedSchedule(record, step)} />}>
       <div class="lines padded">
         {stages.map(({ count, nodes }, index) => (
           <p class="inline" key={index}>
@@ -145,8 +142,4 @@ function Step(
       </div>
     </Card>
   );
-}
-
-function StateBadge({ state }: { state: State }): VNode {
-  return <Badge tone={TONES[state]} label={state.replace("_", " ")} />;
 }

@@ -76,10 +76,10 @@ export function Overview({ route }: { route: Route }): VNode {
           return (
             <>
               <Headline status={status} stale={resource.stale} />
+              <Deploys schedules={schedules} />
               {schedules.length === 0
                 ? <FirstSchedule />
                 : problems.map((line) => <Caution key={line}>Incomplete: {line}.</Caution>)}
-              <Deploys schedules={schedules} />
               <div class="columns">
                 <Sections status={status} text={route.query.text} past={past} />
                 <div class="stack">

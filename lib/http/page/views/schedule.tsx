@@ -63,7 +63,7 @@ export function ScheduleView({ name, route }: { name: string; route: Route }): V
         {({ silences = [] }) =>
           schedule === undefined ? <Empty>No schedule has this name.</Empty> : (
             <>
-              <Deploys schedules={[schedule]} />
+              <Deploys schedules={[schedule]} only={schedule.name} />
               <ScheduleNotice schedule={schedule} />
               <div class="columns">
                 <div class="stack">

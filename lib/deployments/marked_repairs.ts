@@ -1,0 +1,45 @@
+/**
+ * Marks the repairs of deployments that were rolled back afterwards, so that no client calls them deployed.
+ * @module
+ */
+import type { FleetView, Repair } from "../status/fleet_model.ts";
+import { type Deployment, shortenId } from "./record.ts";
+
+/** A view whose detailed status and history have the marks. `list` returns all deployments. */
+export function withRollbackMarks(fleet: FleetView, list: () => readonly Deployment[]): FleetView {
+  return {
+    own: () => fleet.own(),
+    status: (target) => fleet.status(target),
+    member: (name) => fleet.member(name),
+    availability: (query) => fleet.availability(query),
+    async detailed(brief) {
+      const status = await fleet.detailed(brief);
+      const mark = makeMarker(list());
+      const members = status.members.map((member) => {
+        const repairs = member.repairs.map(mark);
+        return repairs.some((each) => each.isRolledBack) ? { ...member, repairs } : member;
+      });
+      return { ...status, members };
+    },
+    async history(query, signal) {
+      const history = await fleet.history(query, signal);
+      const mark = makeMarker(list());
+      const events = history.events.map((event) => event.type === "repair" ? mark(event) : event);
+      return { ...history, events };
+    },
+  };
+}
+
+function makeMarker(all: readonly Deployment[]): <T extends Repair>(repair: T) => T {
+  const undone = new Set<string>();
+  for (const { id, continues, steps, rolledBack } of all) {
+    for (const { schedule, isChanged } of steps) {
+      if (!isChanged || !rolledBack.includes(schedule)) continue;
+      for (const each of [id, ...continues]) undone.add(`${shortenId(each)}/${schedule}`);
+    }
+  }
+  return (repair) =>
+    undone.has(`${repair.deployment}/${repair.schedule}`)
+      ? { ...repair, isRolledBack: true }
+      : repair;
+}

@@ -1,0 +1,117 @@
+/**
+ * The words for the state of a deployment. `deploy`, `deployments`, notifications and the web UI all use them.
+ * @module
+ */
+import type {
+  DeploymentEnding,
+  DeploymentRecord,
+  DeploymentRemarkRecord,
+  DeploymentScheduleRecord,
+  DeploymentStageRecord,
+} from "./records/deployment_records.ts";
+
+/** How long a failed deployment is news, unless a later one has changed its schedules. */
+const NEWS_MS = 24 * 3_600_000;
+
+/** A state in a few words. */
+export interface DeploymentLabel {
+  readonly label: string;
+  readonly tone: "busy" | "pass" | "warning" | "fail" | "skipped";
+}
+
+type State = DeploymentRecord["outcome"] | DeploymentEnding | DeploymentScheduleRecord["state"];
+
+const LABELS: Readonly<Record<State, DeploymentLabel>> = {
+  running: { label: "running", tone: "busy" },
+  abandoned: { label: "abandoned", tone: "warning" },
+  continued: { label: "continued", tone: "skipped" },
+  deployed: { label: "deployed", tone: "pass" },
+  aborted: { label: "aborted", tone: "fail" },
+  rolling_back: { label: "rolling back", tone: "busy" },
+  recovered: { label: "rolled back, recovered", tone: "warning" },
+  changes_stay: { label: "rolled back, changes stay", tone: "warning" },
+  not_recovered: { label: "rolled back, not recovered", tone: "fail" },
+  replaced: { label: "replaced", tone: "skipped" },
+  interrupted: { label: "interrupted", tone: "skipped" },
+  waiting: { label: "waiting", tone: "skipped" },
+  skipped: { label: "skipped", tone: "skipped" },
+  staged: { label: "staged", tone: "busy" },
+  rolled_back: { label: "rolled back", tone: "warning" },
+};
+
+/** The state of a deployment. */
+export function labelDeployment(
+  { outcome, ending }: Pick<DeploymentRecord, "outcome" | "ending">,
+): DeploymentLabel {
+  return LABELS[ending ?? outcome];
+}
+
+/** The state of one of its schedules. */
+export function labelDeployedSchedule(
+  record: DeploymentRecord,
+  { state }: DeploymentScheduleRecord,
+): DeploymentLabel {
+  const isLeft = state === "staged" && record.outcome !== "running" && record.outcome !== "aborted";
+  const isReturning = state === "rolled_back" && record.ending === "rolling_back";
+  return isLeft || isReturning ? labelDeployment(record) : LABELS[state];
+}
+
+/** Whether a deployment will stay as it is, and has left nothing to finish. */
+export function hasDeploymentEnded(
+  { outcome, ending }: Pick<DeploymentRecord, "outcome" | "ending">,
+): boolean {
+  return !["running", "abandoned", "rolling_back"].includes(ending ?? outcome);
+}
+
+/** What a deployment has left on the members, one line for each finding. */
+export function listAftermath(record: DeploymentRecord): string[] {
+  const { outcome, ending, not_recovered = [], not_rolled_back = [], schedules } = record;
+  if (outcome === "abandoned" && ending === undefined) {
+    return ["its client is gone, and not all members get its changes: repeat the command"];
+  }
+  const kept = schedules.filter(({ state }) => state === "deployed" || state === "staged");
+  const names = outcome === "aborted" ? kept.map(({ schedule }) => schedule) : [];
+  return [
+    ...not_recovered.map((each) => `not recovered on ${describeRemark(each)}`),
+    ...not_rolled_back.map((each) => `not rolled back on ${describeRemark(each)}`),
+    ...names.length > 0 ? [`these schedules stay deployed: ${names.join(", ")}`] : [],
+  ];
+}
+
+/** An ended deployment in one line. Its state comes first, since a receiver may cut the line. */
+export function summarizeDeployment(record: DeploymentRecord): string {
+  const { id, source, user, comment, cause, outcome } = record;
+  const subject = user ? `${source} by ${user}` : source;
+  const names = comment ? `${id}, ${comment}` : id;
+  if (outcome === "deployed") return `${subject} is deployed (${names})`;
+  const head = `${subject} failed (${labelDeployment(record).label}): ${cause}`;
+  return `${[head, ...listAftermath(record)].join("; ")} (${names})`;
+}
+
+/** The deployments that are unfinished, or have failed lately. `all` has the newest first. */
+export function selectNoteworthy(
+  all: readonly DeploymentRecord[],
+  nowMs: number,
+): DeploymentRecord[] {
+  const changedLater = new Set<string>();
+  return all.filter((record) => {
+    const { outcome, schedules, started_at, ended_at = started_at } = record;
+    const reached = schedules.filter(({ state }) => state !== "skipped").map((it) => it.schedule);
+    const isLatest = reached.some((name) => !changedLater.has(name));
+    for (const name of reached) changedLater.add(name);
+    const isRecent = nowMs - Date.parse(ended_at) < NEWS_MS;
+    return !hasDeploymentEnded(record) || outcome === "aborted" && isLatest && isRecent;
+  });
+}
+
+/** The members of a stage or a remark: `web-1, web-2 and 3 more`. */
+export function nameNotedMembers({ count, nodes }: DeploymentStageRecord): string {
+  const more = count > nodes.length ? ` and ${count - nodes.length} more` : "";
+  return nodes.join(", ") + more;
+}
+
+function describeRemark(remark: DeploymentRemarkRecord): string {
+  const { schedule, check, reason } = remark;
+  const subject = check === undefined ? `schedule ${schedule}` : `check ${schedule}/${check}`;
+  return [nameNotedMembers(remark), subject, reason].filter(Boolean).join(": ");
+}

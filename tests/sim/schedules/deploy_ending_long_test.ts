@@ -1,0 +1,120 @@
+/** The record of a deployment says how it has ended on the members, and why. */
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { notifying, repaired } from "../simulator/daemons.ts";
+import { shopRole } from "../simulator/service.ts";
+import { shop } from "./deploy_lab.ts";
+import { app, startSite } from "./deploy_site.ts";
+
+const newest = async ({ run }) => JSON.parse(await run("deployments -o json")).deployments[0];
+const show = async (lab) => await lab.run(`deployments ${(await newest(lab)).id}`);
+
+async function installed() {
+  const site = await startSite(1, { settings: notifying({ deploys: "summary" }) });
+  await site.install({ app: app("one") });
+  const summaries = () =>
+    site.world.web.notifications.flatMap(({ alerts }) => alerts)
+      .filter(({ kind }) => kind === "deploy").map((each) => JSON.stringify(each));
+  return Object.assign(site, { summaries });
+}
+
+const ENDINGS = {
+  recovered: { words: /rolled back, recovered/ },
+  changes_stay: {
+    words: /changes stay[^]*not rolled back on n1: check app\/migrated/,
+    checks: repaired("migrated"),
+  },
+  not_recovered: { words: /not recovered[^]*not recovered on n1: check app\/answers/ },
+};
+
+for (const [ending, { words, checks }] of Object.entries(ENDINGS)) {
+  for (const client of ["stays", "has gone", "goes during the rollback"]) {
+    Deno.test(`a rollback ends as ${ending} if the client ${client}`, async () => {
+      using site = await installed();
+      site.webs[0].break("migrated");
+      const deploy = await site.deploy({ app: { ...app("two"), ...checks } }, "-stage-delay 1m");
+      await deploy.printed(/watching/);
+      site.programs.health = async (member) =>
+        await site.sleep(1_000) && ending !== "not_recovered" && site.read(member) === "one";
+      if (client === "goes during the rollback") {
+        await site.world.passUntil(() => site.versions() === "one", 60_000);
+        assertEquals((await newest(site)).ending, "rolling_back");
+      }
+      if (client === "stays") await deploy.end(1);
+      else deploy.interrupt();
+      await site.world.passUntil(() => site.summaries().length > 0, 240_000, 1_000);
+      const record = await newest(site);
+      assertEquals([record.outcome, record.ending, site.versions()], ["aborted", ending, "one"]);
+      assertMatch(await show(site), words);
+      assertMatch(site.summaries()[0], words);
+      assertNotMatch(site.summaries()[0], /repair migrated/);
+      assertNotMatch(await site.run("history"), /conf +deployed/);
+    });
+  }
+}
+
+Deno.test("schedule rollback fails if it does not help, and the record says so", async () => {
+  using site = await installed();
+  const deploy = await site.deploy({ app: app("two") }, "-stage-delay 1m");
+  await deploy.printed(/watching/);
+  deploy.interrupt();
+  site.webs[0].break("health");
+  assertMatch(await (await site.begin("schedule rollback app")).end(1), /not recovered on n1/);
+  assertEquals((await newest(site)).ending, "not_recovered");
+});
+
+Deno.test("an abandoned deployment ends when apply replaces its stage", async () => {
+  using site = await installed();
+  const deploy = await site.deploy({ app: app("two") }, "-stage-delay 1m");
+  await deploy.printed(/watching/);
+  deploy.interrupt();
+  await site.world.pass(1_000);
+  assertMatch(await show(site), /: abandoned\n[^]*repeat the command/);
+  await site.install({ app: app("three") });
+  assertMatch(await show(site), /: continued \(replaced\)\n/);
+});
+
+Deno.test("a commit is not called deployed while a new member would get the old version", async () => {
+  using site = await installed();
+  const deploy = await site.deploy({ app: app("two") }, "-stage-delay 5s");
+  await deploy.printed(/deployed to|watching/);
+  const { replication } = site.world.daemons[0].daemon;
+  const isCommit = ({ value }) => new TextDecoder().decode(value).includes("committed");
+  replication.find("deployments").onChange((entry) => isCommit(entry) && deploy.interrupt());
+  await site.world.pass(50_000);
+  const { outcome, schedules: [{ state }], id } = await newest(site);
+  assertEquals([outcome, state, site.summaries()], ["abandoned", "staged", []]);
+  await site.run("deploy fleet.json");
+  assertMatch(await site.run(`deployments ${id}`), /^deployment \w+: deployed/);
+});
+
+for (const moment of ["at once"]) {
+  for (const secret of [false, true]) {
+    Deno.test(`the cause of a crash ${moment}, with secret: ${secret}`, async () => {
+      using lab = await shop(1);
+      const [service] = lab.services;
+      service.readJournal = () =>
+        Promise.resolve({ code: 0, output: "booting\nfatal: no table\n" });
+      lab.files["shop.json"] = shopRole({ a: moment === "later" ? "two" : "crashes", b: "one" });
+      lab.files["shop.json"]["file a"].secret = secret;
+      const print = (text) => text.includes("watching") && service.stop();
+      await lab.run("deploy fleet.json", 1, { context: { print } });
+      const assertShown = secret ? assertNotMatch : assertMatch;
+      assertShown((await newest(lab)).cause, /shop.service wrote: fatal: no table/);
+      assertShown(await show(lab), /\| booting\n/);
+      assertNotMatch(await show(lab), /action: :|templates|\(hidden\)/);
+    });
+  }
+}
+
+Deno.test("the status omits the maintenance of a forgotten member", async () => {
+  using site = await installed();
+  const count = async () => {
+    const { stdout } = await site.world.daemons[0].gcheck("status -o json");
+    return JSON.parse(stdout).silences?.length ?? 0;
+  };
+  await site.run("maintenance start -nodes n1 -for 1h -comment retiring");
+  await site.webs[0].shutDown();
+  assertEquals(await count(), 1);
+  await site.run("forget n1");
+  assertEquals(await count(), 0);
+});
