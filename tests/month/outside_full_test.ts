@@ -4,10 +4,9 @@
  */
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { print } from "../../scripts/print.ts";
-import { rolesRoot } from "../roles/roles_root.ts";
 import { eventually } from "../support/process.ts";
-import { bootCompany, MISSING, WAIT } from "./company.ts";
-import { ADD_ORDERS } from "./orders.ts";
+import { MISSING, WAIT } from "./company.ts";
+import { bootShop } from "./outages.ts";
 
 const ADD_FIREWALL = `cat >checks/firewall.yaml <<'END'
 include: { file: ../roles/firewall.yaml, with: { cluster: [192.0.2.0/24], tcp: [22, 8080] } }
@@ -34,10 +33,8 @@ const CONTENTS = "cat /etc/*.nft /etc/nginx/conf.d/* /etc/haproxy/*.cfg 2>/dev/n
 Deno.test(`deploy notices what only other hosts can see${MISSING ? ` (needs ${MISSING})` : ""}`, {
   ignore: MISSING !== undefined,
 }, async (test) => {
-  const packages = `${await rolesRoot()}/opt/debs`;
-  await using company = await bootCompany(["web-1", "web-2"], [packages]);
-  const { laptop, lb, webs, gcheck } = company;
-  const onAll = (script) => Promise.all([lb, ...webs].map((host) => host.sh(script)));
+  await using company = await bootShop();
+  const { laptop, lb, gcheck, onAll } = company;
   const deploy = async (expected) => {
     const { length } = await company.listLost();
     const { code, printed } = await company.deploy();
@@ -48,9 +45,8 @@ Deno.test(`deploy notices what only other hosts can see${MISSING ? ` (needs ${MI
   // These hosts lack the package netbase.
   await onAll("printf '%s %s\\n' icmp 1 tcp 6 udp 17 ipv6-icmp 58 >>/etc/protocols");
   await onAll("printf 'dhcpv6-client 546/%s\\n' tcp udp >>/etc/services");
-  await onAll(`echo 'deb [trusted=yes] copy:${packages} ./' >>/etc/apt/sources.list`);
   await lb.sh(
-    `cd /fleet; ${ADD_ORDERS}\n${ADD_FIREWALL}; sed -i 's/count(.)/count(id)/' files/orders`,
+    `cd /fleet; ${ADD_FIREWALL}; sed -i 's/count(.)/count(id)/' files/orders`,
   );
   await company.open(["web-1", "web-2"]);
 

@@ -118,6 +118,9 @@ function* checkApplied(
 function* checkExit(trace: Trace, command: Command): Generator<Violation> {
   const { end, line, source } = command;
   if (!end || isCutShort(command) || line.startsWith("apply")) return;
+  // The end of the round shows whether there was really nothing to roll back.
+  const hasNoWork = end.code === 2 && command.output.at(-1)!.text.includes("give -to");
+  if (hasNoWork && line.startsWith("rollback")) return;
   const isDeploy = /^(?:deploy|rollback)/.test(line);
   if (end.code === 0 && isDeploy) {
     const away = listStruck(trace, command, ["power cut", "new member", "patch job"]);

@@ -42,6 +42,11 @@ const ROUNDS: Record<string, Partial<Round>> = {
     disturbances: dies(2),
     sequel: "rollback",
   },
+  "rollback withdraws an interrupted move of a port": {
+    edits: ["port"],
+    disturbances: dies(2),
+    sequel: "stored rollback",
+  },
   "the canary is silenced": {
     flaw: "no answer",
     disturbances: [{ kind: "silence", at: "restart" }],

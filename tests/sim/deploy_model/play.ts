@@ -111,8 +111,8 @@ export class Player implements Estate {
     if (!await this.#passUntil(hasEnded)) return;
     this.#waiting.clear();
     this.hasHiccup = false;
-    if (round.isRegretted && this.client.command.end!.code === 0) {
-      await this.start("rollback app -stage-delay 0s", old, "ada");
+    if (round.isRegretted) {
+      await this.start("rollback app", old, "ada");
       if (!await this.#passUntil(hasEnded)) return;
     }
     if (
@@ -199,7 +199,7 @@ export class Player implements Estate {
     const context = {
       ...makeFileContext(renderSource(source, this.story)),
       ...{ print, printError: print, user: () => user, interrupted: interruption.signal },
-      interactive: line.includes("-confirm-canary"),
+      interactive: line.includes("-yes"),
       confirm(question: string) {
         print(question);
         return new Promise((resolve) => {
@@ -266,6 +266,12 @@ export class Player implements Estate {
       const backMs = this.world.nowMs + AWAY_MS;
       await this.#passUntil(() => this.world.nowMs >= backMs);
       trace.unattended = this.#snapshot;
+    }
+    // Before the first stage, the last deployment may still be that of an earlier round.
+    const hasBegun = trace.facts.some(({ type }) => type === "start") &&
+      this.client.command.output.some(({ text }) => text.startsWith("canary of"));
+    if (sequel === "stored rollback" && hasBegun) {
+      return await this.start("rollback -yes", old, "ada");
     }
     if (sequel === "rollback") {
       for (const name of SCHEDULES.toReversed()) {

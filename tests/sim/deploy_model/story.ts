@@ -73,13 +73,13 @@ export interface Round {
   readonly hasHiccup?: boolean;
   /** Whether an `apply -batch-size` of another release was interrupted before the command. */
   readonly followsApply?: boolean;
-  /** Whether `gcheck rollback app` follows if the command succeeds. */
+  /** Whether `gcheck rollback app` follows. After a failed command, it must change nothing. */
   readonly isRegretted?: boolean;
   readonly disturbances?: readonly Disturbance[];
   /** Whether the operator stays away for two minutes after the end of the client. */
   readonly staysAway?: boolean;
-  /** What the operator does then. Default: `repeat`. */
-  readonly sequel?: "repeat" | "rollback" | "old files";
+  /** What the operator does then: `rollback` is `schedule rollback`. Default: `repeat`. */
+  readonly sequel?: "repeat" | "rollback" | "old files" | "stored rollback";
 }
 
 /** A cluster, and what happens to it. */
@@ -154,7 +154,7 @@ function drawRound(random: SeededRandom): Round {
     edits.every((edit) => ["release", "site", "takeover", "warning"].includes(edit));
   const confirms = random.chance(0.1);
   const isLate = flaw === "late crash" || flaw === "kills its member";
-  return {
+  const round: Round = {
     edits,
     flaw,
     watches: isLate && !confirms || random.chance(0.05),
@@ -168,6 +168,11 @@ function drawRound(random: SeededRandom): Round {
     staysAway: random.chance(0.4),
     sequel: random.pick(["repeat", "rollback", "old files"]),
   };
+  // `gcheck rollback` restores neither a password nor a column.
+  const isReversible = flaw !== "misread password" &&
+    !edits.some((edit) => edit === "password" || edit === "rename");
+  const isStored = round.sequel !== "repeat" && isReversible && length !== 2;
+  return isStored ? { ...round, sequel: "stored rollback" } : round;
 }
 
 function drawDisturbance(random: SeededRandom, kind: Disturbance["kind"]): Disturbance {
