@@ -78,6 +78,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   "silence reply": { parts: { silence: "Silence" } },
   "notify_tested reply": { admin: { tests: "all", warnings: "all" } },
   "entry reply": { open: "node mayOverrule hidden token", admin: { entry: "definition" } },
+  "entry_confirmed reply": { parts: { receipts: "Receipt" } },
   "entry_put reply": { parts: { receipts: "Receipt" } },
   "hidden_differences reply": { parts: { fields: "FieldName" } },
   "secret reply": { parts: { secret: "Secret" } },
