@@ -46,6 +46,10 @@ interface ResolvedPath {
 /** The error for a path that leads to a file of the daemon, or to a process's files in /proc. */
 export class OwnFileError extends HostError {}
 
+function refuseSurvey(): Promise<never> {
+  return Promise.reject(new HostError("a confined check cannot use witnesses"));
+}
+
 /** Makes the confined views of one host. */
 export class Confinement {
   readonly #host: Host;
@@ -83,6 +87,7 @@ export class Confinement {
     return {
       accounts: host.accounts,
       services: host.services,
+      survey: { status: refuseSurvey, digest: refuseSurvey },
       fileStatus: async (path, call) =>
         await host.fileStatus(await resolve(path, call, call?.follow), call),
       async openFile(path, call) {

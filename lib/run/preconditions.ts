@@ -10,6 +10,7 @@ import { deferDependent } from "../checks/corrections.ts";
 import type { Probe, Prober } from "../checks/probe.ts";
 import { joinProjections, type Projection } from "../checks/repairs/projection.ts";
 import { checkType } from "../checks/registry.ts";
+import type { Witnesses } from "../checks/witnesses/witnesses.ts";
 import { reasonWithCodes } from "../model/outcome_code.ts";
 
 /** How a dependency ended, in the reason of the check that depends on it. */
@@ -134,6 +135,7 @@ export async function unmetCondition(
   probe: Probe,
   prober: Pick<Prober, "outcome">,
   self: (() => TargetedMember) | undefined,
+  witnesses?: Witnesses,
 ): Promise<Outcome | undefined> {
   const { onlyIf } = probe.check;
   if (onlyIf === undefined) return undefined;
@@ -144,7 +146,12 @@ export async function unmetCondition(
   const { memory: both } = probe.options;
   const memory = both && { ...both, own: <T>(role: string) => both.own<T>(`only_if ${role}`) };
   const options = { ...probe.options, memory };
-  const outcome = await prober.outcome({ ...probe, check, type, options });
+  const outcome = await prober.outcome({
+    ...probe,
+    check,
+    type: witnesses?.wrap(type) ?? type,
+    options,
+  });
   if (isSuccess(outcome)) return deferDependent("only_if", outcome);
   const { status, reason } = outcome;
   if (status === "skipped") return outcome;

@@ -6,7 +6,6 @@
  * change that was rolled back keeps its record, with the content that was tried.
  * @module
  */
-import { createHash } from "node:crypto";
 import {
   decodeMessage,
   encodeMessage,
@@ -17,6 +16,7 @@ import {
 } from "../base/msgpack_codec.ts";
 import { diffLines } from "../base/text_difference.ts";
 import type { RepairPlan } from "../checks/repairs/repair.ts";
+import { digestFields } from "../checks/fields/digest.ts";
 import { findManagedPath } from "../checks/repairs/traits.ts";
 import type { CheckResult } from "../model/check.ts";
 import { type FileReplacement, KEPT_FILE_MAX_BYTES } from "../model/replaced_file.ts";
@@ -243,7 +243,7 @@ function rememberedOf({ pipeline: { memories }, run, check }: FileTask) {
 }
 
 function wantedBy(task: FileTask): Wanted {
-  const digest = createHash("sha256").update(JSON.stringify(task.check.fields)).digest("hex");
+  const digest = digestFields(task.check.fields);
   return { digest, isSecret: declaresSecret(task) };
 }
 

@@ -73,6 +73,8 @@ export interface RunContext {
   readonly sentAtLocalMs?: number;
   /** Set if checks read their memories without changing them, so that a `log` check consumes no lines. */
   readonly isReadOnly?: boolean;
+  /** Whether a check whose witness is verified passes without its first probe. */
+  readonly usesWitnesses?: boolean;
   /** Whether a dry run shows the lines that would change in files. */
   readonly showsFiles?: boolean | undefined;
   /** All checks of the same file, if the run has only some of them. */

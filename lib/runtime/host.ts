@@ -52,6 +52,8 @@ export interface FileSystem {
 export interface OpenFile {
   /** All of it, if it has been read already. */
   readonly content?: Uint8Array;
+  /** With `content`: the device that it is on. */
+  readonly device?: string | undefined;
   /**
    * Reads into the start of `buffer` and returns the number of bytes; `undefined` at the end of the
    * file. Rejects with `HostError`.
@@ -215,6 +217,26 @@ export interface Accounts {
   groupIds(user: User, call?: HostCall): Promise<readonly number[]>;
 }
 
+/** A file that a check has examined before. */
+export interface SurveyedFile {
+  readonly path: string;
+  /** As in `FileStatusCall`. */
+  readonly follow: boolean;
+  /** The device that it was on; undefined if it did not exist. */
+  readonly device: string | undefined;
+}
+
+/**
+ * Examines files again, in one batch for each device. Each answer is newer than its request. The methods
+ * reject with `HostError`.
+ */
+export interface FileSurvey {
+  /** As `Host.fileStatus`, but the times may be absent. */
+  status(file: SurveyedFile, call: HostCall): Promise<FileStatus | undefined>;
+  /** The `digestFileContent` of a small regular file; `undefined` if only `Host.openFile` can read it. */
+  digest(file: SurveyedFile, call: HostCall): Promise<string | undefined>;
+}
+
 /** A computation without side effects, whose input and output can be copied to another thread. */
 export interface Computation<Input, Output> {
   /** Its name in `lib/checks/computations.ts`, by which a worker thread finds it. */
@@ -230,6 +252,7 @@ export interface Computation<Input, Output> {
 export interface Host {
   readonly accounts: Accounts;
   readonly services: Services;
+  readonly survey: FileSurvey;
   /**
    * The status of the file at `path`; `undefined` if it does not exist. Rejects with `HostError`,
    * also if the file system does not answer.

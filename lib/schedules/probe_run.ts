@@ -22,6 +22,7 @@ export async function probeSchedule(
     ...run,
     mode: "look",
     isReadOnly: true,
+    usesWitnesses: true,
     checks: fill(checks.map((check) => withSentRelease(check, sent))),
     allChecks: () => fill(definition.checks),
     secretVersions: definition.secrets,

@@ -53,6 +53,8 @@ export interface RunOptions {
   readonly lease?: LeaseUser;
   /** Whether the run starts no actions. A repair that is waiting for a lease keeps waiting. */
   readonly looksOnly?: boolean;
+  /** Whether an operator has asked for the run. It then probes every check. */
+  readonly isAsked?: boolean;
 }
 
 /** The runs of the schedule with one name, through all its versions. */
@@ -151,10 +153,10 @@ export class Runs {
    */
   start(
     schedule: Schedule,
-    { lease = this.leaseUser(schedule), looksOnly = false }: RunOptions = {},
+    { lease = this.leaseUser(schedule), looksOnly = false, isAsked = false }: RunOptions = {},
   ): Promise<ScheduleRan | undefined> {
     return new Promise((resolve) =>
-      this.#track(this.#run(schedule, { lease, looksOnly }, resolve))
+      this.#track(this.#run(schedule, { lease, looksOnly, isAsked }, resolve))
     );
   }
 
@@ -206,7 +208,7 @@ export class Runs {
   /** Connects the pipeline of a run with its state. */
   #prepare(
     run: RunProgress,
-    { lease, looksOnly, secrets }: Required<RunOptions> & { readonly secrets: RunSecrets },
+    { lease, looksOnly, isAsked, secrets }: Required<RunOptions> & { readonly secrets: RunSecrets },
     publication: Publication,
   ): ScheduledRun {
     const onRepair = (found: CheckResult) => {
@@ -219,6 +221,7 @@ export class Runs {
       drain: this.#drain,
       secrets,
       isBooting: run.isBooting,
+      usesWitnesses: !isAsked,
       hasSucceeded: (name) => run.hasSucceeded(name),
       onRepair,
       onWait: (found) => {

@@ -106,6 +106,7 @@ export const DATA_FILES: readonly CheckType[] = FORMATS.map((format) =>
       ),
     },
     readsFiles: () => false,
+    inputs: () => ["files"],
     atLeastOneOf: ["values", "absent"],
     example: format.example,
     async probe({ path, values = [], absent = [], secret }, context) {

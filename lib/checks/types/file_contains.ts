@@ -34,6 +34,7 @@ export const FILE_CONTAINS: CheckType = defineCheckType({
     }),
   },
   readsFiles: () => false,
+  inputs: () => ["files"],
   atLeastOneOf: ["check", "regex", "all", "any"],
   example: { path: "/etc/resolv.conf", check: "8.8.8.8" },
   async probe({ path, check, regex = [], all = [], any = [], absent }, context) {

@@ -88,6 +88,7 @@ export const FILE_EQUALS: CheckType = defineRepairedType({
     "0.7.0": ["replace_link"],
   },
   readsFiles: () => false,
+  inputs: () => ["files", "accounts"],
   atLeastOneOf: ["source", "content", "template"],
   example: { path: "/etc/motd", content: "Managed host\n", mode: "0644", owner: "root" },
   source: "file",

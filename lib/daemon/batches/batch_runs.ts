@@ -337,9 +337,17 @@ export class BatchRuns {
         const mode = body.type === "checks" ? "repair" : "dry_run";
         const showsFiles = body.type === "dry_run" && body.showsFiles;
         const context = { ...this.#contextOf(batch, signal), allChecks: () => checks };
+        const isPlan = mode === "dry_run" && batch.sender?.plan === true;
         // Nobody waits for the rest of a plan that a crash has interrupted, so only its report is stored.
-        const journal = mode === "dry_run" && batch.sender?.plan ? undefined : context.journal;
-        const run = { ...context, journal, checks, mode, showsFiles } as const;
+        const journal = isPlan ? undefined : context.journal;
+        const run = {
+          ...context,
+          journal,
+          checks,
+          mode,
+          showsFiles,
+          usesWitnesses: isPlan,
+        } as const;
         const work = async (hooks?: Pick<Run, "beforeAction">): Promise<Report | undefined> => {
           const results = await runner.run({ ...run, ...hooks });
           return results.length === checks.length ? { type: "checks", results } : undefined;

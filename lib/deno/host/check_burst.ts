@@ -30,13 +30,13 @@ export class CheckBurst {
     this.#startsMs[this.#count++ % BURST_STEPS] = this.#clock.nowMs();
   }
 
-  /** Resolves when the burst has ended, or after 100 ms. Without a burst, it resolves at once. */
-  async awaitEnd(): Promise<void> {
+  /** Resolves when the burst has ended, or after `maxMs`. Without a burst, it resolves at once. */
+  async awaitEnd({ maxMs = WAIT_MAX_MS, gapMs = GAP_MS } = {}): Promise<void> {
     const beginMs = this.#clock.nowMs();
     if (beginMs - this.#startsMs[this.#count % BURST_STEPS]! > WINDOW_MS) return;
-    for (let seen = 0; seen < this.#count && this.#clock.nowMs() - beginMs < WAIT_MAX_MS;) {
+    for (let seen = 0; seen < this.#count && this.#clock.nowMs() - beginMs < maxMs;) {
       seen = this.#count;
-      await new Promise<void>((resolve) => this.#timers.after(GAP_MS, resolve));
+      await new Promise<void>((resolve) => this.#timers.after(gapMs, resolve));
     }
   }
 }

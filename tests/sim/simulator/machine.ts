@@ -64,6 +64,8 @@ export class WorldMachine extends FakeHost {
   onRepaired: (check: string) => void = () => {};
   /** Is called whenever a check runs. */
   onChecked: (check: string) => void = () => {};
+  /** The paths whose next probe follows a witness that has differed. Both are one run of a check. */
+  readonly surveyedAsBroken = new Set<string>();
   /** How the writer runs programs. By default `validate` fails, and all else succeeds. */
   writerPrograms: Partial<Pick<WriterSystem, "ask" | "run">> = {};
   /** The writer begins an order with these kinds of steps when this resolves. */
@@ -82,6 +84,11 @@ export class WorldMachine extends FakeHost {
     this.#node = node;
     this.#time = time;
     this.folders.put("/srv", { type: "directory", mode: 0o755 });
+    this.survey.status = async ({ path, follow }, call) => {
+      const status = await this.fileStatus(path, { ...call, follow });
+      if (status === undefined) this.surveyedAsBroken.add(path);
+      return status;
+    };
   }
 
   override realPath(path: string): Promise<string | undefined> {
@@ -105,7 +112,7 @@ export class WorldMachine extends FakeHost {
     if (SERVED.test(path)) return Promise.resolve(this.folders.status(path));
     if (!path.startsWith(CHECKS_FOLDER)) return super.fileStatus(path, call);
     const name = path.slice(CHECKS_FOLDER.length);
-    this.onChecked(name);
+    if (!this.surveyedAsBroken.delete(path)) this.onChecked(name);
     return Promise.resolve(this.broken.has(name) ? undefined : FILE);
   }
 

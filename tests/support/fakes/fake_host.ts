@@ -4,12 +4,15 @@
  */
 import { parseGroups, parseUsers } from "../../../lib/runtime/accounts.ts";
 import { DeniedError, HostError } from "../../../lib/base/errors.ts";
+import { smallFile } from "../../../lib/checks/probes/small_file.ts";
+import { digestFileContent } from "../../../lib/runtime/file_survey.ts";
 import type { Services, ServiceStream } from "../../../lib/runtime/services.ts";
 import type {
   Accounts,
   Computation,
   FileStatus,
   FileStatusCall,
+  FileSurvey,
   FileSystem,
   Host,
   Inspection,
@@ -79,6 +82,14 @@ export class FakeHost implements Host {
     groupIds: ({ name, groupId }) => {
       const others = parseGroups(this.group).filter(({ members }) => members.includes(name));
       return Promise.resolve([groupId, ...others.map(({ id }) => id)]);
+    },
+  };
+  /** Examines the files one by one. */
+  readonly survey: FileSurvey = {
+    status: ({ path, follow }, call) => this.fileStatus(path, { ...call, follow }),
+    digest: async ({ path }) => {
+      const content = await smallFile(path, { host: this, signal: new AbortController().signal });
+      return content.length === 0 ? undefined : digestFileContent(content);
     },
   };
   /** What scripts print, or their exit status too, by their arguments with spaces in between. */

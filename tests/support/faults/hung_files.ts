@@ -71,7 +71,7 @@ export class LeasedFiles implements AsyncDisposable {
 }
 
 /** Mounts a file system at `$1` that answers nothing, as long as the program holds descriptor 9. */
-const HUNG_MOUNT_SCRIPT = `
+export const HUNG_MOUNT_SCRIPT = `
   exec 9<>/dev/fuse
   mount -i -t fuse -o fd=9,rootmode=40000,user_id=0,group_id=0 hung "$1" || exit 1
   shift

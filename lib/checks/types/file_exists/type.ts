@@ -78,6 +78,9 @@ const NEWEST = `
   printf %s "$newest"
 `;
 
+/** The fields whose outcome depends on the time, on the entries of a directory, or on other checks. */
+const ALWAYS_PROBED = ["age", "newest", "recursive", "purge"];
+
 const NAMED_FILES_MAX = 5;
 
 /** Tolerance for modification times in the future, since a file server's clock may be ahead. */
@@ -184,6 +187,8 @@ export const FILE_EXISTS: CheckType = defineCheckType({
     "0.7.0": ["purge"],
   },
   readsFiles: () => false,
+  inputs: (fields) =>
+    ALWAYS_PROBED.some((name) => name in fields) ? undefined : ["files", "accounts"],
   conflictIn(fields) {
     const other = ["absent", "newest", "home", "linked_to", "create"].find((name) => fields[name]);
     if ("purge" in fields && other) {

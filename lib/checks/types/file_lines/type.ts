@@ -109,6 +109,7 @@ export const FILE_LINES: CheckType = defineRepairedType({
       : [],
   ],
   readsFiles: () => false,
+  inputs: () => ["files", "accounts"],
   example: {
     path: "/etc/ssh/sshd_config",
     lines: [{ line: "PermitRootLogin no", replaces: "^#?PermitRootLogin\\s" }],
