@@ -26,7 +26,7 @@ export interface DeploymentRecord {
   readonly token?: string;
   /** The deployed file, or the command of a rollback. */
   readonly source: string;
-  /** The git commit of that file, with `-dirty` if its checkout had uncommitted changes. */
+  /** The git commit of that file, with `-dirty` if its checkout had uncommitted changes, or the checks used an untracked file of it. */
   readonly commit?: string;
   readonly comment?: string;
   /**
