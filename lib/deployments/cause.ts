@@ -6,7 +6,7 @@ import { truncateUtf8 } from "../base/utf8.ts";
 import { type CheckResult, isSuccess } from "../model/check.ts";
 import { readPublicReason } from "../model/private_span.ts";
 import { withoutContent } from "../model/reason_patterns.ts";
-import { withPlainShellName } from "../status/cause.ts";
+import { withCauseFirst, withPlainShellName } from "../status/cause.ts";
 import { describeActionError } from "../status/failure_text.ts";
 import type { DeployFailure } from "./next.ts";
 import { CAUSE_MAX_BYTES } from "./record.ts";
@@ -25,7 +25,9 @@ export function findCulprit(failures: readonly DeployFailure[]): DeployFailure |
 
 /** Names the culprit for the record of a deployment, which every token may read. */
 export function describeCause(failures: readonly DeployFailure[]): string {
-  const { node, schedule, check, summary, error = summary } = findCulprit(failures)!;
+  const { node, schedule, check, summary = "", error = withCauseFirst(summary) } = findCulprit(
+    failures,
+  )!;
   const head = check === undefined
     ? `${node} did not pass`
     : `${schedule}/${check} failed on ${node}`;

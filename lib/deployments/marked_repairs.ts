@@ -31,15 +31,25 @@ export function withRollbackMarks(fleet: FleetView, list: () => readonly Deploym
 }
 
 function makeMarker(all: readonly Deployment[]): <T extends Repair>(repair: T) => T {
-  const undone = new Set<string>();
-  for (const { id, continues, steps, rolledBack } of all) {
-    for (const { schedule, isChanged } of steps) {
-      if (!isChanged || !rolledBack.includes(schedule)) continue;
-      for (const each of [id, ...continues]) undone.add(`${shortenId(each)}/${schedule}`);
+  const aborted = new Map<string | undefined, Deployment>();
+  for (const deployment of all.filter(({ state }) => state === "aborted")) {
+    for (const id of [deployment.id, ...deployment.continues]) {
+      aborted.set(shortenId(id), deployment);
     }
   }
-  return (repair) =>
-    undone.has(`${repair.deployment}/${repair.schedule}`)
-      ? { ...repair, isRolledBack: true }
-      : repair;
+  return (repair) => {
+    const deployment = aborted.get(repair.deployment);
+    return deployment && hasUndone(deployment, repair) ? { ...repair, isRolledBack: true } : repair;
+  };
+}
+
+function hasUndone(
+  { steps, rolledBack, rollbackEnd }: Deployment,
+  { schedule, result }: Repair,
+): boolean {
+  const isChanged = steps.some((step) => step.schedule === schedule && step.isChanged);
+  const stays = rollbackEnd?.lasting.some((it) =>
+    it.schedule === schedule && it.check === result.check
+  );
+  return isChanged && rolledBack.includes(schedule) && !stays;
 }

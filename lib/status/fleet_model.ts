@@ -126,7 +126,7 @@ export interface Repair {
   readonly result: CheckResult;
   /** As in `RepairEvent`. */
   readonly deployment?: string | undefined;
-  /** In replies: whether that deployment has rolled the schedule back. */
+  /** In replies: whether that deployment has rolled the change back. */
   readonly isRolledBack?: boolean | undefined;
 }
 

@@ -67,7 +67,7 @@ export interface RepairRecord extends OutcomeRecord {
   readonly at: Time;
   /** The id of the deployment that has asked for the repair. Absent for drift. */
   readonly deployment?: string;
-  /** True if that deployment has rolled the schedule back. */
+  /** True if that deployment has rolled the change back. */
   readonly rolled_back?: boolean;
 }
 
@@ -141,7 +141,7 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly node: string;
   /** The id of the deployment that has asked for the repair. Absent for drift. */
   readonly deployment?: string;
-  /** True if that deployment has rolled the schedule back. */
+  /** True if that deployment has rolled the change back. */
   readonly rolled_back?: boolean;
   /**
    * The kind of event. An event about a check is `change`, `flapping`, `held` (its repair is blocked) or

@@ -20,6 +20,7 @@ import {
 import { type Estate, FleetHost } from "./host.ts";
 import { type Disturbance, involves, type Round, SCHEDULES, type Story } from "./story.ts";
 import type { Command, Snapshot, Trace } from "./trace.ts";
+import { assertRecordsAgree } from "./record_checker.ts";
 
 const SETTINGS = { encryptionKey: new Uint8Array(32).fill(1).toBase64() };
 const STEP_MS = 250;
@@ -48,6 +49,7 @@ export async function play(story: Story): Promise<Trace[]> {
     await player.play(round, old, editSource(old, round, traces.length + 1));
     traces.push(player.trace);
     if (checkTrace(player.trace).some(({ allowance }) => !allowance)) break;
+    await assertRecordsAgree(player);
   }
   return traces;
 }

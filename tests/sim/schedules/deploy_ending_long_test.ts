@@ -47,7 +47,7 @@ for (const [ending, { words, checks }] of Object.entries(ENDINGS)) {
       assertMatch(await show(site), words);
       assertMatch(site.summaries()[0], words);
       assertNotMatch(site.summaries()[0], /repair migrated/);
-      assertNotMatch(await site.run("history"), /conf +deployed/);
+      assertNotMatch(await site.run("history"), /conf +deployed|migrated +rolled back/);
     });
   }
 }
@@ -117,4 +117,23 @@ Deno.test("the status omits the maintenance of a forgotten member", async () => 
   assertEquals(await count(), 1);
   await site.run("forget n1");
   assertEquals(await count(), 0);
+});
+
+Deno.test("the cause of a failed migration is its error", async () => {
+  using site = await installed();
+  const { machine } = site.webs[0];
+  const runShell = machine.runShell;
+  const failed = {
+    end: { type: "exited", code: 3 },
+    output: "error near TABEL\n",
+    droppedBytes: 0,
+  };
+  machine.runShell = (command, options) =>
+    command.includes("repair migrated") ? Promise.resolve(failed) : runShell(command, options);
+  site.webs[0].break("migrated");
+  await (await site.deploy({ app: { ...app("two"), ...repaired("migrated") } })).end(1);
+  assertEquals(
+    (await newest(site)).cause,
+    "app/migrated failed on n1: its repair ended with exit 3: error near TABEL",
+  );
 });

@@ -29,16 +29,16 @@ export function DeploymentSummary({ record }: { record: DeploymentRecord }): VNo
 /** The card of a running or failed deployment. */
 export function DeploymentCard({ record }: { record: DeploymentRecord }): VNode {
   const { id, comment, source, outcome } = record;
-  const title = (
-    <>
-      {outcome === "aborted" ? "Failed deployment: " : "Deployment: "}
-      <a href={href({ view: "deployments", name: id })}>{comment ?? source}</a>
-    </>
-  );
+  const title = `${outcome === "aborted" ? "Failed deployment" : "Deployment"}: ${
+    comment ?? source
+  }`;
   return (
     <Card title={title} aside={<Badge {...labelDeployment(record)} />}>
       <div class="lines padded">
         <DeploymentSummary record={record} />
+        <p>
+          <a href={href({ view: "deployments", name: id })}>See its details</a>
+        </p>
       </div>
     </Card>
   );

@@ -1,0 +1,19 @@
+import { assertEquals } from "@std/assert";
+import { listVersionChanges } from "./file_difference.ts";
+
+Deno.test("the diff of a folder names its two artifacts", () => {
+  const release = (digit: string, size: number) => ({
+    timing: { type: "every", everyMs: 60_000 },
+    target: {},
+    brakes: { arbiters: [], maxRepairs: 3, repairWindowMs: 60_000 },
+    checks: [{
+      name: "code",
+      type: "directory_equals",
+      fields: { path: "/srv/app", content: { list: digit.repeat(64), size } },
+    }],
+  });
+  assertEquals(listVersionChanges(release("a", 10), release("b", 20)), [
+    "-check code: content: artifact aaaaaaaa, 10 bytes",
+    "+check code: content: artifact bbbbbbbb, 20 bytes",
+  ]);
+});
