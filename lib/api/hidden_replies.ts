@@ -145,7 +145,11 @@ function hiddenEntry(reply: ReplyOf<"entry">): ReplyOf<"entry"> {
       previous: previous && encodeDefinition(map(decodeDefinition(previous))),
       stage: stage && { ...stage, definition: map(stage.definition) },
     });
-  const value = encoded((each) => ({ ...each, checks: each.checks.map(checkForViewers) }));
+  const value = encoded(({ checks, restoration, ...rest }) => ({
+    ...rest,
+    checks: checks.map(checkForViewers),
+    restoration: restoration && { ...restoration, checks: restoration.checks.map(checkForViewers) },
+  }));
   if (equals(value, encoded((each) => each))) return { ...reply, entry };
   return { ...reply, entry: entryOf(encodeContent({ ...entry, value })), hidden: true };
 }

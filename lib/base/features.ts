@@ -144,6 +144,8 @@ const FEATURES = {
   stored_dry_runs: { since: "0.8.0" },
   /** Finds the members that have an entry from its hash, so that a client need not send it again. */
   entry_confirmations: { since: "0.9.0" },
+  /** Restores the files that only a newer version has managed, when `gcheck rollback` asks for that. */
+  restorations: { since: "0.9.0" },
 } as const satisfies Record<string, FeatureRow>;
 
 /** The name of a feature that not every release has. */

@@ -9,6 +9,7 @@ import type { Host, OutputStream } from "../runtime/host.ts";
 import type { WrittenFile } from "../runtime/writer.ts";
 import type { ContentAccess } from "./content_access.ts";
 import type { Matcher } from "./matching/matcher.ts";
+import type { PathHistory } from "./path_history.ts";
 
 /** The values of a check's fields, as in its file. */
 export type FieldValues = Readonly<Record<string, FieldValue>>;
@@ -83,6 +84,8 @@ export interface PurgeScope {
   readonly own: readonly NamedPath[];
   /** The paths in the schedules; undefined until this member has received all schedules. */
   readonly others: readonly NamedPath[] | undefined;
+  /** The name of a schedule that this member cannot read, and whose paths are therefore missing. */
+  readonly unreadable?: string | undefined;
   /** The directory in which removed files are backed up; undefined without a state directory. */
   readonly archive: string | undefined;
 }
@@ -147,6 +150,8 @@ export interface ProbeContext {
   readonly listWritten?: (() => readonly WrittenFile[]) | undefined;
   /** The paths that are managed by the repairs of the checks in the same file. */
   managedPaths?(): readonly string[];
+  /** For the restore of the check's path; absent without a daemon. */
+  readonly findPathHistory?: ((schedule: string) => PathHistory) | undefined;
   /** For `purge`; absent without a daemon. */
   readonly findPurgeScope?: (() => PurgeScope) | undefined;
   /** For the plan of a repair: the fields of the checks of the same file that want packages absent. */

@@ -6,7 +6,9 @@ import { literalPath } from "../base/paths.ts";
 import type { Check } from "../model/check.ts";
 import { fillChecks, type NodeValues } from "./variables/node.ts";
 import type { NamedPath, PurgeScope } from "./probe_context.ts";
-import { findManagedPath } from "./repairs/traits.ts";
+import { findManagedPath, managesPartOf, restoresOriginal } from "./repairs/traits.ts";
+import { HostError, TransientError } from "../base/errors.ts";
+import type { PathHistory } from "./path_history.ts";
 
 /** A schedule, in the version that applies to this member. */
 export interface KnownSchedule {
@@ -14,6 +16,8 @@ export interface KnownSchedule {
   readonly checks: readonly Check[];
   /** Whether it targets this member now. */
   readonly isTargeted: boolean;
+  /** Whether this member cannot read its checks. */
+  readonly isUnreadable?: boolean | undefined;
 }
 
 /** What `purge` needs of a daemon. */
@@ -46,8 +50,32 @@ export function findPurgeScope(
   return {
     own: listPaths(checks),
     others: others?.flatMap(({ checks }) => listPaths(checks)),
+    unreadable: others?.find(({ isUnreadable }) => isUnreadable)?.name,
     archive,
   };
+}
+
+/**
+ * Lists the checks that manage a path on this member. `own` replaces the stored schedule of its name. Raises
+ * `HostError` if that cannot be known.
+ */
+export function listPathManagers(
+  path: string,
+  own: Pick<KnownSchedule, "name" | "checks">,
+  { listSchedules, values }: PurgeAccess,
+): ReturnType<PathHistory["listManagers"]> {
+  const others = listSchedules()?.filter(({ name, isTargeted }) => isTargeted && name !== own.name);
+  if (others === undefined) {
+    throw new TransientError("this member has not caught up with the schedules of its cluster yet");
+  }
+  const unreadable = others.find(({ isUnreadable }) => isUnreadable);
+  if (unreadable) throw new HostError(`this member cannot read schedule ${unreadable.name}`);
+  const known = values();
+  return [own, ...others].flatMap(({ name: schedule, checks }) =>
+    checks.filter(({ skip }) => !skip).map((check) => fillPaths(check, known))
+      .filter((check) => managesPartOf(check, path))
+      .map((check) => ({ schedule, extent: findManagedPath(check)!.extent }))
+  );
 }
 
 /** Fills in the variables of `path` and `linked_to`. A variable without a value keeps its braces. */
@@ -63,6 +91,7 @@ function fillPaths(given: Check, values: NodeValues): Check {
 }
 
 function listNamedPaths(given: Check, values: NodeValues): NamedPath[] {
+  if (restoresOriginal(given)) return [];
   const check = fillPaths(given, values);
   const { path, linked_to: target, home, absent } = check.fields;
   const managed = findManagedPath(check);

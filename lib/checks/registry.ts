@@ -42,6 +42,7 @@ import { UPDATES } from "./types/updates/type.ts";
 import { UPTIME } from "./types/uptime.ts";
 import { USER } from "./types/user/type.ts";
 import { DIRECTORY_EQUALS } from "./types/directory_equals.ts";
+import { FILE_ORIGINAL } from "./types/file_original.ts";
 
 /** All check types, in the order of the reference. */
 export const CHECK_TYPES: readonly CheckType[] = [
@@ -96,5 +97,6 @@ export function checkType(name: string): CheckType | undefined {
 export function findType(check: Probed): CheckType | undefined {
   if (check.type === REBOOT.name) return REBOOT;
   if (check.type === FILE_BACKUP.name) return FILE_BACKUP;
+  if (check.type === FILE_ORIGINAL.name) return FILE_ORIGINAL;
   return check.type === COPY.name && isCopy(check) ? COPY : checkType(check.type);
 }

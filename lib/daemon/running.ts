@@ -83,6 +83,7 @@ export function createRunner(core: Core, stores: Stores): Running {
     },
     memories,
     replaced,
+    originals: stores.originals,
     marks,
     privateLog,
     contents: spreading?.access,
@@ -108,8 +109,10 @@ export function createRunner(core: Core, stores: Stores): Running {
       listSchedules() {
         if (!common.replication.synced && !common.members.isAlone()) return undefined;
         const self = common.members.asTarget();
-        return stores.catalog.all().map(({ name, definition: { checks, target } }) => (
-          { name, checks, isTargeted: matchesTarget(target, self) }
+        return stores.catalog.all().map((
+          { name, isUnreadable, definition: { checks, target } },
+        ) => (
+          { name, checks, isUnreadable, isTargeted: matchesTarget(target, self) }
         ));
       },
     },

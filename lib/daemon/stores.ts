@@ -20,6 +20,8 @@ import { type DaemonSecrets, openSecrets } from "./secrets.ts";
 import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import { openVersions } from "../deployments/versions.ts";
 import { openOrigins } from "../deployments/origins.ts";
+import { Originals } from "../run/originals.ts";
+import { Restorations } from "../schedules/restoration.ts";
 
 /** The stores of one daemon. */
 export class Stores {
@@ -30,6 +32,7 @@ export class Stores {
   readonly tokens: Tokens;
   readonly secrets: DaemonSecrets;
   readonly deployments: DeploymentStore;
+  readonly originals: Originals;
   /** The definitions and controls of the schedules. */
   readonly catalog: Catalog;
   /** The earlier versions of the schedules, and the files that they came from. */
@@ -49,7 +52,9 @@ export class Stores {
     this.tokens = openTokens(core);
     this.secrets = openSecrets(core);
     this.deployments = new DeploymentStore(common);
-    this.catalog = new Catalog({ ...common, self: name, aborts: this.deployments });
+    this.originals = new Originals(common.records("run.originals"), common.clock);
+    const restorations = new Restorations(common.records("schedules.restored"), this.originals);
+    this.catalog = new Catalog({ ...common, self: name, aborts: this.deployments, restorations });
     this.history = {
       versions: openVersions(common.replication, this.deployments, this.catalog),
       origins: openOrigins(common.replication),

@@ -106,6 +106,7 @@ export function startWatching(
     boot,
     isInMaintenance: (member) => silences.isInMaintenance(member),
     isSecretStaged: (secret) => secrets.keeper.isStaged(secret),
+    recordRestore: (event) => fleet.notice(event),
     showResults: (probed) => fleet.probed(probed),
     fillPlain: (checks) => {
       const known = values();
@@ -115,6 +116,9 @@ export function startWatching(
     isAccepted,
   });
   for (const type of RUN_EVENTS) events.on(type, (event) => deployments.notice(event));
+  events.on("schedule_ran", (ran) => {
+    if (catalog.endRestoration(ran)) schedules.runSoon(ran.schedule);
+  });
   events.on("holds_changed", () => deployments.holdsChanged());
   store.onChange(({ state }) => {
     if (state === "aborted") events.publish({ type: "rollback_changed" });

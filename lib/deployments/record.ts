@@ -157,7 +157,7 @@ const DIGESTS = new WeakMap<Definition, string>();
 /** Identifies what a version does to a host: its checks, and the versions of its secrets. */
 export function digestVersion(definition: Definition): string {
   const digest = DIGESTS.get(definition) ??
-    createHash("sha256").update(digestChecks(definition.checks))
+    createHash("sha256").update(digestChecks(definition.ownChecks ?? definition.checks))
       .update((definition.secrets ?? []).map(({ name, version }) => `${name} ${version}`).join())
       .digest("hex").slice(0, 24);
   DIGESTS.set(definition, digest);

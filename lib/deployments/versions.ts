@@ -43,14 +43,19 @@ const STORED = row<StoredVersion>({
 export function makeVersionKey(name: string, removals: number, definition: Definition): string {
   const { mark: _mark, secrets: _secrets, choice: _choice, brakes, ...written } = definition;
   const arbiters = hasNamedArbiters(definition) ? brakes.arbiters : [];
-  const encoded = encodeDefinition({ ...written, brakes: { ...brakes, arbiters } });
+  const encoded = encodeDefinition({
+    ...written,
+    restoration: undefined,
+    brakes: { ...brakes, arbiters },
+  });
   return `${name}/${removals}/${createHash("sha256").update(encoded).digest("hex").slice(0, 32)}`;
 }
 
 /** The value of a version's entry. It may be too large for one. */
 export function encodeStoredVersion(definition: Definition): Uint8Array {
   const contents = listContents(definition.checks);
-  return encodeMessage(STORED, { contents, definition: pack(encodeDefinition(definition)) });
+  const encoded = encodeDefinition({ ...definition, restoration: undefined });
+  return encodeMessage(STORED, { contents, definition: pack(encoded) });
 }
 
 /** The version in an entry, if there is one. Raises `WireError`. */

@@ -26,7 +26,7 @@ import {
   type ScheduleRan,
 } from "../status/schedule_model.ts";
 import { dueResult } from "../status/fleet/due.ts";
-import { criticalSeries, isCritical } from "../status/outcomes.ts";
+import { criticalSeries, isCritical, isRestore } from "../status/outcomes.ts";
 import { cutResult, REPAIRS, RUN_STATE } from "./codec.ts";
 import { nextCompared } from "./compared_values.ts";
 import type { CrashLoops } from "./crash_loops.ts";
@@ -220,6 +220,8 @@ export class OwnChecks {
   repair({ type, schedule, check, result, deployment }: RepairEvent): void {
     const { self: node, clock, record } = this.#options;
     const atMs = Math.floor(clock.wallMs());
+    // A restore is no repair of its check, so it is neither counted nor sent to receivers.
+    if (isRestore(result)) return record({ type: "repair", atMs, node, schedule, result });
     const repair = {
       schedule,
       atMs,

@@ -42,7 +42,7 @@ export function actionRefusal(check: Check, policy: ActionPolicy | undefined): s
   if (check.detach && !repair.detach) return `a repair of ${check.type} cannot be detached`;
   const [lines, after] = [repairLines(check), followingAction(check)];
   if (lines === undefined) return `a repair of ${check.type} needs its content`;
-  for (const line of lines) {
+  for (const line of repair.restoresOriginal ? [] : lines) {
     const refusal = repair.countsAsCommand ? policy?.commandRefusal(line) : policy?.refusal(line);
     if (refusal === undefined) continue;
     // The result already shows the command of a one-line repair, so the reason need not repeat it.

@@ -55,20 +55,24 @@ export interface FileText {
   readonly stamp?: string | undefined;
 }
 
-/** Reads a file of the host. Uses the bytes in `present` if the file has not changed since. Never rejects. */
+/**
+ * Reads a file of the host, or its copy at `source`. Uses the bytes in `present` if the file has not changed
+ * since. Never rejects.
+ */
 export async function readFileText(
   task: FileTask,
   path: string,
   present?: StampedBytes,
+  source: string = path,
 ): Promise<FileText> {
   const { host, closing: signal } = task.pipeline;
   try {
-    const status = await host.fileStatus(path, { signal, follow: false });
+    const status = await host.fileStatus(source, { signal, follow: false });
     if (status?.type !== "file") return {};
     const stamp = JSON.stringify([status.sizeBytes, status.modifiedMs]);
     if (status.sizeBytes > KEPT_FILE_MAX_BYTES) return { stamp, withheld: "large" };
     const isKnown = hasStamp(status, present?.stamp);
-    const bytes = isKnown ? present!.bytes : await smallFile(path, { host, signal });
+    const bytes = isKnown ? present!.bytes : await smallFile(source, { host, signal });
     return { stamp, ...judgeBytes(task, path, bytes) };
   } catch (error) {
     if (error instanceof HostError || signal.aborted) return { withheld: "unreadable" };
@@ -118,12 +122,15 @@ function isSmallPull({ pulls }: Operation): boolean {
   return pulls !== undefined && pulls.content.size <= KEPT_FILE_MAX_BYTES;
 }
 
-/** Fetches the content of a small file that is sent as an artifact, such as a download. Never rejects. */
+/** Fetches the content of a small file that is copied, or is sent as an artifact. Never rejects. */
 async function pullWrittenText(
   task: FileTask,
   operation: Operation,
 ): Promise<FileText | undefined> {
   const { contents, closing } = task.pipeline;
+  if (operation.kind === "write" && "copy" in operation.content) {
+    return await readFileText(task, operation.path, undefined, operation.content.copy);
+  }
   if (operation.kind !== "write" || !isSmallPull(operation)) return undefined;
   const bytes = await contents?.readFile(operation.pulls!.content, closing).catch(() => undefined);
   return bytes ? judgeBytes(task, operation.path, bytes) : { withheld: "unreadable" };

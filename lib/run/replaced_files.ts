@@ -17,7 +17,7 @@ import {
 import { diffLines } from "../base/text_difference.ts";
 import type { RepairPlan } from "../checks/repairs/repair.ts";
 import { digestFields } from "../checks/fields/digest.ts";
-import { findManagedPath } from "../checks/repairs/traits.ts";
+import { findManagedPath, restoresOriginal } from "../checks/repairs/traits.ts";
 import type { CheckResult } from "../model/check.ts";
 import { type FileReplacement, KEPT_FILE_MAX_BYTES } from "../model/replaced_file.ts";
 import { FILE_REPLACEMENT } from "../model/replaced_file_codec.ts";
@@ -57,6 +57,8 @@ const STORED_FILE = row<StoredFile>({
 interface Wanted {
   readonly digest: string;
   readonly isSecret: boolean;
+  /** The path that it manages. It is empty after a restore, and absent if release 0.8.0 wrote the record. */
+  readonly path?: string;
 }
 
 /** A file whose change has started. */
@@ -151,7 +153,7 @@ export class ReplacedFiles {
     const open = this.#open.get(idOf(task)) ?? [];
     this.#open.delete(idOf(task));
     const remember = () => void rememberedOf(task)?.write(wantedBy(task));
-    if (status === "pass" || status === "repaired") remember();
+    if (status === "pass" || status === "repaired" || restoresOriginal(task.check)) remember();
     await Promise.all(open.map(async ({ key, path, found, file }) => {
       const hasNewText = file.after !== undefined && file.after !== file.before;
       if (status === "repaired" && hasNewText && !found.withheld) return;
@@ -170,12 +172,28 @@ export class ReplacedFiles {
 
   /** Marks the files of a service's change as rolled back. */
   markUndone(change: string): void {
+    this.#markUndone((file) => file.change === change);
+  }
+
+  /** The time of the records that `keep` has just made for a task, if any. */
+  findStartMs(task: FileTask): number | undefined {
+    return this.#open.get(idOf(task))?.[0]?.file.atMs;
+  }
+
+  /** Marks the files that some checks of a schedule have replaced since a Unix time as rolled back. */
+  markRestored(schedule: string, checks: readonly string[], sinceMs: number): void {
+    this.#markUndone((file) =>
+      file.schedule === schedule && checks.includes(file.check) && file.atMs >= sinceMs
+    );
+  }
+
+  #markUndone(matches: (file: StoredFile) => boolean): void {
     try {
       for (let from = "";;) {
         const [key, bytes] = this.#options.records.list({ from, limit: 1 })[0] ?? [];
         if (key === undefined || bytes === undefined) return;
         const file = tryDecode(STORED_FILE, bytes);
-        if (file?.change === change) this.#put(key, { ...file, isUndone: true });
+        if (file && matches(file)) this.#put(key, { ...file, isUndone: true });
         from = keyOf(Number(key) + 1);
       }
     } catch (error) {
@@ -223,6 +241,14 @@ export class ReplacedFiles {
   }
 }
 
+/** Whether a scheduled check has managed its path before: with the `same` fields, with `other` ones, or not. */
+export function findPrecedent(task: FileTask): "same" | "other" | "none" {
+  const last = rememberedOf(task)?.read();
+  const { digest, path } = wantedBy(task);
+  if (last === undefined || (last.path ?? path) !== path) return "none";
+  return last.digest === digest ? "same" : "other";
+}
+
 /** Whether a check's own action has failed, after which the writer restores the file. */
 function hasActionFailed({ check }: FileTask, { action, validateOutput }: CheckResult): boolean {
   return check.action !== undefined && validateOutput === undefined &&
@@ -244,7 +270,8 @@ function rememberedOf({ pipeline: { memories }, run, check }: FileTask) {
 
 function wantedBy(task: FileTask): Wanted {
   const digest = digestFields(task.check.fields);
-  return { digest, isSecret: declaresSecret(task) };
+  const path = restoresOriginal(task.check) ? "" : findManagedPath(task.check)?.path ?? "";
+  return { digest, isSecret: declaresSecret(task), path };
 }
 
 function decodeFile(bytes: Uint8Array): StoredFile {

@@ -61,6 +61,8 @@ export interface RunContext {
   readonly id?: string;
   /** The name of its schedule; absent for a batch. */
   readonly schedule?: string;
+  /** The version number of that schedule, in a run that may repair. */
+  readonly version?: number;
   /** The node that sent the checks, if one did. */
   readonly origin?: OriginView;
   /** When the checks were sent, in Unix milliseconds. Files that they write get this modification time. */
@@ -214,6 +216,10 @@ export interface StartingRepair {
   readonly changesUnits: boolean;
   /** The services that subscribe to the check, as they are before the change. */
   readonly services: readonly RecordedService[];
+  /** The folder in which the member has just saved the file, if no schedule had managed it. */
+  readonly originalsFolder?: string | undefined;
+  /** The time under which the history has the files that it replaces. */
+  readonly recordedAtMs?: number | undefined;
   /** Set if the change of a service announces the repair again, just before its action. */
   readonly startsAction?: boolean;
 }

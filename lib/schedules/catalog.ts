@@ -13,7 +13,7 @@ import type { Replication } from "../cluster/replication/replication.ts";
 import { GossipcheckError } from "../base/errors.ts";
 import type { Log } from "../runtime/runtime.ts";
 import { Controls } from "./controls.ts";
-import { type ScheduleVersion, stagedVersion } from "../status/schedule_model.ts";
+import { type ScheduleRan, type ScheduleVersion, stagedVersion } from "../status/schedule_model.ts";
 import { nameProblem } from "../model/schedule_codec.ts";
 import {
   type Control,
@@ -38,6 +38,10 @@ import {
   sharedDefinition,
   withoutStage,
 } from "./versions.ts";
+import { restoresOriginal } from "../checks/repairs/traits.ts";
+import { isSettled } from "../model/check.ts";
+import type { Restorations } from "./restoration.ts";
+import { makeSubstitute } from "./unreadable.ts";
 
 /** The newest version of a schedule with its state. Each change makes a new object. */
 export interface Schedule {
@@ -56,6 +60,8 @@ export interface Schedule {
   readonly isStaged: boolean;
   /** Whether the entry has a stage that an abort has withdrawn. */
   readonly isWithdrawn: boolean;
+  /** Whether this node cannot read the schedule, and runs a substitute that reports this. */
+  readonly isUnreadable?: boolean;
   /** The version that this node reports with its runs. */
   readonly version: ScheduleVersion;
   readonly timetable: Timetable;
@@ -109,12 +115,14 @@ export class Catalog {
   readonly #self: string;
   readonly #schedules = new Map<string, Schedule>();
   readonly #aborts: StageAborts | undefined;
+  readonly #restorations: Restorations;
   readonly #stages = new Map<string, DeploymentStage>();
   readonly #listeners: ((change: CatalogChange) => void)[] = [];
 
   /** Opens the maps. Raises `StoreError` and `WireError`. */
   constructor(
-    { replication, log, self, aborts }: {
+    { replication, log, self, aborts, restorations }: {
+      restorations: Restorations;
       replication: Pick<Replication, "map">;
       log: Log;
       self: string;
@@ -123,6 +131,7 @@ export class Catalog {
   ) {
     this.#aborts = aborts;
     this.#log = log;
+    this.#restorations = restorations;
     this.#self = self;
     const rules = (name: string, read: (value: Uint8Array) => unknown) => ({
       name,
@@ -223,6 +232,22 @@ export class Catalog {
     return true;
   }
 
+  /**
+   * Ends the restoration of a schedule if a run has completed it. Returns whether the checks have changed. In a
+   * stage it goes on, since an abort would take it back.
+   */
+  endRestoration({ schedule: name, version, results, pending }: ScheduleRan): boolean {
+    const schedule = this.get(name);
+    if (schedule?.definition.ownChecks === undefined || schedule.isStaged) return false;
+    if (schedule.version.hash !== version.hash || pending?.size) return false;
+    const settled = new Set(results.filter((it) => isSettled(it.outcome)).map((it) => it.check));
+    const restoring = schedule.definition.checks.filter(restoresOriginal);
+    if (!restoring.every((check) => settled.has(check.name))) return false;
+    const definition = this.#restorations.end(name, schedule.definition);
+    this.#schedules.set(name, { ...schedule, definition });
+    return true;
+  }
+
   #limitRefusal({ key, value }: Entry, max: number): string | undefined {
     const { size } = this.#schedules;
     if (value === undefined || this.#schedules.has(key) || size < max) return undefined;
@@ -235,7 +260,8 @@ export class Catalog {
     const before = this.get(name);
     this.#schedules.delete(name);
     const value = entry?.value;
-    const isSame = before && before.entry.hash === entry?.hash && !this.#hasNewAbort(name);
+    const isSame = before && !before.isUnreadable && before.entry.hash === entry?.hash &&
+      !this.#hasNewAbort(name);
     if (!isSame) this.#stages.delete(name);
     if (entry === undefined || value === undefined) return;
     const problem = catchMessage(() => {
@@ -250,7 +276,8 @@ export class Catalog {
       const stored = this.#halts.get(name)?.value;
       const halt = stored && decodeHalt(stored);
       const haltedBy = halt?.epoch === epoch ? halt.members : undefined;
-      const renewed = findRenewedMark(this.#renewals.get(name)?.value, own.definition.checks);
+      const { checks, ownChecks = checks } = own.definition;
+      const renewed = findRenewedMark(this.#renewals.get(name)?.value, ownChecks);
       const sentRelease = findSentRelease([own.definition.mark, renewed], this.#self);
       const state = { control, controlEntry, epoch, haltedBy, sentRelease };
       this.#schedules.set(name, { ...own, name, ...state });
@@ -258,6 +285,17 @@ export class Catalog {
     if (problem === undefined) return;
     const message = `cannot run a stored schedule: ${problem}`;
     this.#log.write("error", "schedule_unreadable", message, { schedule: name });
+    const control = currentControl(entry, undefined);
+    this.#schedules.set(name, {
+      ...this.#localView(entry, { present: makeSubstitute(this.#self, problem) })!,
+      name,
+      isUnreadable: true,
+      control,
+      controlEntry: undefined,
+      epoch: formatEpoch(control),
+      haltedBy: undefined,
+      sentRelease: findSentRelease([], this.#self),
+    });
   }
 
   /** Whether a stage was withdrawn since the schedule was built, or a commit has overruled that. */
@@ -282,7 +320,8 @@ export class Catalog {
     if (deployment !== undefined) this.#stages.set(name, { deployment, nodes, isWithdrawn });
     if (isWithdrawn && stored.present === undefined) return undefined;
     const versions = isWithdrawn ? withoutStage(stored) : stored;
-    const definition = definitionForMember(versions, this.#self) ?? sharedDefinition(versions);
+    const sent = definitionForMember(versions, this.#self) ?? sharedDefinition(versions);
+    const definition = this.#restorations.apply(name, sent);
     const isStaged = versions.stage?.nodes.includes(this.#self) ?? false;
     const version = isStaged ? stagedVersion({ counter, hash }) : { counter, hash };
     return {

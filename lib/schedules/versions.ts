@@ -6,7 +6,7 @@
  * `schedule_stages` reads only the current version, and keeps running it until the roll-out has ended.
  * @module
  */
-import { UsageError } from "../base/errors.ts";
+import { GossipcheckError, UsageError } from "../base/errors.ts";
 import {
   boolean,
   bytes,
@@ -134,12 +134,14 @@ export function definitionForMember(
 ): Definition | undefined {
   const { present, stage } = versions;
   if (!stage?.nodes.includes(node)) return present && sharedDefinition(versions);
-  const { checks, mark, secrets } = stage.definition;
+  const { checks, mark, secrets, restoration } = stage.definition;
+  const { restoration: _, ...shared } = sharedDefinition(versions);
   return {
-    ...withStagedSettings(sharedDefinition(versions), stage.definition),
+    ...withStagedSettings(shared, stage.definition),
     checks,
     ...mark && { mark },
     ...secrets && { secrets },
+    ...restoration && { restoration },
   };
 }
 
@@ -181,4 +183,14 @@ function encodePacked(versions: DefinitionVersions): Uint8Array {
 export function decodeVersions(value: Uint8Array): DefinitionVersions {
   const what = "the schedule";
   return decodeMessage(unpack(value), { codec: VERSIONS, what });
+}
+
+/** Like `decodeVersions`. Returns no versions if this release cannot read them. */
+export function tryDecodeVersions(value: Uint8Array | undefined): DefinitionVersions {
+  try {
+    return value ? decodeVersions(value) : {};
+  } catch (error) {
+    if (error instanceof GossipcheckError) return {};
+    throw error;
+  }
 }

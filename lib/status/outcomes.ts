@@ -321,3 +321,8 @@ function decodeOutcomes(bytes: Iterable<number>, expected: number): number[] {
   }
   return codes;
 }
+
+/** Whether a result in the history stands for a file that the rollback of a deployment has restored. */
+export function isRestore({ outcome, isUndone }: CheckResult): boolean {
+  return outcome.status === "repaired" && isUndone === true;
+}

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { eventually, TestProcess } from "../support/process.ts";
 import { Fleet } from "./fleet.ts";
 import { CURRENT, testLastRelease, testRelease } from "./programs.ts";
+import { supports } from "../../lib/base/features.ts";
 
 const NAMES = ["a", "b"];
 
@@ -57,6 +58,11 @@ testLastRelease(
       );
       assertEquals([texts(), texts("own")], [[good, good], ["by hand", "by hand"]]);
     }
+    await run([...deploy("good last", { own: manage("own", "managed") }), "-batch-size=100%"]);
+    const text = await run(["rollback", "app"], 0, CURRENT, "b");
+    const restores = supports(release, "restorations");
+    assertEquals(texts("own"), ["by hand", restores ? "by hand" : "managed"], text);
+    assertEquals(/not rolled back on b: .* older than 0\.9\.0/.test(text), !restores, text);
   },
 );
 

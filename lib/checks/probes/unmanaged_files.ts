@@ -113,6 +113,11 @@ export async function findUnmanagedFiles(
   if (scope.others === undefined) {
     throw new TransientError("this member has not caught up with the schedules of its cluster yet");
   }
+  if (scope.unreadable !== undefined) {
+    throw new HostError(
+      `purge removes nothing while this member cannot read schedule ${scope.unreadable}`,
+    );
+  }
   const folder = all.find(({ path, isFolder, isPattern }) =>
     isFolder &&
     places.some((place) => isPattern ? matchesPattern(`${path}*`, place) : isWithin(place, path))

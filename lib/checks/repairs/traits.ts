@@ -14,6 +14,7 @@ import { fieldProblems } from "../fields/fields.ts";
 import { findType } from "../registry.ts";
 import { type ManagedPath, NO_COMMAND, type OwedAction, type RepairType } from "./repair.ts";
 import { defaultLine, OWES_AFTER_CHANGE } from "./wanted.ts";
+import { isWithin } from "../../base/paths.ts";
 
 /** The exit status of a shell whose command was ended by SIGTERM. */
 const SIGTERM_STATUS = 143;
@@ -27,6 +28,19 @@ export function findRepair(check: Probed): RepairType | undefined {
 /** The file or directory that a check's repair manages; undefined if there is none. */
 export function findManagedPath(check: Probed): ManagedPath | undefined {
   return findRepair(check)?.manages(check.fields);
+}
+
+/** Whether a check manages a path, something below it, or a whole folder that contains it. */
+export function managesPartOf(check: Check, path: string): boolean {
+  const managed = check.skip ? undefined : findManagedPath(check);
+  if (managed === undefined || restoresOriginal(check)) return false;
+  return isWithin(managed.path, path) ||
+    managed.extent === "folder" && isWithin(path, managed.path);
+}
+
+/** Whether a check restores a file for a rollback. */
+export function restoresOriginal(check: Probed): boolean {
+  return findRepair(check)?.restoresOriginal === true;
 }
 
 /** The action that would be pending after the check's repair; undefined if this repair never has one. */

@@ -79,7 +79,7 @@ export const FILE_EQUALS: CheckType = defineRepairedType({
     secret: withDefault(BOOLEAN, {
       default: false,
       summary: "If true, the content is hidden in diffs and in the output of `validate`, and the " +
-        "member keeps no backup of the replaced file.",
+        "member keeps no backup, except for the original of a file that no schedule had managed.",
     }),
   },
   addedFields: {

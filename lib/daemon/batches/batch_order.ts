@@ -12,7 +12,14 @@ import type { Dissemination } from "../../batches/dissemination.ts";
 import { isSettled } from "../../batches/stages.ts";
 import type { PeerView } from "../../batches/types.ts";
 import type { Method, PeerCalls } from "../../cluster/transport/peer_calls.ts";
-import { boolean, count, decodeMessage, encodeMessage, row } from "../../base/msgpack_codec.ts";
+import {
+  boolean,
+  type Codec,
+  count,
+  decodeMessage,
+  encodeMessage,
+  row,
+} from "../../base/msgpack_codec.ts";
 import type { OpenRecords } from "../../runtime/records.ts";
 import { BatchQueue, type Cutoff } from "../../run/batch_queue.ts";
 import { Predecessors } from "../../run/predecessors.ts";
@@ -26,7 +33,8 @@ const IS_UNDERWAY: Method<BatchId, boolean> = {
   response: boolean,
 };
 
-const CUTOFF = row<Cutoff>({ by: BATCH_ID, rank: count(), wallMs: count() });
+/** The stored record of the batches that this node has skipped. */
+export const CUTOFF: Codec<Cutoff> = row<Cutoff>({ by: BATCH_ID, rank: count(), wallMs: count() });
 
 export interface BatchOrderOptions {
   readonly node: {

@@ -14,7 +14,7 @@ import type { DeploymentStore } from "../store.ts";
 import type { ReplicatedMap } from "../../cluster/replication/replicated_map.ts";
 import type { Drains } from "../../drains/drains.ts";
 import type { Boot } from "../../schedules/boot.ts";
-import type { ScheduleProbed } from "../../status/schedule_model.ts";
+import type { RepairEvent, ScheduleProbed } from "../../status/schedule_model.ts";
 import type { TargetedMember } from "../../model/target.ts";
 import type { NamedVersion } from "../../model/secret_versions.ts";
 
@@ -55,6 +55,8 @@ export interface DeploymentHost extends Pick<Runtime, "clock" | "timers" | "rand
   readonly isInMaintenance: (node: string) => boolean;
   /** Gives the results of an inspection to the status of this node. */
   readonly showResults: (probed: ScheduleProbed) => void;
+  /** Adds a file that a rollback has restored to the history of this node. */
+  readonly recordRestore: (event: RepairEvent) => void;
   readonly replication: Pick<Replication, "refresh" | "pull">;
   readonly calls: PeerCalls;
   readonly records: OpenRecords;

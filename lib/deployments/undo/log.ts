@@ -53,6 +53,7 @@ export interface UndoEntry {
   readonly writes: string;
   readonly lasting: string;
   readonly changesUnits: boolean;
+  readonly recordedAtMs?: number | undefined;
   readonly services: readonly RecordedService[];
   /** Its action for people. */
   readonly action?: string | undefined;
@@ -86,6 +87,7 @@ const ENTRY = record<UndoEntry>({
   writes: TEXT,
   lasting: TEXT,
   changesUnits: boolean,
+  recordedAtMs: optional(count()),
   services: RECORDED_SERVICES,
   action: optional(TEXT),
   hasActed: optional(boolean),

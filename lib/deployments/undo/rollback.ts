@@ -24,6 +24,8 @@ import {
 } from "./scope.ts";
 import type { CheckRemark, StageRollback } from "./staged_changes.ts";
 import type { ChangedPaths } from "../../runtime/writer.ts";
+import { shortenId } from "../record.ts";
+import { withShortReason } from "../../checks/outcomes.ts";
 
 /** The most paths, and the most lasting changes, in a report. */
 const LISTED_MAX = 100;
@@ -54,6 +56,11 @@ export class UndoSteps {
 
   get #reverted(): UndoEntry[] {
     return this.#log.entries.filter((entry) => isReverted(entry, this.#old));
+  }
+
+  /** The files and folders that `restore` puts back. */
+  get restoredPaths(): string[] {
+    return this.#reverted.map(({ path }) => path!);
   }
 
   /** Restores the files, and arranges for their actions and restarts. */
@@ -90,11 +97,12 @@ export class UndoSteps {
     await this.#restart(own);
     // Stored first, so that no action runs twice.
     await this.#log.move({ state: "restored" });
+    this.#addToHistory(reverted);
     await this.#repeatRestartActions();
   }
 
-  /** Ends the rollback after the run of the old version, whose repairs are in `memory`. */
-  async finish({ repairs }: RunMemory): Promise<StageRollback> {
+  /** Ends the rollback after the run of the old version, whose repairs are given. */
+  async finish({ repairs }: RunMemory, warnings: readonly string[]): Promise<StageRollback> {
     const [{ retained }, old, reverted] = [this.#host.runner, this.#old, this.#reverted];
     const owing = new Map(
       this.#divideRestarts().owing.entries().filter(([, it]) => retained.owesRestart(it)),
@@ -116,16 +124,32 @@ export class UndoSteps {
     const more = lasting.splice(LISTED_MAX).length;
     const list = (select: (entry: UndoEntry) => boolean) =>
       reverted.filter(select).map(({ path }) => path!).slice(0, LISTED_MAX);
-    const isRemoved = ({ changed, isFolder }: UndoEntry) =>
-      !isFolder && changed!.replaced.length === 0;
     return {
       state: "done",
       restored: list((entry) => !isRemoved(entry)),
       removed: list(isRemoved),
       lasting: more > 0 ? [...lasting, { reason: `the changes of ${more} more checks` }] : lasting,
       failures: this.#failures,
-      edited: this.#log.entries.flatMap(({ edited }) => edited ?? []).slice(0, LISTED_MAX),
+      edited: [...warnings, ...this.#log.entries.flatMap(({ edited }) => edited ?? [])].slice(
+        0,
+        LISTED_MAX,
+      ),
     };
+  }
+
+  #addToHistory(reverted: readonly UndoEntry[]): void {
+    const { schedule, head } = this.#log;
+    const deployment = shortenId(head.deployment);
+    const sinceMs = Math.min(...reverted.flatMap(({ recordedAtMs }) => recordedAtMs ?? []));
+    this.#host.runner.retained.markRestored(schedule, reverted.map(({ check }) => check), sinceMs);
+    for (const entry of reverted) {
+      const { check, path } = entry;
+      const verb = isRemoved(entry) ? "removed" : "restored";
+      const reason = `${verb} ${path}, since deployment ${deployment} was rolled back`;
+      const outcome = withShortReason({ status: "repaired", reason });
+      const result = { check, outcome, durationMs: 0, isUndone: true } as const;
+      this.#host.recordRestore({ type: "repair_ended", schedule, check, result, deployment });
+    }
   }
 
   /** Records what differs, and saves the files that somebody has edited since the repair. */
@@ -192,4 +216,8 @@ export class UndoSteps {
 
 function hasPaths({ added, replaced }: ChangedPaths): boolean {
   return added.length + replaced.length > 0;
+}
+
+function isRemoved({ changed, isFolder }: UndoEntry): boolean {
+  return !isFolder && changed!.replaced.length === 0;
 }

@@ -95,10 +95,17 @@ export function describeLasting(
   const isRedone = isReverted(entry, old) && (restart || listOldActions(entry, old).length > 0) ||
     repaired.some((each) => each.name === check && followingAction(each));
   const run = action === undefined || isRedone ? "" : `run: ${action}`;
+  if (isReinstated(entry, repaired)) return run || undefined;
   const words = [hasFiles && writes, lasting, run].filter(Boolean).join(", ");
   if (words === "") return undefined;
   if (path === undefined) return words + describeReversal(entry, repaired);
   return words === run ? `the file is restored, but not the effect of its action: ${run}` : words;
+}
+
+/** Whether the old version has put back exactly what it had, as by the downgrade of a package. */
+function isReinstated({ subjects, removes }: UndoEntry, repaired: readonly Check[]): boolean {
+  const exact = repaired.filter((it) => findRepair(it)?.isExact?.(it.fields)).flatMap(listSubjects);
+  return !removes && subjects.length > 0 && subjects.every((each) => exact.includes(each));
 }
 
 /** The remark that the old version has changed the same user or package again, such as a removed user. */

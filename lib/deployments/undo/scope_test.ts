@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { isIrreversible } from "./scope.ts";
+import { describeLasting, isIrreversible } from "./scope.ts";
 
 const repair = (type, fields, action = ":") => ({
   type,
@@ -22,4 +22,26 @@ Deno.test("files, services and repeated actions can be undone; migrations, packa
   for (const [check, old, expected] of rows) {
     assertEquals(isIrreversible(check, old), expected, JSON.stringify(check));
   }
+});
+
+Deno.test("a package is rolled back only if the old version has installed its exact version", () => {
+  const upgrade = {
+    check: "shop",
+    subjects: ["package shop"],
+    services: [],
+    writes: "",
+    lasting: "upgrade shop to 2",
+  };
+  const describe = (entry, fields, hasRun = true) => {
+    const old = [{ name: "shop", ...repair("package", { name: "shop", ...fields }) }];
+    const found = describeLasting(entry, { old, repaired: hasRun ? old : [], hasFiles: true });
+    return found?.split(";")[0];
+  };
+  const pinned = { version: "1", allow_downgrade: true };
+  assertEquals(describe(upgrade, pinned), undefined);
+  assertEquals(describe({ ...upgrade, action: "migrate" }, pinned), "run: migrate");
+  assertEquals(describe(upgrade, pinned, false), upgrade.lasting);
+  assertEquals(describe(upgrade, { version: ">=1" }), upgrade.lasting);
+  const both = { ...upgrade, subjects: ["package shop", "package tools"] };
+  assertEquals(describe(both, pinned), upgrade.lasting);
 });

@@ -36,16 +36,12 @@ import { digestVersion, findStepIndex } from "../record.ts";
 import { UndoLog } from "./log.ts";
 import { type Neighbours, UndoSteps } from "./rollback.ts";
 import type { SavedOriginals, StagedChanges, StageRollback } from "./staged_changes.ts";
-import type { ManagedPath } from "../../checks/repairs/repair.ts";
-import type { Definition } from "../../schedules/definition.ts";
-import { managesPath } from "../member/baseline.ts";
+import { awaitSharers, type PathSharer, runSharers } from "./shared_paths.ts";
 import { listRestartedUnits } from "../member/listeners.ts";
 
 const POLL_MS = 200;
 /** How long the old version has for its run, such as for a lease, before the rollback ends without it. */
 const OLD_RUN_MS = 30 * 60_000;
-/** The repairs that overwrite the content of one file. */
-const WRITING: readonly ManagedPath["extent"][] = ["file", "lines"];
 const WORDS_BYTES = 500;
 const PENDING: StageRollback = {
   state: "pending",
@@ -71,7 +67,6 @@ export class StageUndo {
   readonly #records: Records;
   /** By schedule: its newest log. */
   readonly #undos = new Map<string, Undo>();
-  readonly #written = new WeakMap<Definition, ReadonlySet<string>>();
 
   /** `awaitTurn` resolves when the rollback of a schedule may begin. Raises `StoreError`. */
   constructor(
@@ -90,6 +85,7 @@ export class StageUndo {
     const review = () => this.#undos.forEach((undo) => this.#review(undo));
     host.catalog.onChange(review);
     host.store.onChange(review);
+    host.runner.retained.onEditsReverted((paths) => runSharers(host, paths));
     review();
   }
 
@@ -139,17 +135,20 @@ export class StageUndo {
         removes: keepsAbsent(check),
       },
       ...{ path: managed?.path, isFolder: managed?.extent === "folder" },
+      recordedAtMs: repair.recordedAtMs,
       writes: join(repair.writes),
       lasting: join(repair.lasting),
       action: action && join([action]),
       restart: managed && hasRestartAction(sent) ? toBareAction(sent) : undefined,
     };
-    const isFirst = !log.entries.some(({ path }) => path === managed?.path);
     const stored = log.put(repair.startsAction ? { ...entry, hasActed: true } : entry);
     // The stage may have ended while this repair was waiting to start.
     this.#review(this.#undos.get(schedule.name)!);
     await stored;
-    if (managed && isFirst) await this.#saveOriginal(undo, managed);
+    if (repair.originalsFolder !== undefined) {
+      const { first = managed!.path, count = 0 } = undo.originals ?? {};
+      undo.originals = { folder: repair.originalsFolder, first, count: count + 1 };
+    }
     for (const unit of listRestartedUnits(repair)) await this.#savePorts(log, unit);
     return managed && entry.id;
   }
@@ -160,30 +159,6 @@ export class StageUndo {
     const found = await ignoreHostError(this.#host.runner.readPorts(unit));
     if (found === undefined || isKnown()) return;
     await log.move({ listeners: [...log.head.listeners ?? [], { unit, ports: found.own }] });
-  }
-
-  /** The content of a file that was written by hand exists nowhere else, so its copy outlasts the deployment. */
-  async #saveOriginal(undo: Undo, { path, extent }: ManagedPath): Promise<void> {
-    const { catalog, runner, members } = this.#host;
-    const isManaged = catalog.all().some(({ versions: { present } }) =>
-      present && matchesTarget(present.target, members.asTarget()) &&
-      this.#listWritten(present).has(path)
-    );
-    if (isManaged || !WRITING.includes(extent)) return;
-    const folder = await runner.retained.archive([path]);
-    const { first = path, count = 0 } = undo.originals ?? {};
-    if (folder !== undefined) undo.originals = { folder, first, count: count + 1 };
-  }
-
-  #listWritten(definition: Definition): ReadonlySet<string> {
-    const paths = this.#written.get(definition) ?? new Set(
-      this.#host.fillPlain(definition.checks).filter(managesPath).map((check) =>
-        findManagedPath(check)!
-      )
-        .filter(({ extent }) => WRITING.includes(extent)).map(({ path }) => path),
-    );
-    this.#written.set(definition, paths);
-    return paths;
   }
 
   /** Whether the old version would make the same repair, so that there is nothing to undo. */
@@ -280,7 +255,13 @@ export class StageUndo {
   async #attempt(undo: Undo): Promise<void> {
     const [host, { log, log: { schedule: name } }] = [this.#host, undo];
     const steps = new UndoSteps(log, host);
-    if (log.head.state === "restoring") await steps.restore(this.#findNeighbours(log));
+    let sharers: PathSharer[];
+    try {
+      if (log.head.state === "restoring") await steps.restore(this.#findNeighbours(log));
+    } finally {
+      // A rollback that fails at a restart has restored its files too.
+      sharers = runSharers(host, steps.restoredPaths, name);
+    }
     const { count } = this.#runs.of(name);
     openGate(undo);
     host.schedules.runSoon(name);
@@ -292,8 +273,11 @@ export class StageUndo {
     };
     const deadlineMs = host.clock.nowMs() + OLD_RUN_MS;
     while (isRunning() && host.clock.nowMs() < deadlineMs) await sleep(host, POLL_MS);
+    // The later schedules of the same deployment wait for this rollback.
+    const others = sharers.filter(({ schedule }) => this.findGate(schedule) === undefined);
+    const warnings = await awaitSharers(host, this.#runs, others);
     if (host.schedules.isStopping || this.#undos.get(name) !== undo) return;
-    const rollback = await steps.finish(this.#runs.of(name));
+    const rollback = await steps.finish(this.#runs.of(name), warnings);
     await this.#discard(log);
     undo.rollback = rollback;
   }

@@ -21,7 +21,7 @@ export interface StageRollback {
   readonly lasting: readonly CheckRemark[];
   /** What could not be restored so far. */
   readonly failures: readonly CheckRemark[];
-  /** Says where the restored files are saved that somebody had edited meanwhile. */
+  /** Warnings about the restored files that somebody had edited meanwhile, or that other schedules manage. */
   readonly edited?: readonly string[] | undefined;
 }
 

@@ -86,6 +86,7 @@ export class UnendedChanges {
   /** For each subject: the fingerprint of its check in the last verified change of this session. */
   readonly #verified = new Map<string, string>();
   readonly #startMs: number;
+  #onEditsReverted: (paths: readonly string[]) => void = () => {};
   /** The changes that an earlier session has left. */
   readonly recovered: readonly Change[];
 
@@ -102,6 +103,11 @@ export class UnendedChanges {
     }
     this.recovered = [...this.#live.values()];
     for (const change of this.#live.values()) void this.#attempt(change);
+  }
+
+  /** Sets the listener for the files in which a rollback has overwritten what something else had written. */
+  onEditsReverted(listener: (paths: readonly string[]) => void): void {
+    this.#onEditsReverted = listener;
   }
 
   /** Lists the changes of services that are in progress, and all changes that are being rolled back. */
@@ -190,7 +196,7 @@ export class UnendedChanges {
       await this.#move(
         change,
         record.state === "restoring"
-          ? await restoreFiles(record, this.#options, review)
+          ? await restoreFiles(record, this.#options, review, this.#onEditsReverted)
           : await restartServices(record, this.#options),
       );
     }

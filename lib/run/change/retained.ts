@@ -26,13 +26,17 @@ export function isLasting(operation: Operation): boolean {
   return isProgram(operation) || operation.kind === "attributes" && !!operation.isRecursive;
 }
 
-/** Announces a repair to a run that retains its changes, and sets `task.retainAs`. Rejects with `HostError`. */
+/**
+ * Saves the original of the file that a repair takes over. Announces the repair to a run that retains its changes,
+ * and sets `task.retainAs`. Rejects with `HostError`.
+ */
 export async function announceRepair(
   task: Task,
   operations: readonly Operation[],
   services: readonly RecordedService[] = [],
 ): Promise<void> {
-  const { run, check, revealed } = task;
+  const { run, check, revealed, pipeline: { originals, purge, replaced } } = task;
+  const hasSaved = await originals?.keep(task, operations);
   if (run.retain === undefined) return;
   const describe = (each: Operation) => revealed.reason(each.words ?? "") || [];
   task.retainAs = await run.retain({
@@ -41,6 +45,8 @@ export async function announceRepair(
     writes: operations.filter((each) => !isLasting(each)).flatMap(describe),
     lasting: operations.filter(isLasting).flatMap(describe),
     changesUnits: changesUnits(operations),
+    originalsFolder: hasSaved ? purge?.archive : undefined,
+    recordedAtMs: replaced?.findStartMs(task),
   });
 }
 
@@ -93,6 +99,16 @@ export class RetainedFiles {
   /** Puts the old files back. */
   async restore(id: string): Promise<void> {
     await this.#order(id, "restore");
+  }
+
+  /** As in `ReplacedFiles`. */
+  markRestored(schedule: string, checks: readonly string[], sinceMs: number): void {
+    this.#parts.replaced?.markRestored(schedule, checks, sinceMs);
+  }
+
+  /** As in `UnendedChanges`. */
+  onEditsReverted(listener: (paths: readonly string[]) => void): void {
+    this.#parts.changes.onEditsReverted(listener);
   }
 
   /** Deletes the old files. */

@@ -67,6 +67,7 @@ export async function restoreFiles(
   record: ChangeRecord,
   parts: RollbackParts,
   review: EditReview | "none" | undefined,
+  onEditsReverted: (paths: readonly string[]) => void,
 ): Promise<ChangeEvent> {
   const { id, subjects = [] } = record;
   const order = (kind: "compare" | "restore") =>
@@ -83,7 +84,10 @@ export async function restoreFiles(
     const reason = "its change was not verified, and stays since a file was edited meanwhile";
     if (!record.isAlone) await parts.owed.oweRestart("unread", subjects, reason);
     return { type: "kept" };
-  } else await review.save(edited, restore);
+  } else {
+    await review.save(edited, restore);
+    onEditsReverted(edited);
+  }
   if (record.changesUnits) await runProgram(record, parts, RELOAD_UNITS, "systemctl daemon-reload");
   const states = new Map(
     await Promise.all(

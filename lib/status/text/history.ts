@@ -24,6 +24,7 @@ import { ageText, timeText } from "./times.ts";
 import type { BatchInfo } from "../read_model.ts";
 import { type FoldedRollouts, foldRollouts } from "../rollout_events.ts";
 import { wholeOutput } from "../../model/excerpts.ts";
+import { isRestore } from "../outcomes.ts";
 
 const COLUMNS: readonly Column[] = [
   { head: "TIME", fixed: true },
@@ -278,9 +279,11 @@ function byText(who: Parameters<typeof authorText>[0]): string {
 
 function eventText(
   type: TimelineEvent["type"],
-  { outcome, action }: CheckResult,
+  result: CheckResult,
   terminal = false,
 ): string {
+  const { outcome, action } = result;
+  if (isRestore(result)) return "restored";
   if (type === "flapping") return "flapping";
   if (type === "held") return terminal ? "repair blocked" : "repair held";
   if (type !== "repair" || isSuccess(outcome)) return outcome.status;

@@ -456,9 +456,9 @@ export class WorldDaemon {
   }
 
   /** Asks its HTTP server, which needs the setting `http`. No time passes. */
-  http(path: string): Promise<Response> {
+  http(path: string, init?: RequestInit): Promise<Response> {
     if (!this.#daemon || !this.#answerHttp) throw new Error(`${this.name} serves no HTTP`);
-    return this.#answerHttp(new Request(`http://localhost${path}`));
+    return this.#answerHttp(new Request(`http://localhost${path}`, init));
   }
 
   /** The status of the fleet as it answers. Lets time pass. */
@@ -590,7 +590,7 @@ export class WorldDaemon {
         remove: (name) => Promise.resolve(void this.secretFiles.delete(name)),
       }),
       untilAnswered: () => Promise.resolve(),
-      stateFile: ({ file }) => file === "backups" ? "/backups" : file,
+      stateFile: ({ file }) => ({ backups: "/backups", purged: "/backups/purged" })[file] ?? file,
       openAppendFile: (path) => ({
         append: (line) => {
           if (path === "private.log") return (this.privateLog += line).length;

@@ -181,7 +181,7 @@ export function mostAtOnce(repairs: readonly Repair[]): number {
   return Math.max(0, ...repairs.map(({ startMs }) => nodesAt(startMs).size));
 }
 
-/** Whether a command saves the original of a file. That copy is not simulated. */
+/** Whether a command archives a purged or edited file. That copy is not simulated. */
 export function isArchiving(command: string): boolean {
   return command.includes("archive=$1");
 }

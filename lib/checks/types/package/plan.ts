@@ -22,6 +22,7 @@ import { wording } from "../../repairs/steps.ts";
 import { OWES_AFTER_CHANGE, textRule, unrepairable, valueProblems } from "../../repairs/wanted.ts";
 import {
   hasPackageFile,
+  isExactVersion,
   planPackageFile,
   type StagedPackage,
   stagePackage,
@@ -101,6 +102,7 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
   ) => [...valueProblems(fields, RULES), ...unrepairable(given, ["versions"])],
   subject: ({ name }) => `package ${[name].flat().join(", ")}`,
   manages: () => undefined,
+  isExact: ({ version, absent }) => absent !== true && isExactVersion(version),
   owes: ({ content: _, ...fields }) => OWES_AFTER_CHANGE(fields),
   async look(fields, context) {
     const version = fields.version === undefined ? undefined : VERSION.read(fields.version);

@@ -68,7 +68,7 @@ export function endText(
   if (result === "refused" || result === "deployed" && plan.empty) return "";
   const rollbacks = schedules.map((each, index) => {
     const { schedule, rollback_failures: failures = [], not_rolled_back: lasting = [] } = each;
-    if (each.result !== "rolled_back") return "";
+    if (each.result !== "rolled_back") return failureText("not rolled back", lasting, options);
     const end = plan.schedules[index]!.change === "added"
       ? "removed, since it was new"
       : failures.length > 0

@@ -8,13 +8,17 @@ import type { LeftBehindRecord } from "../../../status/records/plan_records.ts";
 import { listDropped } from "../schedules/schedule_plan.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { fillPath, withoutPurge } from "../../../checks/rewrites.ts";
+import { listSubjects, restoresOriginal } from "../../../checks/repairs/traits.ts";
+import { withoutMemberValues } from "../../../model/member_values.ts";
+import { isChange } from "./steps.ts";
 
 /** What stays on the members, with their names, tags and facts filled in. */
 export function listUnmanaged(
-  { plan, targetedBefore }: SchedulePreview,
+  preview: SchedulePreview,
   members: readonly MemberInfo[],
 ): LeftBehindRecord[] {
-  return listDropped(plan).flatMap((left) => {
+  const { plan, targetedBefore } = preview;
+  return listDropped(plan).flatMap((left) => withoutRestored(left, preview)).flatMap((left) => {
     if (!left.subject.includes("{{")) return [left];
     const nodes = new Set(left.nodes ?? targetedBefore);
     const bySubject = Map.groupBy(
@@ -37,6 +41,20 @@ export function listPurgedByOthers({ plan }: SchedulePreview): LeftBehindRecord[
   const staying = new Set(listDropped(plan).map(({ subject }) => subject));
   const otherChecks = plan.otherChecks?.map(withoutPurge);
   return listDropped({ ...plan, otherChecks }).filter(({ subject }) => !staying.has(subject));
+}
+
+/** Leaves out the members on which a rollback restores the file. */
+function withoutRestored(
+  left: LeftBehindRecord,
+  { draft, steps, targetedBefore }: SchedulePreview,
+): LeftBehindRecord[] {
+  const restoring = draft?.restoration?.checks.find((check) =>
+    restoresOriginal(check) && withoutMemberValues(listSubjects(check)[0]!) === left.subject
+  );
+  const own = restoring ? steps.filter((it) => isChange(it) && it.check === restoring.name) : [];
+  if (own.length === 0) return [left];
+  const nodes = new Set(left.nodes ?? targetedBefore).difference(new Set(own.map((it) => it.node)));
+  return nodes.size === 0 ? [] : [{ ...left, nodes: sortNames(nodes) }];
 }
 
 function fillSubject(path: string, { name, tags, facts = {} }: MemberInfo): string {

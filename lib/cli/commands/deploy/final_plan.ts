@@ -11,6 +11,7 @@ import type { CommandContext } from "../context.ts";
 import { type FileComparison, previewAgain } from "./file_comparison.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { isChange } from "./steps.ts";
+import { listRollbackLeftovers } from "./rollback_leftovers.ts";
 
 /**
  * Plans those schedules again for which a deployment can have changed the result. The others keep their
@@ -48,8 +49,10 @@ export function withFinalPlan(
     readonly record: DeployedScheduleRecord;
     readonly preview: SchedulePreview;
   },
-  { plan: { context, name }, draft, steps, unreached, silenced, state }: SchedulePreview,
+  after: SchedulePreview,
 ): DeployedScheduleRecord {
+  const { plan: { context, name }, draft, steps, unreached, silenced, state } = after;
+  const leftovers = listRollbackLeftovers(after);
   // If a service's file still differs, its member has undone the change, which -ignore cannot excuse.
   const subscribed = new Set(draft?.checks.filter((it) => it.isFollowed).map((it) => it.name));
   const open = steps.filter((step) =>
@@ -71,6 +74,7 @@ export function withFinalPlan(
     left_out: [...new Set([...record.left_out, ...unreached, ...silenced, ...late])],
     failures,
     ...state && { state },
+    ...leftovers.length > 0 && { not_rolled_back: leftovers },
     ...failures.length > 0 && { result: "failed" },
   };
 }

@@ -20,6 +20,7 @@ import { type ClusterFacts, readStored, type Stored } from "../schedules/schedul
 import { chooseArbiters, warnOfChangedSecrets } from "../schedules/schedule_rollback.ts";
 import { printProgress } from "./deploy_output.ts";
 import { findKey, readVersion, requireVersion } from "./stored_versions.ts";
+import { planRestoration } from "./restored_files.ts";
 
 /** Reads the version of a goal, and warns of what it will not restore. Raises `UsageError`. */
 export async function restoreSchedule(
@@ -46,11 +47,12 @@ export async function restoreSchedule(
     target,
     arbiters: chooseArbiters(definition, present),
   };
+  const files = await planRestoration(context, stored, { key: version.key, old: definition, all });
   const { secrets: _, ...draft } = definition;
   return {
     context: deriveContext(context, { settings }),
     place: `schedule ${name}`,
-    draft: { ...draft, name, restores: definition },
+    draft: { ...draft, ...files, name, restores: definition },
     restoredKey: keepsTarget ? version.key : undefined,
   };
 }

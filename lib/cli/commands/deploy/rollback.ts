@@ -19,7 +19,7 @@ import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import type { Wanted } from "../schedules/apply.ts";
-import { type ClusterFacts, readStored, type Stored } from "../schedules/schedule_plan.ts";
+import { type ClusterFacts, readIfPossible, type Stored } from "../schedules/schedule_plan.ts";
 import { planCompared } from "./deploy.ts";
 import { printProgress } from "./deploy_output.ts";
 import { compareInput } from "./file_comparison.ts";
@@ -47,7 +47,7 @@ export async function planRollback(given: CommandContext): Promise<PlannedChange
     throw unknownSchedule(name, cluster.schedules);
   }
   const stored = await Promise.all(
-    cluster.schedules.map((each) => readStored(context, each.name, cluster)),
+    cluster.schedules.map((each) => readIfPossible(context, each.name, cluster)),
   );
   const { goals, stranded } = choose(all, stored, { name, named });
   if (stranded.length > 0) {

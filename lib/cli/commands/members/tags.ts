@@ -19,7 +19,7 @@ import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { showBatch } from "../batches/show_batch.ts";
-import { type ClusterFacts, readCluster, readStored } from "../schedules/schedule_plan.ts";
+import { type ClusterFacts, readCluster, readIfPossible } from "../schedules/schedule_plan.ts";
 import { selectMembers } from "../secrets/secret_plan.ts";
 
 const POLL_MS = 100;
@@ -77,7 +77,7 @@ async function warnOfLeftBehind(
       .map(({ after }) => after);
   if (cluster.schedules.every(({ target }) => listLeaving(target).length === 0)) return;
   const stored = await Promise.all(
-    cluster.schedules.map(({ name }) => readStored(context, name, cluster)),
+    cluster.schedules.map(({ name }) => readIfPossible(context, name, cluster)),
   );
   const schedules = stored.flatMap(({ name, versions: { present } }) =>
     present ? { name, ...present } : []

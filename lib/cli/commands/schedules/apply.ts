@@ -39,6 +39,7 @@ import {
   type Plan,
   planChange,
   readCluster,
+  readIfPossible,
   readStored,
   type Stored,
   withSignature,
@@ -171,7 +172,7 @@ export async function compareFleet(
   const signer = await signerOf(context);
   const unlisted: Stored[] = [];
   for (const { name } of cluster.schedules) {
-    if (!names.includes(name)) unlisted.push(await readStored(context, name, cluster));
+    if (!names.includes(name)) unlisted.push(await readIfPossible(context, name, cluster));
   }
   const removals = unlisted.filter(isPruned).map((stored) => planRemoval(context, stored));
   const staying = unlisted.filter((each) => !isPruned(each));

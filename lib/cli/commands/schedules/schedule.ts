@@ -4,11 +4,11 @@
  * @module
  */
 import { STEP_DONE } from "../../../api/entry_changes.ts";
-import { EXIT_STATUS, GossipcheckError, UsageError } from "../../../base/errors.ts";
+import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import { nameProblem } from "../../../model/schedule_codec.ts";
 import type { ControlStep } from "../../../schedules/definition.ts";
 import { pauseWarning } from "../../../status/records/schedule_records.ts";
-import { decodeVersions, type DefinitionVersions } from "../../../schedules/versions.ts";
+import { decodeVersions, tryDecodeVersions } from "../../../schedules/versions.ts";
 import { printOutput } from "../../output.ts";
 import { listOutput, printChange, showOutput } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
@@ -40,7 +40,7 @@ export async function schedule(context: CommandContext): Promise<number> {
   if (step === "remove" && entry !== undefined) {
     const removed = await removeEntry(context, { ...current, entry }, await signerOf(context));
     const { receipts, entry: { counter: version } } = removed;
-    warnOfDropped({ context, name, versions: readVersions(entry.value), next: {} });
+    warnOfDropped({ context, name, versions: tryDecodeVersions(entry.value), next: {} });
     return printChange(context, { schedule: name, version, change: "removed", receipts });
   }
   const info = schedules.find((each) => each.name === name);
@@ -73,14 +73,4 @@ async function list(context: CommandContext): Promise<number> {
   const schedules = await apiOf(context).schedules();
   printOutput(context, listOutput(schedules, context.clock.wallMs()));
   return EXIT_STATUS.ok;
-}
-
-/** Decodes an entry. Returns no versions if this release cannot read it, so that it can still be removed. */
-function readVersions(value: Uint8Array | undefined): DefinitionVersions {
-  try {
-    return value ? decodeVersions(value) : {};
-  } catch (error) {
-    if (error instanceof GossipcheckError) return {};
-    throw error;
-  }
 }

@@ -32,6 +32,7 @@ import {
   type DefinitionVersions,
   encodeVersions,
   sharedDefinition,
+  tryDecodeVersions,
   withoutStage,
 } from "../../../schedules/versions.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
@@ -74,6 +75,9 @@ export interface Draft extends ScheduleSettings {
   readonly isAlertAfterGiven?: boolean;
   /** Set for a rollback, whose version keeps the release mark that it had. */
   readonly restores?: Definition;
+  /** For a rollback: as in `Definition`, and the checks of all versions that it takes back. */
+  readonly restoration?: Definition["restoration"];
+  readonly takenBack?: readonly Check[];
 }
 
 /** What a command reads once for all its schedules. */
@@ -166,6 +170,16 @@ export async function readStored(
   const current = known?.entries.get(name) ?? await apiOf(context).entry(DEFINITIONS, name);
   const value = current.entry?.value;
   return { name, current, versions: value ? decodeVersions(value) : {} };
+}
+
+/** Like `readStored`, for a schedule that a command only looks at. An unreadable one must not stop the command. */
+export async function readIfPossible(
+  context: CommandContext,
+  name: string,
+  known?: Pick<ClusterFacts, "entries">,
+): Promise<Stored> {
+  const current = known?.entries.get(name) ?? await apiOf(context).entry(DEFINITIONS, name);
+  return { name, current, versions: tryDecodeVersions(current.entry?.value) };
 }
 
 /** Reads the cluster and the entry of one schedule, in one round trip. */

@@ -12,7 +12,7 @@ import { mistypedCondition, warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { requireKnownNames } from "../members/list_members.ts";
-import { readSchedules, readStored, type Stored } from "../schedules/schedule_plan.ts";
+import { readIfPossible, readSchedules, type Stored } from "../schedules/schedule_plan.ts";
 import { sendAhead } from "../send_ahead.ts";
 import {
   describeUsers,
@@ -109,7 +109,7 @@ async function planRemove(given: CommandContext, name: string): Promise<SecretPl
   const users: Stored[] = [];
   const defaulting: string[] = [];
   for (const schedule of stored.schedules) {
-    const each = await readStored(context, schedule.name, stored);
+    const each = await readIfPossible(context, schedule.name, stored);
     const { present, stage } = each.versions;
     const checks = [...present?.checks ?? [], ...stage?.definition.checks ?? []];
     if (namesSecret(checks, name)) users.push(each);

@@ -10,7 +10,7 @@ import type { SilenceScope } from "../../../status/silence_model.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
-import { readStored } from "../schedules/schedule_plan.ts";
+import { readIfPossible } from "../schedules/schedule_plan.ts";
 import { NAMED_MAX } from "../../../base/limits.ts";
 
 /** Warns of the checks that depend on those of a silence, and that it does not name. */
@@ -24,7 +24,7 @@ export async function warnOfUnwatched(context: CommandContext, scope: SilenceSco
   );
   for (
     const { name, versions } of await Promise.all(
-      covered.map((each) => readStored(context, each.name)),
+      covered.map((each) => readIfPossible(context, each.name)),
     )
   ) {
     if (!versions.present && !versions.stage) continue;

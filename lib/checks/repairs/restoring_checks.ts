@@ -1,0 +1,172 @@
+/**
+ * Makes the checks with which a rollback restores the files that only newer versions of a schedule have managed,
+ * and subscribes the same services to them.
+ * @module
+ */
+import { CHECK_NAME_MAX_BYTES } from "../../base/limits.ts";
+import { truncateUtf8 } from "../../base/utf8.ts";
+import {
+  findChangeGroups,
+  listPatterns,
+  namesCheck,
+  type Verb,
+  VERBS,
+} from "../../model/change_groups.ts";
+import type { Check } from "../../model/check.ts";
+import { findNamedPath, hasSecretFile } from "../file_fields.ts";
+import { unitName } from "../probes/service_managers.ts";
+import { namesSecret } from "../secrets/named.ts";
+import { type ManagedPath, NO_COMMAND } from "./repair.ts";
+import { findServiceTraits, hasRestartAction } from "./restarts.ts";
+import { findManagedPath, findRepair } from "./traits.ts";
+
+/** The versions of a schedule between which a rollback moves. */
+export interface RestoredVersions {
+  readonly schedule: string;
+  /** The last version number that `old` had. */
+  readonly version: number;
+  readonly old: readonly Check[];
+  /** The checks of each later version, the newest first. */
+  readonly newer: readonly (readonly Check[])[];
+}
+
+/** A service of a newer version that must load a restored file. */
+interface Subscription {
+  readonly service: Check;
+  readonly verb: Verb;
+  /** The name of the restoring check. */
+  readonly name: string;
+}
+
+/** The checks to run with `old`. One that has the name of an old check replaces it. */
+export function makeRestoringChecks(versions: RestoredVersions): Check[] {
+  const { old, newer } = versions;
+  const names = new Set(old.map(({ name }) => name));
+  const oldByPath = groupByPath(old);
+  const restoring = new Map<string, Check>();
+  const subscriptions: Subscription[] = [];
+  for (const checks of newer) {
+    for (const [path, writers] of groupByPath(checks)) {
+      if (restoring.has(path) || !needsRestore(writers, oldByPath.get(path) ?? [])) continue;
+      const name = claimName(writers[0]!.name, names);
+      const own = writers.flatMap((writer) => listSubscribers(checks, writer));
+      subscriptions.push(...own.map((each) => ({ ...each, name })));
+      const check = toRestoring(writers, name, versions);
+      restoring.set(path, own.length > 0 ? { ...check, isFollowed: true } : check);
+    }
+  }
+  const byUnit = Map.groupBy(subscriptions, ({ service }) => findUnit(service));
+  const services = Array.from(byUnit.values(), (same) => subscribe(same, old, names));
+  return [...restoring.values(), ...services];
+}
+
+/** The newer checks that edit other lines of a file than the old version does. No rollback reverts those lines. */
+export function listLastingEdits(old: readonly Check[], newer: readonly Check[]): Check[] {
+  const oldByPath = groupByPath(old);
+  return [...groupByPath(newer)].flatMap(([path, writers]) => {
+    const extents = oldByPath.get(path)?.map(findExtent) ?? [];
+    if (!extents.includes("lines") || extents.includes("file")) return [];
+    const known = oldByPath.get(path)!.map(({ fields }) => JSON.stringify(fields));
+    return writers.find((it) => setsContent(it) && !known.includes(JSON.stringify(it.fields))) ??
+      [];
+  });
+}
+
+/** The checks that manage a path, by that path as it is written. */
+function groupByPath(checks: readonly Check[]): Map<string, Check[]> {
+  return Map.groupBy(checks.filter(findExtent), (check) => findNamedPath(check)!);
+}
+
+function findExtent(check: Check): ManagedPath["extent"] | undefined {
+  if (check.skip || findNamedPath(check) === undefined) return undefined;
+  // The real path may begin with a variable.
+  return findManagedPath({ ...check, fields: { ...check.fields, path: "/" } })?.extent;
+}
+
+function setsContent(check: Check): boolean {
+  return findExtent(check) !== "attributes";
+}
+
+function needsRestore(writers: readonly Check[], old: readonly Check[]): boolean {
+  if (writers.some((each) => findExtent(each) === "folder")) return false;
+  return old.length === 0 || writers.some(setsContent) && !old.some(setsContent);
+}
+
+/** Of the newer actions, only a restart or a reload runs again, as after an abort. */
+function toRestoring(
+  writers: readonly Check[],
+  name: string,
+  { schedule, version }: RestoredVersions,
+): Check {
+  const restarting = writers.find(hasRestartAction);
+  const { fields, actionTimeoutMs, recheckMs, templates = [] } = restarting ?? writers[0]!;
+  const filled = templates.filter((it) => it === "path" || it === "action" && restarting);
+  const secret = writers.some(hasSecretFile) || namesSecret(writers);
+  return {
+    name,
+    type: "file_original",
+    fields: { path: fields.path!, schedule, version: String(version), secret, repair: true },
+    action: restarting?.action ?? NO_COMMAND,
+    actionTimeoutMs,
+    ...recheckMs !== undefined && { recheckMs },
+    ...restarting?.actionUser && { actionUser: restarting.actionUser },
+    ...filled.length > 0 && { templates: filled },
+  };
+}
+
+function listSubscribers(checks: readonly Check[], { name }: Check): Omit<Subscription, "name">[] {
+  const services = findChangeGroups(checks).flatMap((group) => [...group.services]);
+  return services.flatMap(([service, verbs]) => {
+    const verb = verbs.get(name);
+    return verb ? { service: checks.find((each) => each.name === service)!, verb } : [];
+  });
+}
+
+/**
+ * The check of one service, subscribed to its restored files. If possible it keeps the fields that one of the
+ * versions has, which a member's allowlist may require.
+ */
+function subscribe(
+  same: readonly Subscription[],
+  old: readonly Check[],
+  names: Set<string>,
+): Check {
+  const newer = same[0]!.service;
+  const base = old.find((it) => !it.skip && findRepair(it) && findUnit(it) === findUnit(newer)) ??
+    toTemporary(newer, names);
+  const fields = { ...base.fields };
+  for (const verb of VERBS) {
+    const covers = (check: Check, name: string) =>
+      listPatterns(check, verb).some((pattern) => namesCheck(pattern, name, names));
+    const missing = same.filter((it) => it.verb === verb && !covers(base, it.name));
+    if (missing.length === 0) continue;
+    const fitsNewer = missing.every(({ name }) => covers(newer, name)) &&
+      old.every(({ name }) => covers(base, name) === covers(newer, name));
+    fields[`${verb}_after`] = fitsNewer
+      ? newer.fields[`${verb}_after`]!
+      : [...listPatterns(base, verb), ...missing.map(({ name }) => name)];
+  }
+  return { ...base, fields };
+}
+
+/** A service that the old version does not manage. If it is down anyway, that must not fail the rollback. */
+function toTemporary(service: Check, names: Set<string>): Check {
+  const name = claimName(service.name, names);
+  return { ...service, name, dependsOn: [], after: undefined, severity: "warning" };
+}
+
+function findUnit(check: Check): string | undefined {
+  const service = findServiceTraits(check);
+  return service && unitName(service.name);
+}
+
+/** Adds a name to `names`, with a number if it is taken. */
+function claimName(wanted: string, names: Set<string>): string {
+  let name = wanted;
+  for (let number = 2; names.has(name); number++) {
+    const suffix = ` ${number}`;
+    name = truncateUtf8(wanted, CHECK_NAME_MAX_BYTES - suffix.length).text + suffix;
+  }
+  names.add(name);
+  return name;
+}

@@ -1,0 +1,68 @@
+/**
+ * Finds what stays on the members after a `rollback` that has succeeded.
+ * @module
+ */
+import { firstReleaseWith } from "../../../base/features.ts";
+import { listLastingEdits } from "../../../checks/repairs/restoring_checks.ts";
+import { keepsAbsent, listSubjects, restoresOriginal } from "../../../checks/repairs/traits.ts";
+import type { Check } from "../../../model/check.ts";
+import { withoutMemberValues } from "../../../model/member_values.ts";
+import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
+import { listLeftBehind } from "../../left_behind.ts";
+import type { ResultsByCheck } from "./ask_members.ts";
+import { hasNewDefinition } from "./planned_versions.ts";
+import type { SchedulePreview } from "./preview.ts";
+
+/** What stays, according to the plan that was made afterwards. Empty for any other deployment. */
+export function listRollbackLeftovers(preview: SchedulePreview): StageFailureRecord[] {
+  const { plan, draft, targeted, targetedBefore, results } = preview;
+  if (draft?.takenBack === undefined || !hasNewDefinition(plan)) return [];
+  const restoring = draft.restoration?.checks.filter(restoresOriginal) ?? [];
+  const managing = [...draft.checks, ...plan.otherChecks ?? [], ...restoring];
+  const everywhere = [
+    ...listLeftBehind(draft.takenBack, managing).map(({ check, subject }) => (
+      { check, reason: `${subject} stays as it is` }
+    )),
+    ...listRemoved(draft.takenBack, managing),
+    ...listLastingEdits(draft.checks, draft.takenBack).map((check) => ({
+      check: check.name,
+      reason: `${nameSubject(check)} keeps the lines that the old version does not manage`,
+    })),
+  ];
+  return targeted.filter((node) => targetedBefore.has(node)).flatMap((node) => {
+    const unrestored = restoring.flatMap((check) => {
+      const reason = explainUnrestored(check, results.get(node));
+      return reason === undefined ? [] : { check: check.name, reason };
+    });
+    return [...unrestored, ...everywhere].map((each) => ({ node, ...each }));
+  });
+}
+
+function listRemoved(
+  newer: readonly Check[],
+  managing: readonly Check[],
+): Omit<StageFailureRecord, "node">[] {
+  const known = new Set(managing.flatMap(listSubjects));
+  const removed: Omit<StageFailureRecord, "node">[] = [];
+  for (const check of newer.filter(keepsAbsent)) {
+    for (const subject of listSubjects(check).filter((each) => !known.has(each))) {
+      known.add(subject);
+      removed.push({ check: check.name, reason: `${withoutMemberValues(subject)} stays absent` });
+    }
+  }
+  return removed;
+}
+
+function explainUnrestored(check: Check, results: ResultsByCheck | undefined): string | undefined {
+  const head = `${nameSubject(check)} is not restored`;
+  if (results === undefined) return `${head} yet: the member does not answer`;
+  const { outcome } = results.get(check.name) ?? {};
+  // Only a member that lacks the feature is not asked about the check.
+  if (!outcome) return `${head}: the member is older than ${firstReleaseWith("restorations")}`;
+  if (outcome.status === "pass") return undefined;
+  return outcome.status === "fail" ? `${head} yet` : outcome.reason;
+}
+
+function nameSubject(check: Check): string {
+  return withoutMemberValues(listSubjects(check).join(", "));
+}
