@@ -11,6 +11,7 @@ import { fillPath, withoutPurge } from "../../../checks/rewrites.ts";
 import { listSubjects, restoresOriginal } from "../../../checks/repairs/traits.ts";
 import { withoutMemberValues } from "../../../model/member_values.ts";
 import { isChange } from "./steps.ts";
+import { isPurging } from "../../../checks/repairs/traits.ts";
 
 /** What stays on the members, with their names, tags and facts filled in. */
 export function listUnmanaged(
@@ -38,8 +39,9 @@ export function listUnmanaged(
  * The unmanaged files that the `purge` of another schedule will remove. The dry runs cannot show that yet.
  */
 export function listPurgedByOthers({ plan }: SchedulePreview): LeftBehindRecord[] {
+  if (!plan.otherChecks?.some(isPurging)) return [];
   const staying = new Set(listDropped(plan).map(({ subject }) => subject));
-  const otherChecks = plan.otherChecks?.map(withoutPurge);
+  const otherChecks = plan.otherChecks.map(withoutPurge);
   return listDropped({ ...plan, otherChecks }).filter(({ subject }) => !staying.has(subject));
 }
 
