@@ -11,6 +11,7 @@ import {
   makeVersionKey,
   VERSIONS,
 } from "../../../deployments/versions.ts";
+import { findStep } from "../../../deployments/lineage.ts";
 import { listContents } from "../../../model/content.ts";
 import type { Definition } from "../../../schedules/definition.ts";
 import { warn } from "../../safety_checks.ts";
@@ -30,13 +31,19 @@ export function findKey({ name, current }: Stored, definition: Definition): stri
   return makeVersionKey(name, current.entry?.removals ?? 0, definition);
 }
 
-/** Stores the versions that the record names and the cluster lacks. Without room, the deployment goes on. */
+/**
+ * Stores the versions that the record names and the cluster lacks. Without room, the deployment goes on. It skips
+ * the unchanged versions of the `last` deployment, which has stored them.
+ */
 export async function storeVersions(
   { context, signer, deployment }: DeploymentSession,
   plans: readonly Plan[],
+  last: Deployment | undefined,
 ): Promise<void> {
   for (const [index, { name, versions, next }] of plans.entries()) {
     const { oldKey, newKey } = deployment.steps[index]!;
+    const lastKey = last?.state === "committed" ? findStep(last, name)?.newKey : undefined;
+    if (oldKey === newKey && newKey === lastKey) continue;
     for (const [key, definition] of new Map([[oldKey, versions.present], [newKey, next.present]])) {
       const current = key && await apiOf(context).entry(VERSIONS, key);
       if (!key || !current || current.entry !== undefined) continue;

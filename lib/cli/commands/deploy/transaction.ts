@@ -96,7 +96,7 @@ export class DeployTransaction {
     const targets = steps.map(({ plan, order }) => hasNewDefinition(plan) ? order : []);
     const running = { session, steps, judge: new DeploymentJudge(session, targets) };
     await this.#begin(session);
-    await storeVersions(session, plans);
+    await storeVersions(session, plans, known[0]?.deployment);
     try {
       await this.#takeOver(running);
       await running.judge.prepare([...changing]);
