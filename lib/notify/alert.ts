@@ -48,7 +48,8 @@ export interface Incident {
   /** Set if it is acknowledged, so that it causes no reminder. */
   readonly isAcknowledged?: true;
   /**
-   * Set if the incident has log lines and is suppressed. It is sent as a warning when the suppression ends.
+   * Set if the incident is suppressed, and is a repair or has log lines. It is sent as a warning when the
+   * suppression ends.
    */
   readonly isSilenced?: true;
   /** Set if its reason reports the lines of a log. */

@@ -21,7 +21,7 @@ import {
 
 /** What one sender knows of the versions in its log, by its own monotonic clock. */
 export interface VersionAges {
-  /** For how long this session has had a version. */
+  /** For how long this session has had a version. A message that it has missed counts from its delivery. */
   ageMs(version: RecordVersion<unknown>): number;
   /** Whether this session has written it. */
   isOwn(version: RecordVersion<unknown>): boolean;
@@ -55,6 +55,8 @@ export interface IncidentGroup {
   readonly resolution?: Resolution | undefined;
   /** Set if they are `ending` while suppressed. */
   readonly isHeld?: boolean;
+  /** Set if they would be `ending`, but their record is not settled yet. */
+  readonly endsWhenSettled?: boolean;
   /** For how long this session has had the record. */
   readonly readAgeMs: () => number;
   /** As in `OpenIncident`. */
@@ -112,7 +114,7 @@ interface AbsentRecord {
 }
 
 /** What is known of an incident that the status no longer has. */
-type AbsentState = Pick<IncidentGroup, "state" | "resolution" | "isHeld">;
+type AbsentState = Pick<IncidentGroup, "state" | "resolution" | "isHeld" | "endsWhenSettled">;
 
 /** A cache by object identity. An alert and its records remain the same objects until they change. */
 const MATCH_CACHE = new WeakMap<LoggedAlert | Alert, AlertMatch>();
@@ -184,8 +186,12 @@ function matchAlert(alert: Alert | undefined, logged: LoggedAlert | undefined): 
   const unrecorded: Incident[] = [];
   for (const incident of alert?.incidents ?? []) {
     const index = logged?.indexes.get(incident.id);
-    if (index !== undefined) byRecord[index]![incident.severity].push(incident);
-    else unrecorded.push(incident);
+    if (index === undefined) {
+      unrecorded.push(incident);
+      continue;
+    }
+    const limited = limitSeverity(incident, versions[index]!.value);
+    byRecord[index]![limited.severity].push(limited);
   }
   for (const incident of alert?.held ?? []) {
     const index = logged?.indexes.get(incident.id);
@@ -194,6 +200,12 @@ function matchAlert(alert: Alert | undefined, logged: LoggedAlert | undefined): 
   }
   const records = versions.map((version, index) => matchRecord(version, byRecord[index]!));
   return { alert, records, unrecorded };
+}
+
+/** An outdated result opens no incident, so it makes none critical either: both would page. */
+function limitSeverity(incident: Incident, record: IncidentRecord): Incident {
+  const hasRisen = incident.severity === "critical" && record.severity === "warning";
+  return hasRisen && incident.isStale ? { ...incident, severity: "warning" } : incident;
 }
 
 /** Splits a record into its critical, warning, held and absent incidents. */
@@ -272,7 +284,8 @@ function groupAbsent(absent: AbsentRecord, observation: Observation): IncidentGr
 }
 
 function isSameState(a: AbsentState, b: AbsentState): boolean {
-  return a.state === b.state && a.resolution === b.resolution && a.isHeld === b.isHeld;
+  return a.state === b.state && a.resolution === b.resolution && a.isHeld === b.isHeld &&
+    a.endsWhenSettled === b.endsWhenSettled;
 }
 
 /** Decides whether the end of one incident is proven, and whether the incident is suppressed. */
@@ -286,13 +299,14 @@ function findAbsentState(
 
   const { proofs } = observation;
   const node = record.node || proofs.findName(id);
-  const resolution = proofs.resolve(subject, {
-    node,
-    stamp: record.stamp,
-    isSettled: age.isSettled,
-  });
+  const resolve = (isSettled: boolean) =>
+    proofs.resolve(subject, { node, stamp: record.stamp, isSettled });
+  const resolution = resolve(age.isSettled);
   const isHeld = node !== undefined && observation.isHeld(subject, node);
-  if (resolution === undefined) return { state: isHeld ? "held" : "unknown" };
+  if (resolution === undefined) {
+    const endsWhenSettled = !age.isSettled && resolve(true) !== undefined;
+    return { state: isHeld ? "held" : "unknown", endsWhenSettled };
+  }
   if (!mayEventReturn(subject, resolution, age)) return { state: "ending", resolution, isHeld };
 
   const maySend = !isHeld && proofs.selects(subject, node);

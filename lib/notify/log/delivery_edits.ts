@@ -56,12 +56,14 @@ export interface Acceptance extends AlertVersions {
   readonly serial: number;
   /** The number of members that it named. */
   readonly count: number;
+  /** In Unix milliseconds. */
+  readonly acceptedAtMs: number;
 }
 
 /** Records that the receiver has accepted a message. */
 export function recordAcceptance(due: DueMessage, acceptance: Acceptance): LogEdit {
   const { compared: { subject }, record, reported, lowered, ended } = due;
-  const { serial, count, before, now } = acceptance;
+  const { serial, count, acceptedAtMs, before, now } = acceptance;
   // Record what was sent, so that anything that has become worse in the meantime is sent again.
   const put = [...new Set([...reported, ...lowered])].flatMap((told) =>
     findPresent(told, now).map((present) => ({
@@ -75,7 +77,7 @@ export function recordAcceptance(due: DueMessage, acceptance: Acceptance): LogEd
   );
   const drop = ended.flatMap((each) => findPresent(each, now))
     .filter(({ resolution, delivery }) => resolution !== undefined && !isOwed(delivery));
-  const value = { ...record, serial, count, isAccepted: true };
+  const value = { ...record, serial, count, acceptedAtMs, isAccepted: true };
   return { subject, put, drop, message: { value, replaces: before?.messageVersions ?? [] } };
 }
 

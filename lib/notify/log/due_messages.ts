@@ -79,11 +79,18 @@ export function findDueMessages(
     const unsent = each.groups.filter(isUnsent);
     const due = findMessage(each, unsent, context);
     if (due === undefined) return [];
-    // Log lines are recorded immediately, so their message has to wait instead.
-    const hasNewLines = isAboutLines(each.subject, context.observation) && unsent.length > 0 &&
-      unsent.every(({ state, record }) => state === "shown" && record.delivery === "waiting");
-    return hasNewLines ? { ...due, delayMs: context.waitMs } : due;
+    return hasOnlyNewLines(each, unsent, context) ? { ...due, delayMs: context.waitMs } : due;
   });
+}
+
+/** Log lines are recorded without waiting for `notify-wait`, so their message has to wait instead. */
+function hasOnlyNewLines(
+  { subject }: ComparedAlert,
+  unsent: readonly IncidentGroup[],
+  { observation }: MessageContext,
+): boolean {
+  return unsent.length > 0 && isAboutLines(subject, observation) &&
+    unsent.every(({ state, record }) => state === "shown" && record.delivery === "waiting");
 }
 
 function findMessage(
@@ -202,8 +209,9 @@ function isDeliberate(resolution: Resolution | undefined): boolean {
 function findUpdate(
   compared: ComparedAlert,
   unsent: readonly IncidentGroup[],
-  { ages, waitMs, repeatMs }: MessageContext,
+  context: MessageContext,
 ): DueMessage | undefined {
+  const { ages, waitMs, repeatMs } = context;
   const { subject, alert, messageVersions, groups } = compared;
   const message = compared.message!;
   const hasSettled = message.state === "flapping" && groups.some(isSteady);
@@ -215,9 +223,12 @@ function findUpdate(
   const ageMs = Math.min(...messageVersions.map((each) => ages.ageMs(each)));
   if (unsent.length > 0) {
     const holdsUpEnd = !groups.some(needsEnd) && message.state === "firing";
-    // While a failure spreads, its members share one update.
-    const spreadMs = alert?.held.some(({ rising }) => rising) && alert.spreadMs || 0;
-    if (holdsUpEnd || ageMs >= Math.max(UPDATE_WAITS * waitMs, spreadMs)) return update();
+    // While a failure spreads, its members share one update. A member that is down will not join it.
+    const isSpreading = alert?.held.some(({ rising, isStale }) => rising && !isStale);
+    const distanceMs = Math.max(UPDATE_WAITS * waitMs, isSpreading ? alert?.spreadMs ?? 0 : 0);
+    // The wait of the message itself is a part of that distance.
+    const delayMs = hasOnlyNewLines(compared, unsent, context) ? waitMs : 0;
+    if (holdsUpEnd || ageMs + delayMs >= distanceMs) return update();
   }
   // These wait like a new alert, because the first run after a pause or a silence may end the problem.
   if (hasSettled && ageMs >= UPDATE_WAITS * waitMs) return { ...update(), delayMs: waitMs };

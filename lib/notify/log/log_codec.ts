@@ -83,6 +83,7 @@ const MESSAGE = row<MessageRecord>({
   count: count(),
   startedAtMs: optional(TIME),
   resolution: optional(oneOf(RESOLUTIONS)),
+  acceptedAtMs: trailing(TIME),
 });
 
 function versions<Value>(value: Codec<Value>): Codec<readonly RecordVersion<Value>[]> {

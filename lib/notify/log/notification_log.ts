@@ -88,6 +88,8 @@ export interface MessageRecord {
    * incidents are deleted.
    */
   readonly resolution?: Resolution | undefined;
+  /** When the receiver last accepted a message, in Unix milliseconds. A sender of 0.8.0 drops it. */
+  readonly acceptedAtMs?: number | undefined;
 }
 
 /** One version of a record. */

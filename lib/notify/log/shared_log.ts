@@ -193,6 +193,29 @@ export class SharedLog implements VersionAges {
     await Promise.all([within(this.#storing, RECORD_TIMEOUT_MS, timers), ...exchanges]);
   }
 
+  /**
+   * Learns what the other senders have done while this node did not act as one, which is since the monotonic
+   * time `absentSinceMs`. Never rejects.
+   *
+   * The messages of that time are older than their arrival here. If they counted from it, each restart would
+   * postpone reminders and updates. Only they are dated by the wall clock, so a wrong clock causes at most one
+   * early message for each alert.
+   */
+  async catchUp(absentSinceMs: number): Promise<void> {
+    await this.exchange();
+    const { clock } = this.#host;
+    const wallAheadMs = clock.wallMs() - clock.nowMs();
+    for (const version of this.#log.alerts.values().flatMap(({ messages }) => messages)) {
+      const { isAccepted, acceptedAtMs } = version.value;
+      const arrival = this.#arrivals.get(versionId(version));
+      const isMissed = arrival !== undefined && arrival.atMs > absentSinceMs &&
+        !this.isOwn(version);
+      if (!isMissed || !isAccepted || acceptedAtMs === undefined) continue;
+      const atMs = Math.min(arrival.atMs, acceptedAtMs - wallAheadMs);
+      this.#arrivals.set(versionId(version), { ...arrival, atMs });
+    }
+  }
+
   /** Writes this copy to the replicated map. Rejects with `StoreError` and `UsageError`. */
   async publish(): Promise<void> {
     this.readPublished();

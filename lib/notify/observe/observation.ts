@@ -302,7 +302,10 @@ class AlertFinder {
       const { node, severity } = incident;
       const member = mayHold && !late.has(node) ? this.#byName.get(node) : undefined;
       const hold = mayHold && findHold(silences, member, { ...about, node, severity });
-      if (hold === "alerts" && keepsLines && incident.hasLines) {
+      // The status may lack these when the silence ends: lines expire, and a schedule may be removed.
+      const isOwed = keepsLines && incident.hasLines ||
+        kind === "repair" && !member?.drain?.isChanging;
+      if (hold === "alerts" && isOwed) {
         held.push({ ...incident, severity: "warning", isSilenced: true });
       } else if (isDoubtful || hold === "alerts") held.push(incident);
       else incidents.push(hold === "reminders" ? { ...incident, isAcknowledged: true } : incident);

@@ -230,6 +230,15 @@ export class AlertPoster {
     };
   }
 
+  /**
+   * Makes the next call of `adopt` like the first. Call it if this node has missed what other senders have
+   * posted: when the severity of an incident changes, it can end only the labels that it knows.
+   */
+  adoptAgain(): void {
+    this.#hasTakenOver = false;
+    this.#askAtMs = 0;
+  }
+
   #replace(firing: FiringSets): void {
     const nowMs = this.#host.clock.nowMs();
     for (const id of this.#firing.keys()) if (!firing.has(id)) this.#dropped.set(id, nowMs);

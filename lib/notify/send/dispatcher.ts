@@ -86,6 +86,8 @@ export class Dispatcher {
   #refusals: Refusals;
   #round: SenderRound | undefined;
   #rank: number | undefined;
+  /** When this node last had a round as a sender. */
+  #actedMs = -Infinity;
   #assigned: Assigned | undefined;
   /** What the poster has last followed. */
   #tracked: Assigned | undefined;
@@ -155,9 +157,11 @@ export class Dispatcher {
     return this.#log.mergeDelta(delta, from);
   }
 
-  /** Starts to ask the other senders what they have done, if this node has been one. */
+  /** Starts to ask the other senders what they have done, if this node is one. */
   catchUp(): void {
-    if (this.#rank !== undefined) void this.#log.exchange();
+    if (this.#rank === undefined) return;
+    void this.#log.catchUp(this.#actedMs);
+    this.#poster.adoptAgain();
   }
 
   /** To be called when the node stops. */
@@ -168,9 +172,12 @@ export class Dispatcher {
   /** Starts to send what is due. */
   round(input: ChannelRound): void {
     const { observation, rank } = input;
+    const wasSender = this.#rank !== undefined;
     this.#rank = rank;
     // A former sender may have records that the other side of a partition lacks.
     if (rank !== undefined || this.#log.log.seen.size > 0) this.#log.readPublished();
+    if (!wasSender) this.catchUp();
+    if (rank !== undefined) this.#actedMs = this.#host.clock.nowMs();
     this.#round = observation && rank !== undefined ? { ...input, observation, rank } : undefined;
     if (this.#round) this.#recordIncidents(this.#round);
     else {
@@ -193,7 +200,9 @@ export class Dispatcher {
     const name = ({ key, type }: Pick<IncidentChange, "key" | "type">) => `${type} ${key}`;
     this.#waits.ends.keep(
       this.#compare(round).flatMap(({ key, groups }) =>
-        groups.filter(({ state }) => state === "ending").map((group) => nameGroup(key, group))
+        groups.filter(({ state, endsWhenSettled }) => state === "ending" || endsWhenSettled).map((
+          group,
+        ) => nameGroup(key, group))
       ),
     );
     const findChanges = () =>
@@ -350,9 +359,15 @@ export class Dispatcher {
     const now = readLog(this.#log.log);
     const versions = keys.map((key) => ({ before: before.get(key), now: now.get(key) }));
     if (failed === undefined) {
+      const acceptedAtMs = Math.floor(this.#host.clock.wallMs());
       this.#log.edit(
         messages.map((due, index) =>
-          recordAcceptance(due, { serial, count: counts[index] ?? 0, ...versions[index]! })
+          recordAcceptance(due, {
+            serial,
+            acceptedAtMs,
+            count: counts[index] ?? 0,
+            ...versions[index]!,
+          })
         ),
       );
       await this.#log.exchange();

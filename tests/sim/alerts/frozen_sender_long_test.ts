@@ -26,6 +26,20 @@ Deno.test("a sender that wakes does not repeat what the others have told and end
   ]);
 });
 
+Deno.test("the only sender reminds in time although it restarts more often than that", async () => {
+  using world = await DaemonWorld.of(1, { settings: notifying({ repeat: "3m" }) });
+  const [n0] = world.daemons;
+  n0.break("disk");
+  await n0.addSchedule("base", "-every 30s", check("disk"));
+  await world.passUntil(() => world.web.notifications.length > 0, 120_000);
+  await world.pass(100_000);
+  await n0.start();
+  await world.pass(75_000);
+  assertEquals(world.web.take().length, 1);
+  await world.pass(10_000);
+  assertMatch(world.web.take().join(), /REMINDER/);
+});
+
 Deno.test("the only sender tells of a failure although it freezes again and again", async () => {
   using world = await DaemonWorld.of(1, { settings: notifying() });
   const [n0] = world.daemons;
