@@ -558,7 +558,7 @@ class AlertAudit {
         ? last.level === 2 && lasting((it) => levelIn(it) === 1, last.atMs + UPDATE_WAITS * waitMs)
         : lasting(
           (it) => it.is === "due" && !it.isAcknowledged,
-          this.#countedFrom(last.atMs, repeatMs),
+          last.atMs + repeatMs,
         );
       if (dueMs) yield [dueMs, isAlertmanager ? "stays critical" : "no reminder comes", node];
     }

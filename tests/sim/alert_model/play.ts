@@ -28,6 +28,8 @@ import type { Trace } from "./trace.ts";
 
 /** A check is a warning if its file has this size. */
 const WARNING_BYTES = 50;
+/** A sender that was frozen does nothing for this long. */
+const REST_MS = 10_000;
 const COMPARED_PATH = "/etc/app.conf";
 const LEVELS: Readonly<Record<string, Level>> = { warning: 1, fail: 2, error: 2 };
 
@@ -56,6 +58,8 @@ class Player implements Disposable {
   readonly #downMs = new Map<string, number>();
   /** The members whose processes do not run now. */
   readonly #frozen = new Set<string>();
+  /** By member: when its rest after a freeze ends. */
+  readonly #restedMs = new Map<string, number>();
   /** By member: how long each check of a file takes. */
   readonly #slowMs = new Map<string, number>();
   /** By member: the `match` that it has got while it was down, and reads at its boot. */
@@ -235,10 +239,16 @@ class Player implements Disposable {
         if (member === undefined) return;
         member.settings = this.#settings(node, match);
         if (!this.#isAwake(member)) return void this.#unread.set(node, match);
-        this.#note({ type: "reloaded", node, match });
-        member.reload().catch((error) => world.fail(error));
+        this.#reload(member, match);
       });
     }
+  }
+
+  /** The other senders learn of a new `match` when this one acts again. */
+  #reload(member: WorldDaemon, match: Match): void {
+    const atMs = Math.max(this.#world.nowMs, this.#restedMs.get(member.name) ?? 0);
+    this.#note({ type: "reloaded", node: member.name, match }, atMs);
+    member.reload().catch((error) => this.#world.fail(error));
   }
 
   async #join(node: string): Promise<void> {
@@ -316,11 +326,10 @@ class Player implements Disposable {
     member.host.pause(forMs);
     world.network.schedule.after(forMs + 1, () => {
       this.#frozen.delete(node);
+      this.#restedMs.set(node, world.nowMs + REST_MS);
       this.#note({ type: "started", node });
       const match = this.#unread.get(node);
-      if (!this.#unread.delete(node)) return;
-      this.#note({ type: "reloaded", node, match: match! });
-      member.reload().catch((error) => world.fail(error));
+      if (this.#unread.delete(node)) this.#reload(member, match!);
     });
   }
 
@@ -374,7 +383,8 @@ class Player implements Disposable {
       held: held.find((each) => each.check === check)?.why,
     }]));
     const slow = this.#slowMs.has(member.name) && { slowMs: durationMs };
-    this.#note({ type: "run", node: member.name, schedule, outcomes, ...slow });
+    const startMs = this.#world.nowMs - durationMs;
+    this.#note({ type: "run", node: member.name, schedule, startMs, outcomes, ...slow });
     for (const { check } of decided) this.#advance(member, check);
   }
 

@@ -248,3 +248,15 @@ Deno.test("a failing story shrinks to the steps that its disagreement needs", as
   };
   assertEquals(actions((await shrink(await run(story), run)).story), actions({ steps: needed }));
 });
+
+Deno.test("a repair during a silence is told after it, also if its schedule is gone", async () => {
+  const schedules = { base: { checks: ["motd"], everyMs: 20_000, alertAfter: 2 } };
+  const steps = [
+    { type: "silence", kind: "silence add -hold alerts", node: "n1", forMs: 60_000, afterMs: 0 },
+    { type: "outcomes", node: "n1", check: "base/motd", runs: "f", afterMs: 1_000 },
+    { type: "remove", schedule: "base", afterMs: 40_000 },
+  ];
+  const { messages } = await assertAgrees({ ...twoMembers(2), schedules, steps, restMs: 40_000 });
+  const told = messages.filter(({ receiver }) => receiver === "chat");
+  assertEquals(told.map(({ subject }) => subject), ["repair base/motd"]);
+});

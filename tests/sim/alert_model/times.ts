@@ -43,7 +43,7 @@ export function* checkTimes(
     if (startedMs > latestMs) yield [atMs, "says that it began later than it did"];
     const wasUnwell = listEpisodes(() => true).flat()
       .some((it) =>
-        it.fromMs - RUN_MS - windows.runMs <= startedMs &&
+        windows.findRunStart(it.fromMs) - RUN_MS <= startedMs &&
         startedMs <= windows.deadline(it.untilMs, 0)
       );
     if (!wasUnwell) yield [atMs, "says that it began when all was well"];

@@ -29,6 +29,7 @@ export type Fact =
     node: string;
     schedule: string;
     outcomes: Record<string, Outcome>;
+    startMs: number;
     slowMs?: number;
   }
   | { type: "repair"; node: string; check: string }

@@ -21,6 +21,9 @@ import type { Level, Outcome, Receiver, TimedFact } from "./trace.ts";
 /** A check flaps from six changes in 20 runs, until at most one is left. */
 const FLAPPING = { runs: 20, begins: 6, ends: 1 };
 
+/** The lines of a log count for at least this long. */
+const LINES_MIN_MS = 5_000;
+
 /** What a receiver should know of one subject on one member. */
 export type Verdict =
   /** It has the problem. */
@@ -69,8 +72,10 @@ class Series {
 
 interface CheckState {
   last: Outcome;
+  /** The start of the first run of its present failure. */
+  readonly sinceMs: number;
   readonly series: Record<1 | 2, Series>;
-  /** Whether its repair has run since it reached a brake. */
+  /** Whether its repair has run since it reached a brake, or may run after its back-off. */
   isRepaired: boolean;
   /** Of the check with `same`. */
   readonly content: Content;
@@ -325,7 +330,8 @@ export class Truth {
     };
   }
 
-  #addRun({ node, schedule, outcomes, atMs, slowMs = 0 }: TimedFact & { type: "run" }): void {
+  #addRun(run: TimedFact & { type: "run" }): void {
+    const { node, schedule, outcomes, atMs, slowMs = 0 } = run;
     const member = this.#members.get(node)!;
     const version = this.#schedules.get(schedule);
     if (version === undefined) return;
@@ -338,15 +344,19 @@ export class Truth {
     }
     for (const [name, found] of Object.entries(outcomes)) {
       const check = `${schedule}/${name}`;
+      if (startMs >= member.rechecking.get(check)!) member.rechecking.delete(check);
+      const before = member.checks.get(check);
+      const sinceMs = before?.last.level ? before.sinceMs : run.startMs;
+      const hasNewLines = before && isLog(this.#story, `check ${check}`) &&
+        findLevel(before, version.alertAfter) > 0 && run.startMs - sinceMs < LINES_MIN_MS;
+      if (hasNewLines && found.level === 0) continue;
       // Planned work is no failure, unless it has failed before.
-      const last: Outcome = found.isDue && !member.checks.get(check)?.last.level
-        ? { level: 0 }
-        : found;
+      const last: Outcome = found.isDue && !before?.last.level ? { level: 0 } : found;
       const {
         series = { 1: new Series(), 2: new Series() },
         isRepaired = false,
         content = new Content(),
-      } = member.checks.get(check) ?? {};
+      } = before ?? {};
       if (last.content !== undefined) {
         content.add(last.content, version.alertAfter, this.#isInMaintenance(node));
       }
@@ -357,11 +367,11 @@ export class Truth {
       series[1].flaps ||= series[2].flaps;
       member.checks.set(check, {
         last,
+        sinceMs,
         series,
         content,
-        isRepaired: isRepaired && last.held !== "max_repairs",
+        isRepaired: last.held === "back_off" || isRepaired && last.held !== "max_repairs",
       });
-      if (startMs >= member.rechecking.get(check)!) member.rechecking.delete(check);
       // An acknowledgement ends where the problem is over, or has become worse.
       for (const { acknowledged } of this.#holds.values()) {
         const isOver = last.level === 0 && !series[1].flaps;

@@ -17,8 +17,7 @@ const DETECTION_MS = 15_000;
 export class Windows {
   /** The setting `notify-wait`. */
   readonly waitMs: number;
-  /** How long the slowest run of the story has waited for its checks. */
-  readonly runMs: number;
+  readonly #facts: Trace["facts"];
   /** The times in which a sender takes over, or waits for a collector that has crashed. */
   readonly #delays: readonly Span[];
 
@@ -30,7 +29,7 @@ export class Windows {
     received: readonly Message[] = [],
   ) {
     this.waitMs = waitMs;
-    this.runMs = Math.max(0, ...facts.map((it) => it.type === "run" && it.slowMs || 0));
+    this.#facts = facts;
     this.#delays = (allowsTakeover ? facts : []).flatMap((fact) => {
       if (fact.type !== "stopped" && fact.type !== "started" || fact.atMs < 5_000) return [];
       const forMs = senders.includes(fact.node) ? TAKEOVER_MS : DETECTION_MS;
@@ -49,6 +48,14 @@ export class Windows {
       }
     }
     return dueMs;
+  }
+
+  /** When the runs began that are under way at a time, or end then. Slow checks, a drain and a repair all take time. */
+  findRunStart(atMs: number): number {
+    const starts = this.#facts.flatMap((it) =>
+      it.type === "run" && it.atMs >= atMs ? it.startMs : []
+    );
+    return Math.min(atMs, ...starts);
   }
 
   /** The earliest time that the status of a sender at a time may be from. */

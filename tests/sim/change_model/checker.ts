@@ -249,7 +249,7 @@ class Checker {
     for (const alert of this.select("alert").filter(isInRound)) {
       const { atMs, state, isCritical, text } = alert;
       if (state !== "firing" || !isCritical || this.#isAboutFault(alert)) continue;
-      if (this.#isCausedByBadChange(alert)) continue;
+      if (this.#isCausedByBadChange(alert) || this.#isOwedOfBadChange(alert)) continue;
       this.violations.push({ assertion: 4, atMs, rule: "a good change pages", detail: text });
     }
   }
@@ -278,6 +278,20 @@ class Checker {
       return hasEffect(state.files, "late") && !state.loaded &&
         state.atMs === this.#findLast("crash", atMs, node)?.atMs;
     });
+  }
+
+  /**
+   * Whether an alert reports, in the past tense, a failure that began under a bad change and that no earlier
+   * message has named. See "Problems that have already ended" in docs/reference/alerts.md.
+   */
+  #isOwedOfBadChange({ atMs, subject, nodes, pastSinceMs }: FactOf<"alert">): boolean {
+    if (pastSinceMs === undefined || !isBad(this.#findLast("wanted", pastSinceMs)!.files)) {
+      return false;
+    }
+    const named = this.select("alert")
+      .filter((it) => it.subject === subject && it.atMs >= pastSinceMs && it.atMs < atMs)
+      .flatMap((it) => it.nodes);
+    return nodes.some((node) => !named.includes(node));
   }
 
   /** Whether a fault of the last minute explains the kind of an alert, and each member that it names. */

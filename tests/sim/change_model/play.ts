@@ -6,6 +6,7 @@ import { parseNamedToken } from "../../../lib/access/named_token.ts";
 // A daemon with `http` loads this at its start, which must take no real time.
 import "../../../lib/daemon/http.ts";
 import { DaemonWorld, notifying, repaired, type WorldDaemon } from "../simulator/daemons.ts";
+import { WALL_START_MS } from "../simulator/host.ts";
 import type { CommandResult } from "../simulator/gcheck.ts";
 import { checkFacts, isCalm } from "./checker.ts";
 import { DISTURBANCES } from "./disturbances.ts";
@@ -299,11 +300,12 @@ export class Player {
     const { alerts, text, sender } = web.notifications.at(-1)!;
     const { body } = web.requests.at(-1)!;
     this.#record({ type: "text", place: "notification", source: sender, text: body });
-    for (const { kind, schedule, check, state, severity, reasons } of alerts) {
+    for (const { kind, schedule, check, state, severity, reasons, over, started_at } of alerts) {
       const subject = [kind, schedule, check].filter(Boolean).join(" ");
       const isCritical = severity === "critical";
       const nodes = reasons.flatMap((each) => each.nodes).flatMap(listHosts);
-      this.#record({ type: "alert", subject, state, isCritical, nodes, text });
+      const pastSinceMs = over ? Date.parse(started_at!) - WALL_START_MS : undefined;
+      this.#record({ type: "alert", subject, state, isCritical, pastSinceMs, nodes, text });
     }
   }
 

@@ -50,6 +50,8 @@ export type Fact =
       readonly subject: string;
       readonly state: string;
       readonly isCritical: boolean;
+      /** If it reports a problem that is over: when that began. */
+      readonly pastSinceMs?: number | undefined;
       /** The members that it names. */
       readonly nodes: readonly string[];
       readonly text: string;
