@@ -38,7 +38,7 @@ export interface DeploymentHost extends Pick<Runtime, "clock" | "timers" | "rand
   >;
   readonly runner: Pick<
     Runner,
-    "run" | "readUnit" | "readPorts" | "retained" | "upkeep"
+    "run" | "readUnit" | "readPorts" | "readCrashLog" | "retained" | "upkeep"
   >;
   readonly members: Pick<SchedulerMembership, "self" | "isUp" | "asTarget" | "scheduling"> & {
     /** A member in any state. */

@@ -109,8 +109,15 @@ export class Reporter {
     const found = await this.#inspector.inspect(schedule, query);
     if (this.#isExcused) this.forgetStarts();
     else await this.#passed.get(schedule.name)?.watch.poll();
-    if (found.failures.length > 0 || !this.#inspector.isStaged(schedule)) return found;
+    if (found.failures.length > 0) {
+      return { ...found, failures: await this.#explain(schedule.name, found.failures) };
+    }
+    if (!this.#inspector.isStaged(schedule)) return found;
     return { ...found, warnings: [...await this.#findLostPorts(schedule.name), ...found.warnings] };
+  }
+
+  async #explain(name: string, failures: readonly NewFailure[]): Promise<readonly NewFailure[]> {
+    return await this.#passed.get(name)?.watch.explain(failures) ?? failures;
   }
 
   async #findLostPorts(schedule: string): Promise<NewFailure[]> {
@@ -154,7 +161,10 @@ export class Reporter {
       rollback,
       originals,
     };
-    if (progress.failures.length === 0 || repaired.size > 0) return progress;
+    if (progress.failures.length === 0) return progress;
+    if (repaired.size > 0) {
+      return { ...progress, failures: await this.#explain(name, progress.failures) };
+    }
     await this.#inspector.store();
     return this.#inspector.storeError ? { ...progress, phase: "blocked" } : progress;
   }
@@ -192,8 +202,7 @@ export class Reporter {
     if (drained.length > 0) return { phase: "finished", failures: drained };
     const hasTried = this.#inspector.isStaged(schedule) || this.#runs.of(name).repairs.size > 0;
     if (!watch && hasTried && !schedule.isWithdrawn) {
-      const { runner, fill } = this.#host;
-      const watch = new ServiceWatch(runner, definition.checks, fill(services));
+      const watch = new ServiceWatch(this.#host, schedule, services);
       this.#passed.set(name, { digest, watch });
     }
     return { phase: "finished", failures };

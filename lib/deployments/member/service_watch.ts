@@ -3,33 +3,41 @@
  * start, and systemd or the schedule may start it again before any check sees it down.
  * @module
  */
-import { HostError } from "../../base/errors.ts";
+import { ignoreHostError } from "../../base/errors.ts";
 import { findServiceTraits } from "../../checks/repairs/restarts.ts";
 import { findWaiting } from "../../model/change_groups.ts";
 import type { Check, CheckResult } from "../../model/check.ts";
 import { embedReason } from "../../model/private_span.ts";
-import type { Runner } from "../../run/runner.ts";
+import type { UnitState } from "../../checks/repairs/units.ts";
+import type { SortedOutput } from "../../run/redaction.ts";
+import type { Schedule } from "../../schedules/catalog.ts";
+import { explainByLog } from "../cause.ts";
+import type { NewFailure } from "../report.ts";
+import type { DeploymentHost } from "./host.ts";
 
 /** The watch over the services of one version of a schedule, from the end of its first run on. */
 export class ServiceWatch {
-  readonly #runner: Pick<Runner, "readUnit">;
+  readonly #host: DeploymentHost;
+  readonly #schedule: Schedule;
+  readonly #sinceMs: number;
   readonly #services: readonly Check[];
   readonly #watched: ReadonlySet<string>;
   /** By check: systemd's id of the start that must last. Absent while another change may restart it. */
   #starts: Promise<Map<string, string>> | undefined;
+  /** The journal of the first service that has crashed. */
+  #crashLog: SortedOutput | undefined;
 
   /** By check: why it has failed since. */
   readonly relapses: Map<string, string> = new Map();
 
-  /** `services` are those of `checks` that were started, with this member's values filled in. */
-  constructor(
-    runner: Pick<Runner, "readUnit">,
-    checks: readonly Check[],
-    services: readonly Check[],
-  ) {
+  /** `services` are the checks of the schedule whose services were started. */
+  constructor(host: DeploymentHost, schedule: Schedule, services: readonly Check[]) {
+    const { checks } = schedule.definition;
     const names = services.map(({ name }) => name);
-    this.#runner = runner;
-    this.#services = services;
+    this.#host = host;
+    this.#schedule = schedule;
+    this.#sinceMs = host.clock.wallMs();
+    this.#services = host.fill(services);
     const dependents = findWaiting(checks, names, { inGroups: false }).keys();
     this.#watched = new Set([...names, ...dependents]);
     this.#starts = this.#readStarts();
@@ -55,15 +63,48 @@ export class ServiceWatch {
     }
   }
 
+  /** If a service has crashed, adds its journal to the first failure of a watched check. */
+  async explain(failures: readonly NewFailure[]): Promise<readonly NewFailure[]> {
+    const failure = failures.find(({ check }) => this.#watched.has(check));
+    if (failure === undefined) return failures;
+    this.#crashLog ??= await this.#readCrashLog();
+    if (this.#crashLog === undefined) return failures;
+    const evidence = explainByLog(failure.summary ?? "", this.#crashLog);
+    return failures.map((each) => each === failure ? { ...each, ...evidence } : each);
+  }
+
+  async #readCrashLog(): Promise<SortedOutput | undefined> {
+    const { runner, schedules, fill } = this.#host;
+    const { name, definition: { checks, secrets } } = this.#schedule;
+    for (const check of this.#services) {
+      const state = await this.#readUnit(check);
+      if (!state || state.state === "running" && !this.relapses.has(check.name)) continue;
+      const run = {
+        ...schedules.createRunContext(name),
+        checks: fill(checks),
+        secretVersions: secrets,
+      };
+      return await runner.readCrashLog(run, {
+        check: check.name,
+        unit: state.unit,
+        sinceMs: this.#sinceMs,
+      });
+    }
+    return undefined;
+  }
+
+  async #readUnit(check: Check): Promise<UnitState | undefined> {
+    const { name, mustRun } = findServiceTraits(check) ?? {};
+    const unit = mustRun ? await ignoreHostError(this.#host.runner.readUnit(name!)) : undefined;
+    return unit?.isOneshot ? undefined : unit;
+  }
+
   async #readStarts(): Promise<Map<string, string>> {
     const starts = new Map<string, string>();
     for (const check of this.#services) {
-      const { name, mustRun, allowsRestarts } = findServiceTraits(check) ?? {};
-      if (!mustRun || allowsRestarts) continue;
-      const unit = await this.#runner.readUnit(name!).catch((error) => {
-        if (!(error instanceof HostError)) throw error;
-      });
-      if (unit?.invocation && !unit.isOneshot) starts.set(check.name, unit.invocation);
+      if (findServiceTraits(check)?.allowsRestarts) continue;
+      const unit = await this.#readUnit(check);
+      if (unit?.invocation) starts.set(check.name, unit.invocation);
     }
     return starts;
   }

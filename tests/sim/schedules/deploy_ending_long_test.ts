@@ -87,7 +87,7 @@ Deno.test("a commit is not called deployed while a new member would get the old 
   assertMatch(await site.run(`deployments ${id}`), /^deployment \w+: deployed/);
 });
 
-for (const moment of ["at once"]) {
+for (const moment of ["at once", "later"]) {
   for (const secret of [false, true]) {
     Deno.test(`the cause of a crash ${moment}, with secret: ${secret}`, async () => {
       using lab = await shop(1);
