@@ -3,6 +3,7 @@
  * removed check, or the repairs on a member that leaves a target.
  * @module
  */
+import { listSome } from "../base/lists.ts";
 import { basename, dirname, join } from "@std/path";
 import { findRepair, isPurging, keepsAbsent, listSubjects } from "../checks/repairs/traits.ts";
 import type { Check } from "../model/check.ts";
@@ -76,13 +77,10 @@ export function describeLeftBehind(
 ): string[] {
   const byMembers = Map.groupBy(left, ({ nodes = [] }) => foldNames(nodes).join(", "));
   return Array.from(byMembers, ([members, all]) => {
-    const named = all.slice(0, verbose ? undefined : NAMED_LEFTOVERS_MAX)
-      .map(({ subject, check }) => `${subject} (check ${check})`);
-    const more = all.length > named.length ? ` and ${all.length - named.length} more (-v)` : "";
+    const subjects = all.map(({ subject, check }) => `${subject} (check ${check})`);
+    const named = listSome(subjects, verbose ? Infinity : NAMED_LEFTOVERS_MAX, { hint: " (-v)" });
     const head = members && `no longer runs on ${members}, and so `;
-    return `schedule ${schedule} ${head}no longer manages ${
-      named.join(", ")
-    }${more}; what its repairs ` +
+    return `schedule ${schedule} ${head}no longer manages ${named}; what its repairs ` +
       "have created stays on the members: remove it with a check, or by hand";
   });
 }

@@ -5,6 +5,7 @@
  * `FileReader`. If a file cannot be read, the fetch fails, but the other files are still sent.
  * @module
  */
+import { keepSome } from "../base/lists.ts";
 import { createHash } from "node:crypto";
 import { bytesText } from "../base/byte_size.ts";
 import { HostError } from "../base/errors.ts";
@@ -109,9 +110,8 @@ export class ArchiveReader {
     }
     const hasFailed = this.#failures.length > 0;
     const all = hasFailed ? this.#failures : this.#notes;
-    const more = all.length > NAMED_FILES_MAX ? [`and ${all.length - NAMED_FILES_MAX} more`] : [];
     const { text } = truncateUtf8(
-      [...all.slice(0, NAMED_FILES_MAX), ...more].join("; "),
+      keepSome(all, NAMED_FILES_MAX).join("; "),
       REASON_MAX_BYTES,
     );
     const sha256 = this.#hash.digest("hex");

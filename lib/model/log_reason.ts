@@ -9,6 +9,7 @@
  * around them are.
  * @module
  */
+import { andMore } from "../base/lists.ts";
 import { carriedCodes, type Coded, type OutcomeCode } from "./outcome_code.ts";
 import { findCode, isLinesReason, NO_NEWS } from "./reason_patterns.ts";
 
@@ -59,7 +60,7 @@ export function describeLines(
   const code = { type: "log_lines", text: head } as const;
   if (lines.length === 0) return { reason: head, code };
   const quotes = lines.map((line) => JSON.stringify(line));
-  if (omitted > 0) quotes.push(`and ${omitted} more with other words`);
+  quotes.push(...andMore(omitted, { hint: " with other words" }));
   return {
     reason: `${head}${hasNews ? "" : NO_NEWS}: ${quotes.join(", ")}`,
     code: hasNews ? { ...code, news: quotes[0]!.slice(1, -1) } : code,

@@ -2,6 +2,7 @@
  * The member's side of repair leases (`lease_calls.ts`): it gets, extends and releases them.
  * @module
  */
+import { listSome } from "../base/lists.ts";
 import { backoffMs } from "../runtime/backoff.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { CHECK_NAME_MAX_BYTES } from "../base/limits.ts";
@@ -405,15 +406,15 @@ function slotsTakenBlock(): RepairBlock {
 }
 
 function slotsKeptBlock({ name }: Schedule, members: ReadonlySet<string>): RepairBlock {
-  const [first, ...more] = [...members].sort();
-  const reason = `${first}${more.length > 0 ? ` and ${more.length} more` : ""} did not come back ` +
+  const names = listSome([...members].sort(), 1);
+  const reason = `${names} did not come back ` +
     `and pass after a repair (-max-repairing); "gcheck schedule resume ${name}" ends the wait`;
   return { why: "no_lease", reason };
 }
 
 function unreportedBlock({ name }: Schedule, members: ReadonlySet<string>): RepairBlock {
-  const [first, ...more] = [...members].sort();
-  const reason = `${first}${more.length > 0 ? ` and ${more.length} more` : ""} did not report ` +
+  const names = listSome([...members].sort(), 1);
+  const reason = `${names} did not report ` +
     `the end of a repair (-max-failures); "gcheck schedule resume ${name}" ends the wait`;
   return { why: "no_lease", reason };
 }

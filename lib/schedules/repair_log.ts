@@ -4,6 +4,7 @@
  * count, so neither a restart nor a wrong clock lifts a limit.
  * @module
  */
+import { listSome } from "../base/lists.ts";
 import { createHash } from "node:crypto";
 import { CHECK, type Check, CHECK_RESULT, type CheckResult, isSettled } from "../model/check.ts";
 import { formatDuration } from "../base/duration.ts";
@@ -131,8 +132,7 @@ function isRequested(schedule: Schedule, { request }: History): boolean {
 
 /** Builds the block for a schedule that is halted because repairs have failed on these members. */
 export function haltedBlock({ name }: Schedule, members: readonly string[]): RepairBlock {
-  const more = members.length > NAMED_MAX ? ` and ${members.length - NAMED_MAX} more` : "";
-  const reason = `repairs have failed on ${members.slice(0, NAMED_MAX).join(", ")}${more} ` +
+  const reason = `repairs have failed on ${listSome(members, NAMED_MAX)} ` +
     `(-max-failures); all are halted until "gcheck schedule resume ${name}"`;
   return { why: "halted", reason };
 }

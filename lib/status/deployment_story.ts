@@ -2,6 +2,7 @@
  * The words for the state of a deployment. `deploy`, `deployments`, notifications and the web UI all use them.
  * @module
  */
+import { listSome } from "../base/lists.ts";
 import type {
   DeploymentEnding,
   DeploymentRecord,
@@ -106,8 +107,7 @@ export function selectNoteworthy(
 
 /** The members of a stage or a remark: `web-1, web-2 and 3 more`. */
 export function nameNotedMembers({ count, nodes }: DeploymentStageRecord): string {
-  const more = count > nodes.length ? ` and ${count - nodes.length} more` : "";
-  return nodes.join(", ") + more;
+  return listSome(nodes, nodes.length, { total: count });
 }
 
 function describeRemark(remark: DeploymentRemarkRecord): string {

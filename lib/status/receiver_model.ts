@@ -2,6 +2,7 @@
  * The state of receivers, as clients and the status of the fleet see it.
  * @module
  */
+import { listSome } from "../base/lists.ts";
 import type { Integer } from "./records/json_types.ts";
 import { foldNames } from "./name_list.ts";
 import type { ScheduleInfo } from "./schedule_model.ts";
@@ -69,8 +70,7 @@ export function receiverProblems(
 /** Warnings about the parts of a schedule that no receiver matches. */
 export function describeUnmatched(schedule: ScheduleInfo): string[] {
   const { name, unmatched, unmatchedChecks: checks, unmatchedNodes: nodes } = schedule;
-  const some = (names: readonly string[]) =>
-    names.slice(0, 5).join(", ") + (names.length > 5 ? ` and ${names.length - 5} more` : "");
+  const some = (names: readonly string[]) => listSome(names, 5);
   return [
     ...unmatched ? [`the schedule ${name}, so nobody is notified of its failures`] : [],
     ...checks

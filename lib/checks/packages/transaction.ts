@@ -2,6 +2,7 @@
  * Joins the calls of several `package` checks into one transaction, and reads what that has changed.
  * @module
  */
+import { listSome } from "../../base/lists.ts";
 import type { Operation, ProgramOperation } from "../repairs/repair.ts";
 
 /** The maximum number of dependencies in the description of a repair. Its output lists all of them. */
@@ -67,11 +68,9 @@ export function withDependencies<T extends Operation>(
     0,
     NAMED_DEPENDENCIES_MAX,
   )
-    .map((change) => change.replace(" (new)", "")).join(", ");
-  const more = dependencies.length > NAMED_DEPENDENCIES_MAX
-    ? ` and ${dependencies.length - NAMED_DEPENDENCIES_MAX} more`
-    : "";
-  const rest = `${isShared ? " in one transaction" : ""} with ${named}${more}`;
+    .map((change) => change.replace(" (new)", ""));
+  const list = listSome(named, named.length, { total: dependencies.length });
+  const rest = `${isShared ? " in one transaction" : ""} with ${list}`;
   return { ...operation, words: `${operation.words}${rest}`, done: `${operation.done}${rest}` };
 }
 

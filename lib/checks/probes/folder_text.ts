@@ -2,6 +2,7 @@
  * Describes the differences of a directory.
  * @module
  */
+import { andMore } from "../../base/lists.ts";
 import { printable } from "../../base/printable.ts";
 import type { FolderFindings, FolderStep } from "../content_access.ts";
 
@@ -27,5 +28,5 @@ export function listPaths({ lines, counts }: FolderFindings, words?: typeof DONE
     )
     .filter((line) => (room -= new TextEncoder().encode(line).length + 1) > 0);
   const more = counts.add + counts.change + counts.remove - shown.length;
-  return [...shown, ...more > 0 ? [`and ${more} more`] : []].map((line) => `${line}\n`).join("");
+  return [...shown, ...andMore(more)].map((line) => `${line}\n`).join("");
 }

@@ -2,6 +2,7 @@
  * Check type `directory_equals`: compares a directory with an artifact that the members distribute.
  * @module
  */
+import { listSome } from "../../base/lists.ts";
 import { findExclusionProblem } from "../../base/path_patterns.ts";
 import { quoteWord } from "../../base/quote.ts";
 import { joinEntryPath } from "../../model/content.ts";
@@ -185,6 +186,6 @@ function describeDifferences(path: string, found: FolderFindings): string {
   const named = lines.slice(0, NAMED_MAX).map(({ step, path, what }) =>
     `${path} (${{ add: "missing", change: what, remove: "extra" }[step]})`
   );
-  const more = counts.add + counts.change + counts.remove - named.length;
-  return `${path} differs: ${named.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+  const total = counts.add + counts.change + counts.remove;
+  return `${path} differs: ${listSome(named, named.length, { total })}`;
 }

@@ -2,6 +2,7 @@
  * The command `local-check`: runs checks on this host, without a daemon.
  * @module
  */
+import { listSome } from "../../base/lists.ts";
 import { type Check, type CheckResult, isSuccess } from "../../model/check.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { pause } from "../../runtime/on_abort.ts";
@@ -49,12 +50,10 @@ async function runUntilPassing(
   const deadlineMs = clock.nowMs() + retryTimeoutMs;
   for (let attempt = 1;; attempt++) {
     const results = await runner.run(checks, { signal: interrupted, onResult: () => {} });
-    const [first, ...others] = results.filter(({ outcome }) => !isSuccess(outcome));
-    if (first === undefined || interrupted.aborted) return results;
+    const failures = results.filter(({ outcome }) => !isSuccess(outcome));
+    if (failures.length === 0 || interrupted.aborted) return results;
     const isLast = clock.nowMs() + sleepMs > deadlineMs;
-    const failed = `${printable(first.check)}${
-      others.length > 0 ? ` and ${others.length} more` : ""
-    }`;
+    const failed = listSome(failures.map(({ check }) => printable(check)), 1);
     const next = isLast
       ? `-retry-timeout ${formatDuration(retryTimeoutMs)} is over`
       : `retrying in ${formatDuration(sleepMs)}`;

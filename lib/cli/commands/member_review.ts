@@ -3,6 +3,7 @@
  * would interpret differently than intended.
  * @module
  */
+import { listSome } from "../../base/lists.ts";
 import { quote } from "../../base/quote.ts";
 import { listTemplates } from "../../checks/templates/packed.ts";
 import { readTarget, SECTION_KEY } from "../../checks/variables/sections.ts";
@@ -83,11 +84,8 @@ function warnOfLeftOut(
       const misread = findMisreadFact(where, all);
       return misread === undefined ? [] : `only_if ${quote(where)}: ${misread}`;
     }
-    const names = same.slice(0, NAMED_CHECKS_MAX).map(({ name }) => quote(name)).join(", ");
-    const more = same.length > NAMED_CHECKS_MAX
-      ? ` and ${same.length - NAMED_CHECKS_MAX} more`
-      : "";
-    const subject = same.length === 1 ? `check ${names} is` : `checks ${names}${more} are`;
+    const names = listSome(same.map(({ name }) => quote(name)), NAMED_CHECKS_MAX);
+    const subject = same.length === 1 ? `check ${names} is` : `checks ${names} are`;
     const condition = `only_if ${quote(where)}`;
     const why = mistypedCondition(where, all, condition) ?? `none meets ${condition}`;
     return `${subject} left out on every member: ${why}`;

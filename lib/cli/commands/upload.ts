@@ -6,6 +6,7 @@
 import { OFFERED_MAX } from "../../api/requests.ts";
 import { bytesText } from "../../base/byte_size.ts";
 import { UnreachableError } from "../../base/errors.ts";
+import { listSome } from "../../base/lists.ts";
 import type { SourceListing } from "../../content/source_listing.ts";
 import type { Check } from "../../model/check.ts";
 import {
@@ -41,11 +42,10 @@ export async function uploadContents(
     if (listing.exclusionWarning !== undefined) warn(context, listing.exclusionWarning);
     const [key, ...more] = listing.privateKeys;
     if (key !== undefined) {
+      const what = more.length > 0 ? "are private keys" : "is a private key";
       warn(
         context,
-        `${key}${
-          more.length > 0 ? ` and ${more.length} more are private keys` : " is a private key"
-        }, ` +
+        `${listSome([key, ...more], 1)} ${what}, ` +
           "which members outside the target can get too; exclude it, and send it with " +
           '"gcheck secret set NAME -target CONDITIONS"',
       );

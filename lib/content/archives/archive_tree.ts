@@ -11,6 +11,7 @@
  */
 import { HostError } from "../../base/errors.ts";
 import { NAMED_MAX, PATH_MAX_BYTES } from "../../base/limits.ts";
+import { listSome } from "../../base/lists.ts";
 import { compileExclusions } from "../../base/path_patterns.ts";
 import { quote } from "../../base/quote.ts";
 import { FOLDER_ENTRIES_MAX, joinEntryPath } from "../../model/content.ts";
@@ -248,7 +249,5 @@ function splitName(name: string): string[] {
 }
 
 function listPaths(nodes: readonly TreeNode[]): string {
-  const more = nodes.length - NAMED_MAX;
-  const named = nodes.slice(0, NAMED_MAX).map(({ path }) => JSON.stringify(path)).join(", ");
-  return more > 0 ? `${named} and ${more} more` : named;
+  return listSome(nodes.map(({ path }) => JSON.stringify(path)), NAMED_MAX);
 }

@@ -2,6 +2,7 @@
  * Turns a message that is due into its JSON. A pure function.
  * @module
  */
+import { andMore } from "../../base/lists.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import { withUntoldLines } from "../../model/log_reason.ts";
 import { NAMED_MEMBERS_MAX } from "../../status/fleet/headline.ts";
@@ -104,9 +105,8 @@ function summarizeParts(listed: readonly (Named & Partial<Incident>)[]): readonl
   const named = names.filter((name, at) =>
     (bytes += utf8Length(`${name}, `)) <= PARTS_BYTES || at === 0
   );
-  const more = names.length > named.length ? `, and ${names.length - named.length} more` : "";
   const reason = `${parts.length} further alert${parts.length === 1 ? "" : "s"}, which ` +
-    `"gcheck status" shows: ${named.join(", ")}${more}`;
+    `"gcheck status" shows: ${[...named, ...andMore(names.length - named.length)].join(", ")}`;
   return Array.from(nodes, (node) => ({ node, reason, severity }));
 }
 

@@ -3,6 +3,7 @@
  * refuses one.
  * @module
  */
+import { andMore } from "../../base/lists.ts";
 import { createHash } from "node:crypto";
 import { truncateUtf8, utf8Length } from "../../base/utf8.ts";
 import type { AlertNews, Notification } from "../alert.ts";
@@ -135,7 +136,7 @@ export function makeSubjectLine(
     ? `${makeLabel(first)} ${describeAlerts(alike)}`
     : makeHeadline(first) + describeReturn(first, Date.parse(at));
   const further = alerts.length + omitted - (isSummed ? alike.length : 1);
-  return headline + (further > 0 ? `, and ${further} more` : "") + clusterNote(cluster);
+  return [headline, ...andMore(further)].join(", ") + clusterNote(cluster);
 }
 
 /**
@@ -177,7 +178,7 @@ function renderText(
       ]);
     const further = chosen.slice(0, count)
       .reduce((rest, news) => rest - 1 - folded.get(news)!.length, alerts.length);
-    if (further > 0) lines.push(`and ${further} more; "gcheck status" shows all`);
+    lines.push(...andMore(further, { hint: '; "gcheck status" shows all' }));
     return lines.with(0, lines[0] + clusterNote(cluster)).join("\n");
   };
   const fits = (text: string) => utf8Length(escapeForChat(text)) <= maxBytes;

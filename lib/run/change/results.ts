@@ -7,6 +7,7 @@ import {
   NAMED_MAX,
   VALIDATE_OUTPUT_MAX_BYTES,
 } from "../../base/limits.ts";
+import { listSome } from "../../base/lists.ts";
 import { quote } from "../../base/quote.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { withShortReason } from "../../checks/outcomes.ts";
@@ -23,7 +24,7 @@ export interface EndParts {
 
 /** Names a change after its failing checks: `the change of "conf", "index"`. */
 export function nameChange(names: readonly string[]): string {
-  return `the change of ${listSome(names.map(quote))}`;
+  return `the change of ${listSome(names.map(quote), NAMED_MAX)}`;
 }
 
 /** Describes why a change failed and whether it was rolled back. `names` are the checks that it repaired. */
@@ -35,7 +36,7 @@ export function describeFailure(
   const subject = nameChange(names);
   if (state === "left") return `${subject} stays, since its service did not run before: ${cause}`;
   if (state === "edited") return `${subject} stays, since a file was edited meanwhile: ${cause}`;
-  const rest = lasting.length === 0 ? "" : `; not undone: ${listSome(lasting)}`;
+  const rest = lasting.length === 0 ? "" : `; not undone: ${listSome(lasting, NAMED_MAX)}`;
   if (state === "rolled_back") return `${subject} was undone: ${cause}${rest}`;
   return `${subject} failed, and so did its rollback (${problem}): ${cause}${rest}`;
 }
@@ -79,9 +80,4 @@ export function asRepaired(found: CheckResult): CheckResult {
 export function withCause(found: CheckResult, cause: string): CheckResult {
   const status = found.outcome.status === "warning" ? "warning" : "fail";
   return { ...found, outcome: withShortReason({ status, reason: cause }) };
-}
-
-function listSome(items: readonly string[]): string {
-  const more = items.length > NAMED_MAX ? ` and ${items.length - NAMED_MAX} more` : "";
-  return items.slice(0, NAMED_MAX).join(", ") + more;
 }

@@ -7,6 +7,7 @@
  * @module
  */
 import { REASON_MAX_BYTES } from "../../base/limits.ts";
+import { andMore } from "../../base/lists.ts";
 import { weightOf } from "../../base/rendezvous.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { DIGEST_MARK, findMajority } from "../../model/same.ts";
@@ -246,7 +247,7 @@ function explainer(
     const value = quoted(group[0]!.vote);
     return `${value && `${value} on `}${names.slice(0, NAMES_MAX).join(", ")}${more}`;
   });
-  if (groups.length > GROUPS_MAX) named.push(`and ${groups.length - GROUPS_MAX} more`);
+  named.push(...andMore(groups.length - GROUPS_MAX));
   const data = { noun, scope, groups: named.join(" | ") };
   const text = `no ${noun} has a majority of the members${scope}: ${data.groups}`;
   return () => ({ reason: short(text), codes: [{ type: "no_majority", text, ...data }] });

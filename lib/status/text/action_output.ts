@@ -2,6 +2,7 @@
  * Formats the whole output of actions, and the descriptions of checks that need attention, for `-v`.
  * @module
  */
+import { noteDroppedBytes } from "../../base/lists.ts";
 import { type ActionEnd, type ActionResult, endText, isSuccess } from "../../model/check.ts";
 import { withoutColors, withoutHeldPrefix } from "../../model/reason_patterns.ts";
 import { printable } from "../../base/printable.ts";
@@ -112,6 +113,6 @@ function groupText({ check, action, nodes }: Group, terminal: boolean, columns?:
   const output = wholeOutput(action);
   const head = `action of ${printable(check)} on ${foldNames(nodes).join(", ")}: ` +
     `${printable(describeEnd(end, terminal))}, output:`;
-  const rest = droppedBytes === 0 ? [] : [`(${droppedBytes} more bytes were not kept)`];
+  const rest = noteDroppedBytes(droppedBytes);
   return blockOf(head, [...output === "" ? [] : linesOf(output, terminal), ...rest], { columns });
 }

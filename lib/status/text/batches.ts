@@ -2,6 +2,7 @@
  * The table of `gcheck results` without an id.
  * @module
  */
+import { keepSome } from "../../base/lists.ts";
 import { printable } from "../../base/printable.ts";
 import { isCopy } from "../changes.ts";
 import { summaryNames } from "../node_results.ts";
@@ -122,6 +123,5 @@ function contentText(
 /** Three names and the number of the others, or all. */
 function listText(names: readonly string[], verbose: boolean): string {
   if (verbose) return names.map(printable).join(", ");
-  const shown = names.slice(0, 3).map(printable).join(", ");
-  return printableCell(names.length > 3 ? `${shown}, and ${names.length - 3} more` : shown);
+  return printableCell(keepSome(names.map(printable), 3).join(", "));
 }

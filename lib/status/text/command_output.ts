@@ -3,6 +3,7 @@
  * from the most common output if they are few.
  * @module
  */
+import { noteDroppedBytes } from "../../base/lists.ts";
 import type { CommandOutput } from "../../model/check.ts";
 import { blockOf, linesOf } from "./action_output.ts";
 import { withPlainShellName } from "../cause.ts";
@@ -54,8 +55,9 @@ export function commandOutputs(
 
 /** The text of an output, with a line in place of what was dropped. */
 export function keptText({ text, droppedBytes, end }: CommandOutput): string {
-  if (droppedBytes === 0) return text;
-  const gap = `${text.endsWith("\n") ? "" : "\n"}(${droppedBytes} more bytes were not kept)`;
+  const [note] = noteDroppedBytes(droppedBytes);
+  if (note === undefined) return text;
+  const gap = `${text.endsWith("\n") ? "" : "\n"}${note}`;
   return end === undefined ? text + gap : `${text}${gap}\n${end}`;
 }
 

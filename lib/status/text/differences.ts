@@ -2,6 +2,7 @@
  * Formats file diffs: the planned changes of a dry run, and the files that members have replaced.
  * @module
  */
+import { noteDroppedBytes } from "../../base/lists.ts";
 import { printable } from "../../base/printable.ts";
 import { type ReplacedFile, WITHHELD_WORDS } from "../../model/replaced_file.ts";
 import { foldNames } from "../name_list.ts";
@@ -45,7 +46,7 @@ export function plannedDifferences(nodes: readonly NodeResults[], color = false)
     const lines = [output, ...excerpts.map(({ text }) => text)].join("").replace(/\n$/, "").split(
       "\n",
     );
-    const rest = droppedBytes === 0 ? [] : [`(${droppedBytes} more bytes were not kept)`];
+    const rest = noteDroppedBytes(droppedBytes);
     const names = foldNames(same.map(({ node }) => node)).join(", ");
     return differenceBlock(`${check} would change on ${names}:`, [...lines, ...rest], color);
   }).join("");

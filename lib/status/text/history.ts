@@ -2,6 +2,7 @@
  * The table of `gcheck history`.
  * @module
  */
+import { noteDroppedBytes } from "../../base/lists.ts";
 import { type CheckResult, isSuccess } from "../../model/check.ts";
 import { printable } from "../../base/printable.ts";
 import { reasonText } from "../findings.ts";
@@ -306,6 +307,6 @@ function outputBlock({ first, nodes }: Row, { terminal, columns }: TextOptions):
   const { schedule, atMs, result: { check, action } } = first;
   const head = `repair of ${printable(`${schedule}/${check}`)} on ${foldNames(nodes).join(", ")} ` +
     `at ${timeText(atMs)}, output:`;
-  const rest = action?.droppedBytes ? [`(${action.droppedBytes} more bytes were not kept)`] : [];
+  const rest = noteDroppedBytes(action?.droppedBytes);
   return blockOf(head, [...linesOf(outputOf(first), terminal), ...rest], { columns });
 }

@@ -3,6 +3,7 @@
  * @module
  */
 import { formatDuration } from "../../base/duration.ts";
+import { andMore } from "../../base/lists.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { matchesPattern } from "../../model/node_patterns.ts";
 import { NOTE_MAX_BYTES } from "../../model/report.ts";
@@ -89,7 +90,7 @@ function problemsText(silence: SilenceInfo): string {
     return `${check === undefined ? schedule : `${schedule}/${check}`} on ${members}`;
   });
   const further = problems.length - texts.length;
-  return texts.join("; ") + (further > 0 ? ` and ${further} more` : "");
+  return [texts.join("; "), ...andMore(further)].join(" ");
 }
 
 /**

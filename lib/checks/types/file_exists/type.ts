@@ -2,6 +2,7 @@
  * Check type `file_exists`: tests whether a path exists and has the expected attributes.
  * @module
  */
+import { listSome } from "../../../base/lists.ts";
 import { createHash } from "node:crypto";
 import type { FieldValue, Outcome } from "../../../model/check.ts";
 import { HostError, UsageError } from "../../../base/errors.ts";
@@ -281,9 +282,8 @@ export const FILE_EXISTS: CheckType = defineCheckType({
 });
 
 function describeUnmanaged(directory: string, { files, doubt }: UnmanagedFiles): Outcome {
-  const names = files.slice(0, NAMED_FILES_MAX).map(({ name }) => quote(name)).join(", ");
-  const more = files.length > NAMED_FILES_MAX ? ` and ${files.length - NAMED_FILES_MAX} more` : "";
-  const reason = `${directory} has ${names}${more}, which no check manages`;
+  const names = listSome(files.map(({ name }) => quote(name)), NAMED_FILES_MAX);
+  const reason = `${directory} has ${names}, which no check manages`;
   return doubt === undefined
     ? { status: "fail", reason }
     : { status: "warning", reason: `${reason}; ${doubt}`, noAction: true };

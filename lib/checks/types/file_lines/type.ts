@@ -2,6 +2,7 @@
  * Check type `file_lines`: manages some lines of a file, and leaves the others alone.
  * @module
  */
+import { andMore, listSome } from "../../../base/lists.ts";
 import { Buffer } from "node:buffer";
 import { HostError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
@@ -233,8 +234,7 @@ function describeOtherKeys(changes: readonly LineChange[]): string | undefined {
   const places = changes.filter(({ broadItem }) => broadItem !== undefined)
     .map(({ old, broadItem }) => `line ${old!.number} (item ${broadItem})`);
   if (places.length === 0) return undefined;
-  const more = places.length > NAMED_MAX ? ` and ${places.length - NAMED_MAX} more` : "";
-  return `"replaces" matches a different key in ${places.slice(0, NAMED_MAX).join(", ")}${more}; ` +
+  return `"replaces" matches a different key in ${listSome(places, NAMED_MAX)}; ` +
     "if that setting must stay, match the whole key, as in '^#?KEY[\\s=]'";
 }
 
@@ -243,6 +243,6 @@ function showChanges(changes: readonly LineChange[]): string {
     ...old ? [`@@ line ${old.number} @@`, `-${old.text}`] : ["@@ new @@"],
     ...line === undefined ? [] : [`+${line}`],
   ]);
-  const more = changes.length > SHOWN_MAX ? [`and ${changes.length - SHOWN_MAX} more`] : [];
+  const more = andMore(changes.length - SHOWN_MAX);
   return [...lines, ...more].map((line) => `${printable(line)}\n`).join("");
 }

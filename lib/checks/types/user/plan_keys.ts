@@ -2,6 +2,7 @@
  * The operations of the repair of `user` that change its `authorized_keys`.
  * @module
  */
+import { andMore } from "../../../base/lists.ts";
 import { Buffer } from "node:buffer";
 import { quote } from "../../../base/quote.ts";
 import type { KeyDifference } from "./authorized_keys.ts";
@@ -46,9 +47,7 @@ export function planKeys(
     content: { dropped, added: added.map((line) => Buffer.from(line).toString("latin1")) },
     [unusable.includes(`.ssh/${file}`) ? "set" : "ifNew"]: owned(0o600),
   });
-  const others = changes.length > NAMED_KEYS_MAX
-    ? [`and ${changes.length - NAMED_KEYS_MAX} more`]
-    : [];
+  const others = andMore(changes.length - NAMED_KEYS_MAX);
   const operations: Operation[] = [
     makeHome({ name, home, homeMode }),
     { kind: "directory", ...inHome(".ssh"), ifNew: owned(0o700) },

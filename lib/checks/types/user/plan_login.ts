@@ -2,6 +2,7 @@
  * The operations of the repair of `user` that lock an account, set its password, and remove it.
  * @module
  */
+import { listSome } from "../../../base/lists.ts";
 import type { User } from "../../../runtime/accounts.ts";
 import { TOOL_ENVIRONMENT } from "../../../writer/tools.ts";
 import { type Login, NO_PASSWORD, type WantedLogin } from "./logins.ts";
@@ -54,8 +55,7 @@ export function planRemoval(user: User, seen: SeenRemoval, endsProcesses: boolea
     command: ["usermod", "-e", "1", "--", name],
   } as const;
   if (processes.length === 0) return [first, remove];
-  const more = processes.length > NAMED_MAX ? ` and ${processes.length - NAMED_MAX} more` : "";
-  const named = processes.slice(0, NAMED_MAX).join(", ") + more;
+  const named = listSome(processes, NAMED_MAX);
   if (!endsProcesses || namesake !== undefined) {
     const hint = endsProcesses ? `they may belong to ${namesake}` : "end_processes would end them";
     const words = `${remove.words} (which fails while these run: ${named}; ${hint})`;

@@ -3,6 +3,7 @@
  * @module
  */
 import { NAMED_MAX } from "../../../base/limits.ts";
+import { listSome } from "../../../base/lists.ts";
 import { SECRET_MAX_BYTES } from "../../../base/secret_text.ts";
 import {
   hasRandomWord,
@@ -41,10 +42,7 @@ export function judgeSecrecy(
   if (hasPrivateKey(searched)) return { isSecret: true, reason: "it has a private key" };
   const lines = listPasswordLines(searched);
   if (lines.length > 0) {
-    const more = lines.length > NAMED_MAX ? ` and ${lines.length - NAMED_MAX} more` : "";
-    const reason = `it seems to have a password or a key in line ${
-      lines.slice(0, NAMED_MAX).join(", ")
-    }${more}`;
+    const reason = `it seems to have a password or a key in line ${listSome(lines, NAMED_MAX)}`;
     const doubtful = isPrivateMode(mode) ? listRandomLines(searched) : [];
     return { isSecret: true, reason, lines: [...new Set([...lines, ...doubtful])] };
   }

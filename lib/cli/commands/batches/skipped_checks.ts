@@ -2,6 +2,7 @@
  * Warns about checks that were skipped on every member, because such a run passes without checking them.
  * @module
  */
+import { listSome } from "../../../base/lists.ts";
 import { quote } from "../../../base/quote.ts";
 import { findWaiting } from "../../../model/change_groups.ts";
 import type { Check } from "../../../model/check.ts";
@@ -37,11 +38,8 @@ export function warnOfSkippedChecks(
   if (first === undefined) return undefined;
   const why = `on ${targeted[0]!.node}, ${reasons[0]!.get(first)}`;
   if (names.length === 1) return `check ${quote(first)} was skipped on every member; ${why}`;
-  const shown = names.slice(0, NAMED_CHECKS_MAX).map((name) => quote(name)).join(", ");
-  const more = names.length > NAMED_CHECKS_MAX
-    ? ` and ${names.length - NAMED_CHECKS_MAX} more`
-    : "";
-  return `checks ${shown}${more} were skipped on every member; the first: ${why}`;
+  const shown = listSome(names.map((name) => quote(name)), NAMED_CHECKS_MAX);
+  return `checks ${shown} were skipped on every member; the first: ${why}`;
 }
 
 /** Whether a check runs only while its own subject is absent. It is skipped once it has done its work. */

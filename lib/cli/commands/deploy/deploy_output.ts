@@ -2,6 +2,7 @@
  * What `deploy` prints about its results.
  * @module
  */
+import { andMore, listSome } from "../../../base/lists.ts";
 import { runsAtOnce } from "../../../schedules/timing.ts";
 import type {
   DeployedScheduleRecord,
@@ -143,11 +144,8 @@ function describeLeavers(
   const head = `schedule ${schedule} no longer runs on ${listNames(leavers, options)}`;
   if (left.length === 0) return head;
   const subjects = left.map(({ subject }) => subject);
-  const named = options.verbose ? subjects : subjects.slice(0, SUBJECTS_MAX);
-  const more = named.length < subjects.length
-    ? ` and ${subjects.length - named.length} more (-v)`
-    : "";
-  return `${head}; left there unchanged: ${named.join(", ")}${more}`;
+  const named = listSome(subjects, options.verbose ? Infinity : SUBJECTS_MAX, { hint: " (-v)" });
+  return `${head}; left there unchanged: ${named}`;
 }
 
 /** Prints a line of progress, if the format is text. */
@@ -185,7 +183,8 @@ export function printOriginals(
 ): void {
   for (const member of members) {
     const { folder, first, count = 0 } = findProgress(member, schedule)?.originals ?? {};
-    const what = count > 1 ? `originals of ${first} and ${count - 1} more` : `original of ${first}`;
+    const files = [first, ...andMore(count - 1)].join(" ");
+    const what = `${count > 1 ? "originals" : "original"} of ${files}`;
     if (count > 0) {
       printProgress(
         context,

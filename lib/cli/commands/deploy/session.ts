@@ -11,7 +11,7 @@ import {
   DEPLOYMENTS,
 } from "../../../deployments/record.ts";
 import type { DeploymentView, MemberAnswer, ReportQuery } from "../../../deployments/report.ts";
-import { pause } from "../../../runtime/on_abort.ts";
+import { pollUntil } from "../../poll.ts";
 import type { Signer } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
@@ -82,16 +82,18 @@ export async function writeDeployment(
 
 /** Repeats a request that only reads for `-timeout`: the change may restart the daemon that is asked. */
 export async function untilAnswered<T>(context: CommandContext, ask: () => Promise<T>): Promise<T> {
-  const { clock, timers, interrupted, settings } = context;
-  for (const deadlineMs = clock.nowMs() + settings.timeoutMs;;) {
-    try {
-      return await ask();
-    } catch (error) {
-      const isLost = error instanceof UnreachableError && error.reason !== "unauthorised";
-      if (!isLost || clock.nowMs() >= deadlineMs) throw error;
-    }
-    await pause(RETRY_MS, timers, interrupted);
-  }
+  const answer = await pollUntil<T | UnreachableError>(context, {
+    read: () =>
+      ask().catch((error) => {
+        if (error instanceof UnreachableError && error.reason !== "unauthorised") return error;
+        throw error;
+      }),
+    isDone: (answer) => !(answer instanceof UnreachableError),
+    timeoutMs: context.settings.timeoutMs,
+    intervalMs: RETRY_MS,
+  });
+  if (answer instanceof UnreachableError) throw answer;
+  return answer;
 }
 
 /** One deployment, for as long as this client holds its lease. The methods raise as `repliesTo` does. */

@@ -2,6 +2,7 @@
  * Turns the results of a dry run on one member into the steps of a plan.
  * @module
  */
+import { noteDroppedBytes } from "../../../base/lists.ts";
 import { checkForViewers, hiddenCheck } from "../../../checks/fields/private_fields.ts";
 import { findServiceTraits, listRestarted } from "../../../checks/repairs/restarts.ts";
 import { actionText, findRepair } from "../../../checks/repairs/traits.ts";
@@ -200,8 +201,6 @@ function findDetails({ action }: CheckResult): Pick<PlanStep, "details"> {
   const { output, excerpts = [] } = action!;
   const text = [output, ...excerpts.map((each) => each.text)]
     .flatMap((part) => part.replace(/\n$/, "") || []).join("\n");
-  const rest = action!.droppedBytes > 0
-    ? `\n(${action!.droppedBytes} more bytes were not kept)`
-    : "";
-  return text === "" ? {} : { details: text + rest };
+  const details = [text, ...noteDroppedBytes(action!.droppedBytes)].join("\n");
+  return text === "" ? {} : { details };
 }

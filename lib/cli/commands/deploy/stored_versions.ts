@@ -14,6 +14,7 @@ import {
 import { findStep } from "../../../deployments/lineage.ts";
 import { listContents } from "../../../model/content.ts";
 import type { Definition } from "../../../schedules/definition.ts";
+import { pollUntil } from "../../poll.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
@@ -21,9 +22,8 @@ import { writerOf } from "../entries.ts";
 import type { Plan, Stored } from "../schedules/schedule_plan.ts";
 import type { DeploymentSession } from "./session.ts";
 import { type Deployment, VERSIONS_STORED } from "../../../deployments/record.ts";
-import { pause } from "../../../runtime/on_abort.ts";
 
-const READ_ATTEMPTS = 8;
+const READ_TIMEOUT_MS = 7_000;
 const READ_PAUSE_MS = 1_000;
 
 /** The key of a version of a stored schedule. */
@@ -74,13 +74,13 @@ export async function readVersion(
   const { present } = stored.versions;
   if (present && !stored.current.hidden && findKey(stored, present) === key) return present;
   const isStored = listStoredKeys(all, () => stored.current.entry?.removals ?? 0).has(key);
-  for (let attempt = 1;; attempt++) {
-    const { entry } = await apiOf(context).entry(VERSIONS, key);
-    const definition = decodeStoredVersion(entry);
-    if (definition) return findKey(stored, definition) === key ? definition : undefined;
-    if (!isStored || attempt === READ_ATTEMPTS) return undefined;
-    await pause(READ_PAUSE_MS, context.timers, context.interrupted);
-  }
+  const definition = await pollUntil(context, {
+    read: async () => decodeStoredVersion((await apiOf(context).entry(VERSIONS, key)).entry),
+    isDone: (definition) => definition !== undefined,
+    timeoutMs: isStored ? READ_TIMEOUT_MS : 0,
+    intervalMs: READ_PAUSE_MS,
+  });
+  return definition && findKey(stored, definition) === key ? definition : undefined;
 }
 
 /** Resolves with the result of `readVersion`. Raises `UsageError` if it, or one of its artifacts, is gone. */

@@ -5,8 +5,8 @@
 import { printable } from "../../../base/printable.ts";
 import type { DeployFailure } from "../../../deployments/next.ts";
 import { type Recovery, summarizeRecoveries } from "../../../deployments/recovery.ts";
-import { pause } from "../../../runtime/on_abort.ts";
 import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
+import { pollUntil } from "../../poll.ts";
 import { DeploymentFailed, type DeploymentJudge } from "./judge.ts";
 import type { DeploymentSession } from "./session.ts";
 
@@ -28,17 +28,18 @@ export async function findUnrecovered(
 ): Promise<readonly DeployFailure[]> {
   const hasFailed = recoveries.values().some(({ failures }) => failures.length > 0);
   if (recoveries.size === 0 || hasFailed) return [];
-  const { clock, timers, interrupted, printError } = session.context;
   for (const node of changed) judge.changed.set(node, step);
-  const deadlineMs = clock.nowMs() + RECOVERY_MS;
-  for (let attempt = 1;; attempt++) {
-    const failures = await inspect(judge, step);
-    const [first] = failures;
-    if (first === undefined || clock.nowMs() >= deadlineMs) return failures;
-    const wait = `  waiting for ${first.node}: ${first.schedule}/${first.check} still fails`;
-    if (attempt === 1) printError(`${printable(wait)}\n`);
-    await pause(RETRY_MS, timers, interrupted);
-  }
+  return await pollUntil(session.context, {
+    read: () => inspect(judge, step),
+    isDone: (failures) => failures.length === 0,
+    timeoutMs: RECOVERY_MS,
+    intervalMs: RETRY_MS,
+    explain: (failures) => {
+      const { node, schedule, check } = failures[0]!;
+      const wait = `  waiting for ${node}: ${schedule}/${check} still fails`;
+      session.context.printError(`${printable(wait)}\n`);
+    },
+  });
 }
 
 /** Adds each failure to its schedule, or to the first one if its own was not rolled back. */

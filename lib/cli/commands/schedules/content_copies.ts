@@ -6,7 +6,7 @@
 import { formatDuration } from "../../../base/duration.ts";
 import { UnreachableError } from "../../../base/errors.ts";
 import { listContents } from "../../../model/content.ts";
-import { pause } from "../../../runtime/on_abort.ts";
+import { pollUntil } from "../../poll.ts";
 import type { ScheduleChange } from "../../schedule_output.ts";
 import { warn } from "../../safety_checks.ts";
 import { repliesIfKnown } from "../daemon_replies.ts";
@@ -46,15 +46,18 @@ async function findProblem(
   root: string,
   deadlineMs: number,
 ): Promise<string | undefined> {
-  const { clock, timers, interrupted, settings } = context;
-  for (let pollMs = POLL_FIRST_MS;; pollMs = Math.min(2 * pollMs, POLL_MAX_MS)) {
-    const [reply] = await repliesIfKnown(context, { type: "content_copies", root }) ?? [];
-    if (reply?.type !== "content_copies" || reply.complete.length > 0) return undefined;
-    if (reply.holders.length === 0) return "no other member that can store them is up";
-    if (clock.nowMs() >= deadlineMs) {
-      const within = formatDuration(settings.timeoutMs);
-      return `${reply.holders.join(", ")} did not get them within -timeout ${within}`;
-    }
-    await pause(pollMs, timers, interrupted);
-  }
+  const lacking = await pollUntil(context, {
+    read: async () => {
+      const [reply] = await repliesIfKnown(context, { type: "content_copies", root }) ?? [];
+      const hasNoCopy = reply?.type === "content_copies" && reply.complete.length === 0;
+      return hasNoCopy ? reply.holders : undefined;
+    },
+    isDone: (holders) => holders === undefined || holders.length === 0,
+    timeoutMs: deadlineMs - context.clock.nowMs(),
+    intervalMs: (_, attempt) => Math.min(POLL_FIRST_MS * 2 ** attempt, POLL_MAX_MS),
+  });
+  if (lacking === undefined) return undefined;
+  if (lacking.length === 0) return "no other member that can store them is up";
+  const within = formatDuration(context.settings.timeoutMs);
+  return `${lacking.join(", ")} did not get them within -timeout ${within}`;
 }

@@ -4,7 +4,6 @@
  */
 import { weightOf } from "../../../base/rendezvous.ts";
 import { mayUseSecret } from "../../../checks/secrets/named.ts";
-import { pause } from "../../../runtime/on_abort.ts";
 import type { Definition } from "../../../schedules/definition.ts";
 import { changeMs, guardMs, makeTimetable, runMs } from "../../../schedules/timing.ts";
 import type { MemberStatus } from "../../../status/fleet_model.ts";
@@ -14,6 +13,7 @@ import type {
   FirstResultsRecord,
   StageFailureRecord,
 } from "../../../status/records/schedule_records.ts";
+import { pollUntil } from "../../poll.ts";
 import { resultsText, type ScheduleChange } from "../../schedule_output.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
@@ -73,7 +73,7 @@ async function awaitResults(
   { version, receipts = [] }: ScheduleChange,
 ): Promise<FirstResultsRecord> {
   const { context, name, next } = plan;
-  const { clock, timers, interrupted, settings } = context;
+  const { clock, settings } = context;
   const startMs = clock.wallMs();
   const definition = next.present!;
   const { checks, guard } = definition;
@@ -83,20 +83,22 @@ async function awaitResults(
     apiOf(context).status(),
     findSecretChanges(context, definition),
   ]);
-  let status = first;
-  const nodes = status.members.filter((each) => each.schedules.includes(name))
+  let unjudged: typeof first | undefined = first;
+  const nodes = first.members.filter((each) => each.schedules.includes(name))
     .map((each) => each.name);
   const holders = new Set(receipts.filter(({ state }) => state === "held").map(({ node }) => node));
   const [open, decided] = [new Set(nodes).intersection(holders), new Set<string>()];
   const waiting = new Set<string>();
   const found: StageFailureRecord[] = [];
   let failures: StageFailureRecord[] = [];
-  for (let deadlineMs = clock.nowMs() + patienceMs; open.size > 0 && clock.nowMs() < deadlineMs;) {
+  const read = async (noteProgress: () => void) => {
+    const status = unjudged ?? await apiOf(context).status();
+    unjudged = undefined;
     const info = status.schedules.find((each) => each.name === name);
     if (info?.version.counter !== version || info.paused) {
       const why = info?.paused ? "is paused" : "was changed meanwhile";
       warn(context, `schedule ${name} ${why}, so gcheck does not wait for its results`);
-      break;
+      return { status, isOver: true };
     }
     const { hash } = info.version;
     const written: WrittenVersion = { name, definition, hash, members: nodes, notBeforeMs };
@@ -114,13 +116,19 @@ async function awaitResults(
       found.push(...own);
       open.delete(member.name);
       if (isUp(member)) decided.add(member.name);
-      deadlineMs = clock.nowMs() + patienceMs;
+      noteProgress();
     }
     const lacking = open.union(waiting);
     failures = countingFailures(found, written, { ...status, schedules: [info] }, lacking);
-    if (open.size === 0) break;
-    await pause(pollMs(status), timers, interrupted);
-    status = await apiOf(context).status();
+    return { status, isOver: open.size === 0 };
+  };
+  if (open.size > 0) {
+    await pollUntil(context, {
+      read,
+      isDone: ({ isOver }) => isOver,
+      timeoutMs: patienceMs,
+      intervalMs: ({ status }) => pollMs(status),
+    });
   }
   const failed = new Set(found.map(({ node }) => node));
   return {

@@ -2,6 +2,7 @@
  * `apply -diff`: names the files in which the folders of two versions of a schedule differ.
  * @module
  */
+import { keepSome } from "../../../base/lists.ts";
 import { concat } from "@std/bytes";
 import { UnreachableError } from "../../../base/errors.ts";
 import { checkType } from "../../../checks/registry.ts";
@@ -29,10 +30,9 @@ export async function folderDifferences(
     const head = `folder ${withoutMemberValues(String(check.fields.path))} of check ${check.name}:`;
     try {
       const lines = compareLists(await readList(context, from), await readList(context, to));
-      const shown = context.verbose ? lines : lines.slice(0, PATHS_MAX);
-      const more = lines.length - shown.length;
-      const rest = more > 0 ? [`and ${more} more; -v shows all`] : [];
-      text += differenceBlock(head, [...shown, ...rest], context.color);
+      const max = context.verbose ? Infinity : PATHS_MAX;
+      const shown = keepSome(lines, max, { hint: "; -v shows all" });
+      text += differenceBlock(head, shown, context.color);
     } catch (error) {
       if (!(error instanceof UnreachableError)) throw error;
       text += differenceBlock(`${head} its files are not known: ${error.message}`, []);

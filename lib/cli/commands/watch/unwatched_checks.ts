@@ -3,6 +3,7 @@
  * depend on it are skipped, and a skipped check alerts nobody.
  * @module
  */
+import { listSome } from "../../../base/lists.ts";
 import { matchesPattern } from "../../../model/node_patterns.ts";
 import { findWaiting } from "../../../model/change_groups.ts";
 import { sharedDefinition } from "../../../schedules/versions.ts";
@@ -32,11 +33,10 @@ export async function warnOfUnwatched(context: CommandContext, scope: SilenceSco
     const silenced = checks.map((each) => each.name).filter(isSilenced);
     const names = [...findWaiting(checks, silenced, { inGroups: false }).keys()];
     if (names.length === 0) continue;
-    const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
     warn(
       context,
       `while ${name}/${pattern} fails, the checks that depend on it are skipped and cannot alert: ` +
-        `${names.slice(0, NAMED_MAX).join(", ")}${more}; with "gcheck accept" they keep running`,
+        `${listSome(names, NAMED_MAX)}; with "gcheck accept" they keep running`,
     );
   }
 }
