@@ -23,6 +23,22 @@ export interface Requirement {
 /** The release that is assumed for a daemon that does not state its version. */
 export const FIRST_RELEASE = "0.1.0";
 
+/** The oldest release whose members, daemons and clients work with this one: the previous release. */
+export const OLDEST_PEER = "0.8.0";
+
+/** What is wrong with a member below `OLDEST_PEER`, and the remedy. */
+export const TOO_OLD = `older than ${OLDEST_PEER}: upgrade it`;
+
+/**
+ * Whether a member's release is below `OLDEST_PEER`. A member whose tags leave no room for its version counts
+ * as `OLDEST_PEER`.
+ */
+export function isTooOld(
+  { version = OLDEST_PEER }: { readonly version?: string | undefined },
+): boolean {
+  return isOlder(version, OLDEST_PEER);
+}
+
 /** A row of `FEATURES`. */
 interface FeatureRow {
   /** The first release that has the feature. */

@@ -3,7 +3,7 @@
  * @module
  */
 import type { MemberReceipt } from "../api/message_parts.ts";
-import { firstReleaseWith } from "../base/features.ts";
+import { OLDEST_PEER } from "../base/features.ts";
 import type { Author } from "../model/sender.ts";
 import { formatDuration } from "../base/duration.ts";
 import { EXIT_STATUS } from "../base/errors.ts";
@@ -72,7 +72,7 @@ const NOT_RECEIVED: Readonly<Record<Exclude<MemberReceipt["state"], "held">, str
   replaced: "a newer change replaces it",
   refused: "refused",
   unreached: "unreachable; it gets the change when it returns",
-  too_old: `too old for this change; upgrade to ${firstReleaseWith("calls")} or later`,
+  too_old: `too old for this change; upgrade to ${OLDEST_PEER} or later`,
 };
 
 /** The output of `schedule list`. A terminal also gets the next runs after the Unix time `nowMs`. */

@@ -8,7 +8,6 @@
  * - The fields of a check that are marked "not sent" are never encoded.
  * @module
  */
-import type { Requirement } from "../base/features.ts";
 import {
   ACTION_MAX_BYTES,
   ACTION_OUTPUT_MAX_BYTES,
@@ -191,13 +190,6 @@ export interface Check {
     readonly values: Readonly<Record<string, ReadonlyMap<string, string>>>;
   };
 }
-
-/** The properties of a check that the first release lacks. */
-export const ADDED_COMMON_FIELDS: readonly (Requirement & { readonly property: keyof Check })[] = [
-  { property: "actionUser", what: "the field action_user", since: "0.6.0" },
-  { property: "after", what: "the field after", since: "0.6.0" },
-  { property: "ignoresSkips", what: "conditions in an include with a name", since: "0.7.0" },
-];
 
 /** The checks for a dry run of what would replace the schedule of this name. */
 export function markAsPreview(checks: readonly Check[], schedule: string): Check[] {

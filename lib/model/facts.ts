@@ -32,25 +32,6 @@ export const FACTS = {
 /** The name of a fact. */
 export type FactName = keyof typeof FACTS;
 
-/** The release that introduced each fact. */
-export const FACT_RELEASES: Readonly<Record<FactName, Release>> = {
-  os: "0.1.0",
-  os_version: "0.1.0",
-  arch: "0.1.0",
-  kernel: "0.1.0",
-  cores: "0.1.0",
-  memory: "0.1.0",
-  virtualization: "0.1.0",
-  package_manager: "0.1.0",
-  init: "0.1.0",
-  os_family: "0.6.0",
-  os_codename: "0.6.0",
-  os_major_version: "0.7.0",
-  hostname: "0.7.0",
-  default_address: "0.7.0",
-  os_base_codename: "0.7.0",
-};
-
 /** A release that detects a different value for a fact than the release before it. */
 export interface FactCorrection {
   readonly fact: FactName;

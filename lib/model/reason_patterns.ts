@@ -3,7 +3,6 @@
  * as data. These patterns must not change. Older daemons apply them to the messages of this release too.
  * @module
  */
-import { type ErrorKind, NOT_SIGNED_BY } from "../base/errors.ts";
 import { DIFFERENCE, SERVICE_LOG_HEAD } from "./excerpts.ts";
 import { carriedCodes, type Coded, type OutcomeCode } from "./outcome_code.ts";
 import { HIDDEN } from "./hidden.ts";
@@ -113,17 +112,6 @@ export function readCopyOutput(output: string): "changed" | "planned" | undefine
   return /^(?:changed|created): /m.test(output) ? "changed" : undefined;
 }
 
-/** The token and the role that a daemon without the request `identity` names when it refuses a request. */
-export function readRefusedCaller(message: string): { token?: string; role?: string } {
-  return /^token "(?<token>.*)" has the role (?<role>\w+)/.exec(message)?.groups ?? {};
-}
-
-/** Derives the kind of an error from its message, for a daemon that does not send the kind. */
-export function readErrorKind(message: string): ErrorKind | undefined {
-  if (message.includes(NOT_SIGNED_BY)) return "unsigned";
-  return message.startsWith("no member is named ") ? "unknown_member" : undefined;
-}
-
 /** Matches the period in the description of a silence. The first match counts. */
 const SPAN =
   /(?: until it is resolved, at most|, next|, now)?(?: from (?<from>\d\S+Z))? until (?<until>\d\S+Z)/;
@@ -158,17 +146,6 @@ export function readSilenceEdit(detail: string): SilenceEdit {
     ...until && { untilMs: Date.parse(until) },
   };
 }
-
-/** How a member refuses a check that needs a feature which its release lacks. */
-export const OLD_REFUSALS = {
-  contents: /^(?:field \w+ (?:must be|is unknown)|unsupported: )/,
-  tag_changes: /^unsupported: this node cannot read the batch/,
-  patching: /^field force is unknown/,
-  detached_commands: /^unsupported: the check has a setting/,
-  command_inputs: /^field \w+ is unknown for type command/,
-  host_repairs:
-    /field (?:(?:repair|ssh_keys) is unknown for type (?:package|service|user|group|file_exists|kernel_param)\b|(?:content|stdin) must be a text, or an object)/,
-} as const;
 
 /** The text that `content` of `file_exists` has read, as JSON that may be cut off. */
 const QUOTED_CONTENT = /(?<=[:;] content is )"(?:[^"\\]|\\.)*?(?:"|\\?\u2026(?=, expected)|\\?$)/gs;

@@ -5,11 +5,10 @@
  * @module
  */
 import { formatDuration } from "../base/duration.ts";
-import type { Feature } from "../base/features.ts";
 import { SCHEDULE_COUNT_MAX } from "../base/limits.ts";
 import { boolean, type Codec, type Fields, optional } from "../base/msgpack_codec.ts";
 import { AMOUNT, type Amount } from "./amount.ts";
-import { GUARD, type Guard, healthSchedules } from "./guard.ts";
+import { GUARD, type Guard } from "./guard.ts";
 import { TARGET, type Target } from "./target.ts";
 import { between, BRAKES, type Brakes, TIMING, type Timing } from "./schedule_codec.ts";
 
@@ -46,8 +45,6 @@ interface Setting<T> {
   readonly flags: (value: NonNullable<T>) => Readonly<Record<string, unknown>>;
   /** Its fields of `ScheduleRecord`. */
   readonly record: (value: NonNullable<T>) => object;
-  /** What all members must support, by the flag that asks for it. */
-  readonly needs?: (value: NonNullable<T>) => Readonly<Record<string, Feature>>;
 }
 
 /** The index of the checks in a stored definition. */
@@ -76,7 +73,6 @@ const SETTINGS: { readonly [K in Key]-?: Setting<ScheduleSettings[K]> } = {
     isStaged: false,
     flags: (job) => ({ job }),
     record: () => ({ job: true }),
-    needs: () => ({ job: "jobs" }),
   },
   target: {
     at: 1,
@@ -118,10 +114,6 @@ const SETTINGS: { readonly [K in Key]-?: Setting<ScheduleSettings[K]> } = {
       healthy: guard.schedule,
       healthy_timeout_ms: guard.timeoutMs,
     }),
-    needs: ({ schedule }) => ({
-      drain: "drained_repairs",
-      ...(healthSchedules(schedule).length > 1 && { healthy: "several_healthy" }),
-    }),
   },
   alertAfter: {
     at: 3,
@@ -143,7 +135,6 @@ const SETTINGS: { readonly [K in Key]-?: Setting<ScheduleSettings[K]> } = {
     isStaged: false,
     flags: (amount) => ({ "fail-when": amountValue(amount) }),
     record: (amount) => ({ fail_when: amountText(amount) }),
-    needs: () => ({ "fail-when": "fail_when" }),
   },
 };
 
@@ -162,7 +153,7 @@ export function storedFields<C>(checks: Codec<C>): Fields<ScheduleSettings & { c
 }
 
 /** Merges the values of one column of the table for all settings that are set. */
-export function describeSettings<C extends "flags" | "record" | "needs">(
+export function describeSettings<C extends "flags" | "record">(
   settings: ScheduleSettings,
   column: C,
 ): ReturnType<NonNullable<Setting<unknown>[C]>> {

@@ -39,7 +39,6 @@ import { hiddenValue, sameField, shownValue, withCompared } from "../fields/same
 export const COMMAND_TYPE: CheckType = defineCheckType({
   name: "command",
   seesOtherHosts: true,
-  since: "0.1.0",
   summary: "Passes if a command exits with code 0, or with the expected code and output. The " +
     "command may run several times, even in a dry run, so it should not change " +
     "anything. The check ends when the command's shell exits; any background processes " +
@@ -116,11 +115,6 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
       NAME,
       "Name of the user that the command runs as. The daemon must run as root for this.",
     ),
-  },
-  addedFields: {
-    "0.2.0": ["follow", "script", "stdin"],
-    "0.3.0": ["secret"],
-    "0.5.0": ["same", "value", "warn"],
   },
   readsFiles: () => false,
   conflictIn({ value, warn, plugin }) {

@@ -84,7 +84,6 @@ const FORMATS: readonly Format[] = [
 export const DATA_FILES: readonly CheckType[] = FORMATS.map((format) =>
   defineCheckType({
     name: format.name,
-    since: "0.1.0",
     summary: `Passes if a ${format.title} file has the given values. The outcome is error if the ` +
       `file is invalid, or larger than ${bytesText(format.maxBytes)}. It may be in UTF-8, ` +
       "UTF-16, UTF-32 or Latin-1.",

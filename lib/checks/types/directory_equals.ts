@@ -85,11 +85,9 @@ type Fields = ReadFields<typeof FIELDS>;
 /** The definition of `directory_equals`. */
 export const DIRECTORY_EQUALS: CheckType = defineRepairedType({
   name: "directory_equals",
-  since: "0.5.0",
   summary: "Passes if a directory has the same files, links, subdirectories and permissions as " +
     "its source. Results list the first paths that differ, but no file contents.",
   fields: FIELDS,
-  addedFields: { "0.6.0": ["file_mode", "directory_mode"] },
   readsFiles: () => false,
   atLeastOneOf: ["source", "content"],
   conflictIn({ path, exclude = [], ...fields }) {

@@ -77,13 +77,11 @@ type DiskFields = ReadFields<typeof FIELDS>;
 /** The definition of `disk`. */
 export const DISK: CheckType = defineCheckType({
   name: "disk",
-  since: "0.1.0",
   summary: "Passes if a file system has enough free disk space and inodes. As in `df`, space " +
     "that is reserved for root counts as neither free nor used. Unlike in `df`, " +
     "percentages are not rounded up. The outcome is error if the file system does not " +
     "respond within 10 s, or reports no size.",
   fields: FIELDS,
-  addedFields: { "0.3.0": ["writable", "warn"], "0.5.0": ["all", "except"] },
   readsFiles: () => false,
   atLeastOneOf: ["free", "used", "size", "inodes_free", "inodes_used", "mount", "writable"],
   needsProcesses: true,

@@ -9,7 +9,6 @@ import { failedUnits, SERVICE_NAME } from "../probes/service_managers.ts";
 /** The definition of `failed_units`. */
 export const FAILED_UNITS: CheckType = defineCheckType({
   name: "failed_units",
-  since: "0.1.0",
   summary: "Passes if no service has failed. With systemd, this means that `systemctl " +
     "--failed` lists no unit. With OpenRC, it means that no service has crashed; OpenRC " +
     "does not record a failed start. The outcome is error if the service manager is not " +

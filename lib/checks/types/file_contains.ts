@@ -10,7 +10,6 @@ import { searchFile, type Sought } from "../probes/text/text_search.ts";
 /** The definition of `file_contains`. */
 export const FILE_CONTAINS: CheckType = defineCheckType({
   name: "file_contains",
-  since: "0.1.0",
   summary: "Passes if a file contains the given strings and matches the given regular " +
     "expressions. A string may be anywhere in the file, while a regular expression must " +
     "match within one line. The file may be binary, or text in UTF-8, UTF-16 or " +

@@ -23,14 +23,12 @@ import { managedAt } from "../repairs/wanted.ts";
 import { describeAttributes, lookAtFile, planFile, type SeenFile } from "../repairs/whole_file.ts";
 import { SOURCE } from "../fields/url_source.ts";
 import { VALIDATE_COMMAND } from "../repairs/validation.ts";
-import { isPackedTemplate, listTemplateReferences, unpackTemplate } from "../templates/packed.ts";
 
 const PACKED = /\.(?:t?gz|t?xz|t?zst|t?bz2|zip|tar|[jw]ar)$/i;
 
 /** The definition of `file_equals`. */
 export const FILE_EQUALS: CheckType = defineRepairedType({
   name: "file_equals",
-  since: "0.3.0",
   summary: "Passes if the path is a regular file with exactly the given content, mode and " +
     "owner. Results give the number of the first line that differs, but do not show any " +
     "content.",
@@ -82,20 +80,11 @@ export const FILE_EQUALS: CheckType = defineRepairedType({
         "member keeps no backup, except for the original of a file that no schedule had managed.",
     }),
   },
-  addedFields: {
-    "0.4.0": ["validate", "secret"],
-    "0.5.0": ["template"],
-    "0.7.0": ["replace_link"],
-  },
   readsFiles: () => false,
   inputs: () => ["files", "accounts"],
   atLeastOneOf: ["source", "content", "template"],
   example: { path: "/etc/motd", content: "Managed host\n", mode: "0644", owner: "root" },
   source: "file",
-  findAddedValue: ({ content }) =>
-    isPackedTemplate(content) && listTemplateReferences(unpackTemplate(content)).length > 0
-      ? { what: "a secret in a variable of a template", since: "0.7.0" }
-      : undefined,
   findWarnings({ path, source = null }) {
     const url = isObject(source) && !("extract" in source) ? URL.parse(`${source.url}`) : null;
     const isPacked = url && PACKED.test(url.pathname) && !PACKED.test(`${path}`);

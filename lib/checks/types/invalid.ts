@@ -8,7 +8,6 @@ import { TEXT } from "../fields/kinds.ts";
 /** The definition of `invalid`. */
 export const INVALID: CheckType = defineCheckType({
   name: "invalid",
-  since: "0.2.0",
   summary: "Always an error. A resource of a Goss file that cannot be checked becomes one.",
   fields: { reason: required(TEXT, "What is wrong with the resource.") },
   readsFiles: () => false,

@@ -11,7 +11,6 @@ import { judge, measured } from "../matching/observed.ts";
 /** The definition of `load`. */
 export const LOAD: CheckType = defineCheckType({
   name: "load",
-  since: "0.1.0",
   summary: "Passes if the CPU load is within the given limits. The load average counts the " +
     "processes that are running, or waiting for a CPU or a disk. By default, the check " +
     "divides it by the number of CPU cores, so a load of 1 means that all cores are " +
@@ -27,7 +26,6 @@ export const LOAD: CheckType = defineCheckType({
       default: true,
     }),
   },
-  addedFields: { "0.3.0": ["warn"] },
   readsFiles: () => false,
   atLeastOneOf: ["load1", "load5", "load15"],
   needsProcesses: true,

@@ -116,7 +116,6 @@ interface LogState {
 /** The definition of `log`. */
 export const LOG: CheckType = defineCheckType({
   name: "log",
-  since: "0.5.0",
   summary: "Fails while more than `count` matching lines have been logged within a time " +
     "window. In a schedule, the check starts at the end of the log, and remembers its " +
     "position across restarts and log rotations. The outcome is error if the check " +
@@ -124,7 +123,6 @@ export const LOG: CheckType = defineCheckType({
     "last 10 MiB of each file, however old those lines are. For a unit, it searches the " +
     "journal entries within the time window.",
   fields: FIELDS,
-  addedFields: { "0.6.0": ["rewritten"] },
   atLeastOneOf: ["path", "unit"],
   conflictIn({ path, unit, priority, olddir, rewritten }) {
     if (path === undefined) {
@@ -147,10 +145,6 @@ export const LOG: CheckType = defineCheckType({
     ],
     notTried: ["NFS"],
   },
-  findAddedValue: ({ path }) =>
-    typeof path === "string" && /[*?]/.test(path)
-      ? { what: "a pattern in path", since: "0.6.0" }
-      : undefined,
   readsFiles: () => true,
   example: { path: "/var/log/app.log", regex: "ERROR|FATAL", except: "favicon", within: "15m" },
   async probe(fields, context) {

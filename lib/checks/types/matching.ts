@@ -20,7 +20,6 @@ const VALUE: Kind<FieldValue> = {
 /** The definition of `matching`. */
 export const MATCHING: CheckType = defineCheckType({
   name: "matching",
-  since: "0.1.0",
   summary: "Passes if a value, such as that of a variable, satisfies a matcher.",
   fields: {
     content: required(VALUE, "The value to test, usually a variable or a fact."),

@@ -10,7 +10,6 @@ import { judge, partOfSize, sized } from "../matching/observed.ts";
 /** The definition of `memory`. */
 export const MEMORY: CheckType = defineCheckType({
   name: "memory",
-  since: "0.1.0",
   summary: "Passes if the memory of the host is within the given limits. Caches that can be " +
     "reclaimed count as available, as in `free`. Inside a container, the check measures " +
     "the memory of the machine, not the container's limit.",
@@ -26,7 +25,6 @@ export const MEMORY: CheckType = defineCheckType({
         "reserves some.",
     ),
   },
-  addedFields: { "0.3.0": ["warn"] },
   readsFiles: () => false,
   atLeastOneOf: ["available", "used", "size"],
   needsProcesses: true,

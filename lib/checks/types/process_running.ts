@@ -34,7 +34,6 @@ const REPLACED = /(?:\.dpkg-(?:new|tmp)|;[\da-f]{8})? \(deleted\)$/;
 /** The definition of `process_running`. */
 export const PROCESS_RUNNING: CheckType = defineCheckType({
   name: "process_running",
-  since: "0.1.0",
   summary: "Passes if at least one process, or the given number of processes, matches all the " +
     "given fields. To avoid false matches, the check ignores the command-line arguments " +
     "of gossipcheck's own processes and of running actions. It also ignores the " +
@@ -82,7 +81,7 @@ export const PROCESS_RUNNING: CheckType = defineCheckType({
       default: "all",
     }),
   },
-  addedFields: { "0.3.0": ["warn"], "0.9.0": ["exact"] },
+  addedFields: { "0.9.0": ["exact"] },
   conflictIn({ exact, path = "" }) {
     const isWhole = typeof path !== "string" || /^(?:\/|\{\{).*[^/]$/s.test(path);
     if (exact !== true || isWhole) return undefined;

@@ -9,7 +9,6 @@ import { BOOLEAN } from "../fields/kinds.ts";
 /** Passes if the host has rebooted since the check's action was started. */
 export const REBOOT: CheckType = {
   name: "reboot",
-  since: "0.3.0",
   summary: "",
   fields: { force: optional(BOOLEAN, ""), inhibitors: optional(BOOLEAN, "") },
   example: {},

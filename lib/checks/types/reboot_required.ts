@@ -61,7 +61,6 @@ const SCRIPT = `
 /** The definition of `reboot_required`. */
 export const REBOOT_REQUIRED: CheckType = defineCheckType({
   name: "reboot_required",
-  since: "0.1.0",
   summary: "Passes if no update requires a reboot. The check reads /run/reboot-required and " +
     "/run/reboot-needed, runs `needs-restarting`, and then compares the running kernel " +
     "with the kernels of the same flavour in /boot.",
@@ -81,7 +80,6 @@ export const REBOOT_REQUIRED: CheckType = defineCheckType({
       default: false,
     }),
   },
-  addedFields: { "0.5.0": ["services"] },
   readsFiles: () => false,
   needsProcesses: true,
   comparedWith: {

@@ -10,7 +10,6 @@ import { judge, partOfSize, sized } from "../matching/observed.ts";
 /** The definition of `swap`. */
 export const SWAP: CheckType = defineCheckType({
   name: "swap",
-  since: "0.1.0",
   summary: "Passes if the swap space of the host is within the given limits. A host without " +
     "swap space counts as using 0%.",
   fields: {
@@ -18,7 +17,6 @@ export const SWAP: CheckType = defineCheckType({
     free: optional(quantity("bytes"), 'Swap space that is left: ">=1G".'),
     size: optional(quantity("bytes"), 'Total swap space: ">0", or 0 if the host must have none.'),
   },
-  addedFields: { "0.3.0": ["warn"] },
   readsFiles: () => false,
   atLeastOneOf: ["used", "free", "size"],
   needsProcesses: true,

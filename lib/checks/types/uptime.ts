@@ -11,13 +11,11 @@ import { formatTimeSpan } from "../fields/quantity.ts";
 /** The definition of `uptime`. */
 export const UPTIME: CheckType = defineCheckType({
   name: "uptime",
-  since: "0.1.0",
   summary: "Passes if the time since the last boot is within the given limits. Inside a " +
     "container, the check measures the uptime of the machine, not of the container.",
   fields: {
     time: required(quantity("ms"), 'Time since the last boot: "<90d" or ">10m".'),
   },
-  addedFields: { "0.3.0": ["warn"] },
   readsFiles: () => false,
   needsProcesses: true,
   example: { time: "<90d" },

@@ -20,7 +20,7 @@ import { ifInterrupted, Interrupted } from "../commands/interrupted.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import type { ChangePlanner, PlannedChange } from "../commands/planned_change.ts";
 import { allClusters, attempt, printShared, requireNoRefusal, type Site } from "./each_cluster.ts";
-import { identifyClusters, type Identity, readCaller } from "./identity.ts";
+import { identifyClusters, type Identity } from "./identity.ts";
 
 /** Collects the output of a change on one cluster. */
 export interface ChangeCollector<T> {
@@ -92,7 +92,7 @@ async function planAll<T>(change: ClustersChange<T>): Promise<FirstPlan<T>[]> {
     const part = await attempt(site, async (context) => {
       const own = deriveContext(context, { printError: (more) => printError(more) });
       const plan = await planSite(cluster, own, change);
-      await requireRole(identity, plan.needs);
+      requireRole(identity, plan.needs);
       printError = context.printError;
       return plan;
     });
@@ -111,9 +111,8 @@ async function planSite<T>(
 }
 
 /** Raises `UsageError` if the token's permissions do not allow the change. */
-async function requireRole(identity: Identity, needs: PlannedChange["needs"]): Promise<void> {
+function requireRole({ caller }: Identity, needs: PlannedChange["needs"]): void {
   if (needs === undefined) return;
-  const caller = await readCaller(identity);
   const denied = typeof needs === "object" && "type" in needs
     ? denial(caller, needs, () => ({}))
     : roleRefusal(caller, needs);

@@ -9,7 +9,6 @@ import { formatAddress } from "../../base/address.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { ERROR_KINDS, UnreachableError, UsageError } from "../../base/errors.ts";
 import type { CommandContext } from "./context.ts";
-import { readErrorKind } from "../../model/reason_patterns.ts";
 import { Interrupted } from "./interrupted.ts";
 
 /** The daemon knows the token, but the token's permissions do not allow the request. */
@@ -104,7 +103,7 @@ export function makeTimeoutError(context: CommandContext): UnreachableError {
 }
 
 function errorOf(reply: Reply & { type: "error" }, context: CommandContext): Error {
-  const kind = ERROR_KINDS.find((each) => each === reply.kind) ?? readErrorKind(reply.message);
+  const kind = ERROR_KINDS.find((each) => each === reply.kind);
   switch (reply.code) {
     case "unknown_batch":
     case "bad_request":

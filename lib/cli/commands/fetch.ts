@@ -21,7 +21,6 @@ import type { PlannedChange } from "./planned_change.ts";
 import { follow, makeTimeoutError } from "./daemon_replies.ts";
 import { Interrupted } from "./interrupted.ts";
 import { freeBytes } from "../../base/free_bytes.ts";
-import { supports } from "../../base/features.ts";
 import { findExclusionProblem, hasWildcard, splitAtWildcard } from "../../base/path_patterns.ts";
 import { reviewCondition } from "./member_review.ts";
 
@@ -105,16 +104,13 @@ export async function fetchRequest(
   const body = encodeWantedFile(wanted);
   const sender = { user: context.user() };
   const order = { type: "unsigned", body, target, expiresInMs, sender } as const;
-  return async ({ node, grant, release }) => {
-    // Omit the new field if possible, so that an older daemon can still fetch single files.
-    const isNew = wanted.isPattern || wanted.exclude ||
-      supports({ version: release }, "folder_fetch");
+  return async ({ node, grant }) => {
     const request = {
       type: "fetch",
       order,
       aliveOnly,
       patienceMs: timeoutMs,
-      ...(isNew && { takesArchive: true }),
+      takesArchive: true,
     } as const;
     if (signer === undefined) return request;
     const named = { ...order, sender: { ...sender, token: (await grant)?.token } };

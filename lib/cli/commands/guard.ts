@@ -3,7 +3,6 @@
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
-import { type Feature, firstReleaseWith, supports } from "../../base/features.ts";
 import { CHECKS_MAX } from "../../base/limits.ts";
 import { printable } from "../../base/printable.ts";
 import type { Check } from "../../model/check.ts";
@@ -16,9 +15,9 @@ import {
 import type { Target } from "../../model/target.ts";
 import { isTargeted } from "../../status/member_selection.ts";
 import { foldNames } from "../../status/name_list.ts";
-import { isUp, type MemberInfo } from "../../status/read_model.ts";
+import type { MemberInfo } from "../../status/read_model.ts";
 import type { ScheduleInfo } from "../../status/schedule_model.ts";
-import { describeSettings, type ScheduleSettings } from "../../model/schedule_settings.ts";
+import type { ScheduleSettings } from "../../model/schedule_settings.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { SAME_CHECKS_MAX, sameOf } from "../../model/same.ts";
@@ -42,12 +41,11 @@ export async function guardFor(
   const api = apiOf(context);
   const [schedules, members] = [await api.schedules(), await api.members()];
   requireWatched(schedule, target, schedules, members);
-  if (healthSchedules(schedule).length > 1) requireOfAll(members, "several_healthy", "-healthy");
   const timeoutMs = healthyTimeoutMs ?? HEALTHY_TIMEOUT_MS;
   return { schedule, timeoutMs, ...(drainMs !== undefined && { drainMs }) };
 }
 
-/** Raises `UsageError` if a member could never drain for a schedule, or is too old for its flags. */
+/** Raises `UsageError` if a member could never drain for a schedule, or it compares too many checks. */
 export function checkScheduleGuard(
   draft: ScheduleSettings & Pick<ScheduleInfo, "name"> & { readonly checks: readonly Check[] },
   schedules: readonly HealthSchedule[],
@@ -62,44 +60,12 @@ export function checkScheduleGuard(
     }
     requireWatched(guard.schedule, target, schedules, members);
   }
-  for (const [flag, feature] of Object.entries(describeSettings(draft, "needs"))) {
-    requireOfAll(members, feature, `-${flag}`);
-  }
   const compared = draft.checks.filter(sameOf).length;
-  if (compared > 0) requireOfAll(members, "same_checks", "same");
   if (compared <= SAME_CHECKS_MAX) return;
   throw new UsageError(
     `${compared} checks have the field same; maximum ${SAME_CHECKS_MAX}: split the schedule, or ` +
       "compare the output of one command such as sha256sum",
   );
-}
-
-/**
- * Raises `UsageError` if any member is too old for a feature of schedules. All members matter, because any
- * may become a voter or a sender of notifications, and a member that refuses a version keeps the previous
- * one. Members that are shut down count too.
- */
-export function requireOfAll(members: readonly MemberInfo[], feature: Feature, flag: string): void {
-  const missing = findMissingSupport(members, feature);
-  if (missing === undefined) return;
-  throw new UsageError(`${flag.startsWith("-") ? "flag" : "field"} ${flag}: a schedule ${missing}`);
-}
-
-/** Says which members must be upgraded for a feature of schedules; undefined if none. */
-export function findMissingSupport(
-  members: readonly MemberInfo[],
-  feature: Feature,
-): string | undefined {
-  const tooOld = members.filter((member) =>
-    member.runsGossipcheck && supports(member, "calls") && !supports(member, feature)
-  );
-  if (tooOld.length === 0) return undefined;
-  const names = printable(foldNames(tooOld.map(({ name }) => name)).join(", "));
-  const needed = firstReleaseWith(feature);
-  const gone = tooOld.some((member) => !isUp(member))
-    ? '; "gcheck forget" removes a member that is gone for good'
-    : "";
-  return `needs gossipcheckd ${needed} or later for it: upgrade ${names}${gone}`;
 }
 
 /** Raises `UsageError` if a member of the target runs none of the schedules in `-healthy`. */

@@ -14,25 +14,19 @@ import type { Target } from "../../model/target.ts";
 import { isTargeted } from "../../status/member_selection.ts";
 import { findMisreadFact, findNearMiss } from "../../status/mistyped_condition.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
-import { mistypedCondition, refuseOrWarn, warn } from "../safety_checks.ts";
+import { mistypedCondition, refuseOrWarn } from "../safety_checks.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
-import {
-  type TypeLookup,
-  usesRecentFeature,
-  warnOfLackingFacts,
-  warnOfOlderMembers,
-} from "./older_members.ts";
+import { type TypeLookup, usesRecentFeature, warnOfOlderMembers } from "./older_members.ts";
 
 const NAMED_CHECKS_MAX = 5;
 
 /** Whether `reviewForMembers` can find anything. Most batches then need no list of members. */
 export function needsReview(
   checks: readonly Check[],
-  target: Target,
   checkType: TypeLookup,
 ): boolean {
-  return usesRecentFeature(checks, target, checkType) ||
+  return usesRecentFeature(checks, checkType) ||
     checks.some((check) =>
       check.onlyIf?.type === "target" ||
       listSectionTargets(check).length > 0 ||
@@ -48,10 +42,8 @@ export async function reviewForMembers(
   checkType: TypeLookup,
 ): Promise<string[]> {
   const members = all.filter((member) => member.runsGossipcheck && isTargeted(member, target));
-  const ofTarget = warnOfLackingFacts(target, all);
-  if (members.length === 0) return ofTarget;
+  if (members.length === 0) return [];
   return [
-    ...ofTarget,
     ...warnOfLeftOut(checks, members, all),
     ...warnOfMistypedSections(checks, all),
     ...warnOfOlderMembers(checks, members, checkType),
@@ -59,12 +51,11 @@ export async function reviewForMembers(
   ];
 }
 
-/** Refuses or warns of a condition of `-target` that is probably mistyped, and names older members. */
+/** Refuses or warns of a condition of `-target` that is probably mistyped. */
 export async function reviewCondition(context: CommandContext, where: string): Promise<void> {
   const members = await apiOf(context).members();
   const mistyped = mistypedCondition(where, members);
   if (mistyped !== undefined) refuseOrWarn(context, mistyped);
-  for (const each of warnOfLackingFacts({ where }, members)) warn(context, each);
 }
 
 /** One warning for each `only_if` that no member meets, or that misreads a fact. */

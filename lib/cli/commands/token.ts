@@ -10,9 +10,8 @@ import {
   TOKEN_NAME_RULE,
   verifierOf,
 } from "../../access/named_token.ts";
-import { encodeStoredToken, sentGrant, TOKENS } from "../../access/token_entry.ts";
+import { encodeStoredToken, TOKENS } from "../../access/token_entry.ts";
 import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
-import { firstReleaseWith, supports } from "../../base/features.ts";
 import { printable } from "../../base/printable.ts";
 import { tokenRecord } from "../../status/records/json_records.ts";
 import type { TokenChangeRecord } from "../../status/records/json_types.ts";
@@ -20,11 +19,9 @@ import { table } from "../../status/text/table.ts";
 import { printOutput } from "../output.ts";
 import { receiptsStatus, receiptsText } from "../schedule_output.ts";
 import { type Signer, signerOf } from "../signed_submission.ts";
-import { warn } from "../safety_checks.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { removeEntry, writerOf } from "./entries.ts";
-import { sendAhead } from "./send_ahead.ts";
 
 /** Runs the subcommand. Returns the exit code. */
 export async function token(context: CommandContext): Promise<number> {
@@ -50,7 +47,6 @@ async function create(
   signer: Signer | undefined,
 ): Promise<number> {
   const { role = "view", paths, expiresInMs, outFile = "-", output } = context.settings;
-  const ahead = sendAhead(context, (api) => api.members());
   const current = await apiOf(context).entry(TOKENS, name);
   if (current.entry?.value !== undefined) {
     throw new UsageError(`token "${name}" exists already: revoke it first, or choose another name`);
@@ -59,7 +55,6 @@ async function create(
   const createdAtMs = Math.floor(context.clock.wallMs());
   const expiresAtMs = expiresInMs ? createdAtMs + expiresInMs : undefined;
   const grant = { role, createdAtMs, author: context.user(), expiresAtMs, paths };
-  if (sentGrant(grant).later !== undefined) await warnOfOlderDaemons(ahead);
   const value = encodeStoredToken({ ...grant, ...verifierOf(created) });
   const change = { collection: TOKENS, key: name, value };
   const written = await writerOf(context, signer).write(current, change);
@@ -86,20 +81,6 @@ async function create(
     context.printError(receiptsText(`token ${name} (${role}) created`, members, context));
   }
   return receiptsStatus(members);
-}
-
-/** Members without `named_tokens` are not named here: their receipts say that they are too old. */
-async function warnOfOlderDaemons(context: CommandContext): Promise<void> {
-  const older = (await apiOf(context).members())
-    .filter((member) => !supports(member, "scoped_tokens"));
-  if (older.length === 0) return;
-  const others = older.length === 1 ? "" : ` and ${older.length - 1} more`;
-  const names = printable(older[0]!.name) + others;
-  const needed = firstReleaseWith("scoped_tokens");
-  warn(
-    context,
-    `daemons before ${needed} cannot enforce this token and do not accept it: ${names}`,
-  );
 }
 
 async function revoke(

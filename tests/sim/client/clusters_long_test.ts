@@ -275,43 +275,28 @@ Deno.test("for text, a daemon sends its problems and only counts the members tha
   assertMatch((await asked.gcheck("status base/lod")).stderr, /the nearest known one is load/);
 });
 
-/** A daemon of 0.3.0, in clusters whose members all have the same private address. */
-const older = (client) => ({
-  async *request(request, options) {
-    if (request.type === "identity") throw new UnreachableError("old", { reason: "version" });
-    for await (const reply of client.request(request, options)) {
-      const address = { host: "10.0.0.1", port: 3505 };
-      yield reply.type === "members"
-        ? { ...reply, members: reply.members.map((each) => ({ ...each, address })) }
-        : reply;
-    }
-  },
-});
-
 Deno.test("two files that reach one cluster are refused, and two equal clusters are not", async () => {
   using sites = await twoClusters();
   const { eu, us, world, gcheck } = sites;
   for (const [first] of [eu, us]) await first.gcheck("token create ops -role admin");
   eu[0].break("motd");
   const lines = ["check c.json", "check c.json -batch-size 1", "apply fleet.json"];
-  for (const wrap of [undefined, older]) {
-    const options = { ...fleet(repaired("motd")), wrap };
-    for (const line of [...lines, "status", "history", "list-members"]) {
-      assertEquals(await gcheck(`-cluster=eu,us,spare ${line}`, options), {
-        status: 2,
-        stdout: "",
-        stderr: "gcheck: the cluster files eu.yaml and spare.yaml reach the same cluster: " +
-          "select only one of them\n",
-      });
-    }
-    assertEquals((await gcheck("list-members", options)).status, 0);
+  const files = fleet(repaired("motd"));
+  for (const line of [...lines, "status", "history", "list-members"]) {
+    assertEquals(await gcheck(`-cluster=eu,us,spare ${line}`, files), {
+      status: 2,
+      stdout: "",
+      stderr: "gcheck: the cluster files eu.yaml and spare.yaml reach the same cluster: " +
+        "select only one of them\n",
+    });
   }
+  assertEquals((await gcheck("list-members", files)).status, 0);
   assertEquals(world.repairs, []);
 
   await gcheck("apply fleet.json", fleet(check("disk")));
   await gcheck("check c.json", { file: check("disk") });
   await world.pass(30_000);
-  assertEquals((await gcheck("status", { wrap: older })).status, 0);
+  assertEquals((await gcheck("status")).status, 0);
 
   const options = { file: check("disk"), wrap: secondIsLate() };
   const { stdout } = await gcheck("-cluster=eu,spare check c.json -batch-size 1", options);
@@ -325,15 +310,14 @@ Deno.test("a cluster that cannot be told from another one gets no change", async
   eu[0].machine.repairHelps = false;
   eu[0].break("motd");
   let [clients, questions] = [0, 0];
-  const wrap = (client, index = clients++) =>
-    older({
-      async *request(request, options) {
-        if (index === 1 && request.type === "tokens" && questions++ === 0) {
-          throw new UnreachableError("away");
-        }
-        yield* client.request(request, options);
-      },
-    });
+  const wrap = (client, index = clients++) => ({
+    async *request(request, options) {
+      if (index === 1 && request.type === "identity" && questions++ === 0) {
+        throw new UnreachableError("away");
+      }
+      yield* client.request(request, options);
+    },
+  });
   const file = repaired("motd");
   const { stdout } = await gcheck("-cluster=eu,spare check c.json", { file, wrap });
   assertEquals(world.repairs.length, 1);

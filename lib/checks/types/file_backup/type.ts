@@ -64,7 +64,6 @@ type Wanted = Omit<BackupEntry, "status" | "copy">;
 /** The definition of `file_backup`. The check fails until the backup has reached the requested `state`. */
 export const FILE_BACKUP: CheckType = defineRepairedType({
   name: "file_backup",
-  since: "0.7.0",
   summary: "",
   fields: FIELDS,
   example: {},

@@ -90,7 +90,6 @@ const AHEAD_MAX_MS = 300_000;
 /** The definition of `file_exists`. */
 export const FILE_EXISTS: CheckType = defineCheckType({
   name: "file_exists",
-  since: "0.1.0",
   summary: "Passes if the path exists and has all the given attributes. The path may be a " +
     "file, a directory or anything else. Symbolic links are followed. The outcome is " +
     "error if the file system does not respond within 10 s.",
@@ -179,13 +178,6 @@ export const FILE_EXISTS: CheckType = defineCheckType({
         "and group. With `absent`, it removes a file, a link or an empty directory. The " +
         "`action`, if any, runs afterwards.",
     }),
-  },
-  addedFields: {
-    "0.2.0": ["home"],
-    "0.3.0": ["newest", "age", "warn"],
-    "0.5.0": ["same", "repair"],
-    "0.6.0": ["recursive", "create"],
-    "0.7.0": ["purge"],
   },
   readsFiles: () => false,
   inputs: (fields) =>

@@ -78,13 +78,6 @@ export function listWritten(rule: LineRule): string[] {
   ];
 }
 
-/** Finds a feature of the items that 0.6.0 does not support, such as `section`. The value may be invalid. */
-export function findAddedKey(value: FieldValue): string | undefined {
-  const items = [value].flat().filter(isObject);
-  return ["section", "block"].find((key) => items.some((item) => key in item)) ??
-    (items.some((item) => "absent" in item && "before" in item) ? "absent with before" : undefined);
-}
-
 /** Warns of items that would mean something different in sed or Ansible. The warnings never quote a line. */
 export function warnOfRules(value: FieldValue): string[] {
   const items = [value].flat().map((each) => isObject(each) ? each : { line: each });

@@ -28,7 +28,7 @@ import {
 } from "../../repairs/whole_file.ts";
 import { VALIDATE_COMMAND } from "../../repairs/validation.ts";
 import { edit, type LineChange, type MatchedText, splitLines } from "./edit.ts";
-import { findAddedKey, listExpressions, listWritten, RULES, warnOfRules } from "./rules.ts";
+import { listExpressions, listWritten, RULES, warnOfRules } from "./rules.ts";
 import { NAMED_MAX } from "../../../base/limits.ts";
 
 const FILE_MAX_MIB = 4;
@@ -46,7 +46,6 @@ export interface SeenLines extends MatchedText {
 /** The definition of `file_lines`. */
 export const FILE_LINES: CheckType = defineRepairedType({
   name: "file_lines",
-  since: "0.6.0",
   summary: `Passes if a text file of up to ${FILE_MAX_MIB} MiB contains the required lines and ` +
     "none of the forbidden ones. Results do not show whole lines: they give the number of " +
     "a wrong line, and the first word of a missing line. To see whole lines, do a dry run " +
@@ -87,10 +86,6 @@ export const FILE_LINES: CheckType = defineRepairedType({
       summary: "If true, the lines are hidden in results, in dry runs and in the output of " +
         "`validate`.",
     }),
-  },
-  findAddedValue({ lines = [] }) {
-    const key = findAddedKey(lines);
-    return key === undefined ? undefined : { what: `an item with ${key}`, since: "0.7.0" };
   },
   findWarnings: ({ path, lines = [], repair, create, mode, secret }) => [
     ...warnOfRules(lines).map((message) => ({ field: "lines", message })),

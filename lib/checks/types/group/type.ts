@@ -17,7 +17,6 @@ import { GROUP_REPAIR } from "./plan.ts";
 /** The definition of `group`. */
 export const GROUP: CheckType = defineCheckType({
   name: "group",
-  since: "0.1.0",
   summary: "Passes if the group exists and has all the given attributes. The group may come " +
     "from /etc/group or from a directory service.",
   fields: {
@@ -45,7 +44,6 @@ export const GROUP: CheckType = defineCheckType({
         "all other users. The `action`, if any, runs afterwards.",
     }),
   },
-  addedFields: { "0.5.0": ["repair"], "0.6.0": ["system"] },
   readsFiles: () => false,
   needsProcesses: true,
   addition: {

@@ -48,7 +48,6 @@ const VALUE: Kind<Matcher> = {
 /** The definition of `kernel_param`. */
 export const KERNEL_PARAM: CheckType = defineCheckType({
   name: "kernel_param",
-  since: "0.1.0",
   summary: "Passes if the current value of a kernel parameter, as `sysctl NAME` shows it, is " +
     "the expected one.",
   fields: {
@@ -66,7 +65,6 @@ export const KERNEL_PARAM: CheckType = defineCheckType({
         "/etc/sysctl.d. The `action`, if any, runs afterwards.",
     }),
   },
-  addedFields: { "0.5.0": ["same", "repair"] },
   atLeastOneOf: ["value", "same"],
   needsProcesses: true,
   readsFiles: ({ repair }) => repair === true,

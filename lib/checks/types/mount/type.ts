@@ -37,7 +37,6 @@ const MOUNT_POINT: Kind<string> = {
 /** The definition of `mount`. */
 export const MOUNT: CheckType = defineCheckType({
   name: "mount",
-  since: "0.1.0",
   summary: "Passes if a file system is mounted at the path and has all the given attributes. " +
     "The check reads the mount table, so it works even if the file system hangs. A " +
     "mount that is hidden by a later mount does not count.",
@@ -80,8 +79,6 @@ export const MOUNT: CheckType = defineCheckType({
         "any, runs afterwards.",
     }),
   },
-  addedFields: { "0.6.0": ["repair"] },
-  findAddedValue: (fields) => isSwap(fields) ? { what: "swap", since: "0.7.0" } : undefined,
   conflictIn(fields) {
     if (!isSwap(fields)) return undefined;
     const { filesystem, source, options, repair, absent } = fields;

@@ -17,7 +17,6 @@ import { daysLeft, names, readCertificates } from "../../probes/tls/pem_files.ts
 /** The definition of `cert_file`. */
 export const CERT_FILE: CheckType = defineCheckType({
   name: "cert_file",
-  since: "0.1.0",
   summary: "Passes if the certificates in a file are valid now, and do not expire too soon. " +
     "The check does not verify who issued them; use the type `tls` for that. The " +
     "outcome is error if the file contains no certificate.",
@@ -38,7 +37,6 @@ export const CERT_FILE: CheckType = defineCheckType({
         "you give a list, the certificate may contain other names too.",
     ),
   },
-  addedFields: { "0.3.0": ["warn"] },
   readsFiles: () => false,
   addition: { fieldsOf: (path) => ({ path }), observed: ["names"] },
   comparedWith: { tools: ["OpenSSL 3.0"] },

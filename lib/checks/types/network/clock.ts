@@ -42,7 +42,6 @@ const ERA_MS = 2 ** 32 * 1_000;
 /** The definition of `clock`. */
 export const CLOCK: CheckType = defineCheckType({
   name: "clock",
-  since: "0.1.0",
   summary: "Passes if the clock of the host is close enough to a reference clock. The " +
     "reference is the NTP server in `server`. Without `server`, it is the member that " +
     "`gcheck` is connected to. The outcome is error if the reference does not respond " +
@@ -60,7 +59,6 @@ export const CLOCK: CheckType = defineCheckType({
     }),
     within: { ...WITHIN, summary: "How long the time server has to answer." },
   },
-  addedFields: { "0.2.0": ["within"], "0.3.0": ["warn"] },
   readsFiles: () => false,
   comparedWith: { tools: ["chrony 4.3"], notTried: ["ntpd", "the time service of Windows"] },
   example: { server: "pool.ntp.org", offset: "<500ms" },

@@ -64,7 +64,6 @@ const ANSWERS: Kind<Matcher & { readonly ofNames?: Matcher }> = {
 export const DNS: CheckType = defineCheckType({
   name: "dns",
   seesOtherHosts: true,
-  since: "0.1.0",
   summary: "Passes if a DNS record exists and has the expected values. If you give `server`, " +
     "the check asks that server, and fails if it does not respond in time. Without " +
     "`server`, the check asks the servers in /etc/resolv.conf, and the outcome is error " +
@@ -94,7 +93,6 @@ export const DNS: CheckType = defineCheckType({
     latency: optional(LATENCY, "How long the answer takes."),
     within: WITHIN,
   },
-  addedFields: { "0.3.0": ["warn"] },
   readsFiles: () => false,
   addition: {
     fieldsOf: (name) => ({ name }),

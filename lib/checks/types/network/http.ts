@@ -34,7 +34,6 @@ const SAFE_METHODS: readonly unknown[] = ["GET", "HEAD", "OPTIONS"];
 export const HTTP: CheckType = defineCheckType({
   name: "http",
   seesOtherHosts: true,
-  since: "0.1.0",
   summary: "Passes if a URL returns the expected response in time. The check fails if the " +
     "server is unreachable or its certificate is invalid. The outcome is error if no " +
     "name server responds, or if the server supports no cipher suite that combines ECDHE " +
@@ -107,7 +106,6 @@ export const HTTP: CheckType = defineCheckType({
         "from `cert_file`.",
     ),
   },
-  addedFields: { "0.3.0": ["warn"] },
   readsFiles: () => false,
   addition: { fieldsOf: (url) => ({ url }), observed: ["status"] },
   comparedWith: {

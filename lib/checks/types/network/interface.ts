@@ -49,7 +49,6 @@ const INTERFACE_NAME: Kind<string> = {
 /** The definition of `interface`. */
 export const INTERFACE: CheckType = defineCheckType({
   name: "interface",
-  since: "0.1.0",
   summary: "Passes if the network interface exists and has all the given attributes.",
   fields: {
     name: required(INTERFACE_NAME, "Name of the interface."),

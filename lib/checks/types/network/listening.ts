@@ -34,7 +34,6 @@ interface Socket {
 /** The definition of `listening`. */
 export const LISTENING: CheckType = defineCheckType({
   name: "listening",
-  since: "0.1.0",
   summary: "Passes if a program on this host listens on the port. The check does not open a " +
     "connection, so it is not affected by a firewall and leaves no trace in logs. To " +
     "test a connection, use the type `port`.",

@@ -37,7 +37,6 @@ const SENT = /packets transmitted/;
 export const PING: CheckType = defineCheckType({
   name: "ping",
   seesOtherHosts: true,
-  since: "0.1.0",
   summary: "Passes if a host answers an ICMP echo request in time. The outcome is error if the " +
     "member that runs the check has no `ping` program, or is not permitted to use it.",
   fields: {
@@ -53,7 +52,6 @@ export const PING: CheckType = defineCheckType({
         "each second.",
     },
   },
-  addedFields: { "0.2.0": ["within"], "0.3.0": ["warn"] },
   readsFiles: () => false,
   comparedWith: {
     tools: ["ping of iputils 20221126"],

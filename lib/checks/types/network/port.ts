@@ -32,7 +32,6 @@ const BANNER_MAX_BYTES = 1_024;
 export const PORT: CheckType = defineCheckType({
   name: "port",
   seesOtherHosts: true,
-  since: "0.1.0",
   summary: "Passes if the member can open a TCP connection to the port. The check fails if the " +
     "connection is refused, nothing answers in time, or the host name does not exist. " +
     "The outcome is error if no name server answers.",
@@ -54,7 +53,6 @@ export const PORT: CheckType = defineCheckType({
     latency: optional(LATENCY, "How long it takes to look up the name and to connect: <50ms."),
     within: WITHIN,
   },
-  addedFields: { "0.3.0": ["warn"] },
   readsFiles: () => false,
   addition: {
     fieldsOf(named) {

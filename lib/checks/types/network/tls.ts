@@ -39,7 +39,6 @@ const HTTPS_PORT = 443;
 export const TLS: CheckType = defineCheckType({
   name: "tls",
   seesOtherHosts: true,
-  since: "0.1.0",
   summary: "Passes if a server presents a valid certificate for its name, issued by a trusted " +
     "CA. The check fails if the server cannot be reached in time. The outcome is error " +
     "if no name server responds. Revocation is not checked.",
@@ -88,7 +87,6 @@ export const TLS: CheckType = defineCheckType({
     ),
     within: WITHIN,
   },
-  addedFields: { "0.2.0": ["starttls", "within"], "0.3.0": ["warn"] },
   readsFiles: () => false,
   comparedWith: {
     tools: ["OpenSSL 3.0"],

@@ -35,7 +35,6 @@ import { PACKAGE_REPAIR } from "./plan.ts";
 /** The definition of `package`. */
 export const PACKAGE: CheckType = defineCheckType({
   name: "package",
-  since: "0.1.0",
   summary: "Passes if the package is installed, and has the expected version if you give one. " +
     "The check asks the host's package manager: dpkg, rpm, apk or pacman. If dpkg was " +
     "interrupted while it installed or removed the package, the check fails, even with " +
@@ -110,12 +109,6 @@ export const PACKAGE: CheckType = defineCheckType({
         "The default `action_timeout` is 1h.",
     }),
   },
-  addedFields: {
-    "0.5.0": ["same", "repair"],
-    "0.6.0": ["latest", "manual", "purge", "recommends"],
-    "0.7.0": ["source", "content"],
-    "0.8.0": ["allow_downgrade"],
-  },
   readsFiles: () => false,
   needsProcesses: true,
   addition: {
@@ -161,8 +154,6 @@ export const PACKAGE: CheckType = defineCheckType({
     if (purge !== true || absent !== undefined) return findFileConflict(fields);
     return { field: "purge", message: "needs absent: true" };
   },
-  findAddedValue: ({ name }) =>
-    Array.isArray(name) ? { what: "a list of packages", since: "0.6.0" } : undefined,
   // `version` still has an effect with `absent`: it says which version must not be installed.
   whyIgnored: (field, { absent }) =>
     ["manual", "recommends"].includes(field) && absent === true ? 'with "absent"' : undefined,

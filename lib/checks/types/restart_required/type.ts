@@ -11,7 +11,6 @@ import { RESTART_REPAIR } from "./plan.ts";
 /** The definition of `restart_required`. */
 export const RESTART_REQUIRED: CheckType = defineCheckType({
   name: "restart_required",
-  since: "0.5.0",
   summary: "Passes if no systemd service is still running a program or library that has been " +
     "replaced or removed. Some services are never restarted, such as dbus, logind, user " +
     "sessions and container runtimes. If only such services run old code, the outcome " +

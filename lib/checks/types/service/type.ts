@@ -66,7 +66,6 @@ interface RunningRules {
 /** The definition of `service`. */
 export const SERVICE: CheckType = defineCheckType({
   name: "service",
-  since: "0.1.0",
   summary: "Passes if the service exists, and is running or enabled as specified. The check " +
     "works with systemd, OpenRC and init scripts.",
   fields: {
@@ -163,11 +162,6 @@ export const SERVICE: CheckType = defineCheckType({
         "after all files in `reload_after` and `restart_after` have been written, and " +
         "before the service is reloaded or restarted.",
     ),
-  },
-  addedFields: {
-    "0.3.0": ["enabled_as"],
-    "0.5.0": ["allow_restarts", "uptime", "succeeded", "repair", "warn"],
-    "0.6.0": ["masked", "reload_after", "restart_after", "validate"],
   },
   readsFiles: () => false,
   conflictIn: findFollowerConflict,

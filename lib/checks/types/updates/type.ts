@@ -35,7 +35,6 @@ const NONE: Quantity = { expected: "0", matches: ({ number }) => number === 0 };
 /** The definition of `updates`. */
 export const UPDATES: CheckType = defineCheckType({
   name: "updates",
-  since: "0.1.0",
   summary: "Passes if the number of pending package updates is within the given limits. The " +
     "check works with apt, dnf, yum, zypper, apk and pacman. It uses the host's " +
     "existing package index, without network access. If a repository's index is " +
@@ -96,11 +95,6 @@ export const UPDATES: CheckType = defineCheckType({
         "only security updates. The `action`, if any, runs afterwards. By default, `detach` " +
         "is true and `action_timeout` is 24h.",
     }),
-  },
-  addedFields: {
-    "0.3.0": ["warn"],
-    "0.4.0": ["repair"],
-    "0.5.0": ["exclude", "skip_unavailable", "autoremove", "preview"],
   },
   readsFiles: () => false,
   atLeastOneOf: ["pending", "security"],

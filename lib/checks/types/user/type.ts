@@ -22,7 +22,6 @@ import { wantedNames } from "../../repairs/wanted.ts";
 /** The definition of `user`. */
 export const USER: CheckType = defineCheckType({
   name: "user",
-  since: "0.1.0",
   summary: "Passes if the user exists and has all the given attributes. The account may come " +
     "from /etc/passwd or from a directory service. If the directory service is down, its " +
     "users appear not to exist, as they do to `getent`.",
@@ -94,18 +93,6 @@ export const USER: CheckType = defineCheckType({
         "`groups`, and removes the user from other groups only with `only_these_groups`. It " +
         "never moves or removes a home directory. The `action`, if any, runs afterwards.",
     }),
-  },
-  addedFields: {
-    "0.5.0": ["ssh_keys", "only_these_keys", "repair"],
-    "0.6.0": [
-      "group",
-      "only_these_groups",
-      "locked",
-      "password_hash",
-      "system",
-      "create_home",
-      "end_processes",
-    ],
   },
   needsProcesses: true,
   conflictIn({ only_these_groups: only, groups }) {

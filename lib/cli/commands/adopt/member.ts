@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { roleRefusal } from "../../../access/caller.ts";
 import { HostError, UsageError } from "../../../base/errors.ts";
-import { supports } from "../../../base/features.ts";
+import { isTooOld, supports } from "../../../base/features.ts";
 import type { FieldValues } from "../../../checks/check_type.ts";
 import { makeDescribingCheck, type NamedThing } from "../../../checks/present_state.ts";
 import type { PathDetails } from "../../../checks/types/file_exists/details.ts";
@@ -13,7 +13,7 @@ import { CONTENT_DEFAULT_MAX_BYTES } from "../../../model/content.ts";
 import type { FetchEnd } from "../../../model/fetch.ts";
 import { BATCH_LABEL } from "../../../status/node_results.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
-import { readCaller, readIdentity } from "../../clusters/identity.ts";
+import { readIdentity } from "../../clusters/identity.ts";
 import { type Signer, signerOf } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf, follow, Forbidden } from "../daemon_replies.ts";
@@ -43,7 +43,7 @@ export interface ThingDescription {
 /** Finds the member of `-nodes`. Raises `UsageError`, and as `follow` does. */
 export async function chooseMember(context: CommandContext): Promise<AskedMember> {
   const signer = await signerOf(context);
-  const refusal = roleRefusal(await readCaller(await readIdentity(context)), "admin");
+  const refusal = roleRefusal((await readIdentity(context)).caller, "admin");
   if (refusal !== undefined) throw new Forbidden(refusal, { reason: "unauthorised" });
   const { target } = context.settings;
   const members = selectMembers(await apiOf(context).members(), { nodes: target.nodes });
@@ -56,7 +56,7 @@ export async function chooseMember(context: CommandContext): Promise<AskedMember
   if (selectMembers(members, target).length === 0) {
     throw new UsageError(`flag -target does not select ${info.name}: give the target of its role`);
   }
-  if (supports(info, "deployments")) return { context, info, signer };
+  if (!isTooOld(info)) return { context, info, signer };
   throw new UsageError(`flag -repair: ${info.name} is too old for it: upgrade that member`);
 }
 

@@ -8,7 +8,7 @@ import type { BatchInfo } from "../../../status/read_model.ts";
 import { UsageError } from "../../../base/errors.ts";
 import { hintedCommand } from "../../hints.ts";
 import type { CommandContext } from "../context.ts";
-import { apiOf, repliesIfKnown } from "../daemon_replies.ts";
+import { apiOf, repliesTo } from "../daemon_replies.ts";
 import { withReplies } from "../send_ahead.ts";
 
 /** Maximum length of an argument quoted in an error, in characters. */
@@ -79,7 +79,7 @@ export async function findResults(
   }
   const first = idStart.padEnd(ID_CHARACTERS, "0") as BatchId;
   // After an error the results are asked for again, by their whole id.
-  const early = repliesIfKnown(context, { type: "results", batchId: first, idStart })
+  const early = repliesTo(context, { type: "results", batchId: first, idStart })
     .catch(() => undefined);
   const batchId = await batchIdOf(context, typed);
   const replies = await early ?? [];

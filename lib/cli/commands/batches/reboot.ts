@@ -8,7 +8,6 @@ import { UnreachableError, UsageError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
 import type { Check } from "../../../model/check.ts";
 import { pause } from "../../../runtime/on_abort.ts";
-import type { MemberInfo } from "../../../status/read_model.ts";
 import type { CommandContext, Requester } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { seeLater } from "./find_batch.ts";
@@ -46,7 +45,6 @@ export function rebootCheck(settings: CommandContext["settings"]): Check {
 export async function planForHosts(
   context: CommandContext,
   checks: readonly Check[],
-  checkMembers?: (members: readonly MemberInfo[]) => void,
 ): Promise<PlannedChange> {
   const { command, target, failedOf, limit, dryRun } = context.settings;
   const isForAll = (target.where ?? target.nodes ?? failedOf ?? limit) === undefined;
@@ -56,18 +54,14 @@ export async function planForHosts(
         "-nodes '*' for all; nothing was sent",
     );
   }
-  return await planChecks(await overRestart(context, checkMembers), checks);
+  return await planChecks(await overRestart(context), checks);
 }
 
 /** A context that keeps following a batch even if the connected daemon restarts. */
-export async function overRestart(
-  context: CommandContext,
-  checkMembers?: (members: readonly MemberInfo[]) => void,
-): Promise<CommandContext> {
+export async function overRestart(context: CommandContext): Promise<CommandContext> {
   const { healthy } = context.settings;
   const ahead = sendAhead(context, (api) => [api.members(), healthy && api.schedules()]);
   const members = await apiOf(ahead).members();
-  checkMembers?.(members);
   const origin = members.find(({ self }) => self)!.name;
   return { ...ahead, client: overReboot(ahead, origin) };
 }

@@ -10,7 +10,6 @@
  * @module
  */
 import { basename } from "@std/path";
-import { firstReleaseWith, isOlder, supports } from "../../../base/features.ts";
 import { type BatchBody, encodeBody } from "../../../model/body.ts";
 import type { Check } from "../../../model/check.ts";
 import type { Target } from "../../../model/target.ts";
@@ -27,9 +26,7 @@ import { utf8Length } from "../../../base/utf8.ts";
 import { owedNodes } from "../../../status/batch_report.ts";
 import { missingRecords, sentRecord } from "../../../status/records/json_records.ts";
 import { type NodeResults, nodeResults } from "../../../status/node_results.ts";
-import { isTargeted } from "../../../status/member_selection.ts";
-import { foldNames } from "../../../status/name_list.ts";
-import { type BatchState, isUp } from "../../../status/read_model.ts";
+import type { BatchState } from "../../../status/read_model.ts";
 import {
   leftLines,
   missingLines,
@@ -44,15 +41,14 @@ import {
   signerOf,
   type UnsignedBatch,
 } from "../../signed_submission.ts";
-import { mistypedCondition, refuseOrWarn, warn } from "../../safety_checks.ts";
+import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
-import { apiOf, makeTimeoutError, repliesIfKnown, repliesTo } from "../daemon_replies.ts";
+import { apiOf, makeTimeoutError, repliesTo } from "../daemon_replies.ts";
 import { warnOfExpiry } from "./pause.ts";
 import { interruptedEarly, showBatch, untilRolloutEnds } from "./show_batch.ts";
 import { ifInterrupted } from "../interrupted.ts";
-import { releaseNeededBy } from "../../../api/compatibility.ts";
 import { type PlannedChange, planNothing } from "../planned_change.ts";
-import { needsReview, reviewForMembers } from "../member_review.ts";
+import { needsReview, reviewCondition, reviewForMembers } from "../member_review.ts";
 import type { TypeLookup } from "../older_members.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { listContents } from "../../../model/content.ts";
@@ -82,7 +78,7 @@ export async function planChecks(
   );
   // Nothing must be signed for a mistyped target.
   const checksFirst = needsMembers || signKeyFile !== undefined;
-  if (where !== undefined && checksFirst) await checkCondition(context, where);
+  if (where !== undefined && checksFirst) await reviewCondition(context, where);
   const chosen = failedOf === undefined
     ? settings
     : await (await import("./failed_of.ts")).failedTarget(context, failedOf);
@@ -116,12 +112,11 @@ export async function planChecks(
       const isRefusing = unchecked !== undefined && context.isTyped;
       // Compute the warnings in parallel with the batch. If the daemon fails, `show` reports that.
       const warned = Promise.allSettled([
-        unchecked !== undefined && !isRefusing && checkCondition(context, unchecked),
-        needsReview(checks, chosen.target, checkType) &&
+        unchecked !== undefined && !isRefusing && reviewCondition(context, unchecked),
+        needsReview(checks, checkType) &&
         review(context, checks, chosen.target, checkType),
-        settings.showsFiles && warnOfMissingLines(context, chosen.target),
       ]);
-      return await show(isRefusing ? refusingMistyped(context, request, unchecked) : request)
+      return await show(isRefusing ? refusingMistyped(request) : request)
         .finally(() => warned);
     },
   };
@@ -138,36 +133,11 @@ async function review(
   for (const warning of warnings) warn(context, warning);
 }
 
-/** Names the members whose release ignores `-diff`. */
-async function warnOfMissingLines(context: CommandContext, target: Target): Promise<void> {
-  const old = (await apiOf(context).members()).filter((member) =>
-    member.runsGossipcheck && isUp(member) && isTargeted(member, target) &&
-    member.version !== undefined && !supports(member, "file_differences")
-  );
-  if (old.length === 0) return;
-  const names = foldNames(old.map(({ name }) => name)).join(", ");
-  const release = firstReleaseWith("file_differences");
-  warn(context, `-diff needs gossipcheckd ${release} or later, so it shows no diffs for ${names}`);
-}
-
-/** Refuses a condition of `-target` that is probably mistyped, or warns of it. */
-async function checkCondition(context: CommandContext, where: string): Promise<void> {
-  const mistyped = mistypedCondition(where, await apiOf(context).members());
-  if (mistyped !== undefined) refuseOrWarn(context, mistyped);
-}
-
-/** Asks the daemon to refuse a mistyped target itself if its release can, which saves a round trip. */
-function refusingMistyped(
-  context: CommandContext,
-  source: RequestSource,
-  where: string,
-): RequestSource {
+/** Asks the daemon to refuse a mistyped target itself, which saves a round trip. */
+function refusingMistyped(source: RequestSource): RequestSource {
   return async (daemon) => {
     const request = typeof source === "function" ? await source(daemon) : source;
-    const refusing = { ...request, refusesMistyped: true };
-    if (!isOlder(daemon.release, releaseNeededBy(refusing))) return refusing;
-    await checkCondition(context, where);
-    return request;
+    return { ...request, refusesMistyped: true };
   };
 }
 
@@ -258,9 +228,8 @@ function nameFiles({ settings: { command, files = [] } }: CommandContext): { fil
 
 /**
  * Adds the precedence of the next batch to the signer, because the daemon cannot add it to signed content.
- * Returns the signer unchanged if the daemon's release does not support precedence.
  */
 async function withPrecedence(context: CommandContext, signer: Signer): Promise<Signer> {
-  const [reply] = await repliesIfKnown(context, { type: "precedence" }) ?? [];
-  return reply?.type === "precedence" ? { ...signer, precedence: reply.precedence } : signer;
+  const { precedence } = await apiOf(context).ask({ type: "precedence" });
+  return { ...signer, precedence };
 }

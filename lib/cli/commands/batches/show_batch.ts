@@ -4,7 +4,6 @@
  */
 import { addReply, requireParts } from "../../../api/batch_replies.ts";
 import type { RequestSource } from "../../../api/client.ts";
-import { firstReleaseWith } from "../../../base/features.ts";
 import type { Check } from "../../../model/check.ts";
 import { UnreachableError } from "../../../base/errors.ts";
 import { STAGE_DELAY_MAX_MS } from "../../../base/limits.ts";
@@ -30,7 +29,6 @@ import type { LinesReply } from "../../../api/followed_lines.ts";
 import { linesOf } from "../../../status/text/action_output.ts";
 import { plural } from "../../../status/text/counts.ts";
 import { listContents } from "../../../model/content.ts";
-import { OLD_REFUSALS } from "../../../model/reason_patterns.ts";
 
 /**
  * Sends a `check` or `results` request and shows the batch. `sentChecks` are its checks if
@@ -55,8 +53,6 @@ export async function showBatch(
   const report = builder.report(sends ? { elapsedMs: clock.nowMs() - startMs, dryRun } : {});
   const { command, target } = context.settings;
   if (command === "results") requireParts(report, target.nodes, "flag -nodes");
-  if (sends && command === "check") explainUnknownRepairs(context, report);
-  else if (sends) explainOldMembers(context, report, sentChecks);
   // No warning with a collector: it sees only one of several clusters, or the checks of `facts`, which are
   // meant to be skipped.
   const skipped = sends && command === "check" && !context.collector &&
@@ -75,49 +71,6 @@ export async function showBatch(
     skipsValidate(report, sentChecks, context.settings.validateCommand !== undefined);
   const shown = { ...later, batchShown, isUnvalidated };
   return printReport(context, withoutShownOutput(report, followed), shown);
-}
-
-/** Says what to do about members whose release lacks what `run`, `copy` or `tags` has sent. */
-function explainOldMembers(
-  { printError, settings }: CommandContext,
-  { nodes }: BatchReport,
-  checks: readonly Check[],
-): void {
-  const [needs, feature] = listContents(checks).length > 0
-    ? ["a folder or a file over 4 MiB needs", "contents"] as const
-    : settings.command === "tags"
-    ? ["tags needs", "tag_changes"] as const
-    : settings.command === "reboot"
-    ? ["leave out -force, which needs", "patching"] as const
-    : settings.detaches
-    ? ["-detach needs", "detached_commands"] as const
-    : ["copy, -script, -stdin and -follow need", "command_inputs"] as const;
-  const refusal = OLD_REFUSALS[feature];
-  const old = nodes.filter((node) =>
-    node.state === "done" && refusal.test(node.results[0]?.outcome.reason ?? "")
-  );
-  if (old.length === 0) return;
-  const names = foldNames(old.map(({ node }) => printable(node))).join(", ");
-  printError(
-    `gcheck: nothing ran on ${names}: ${needs} gossipcheckd ${
-      firstReleaseWith(feature)
-    } or later; upgrade it there\n`,
-  );
-}
-
-/** Names the members whose release has refused `repair`, `ssh_keys` or a template in a check. */
-function explainUnknownRepairs({ printError }: CommandContext, { nodes }: BatchReport): void {
-  const refusal = OLD_REFUSALS.host_repairs;
-  const old = nodes.filter((node) =>
-    node.state === "done" && node.results.some(({ outcome }) => refusal.test(outcome.reason ?? ""))
-  );
-  if (old.length === 0) return;
-  const names = foldNames(old.map(({ node }) => printable(node))).join(", ");
-  const release = firstReleaseWith("host_repairs");
-  printError(
-    `gcheck: ${names} refused checks whose repair, ssh_keys, template or large file needs ` +
-      `gossipcheckd ${release} or later; upgrade it there\n`,
-  );
 }
 
 /** What was printed during the wait. */

@@ -2,6 +2,7 @@
  * What `deploy` prints about its results.
  * @module
  */
+import { OLDEST_PEER } from "../../../base/features.ts";
 import { andMore, listSome } from "../../../base/lists.ts";
 import { runsAtOnce } from "../../../schedules/timing.ts";
 import type {
@@ -107,7 +108,7 @@ export function endText(
       : [],
     ...tooOld.length > 0 && hasDeployed
       ? [
-        `older than 0.8.0: ${
+        `older than ${OLDEST_PEER}: ${
           listNames(tooOld, options)
         }; they get the changes last, without a rollback: upgrade them`,
       ]

@@ -24,7 +24,7 @@ import type { FileComparison } from "./file_comparison.ts";
 import { isSilenced } from "./steps.ts";
 import { findKey } from "./stored_versions.ts";
 import { findRecordedOrigin } from "../schedules/origins.ts";
-import { supports } from "../../../base/features.ts";
+import { isTooOld } from "../../../base/features.ts";
 
 /** The most unchanged members that run the checks of one schedule for the judge. */
 const OBSERVERS_MAX = 3;
@@ -114,7 +114,7 @@ function chooseObservers({ facts }: FileComparison, changing: ReadonlySet<string
     runsAtOnce(each) && !each.paused && each.checks.some((it) => checkType(it.type)?.seesOtherHosts)
   ).map(({ name: schedule, target }) => {
     const up = selectMembers(facts.members, target).filter(isUp).filter((member) =>
-      supports(member, "deployments")
+      !isTooOld(member)
     ).map(({ name }) => name);
     const rank = (node: string) =>
       2 * Number(isSilenced(facts.silences, { node, schedule })) + Number(changing.has(node));

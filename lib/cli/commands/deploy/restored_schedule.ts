@@ -39,7 +39,7 @@ export async function restoreSchedule(
   const keepsTarget = findKey(stored, definition) !== version.key;
   if (keepsTarget) printProgress(context, `schedule ${name} keeps the target that it got later`);
   const { present = definition } = stored.versions;
-  await warnOfChangedSecrets(context, { name, definition }, cluster);
+  await warnOfChangedSecrets(context, { name, definition });
   warnOfActions(context, name, { from: present, to: definition });
   const settings = {
     ...context.settings,

@@ -11,7 +11,7 @@ import type { Definition } from "../../../schedules/definition.ts";
 import { defaultAlertAfter } from "../../../schedules/timing.ts";
 import type { SilenceInfo } from "../../../status/silence_model.ts";
 import type { ClientSettings } from "../../client_flags.ts";
-import { readCaller, readIdentity } from "../../clusters/identity.ts";
+import { readIdentity } from "../../clusters/identity.ts";
 import { ROLE_EVERY_MS, ROLE_FLAGS } from "../../definitions/deploy.ts";
 import { checkScheduleFlags } from "../../definitions/schedules.ts";
 import { readChecks } from "../check_file.ts";
@@ -101,7 +101,7 @@ export async function readState(
 ): Promise<Omit<DeployInput, "file">> {
   const [cluster, caller, silences] = await Promise.all([
     readCluster(context, { names, all: true }),
-    readIdentity(context).then(readCaller),
+    readIdentity(context).then(({ caller }) => caller),
     apiOf(context).silences(),
   ]);
   return { cluster, caller, silences };

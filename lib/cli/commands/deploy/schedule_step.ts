@@ -47,7 +47,7 @@ import { type DeploymentSession, Overtaken } from "./session.ts";
 import { isChange, isSilenced } from "./steps.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
 import { printable } from "../../../base/printable.ts";
-import { supports } from "../../../base/features.ts";
+import { isTooOld } from "../../../base/features.ts";
 import { describeAbsence } from "../../../deployments/absences.ts";
 import type { DeployFailure } from "../../../deployments/next.ts";
 import { chooseWatchMs, listJudged, watchStage } from "./stage_watch.ts";
@@ -75,7 +75,7 @@ export class ScheduleStep {
   /** The members that were given the change, in that order. */
   readonly #reached = new Set<string>();
   readonly #leftOut = new Set<string>();
-  /** Those of them that lack the feature `deployments`. */
+  /** Those of them that are too old. */
   readonly #tooOld = new Set<string>();
   /** The members that get the change in a further `run`, after a later step has had its turn. */
   readonly #postponed = new Set<string>();
@@ -402,7 +402,7 @@ export class ScheduleStep {
       const member = isSilenced(silences, { node, schedule }) ? undefined : up.get(node);
       const missed = member && steps.slice(0, this.#index).find((step) => step.#hasMissed(member));
       if (member === undefined) this.#leftOut.add(node);
-      else if (!supports(member, "deployments")) {
+      else if (isTooOld(member)) {
         this.#tooOld.add(node);
         this.#leaveOut(node, describeAbsence({ excuse: "unsupported", isUp: true }));
       } else if (

@@ -4,13 +4,11 @@
  */
 import type { MemberReceipt } from "../../../api/message_parts.ts";
 import { UsageError } from "../../../base/errors.ts";
-import { firstReleaseWith, supports } from "../../../base/features.ts";
 import { encodeMessage } from "../../../base/msgpack_codec.ts";
 import { nearWord } from "../../../base/near_word.ts";
 import { printable } from "../../../base/printable.ts";
 import { explainNotForgettable, FORGET_RECORD, FORGOTTEN } from "../../../members/forgotten.ts";
 import { isPattern, matchesPattern, parseNodePatterns } from "../../../model/node_patterns.ts";
-import { isTargeted } from "../../../status/member_selection.ts";
 import { compareNames, sortNames } from "../../../status/name_list.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import { lacksMajority, type ScheduleInfo } from "../../../status/schedule_model.ts";
@@ -77,7 +75,7 @@ export async function forget(context: CommandContext): Promise<number> {
       });
     }
   }
-  for (const each of schedules) warnOfArbiters(context, each, { forgotten: names, members });
+  for (const each of schedules) warnOfArbiters(context, each, names);
   return receiptsStatus(lines.flatMap(({ members }) => members));
 }
 
@@ -108,23 +106,15 @@ function unknownMember(name: string, members: readonly MemberInfo[]): UsageError
 export function warnOfArbiters(
   context: CommandContext,
   schedule: ScheduleInfo,
-  { forgotten, members }: { forgotten: readonly string[]; members: readonly MemberInfo[] },
+  forgotten: readonly string[],
 ): void {
-  const { name, arbitersNamed, brakes: { arbiters }, target } = schedule;
+  const { name, arbitersNamed, brakes: { arbiters } } = schedule;
   const lost = arbiters.filter((arbiter) => forgotten.includes(arbiter));
   if (lost.length === 0) return;
-  // A daemon without `arbiter_succession` does not say which arbiters are missing.
   const info = { missingArbiters: lost, ...schedule };
   if (lacksMajority(info)) return warn(context, blockedText(info));
   const keeps = `schedule ${name} keeps ${lost.join(", ")} among its voters`;
-  const hasOldMember = members.some((member) =>
-    !supports(member, "arbiter_succession") && member.state === "alive" &&
-    (arbiters.includes(member.name) || isTargeted(member, target))
-  );
   if (arbitersNamed) {
     warn(context, `${keeps}: name others with "gcheck schedule add ${name} -arbiters"`);
-  } else if (hasOldMember) {
-    const needed = firstReleaseWith("arbiter_succession");
-    warn(context, `${keeps} until its members run ${needed} or later`);
   }
 }

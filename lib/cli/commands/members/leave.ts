@@ -108,7 +108,7 @@ async function announce(context: CommandContext): Promise<boolean> {
   context.print(receiptsText(`${printable(key)} forgotten`, others, context));
   for (const schedule of await handOverSeats(context, own)) {
     const missingArbiters = [...schedule.missingArbiters ?? [], key];
-    warnOfArbiters(context, { ...schedule, missingArbiters }, { forgotten: [key], members });
+    warnOfArbiters(context, { ...schedule, missingArbiters }, [key]);
   }
   return others.some(({ state }) => state === "held");
 }

@@ -3,7 +3,6 @@
  * hosts that leave together could destroy the quorum that has to agree on their successors.
  * @module
  */
-import { supports } from "../../../base/features.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import type { ScheduleInfo } from "../../../status/schedule_model.ts";
@@ -20,7 +19,7 @@ export async function handOverSeats(
   self: MemberInfo,
 ): Promise<readonly ScheduleInfo[]> {
   const { clock, interrupted, timers } = context;
-  const untilMs = clock.nowMs() + (supports(self, "seat_handover") ? HANDOVER_MS : 0);
+  const untilMs = clock.nowMs() + HANDOVER_MS;
   const hasSeat = ({ arbitersNamed, brakes }: ScheduleInfo) =>
     !arbitersNamed && brakes.arbiters.includes(self.name);
   let schedules = await apiOf(context).schedules();

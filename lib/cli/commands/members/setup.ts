@@ -4,7 +4,7 @@
  */
 import { equals } from "@std/bytes";
 import { formatAddress, isLoopback } from "../../../base/address.ts";
-import { supports } from "../../../base/features.ts";
+import { isTooOld } from "../../../base/features.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { CLUSTER_FILE, DEFAULT_CONFIG_FOLDER } from "../../../config/settings_table.ts";
 import { readCheckFile } from "../../../deno/storage/check_file.ts";
@@ -369,7 +369,9 @@ async function requireReached(
   context: CommandContext,
   members: readonly MemberInfo[],
 ): Promise<void> {
-  const asked = members.filter((member) => !member.self && supports(member, "calls")).slice(
+  const asked = members.filter((member) =>
+    !member.self && member.runsGossipcheck && !isTooOld(member)
+  ).slice(
     0,
     ASKED_MAX,
   );

@@ -31,8 +31,6 @@ export async function tags(context: CommandContext): Promise<number> {
     context.settings;
   const changes = parseTagChanges(words);
   const signer = await signerOf(context);
-  // Ask for the precedence even without a signer, so that a daemon without `tag_changes` is reported as too
-  // old.
   const api = apiOf(context);
   const [{ precedence }, cluster] = await Promise.all([
     api.ask({ type: "precedence" }),

@@ -24,7 +24,7 @@ import { type Signer, signerOf } from "../../signed_submission.ts";
 import { askOrWarn, warn } from "../../safety_checks.ts";
 import { invalidChecks, printWarning } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
-import { checkScheduleGuard, requireOfAll } from "../guard.ts";
+import { checkScheduleGuard } from "../guard.ts";
 import {
   checkSameTags,
   checkTarget,
@@ -156,7 +156,6 @@ export async function compareFleet(
   { isDeployed = false } = {},
 ): Promise<FleetChange> {
   const fleet = origin?.fleet;
-  if (fleet !== undefined) requireOfAll(cluster.members, "deployments", "name");
   const isOwn = ({ name }: { readonly name: string }) =>
     listsAllSchedules &&
     (fleet === undefined || findRecordedOrigin(cluster, name)?.fleet === fleet);
@@ -275,10 +274,7 @@ async function planSchedules(
   const plans: Plan[] = [];
   const { client: comparing } = sendAhead(
     context,
-    (api) =>
-      wanted.map(({ draft }) =>
-        compareHidden(api, draft, cluster.members, cluster.entries.get(draft.name))
-      ),
+    (api) => wanted.map(({ draft }) => compareHidden(api, draft, cluster.entries.get(draft.name))),
   );
   for (const each of wanted) {
     const own = deriveContext(each.context, { client: comparing });

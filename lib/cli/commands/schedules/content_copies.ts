@@ -9,7 +9,7 @@ import { listContents } from "../../../model/content.ts";
 import { pollUntil } from "../../poll.ts";
 import type { ScheduleChange } from "../../schedule_output.ts";
 import { warn } from "../../safety_checks.ts";
-import { repliesIfKnown } from "../daemon_replies.ts";
+import { repliesTo } from "../daemon_replies.ts";
 import { ifInterrupted } from "../interrupted.ts";
 import type { Plan } from "./schedule_plan.ts";
 
@@ -48,7 +48,7 @@ async function findProblem(
 ): Promise<string | undefined> {
   const lacking = await pollUntil(context, {
     read: async () => {
-      const [reply] = await repliesIfKnown(context, { type: "content_copies", root }) ?? [];
+      const [reply] = await repliesTo(context, { type: "content_copies", root });
       const hasNoCopy = reply?.type === "content_copies" && reply.complete.length === 0;
       return hasNoCopy ? reply.holders : undefined;
     },

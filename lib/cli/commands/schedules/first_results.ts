@@ -17,7 +17,7 @@ import { pollUntil } from "../../poll.ts";
 import { resultsText, type ScheduleChange } from "../../schedule_output.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
-import { apiOf, repliesIfKnown } from "../daemon_replies.ts";
+import { apiOf, repliesTo } from "../daemon_replies.ts";
 import { ifInterrupted } from "../interrupted.ts";
 import type { Plan } from "./schedule_plan.ts";
 import { countingFailures, judgeMember, pollMs, type WrittenVersion } from "./stage_verdict.ts";
@@ -44,7 +44,7 @@ async function findSecretChanges(
 ): Promise<Map<string, number>> {
   const changes = new Map<string, number>();
   if (!mayUseSecret(definition)) return changes;
-  for (const reply of await repliesIfKnown(context, { type: "secrets" }) ?? []) {
+  for (const reply of await repliesTo(context, { type: "secrets" })) {
     if (reply.type !== "secret" || !mayUseSecret(definition, reply.secret.name)) continue;
     for (const { node, changedAtMs = 0 } of reply.secret.members) {
       changes.set(node, Math.max(changedAtMs, changes.get(node) ?? 0));

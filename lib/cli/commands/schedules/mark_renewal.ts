@@ -2,7 +2,7 @@
  * Renews the release mark of a schedule that is sent again without a change (`release_marks.ts`).
  * @module
  */
-import { isOlder, supports } from "../../../base/features.ts";
+import { isOlder } from "../../../base/features.ts";
 import { VERSION } from "../../../base/version.ts";
 import { quote } from "../../../base/quote.ts";
 import { findCode } from "../../../model/reason_patterns.ts";
@@ -39,10 +39,7 @@ export function markFor(target: Target, members: readonly MemberInfo[]): Release
   return makeMark(VERSION, listTargeted(target, members));
 }
 
-/**
- * The new mark for a stored definition; undefined if its mark is current, or the daemon cannot renew
- * marks.
- */
+/** The new mark for a stored definition; undefined if its mark is current. */
 export function findWantedMark(
   stored: Definition,
   members: readonly MemberInfo[],
@@ -52,8 +49,7 @@ export function findWantedMark(
     members: listTargeted(stored.target, members).map(({ name }) => name),
     stored,
   };
-  const isAble = members.some((each) => each.self && supports(each, "release_marks"));
-  return isAble && isNewer(wanted, [stored.mark]) ? wanted : undefined;
+  return isNewer(wanted, [stored.mark]) ? wanted : undefined;
 }
 
 /** Writes the renewal, unless the cluster has one that is as new. */

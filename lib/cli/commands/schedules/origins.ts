@@ -12,7 +12,6 @@ import type { Signer } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
-import { findMissingSupport } from "../guard.ts";
 import type { ClusterFacts, Draft, Plan } from "./schedule_plan.ts";
 import type { GivenVariables } from "../../../language/files/load.ts";
 
@@ -96,7 +95,7 @@ export async function recordOrigins(
     signer: Signer | undefined;
   },
 ): Promise<void> {
-  if (origin === undefined || findMissingSupport(cluster.members, "deployments")) return;
+  if (origin === undefined) return;
   for (const { name: key, current: { entry } } of plans.filter(({ next }) => next.present)) {
     const { names = [], used } = wanted.find(({ draft }) => draft.name === key)?.variables ?? {};
     const variables = names.filter((name) => used?.has(name)).sort();

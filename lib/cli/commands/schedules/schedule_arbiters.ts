@@ -3,7 +3,7 @@
  * @module
  */
 import { UsageError } from "../../../base/errors.ts";
-import { supports } from "../../../base/features.ts";
+import { isTooOld } from "../../../base/features.ts";
 import { ARBITERS_MAX } from "../../../model/schedule_codec.ts";
 import {
   type ArbiterChoice,
@@ -43,7 +43,7 @@ export interface FirstArbiters {
  */
 export function arbitersOf(context: CommandContext, facts: ArbiterFacts): FirstArbiters {
   const { name, version, before, info } = facts;
-  const able = facts.members.filter((each) => each.runsGossipcheck && supports(each, "calls"));
+  const able = facts.members.filter((each) => each.runsGossipcheck && !isTooOld(each));
   const alive = able.filter(({ state }) => state === "alive");
   const isAlive = (arbiter: string) => alive.some((member) => member.name === arbiter);
   const given = [...new Set(context.settings.arbiters)].sort();

@@ -16,7 +16,6 @@
 import type { ApiClient } from "../../../api/api_client.ts";
 import type { ReplyOf } from "../../../api/protocol.ts";
 import { ENTRY_NAMES_MAX } from "../../../api/requests.ts";
-import { supports } from "../../../base/features.ts";
 import type { Check } from "../../../model/check.ts";
 import { checkForViewers } from "../../../checks/fields/private_fields.ts";
 import { HIDDEN } from "../../../model/passwords.ts";
@@ -45,7 +44,7 @@ import type { ScheduleChange } from "../../schedule_output.ts";
 import type { Signer } from "../../signed_submission.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
-import { apiOf, repliesIfKnown } from "../daemon_replies.ts";
+import { apiOf, repliesTo } from "../daemon_replies.ts";
 import { askReceipts, needsSignature, writerOf } from "../entries.ts";
 import { readSecretVersions } from "../secrets/secret_requests.ts";
 import {
@@ -146,14 +145,8 @@ export async function readSchedules(
   context: CommandContext,
   { names = [], all = false }: WantedEntries,
 ): Promise<Omit<ClusterFacts, "members">> {
-  const api = apiOf(context);
   const entriesOf = names.slice(0, ENTRY_NAMES_MAX);
-  const replies = await repliesIfKnown(context, { type: "schedules", entriesOf, allEntries: all });
-  if (replies === undefined) {
-    const entries = new Map<string, ReplyOf<"entry">>();
-    for (const name of names) entries.set(name, await api.entry(DEFINITIONS, name));
-    return { schedules: await api.schedules(), entries };
-  }
+  const replies = await repliesTo(context, { type: "schedules", entriesOf, allEntries: all });
   const entries = replies.filter((reply) => reply.type === "entry");
   return {
     schedules: replies.flatMap((reply) => reply.type === "schedule" ? [reply.schedule] : []),
@@ -193,31 +186,28 @@ export async function readFacts(
 
 /**
  * Like `planOf`, but a new version also records the current versions of its secrets. Values that are
- * hidden from the token are compared by the daemon, if its release supports that.
+ * hidden from the token are compared by the daemon.
  */
 export async function planChange(
   context: CommandContext,
   draft: Draft,
   facts: ClusterFacts & Stored,
 ): Promise<Plan> {
-  const compared = await compareHidden(apiOf(context), draft, facts.members, facts.current);
+  const compared = await compareHidden(apiOf(context), draft, facts.current);
   const plan = planOf(context, draft, facts, compared?.fields);
   const { change: { change }, next: { present } } = plan;
   const isWritten = (change === "added" || change === "replaced") && !context.settings.dryRun;
-  const hasSecrets = facts.members.some((member) => member.self && supports(member, "secrets"));
-  const secrets = isWritten && hasSecrets && await readSecretVersions(context, present!);
+  const secrets = isWritten && await readSecretVersions(context, present!);
   return secrets ? { ...plan, next: { ...plan.next, present: { ...present!, secrets } } } : plan;
 }
 
-/** Asks the daemon for the hidden values that differ; undefined if there are none, or it cannot. */
+/** Asks the daemon for the hidden values that differ; undefined if there are none. */
 export function compareHidden(
   api: ApiClient,
   { name, checks }: Draft,
-  members: readonly MemberInfo[],
   current: ReplyOf<"entry"> | undefined,
 ): Promise<ReplyOf<"hidden_differences">> | undefined {
-  const isAble = members.some((each) => each.self && supports(each, "hidden_comparisons"));
-  if (!current?.hidden || !isAble) return undefined;
+  if (!current?.hidden) return undefined;
   return api.ask({ type: "compare_hidden", schedule: name, checks });
 }
 

@@ -4,7 +4,6 @@
  * @module
  */
 import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
-import { supports } from "../../../base/features.ts";
 import { findVersion } from "../../../model/secret_versions.ts";
 import {
   decodeDefinition,
@@ -61,7 +60,7 @@ export async function rollBack(context: CommandContext, name: string): Promise<n
   }
   const { present: definition } = plan.next;
   if (definition && plan.change.change !== "unchanged") {
-    await warnOfChangedSecrets(context, { name, definition }, facts);
+    await warnOfChangedSecrets(context, { name, definition });
   }
   const change = await carryOut(plan, { members, signer });
   if (change.failures) {
@@ -80,10 +79,8 @@ export async function rollBack(context: CommandContext, name: string): Promise<n
 export async function warnOfChangedSecrets(
   context: CommandContext,
   { name, definition: present }: { readonly name: string; readonly definition: Definition },
-  { members }: ClusterFacts,
 ): Promise<void> {
   if (present.secrets === undefined) return;
-  if (!members.some((member) => member.self && supports(member, "secrets"))) return;
   const names = present.secrets.map((each) => each.name);
   for (const { name: secret, version } of await readCurrentVersions(context, names)) {
     const sent = findVersion(present.secrets, secret);

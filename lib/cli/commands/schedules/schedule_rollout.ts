@@ -5,7 +5,7 @@
  * @module
  */
 import { UsageError } from "../../../base/errors.ts";
-import { firstReleaseWith, supports } from "../../../base/features.ts";
+import { isTooOld, OLDEST_PEER } from "../../../base/features.ts";
 import { rendezvous } from "../../../base/rendezvous.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import { diffDefinitions } from "../../../schedules/difference.ts";
@@ -53,15 +53,12 @@ export function stagedMembers(plan: Plan, { members, schedules }: ClusterFacts):
   const targeted = members.filter((each) =>
     each.runsGossipcheck && each.state !== "left" && isTargeted(each, definition.target)
   );
-  const able = targeted.filter((each) =>
-    each.state === "alive" && supports(each, "schedule_stages")
-  );
-  const needed = firstReleaseWith("schedule_stages");
+  const able = targeted.filter((each) => each.state === "alive" && !isTooOld(each));
   const isPaused = schedules.some((each) => each.name === name && each.paused);
   if (isPaused || able.length === 0) {
     const why = isPaused
       ? "it is paused: resume it"
-      : `its target has no alive member of release ${needed} or later: correct that`;
+      : `its target has no alive member of release ${OLDEST_PEER} or later: correct that`;
     throw new UsageError(
       `no member can try schedule ${name}, since ${why}, or leave out -batch-size; nothing was sent`,
     );
@@ -72,7 +69,7 @@ export function stagedMembers(plan: Plan, { members, schedules }: ClusterFacts):
   if (others.length > 0) {
     warn(
       context,
-      `members that are not alive or older than ${needed} are in no stage, and get the new ` +
+      `members that are not alive or older than ${OLDEST_PEER} are in no stage, and get the new ` +
         `version of ${name} only when all others have passed: ${
           describeNames(others, { ...NAMES, terminal: context.terminal })
         }`,

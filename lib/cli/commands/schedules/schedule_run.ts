@@ -17,7 +17,6 @@ import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
-import { requireOfAll } from "../guard.ts";
 
 /** Starts the run. `entry` is the schedule's definition. Returns the exit code. */
 export async function runSchedule(
@@ -108,18 +107,11 @@ async function sendRequest(
 ): Promise<Pick<WrittenEntry, "receipts">> {
   const { name } = info;
   const { target, endsBackOff = false, skipsRepairs = false } = context.settings;
-  const given = {
-    retry: endsBackOff,
-    "no-repairs": skipsRepairs,
-    nodes: target.nodes,
-    target: target.where,
-  };
-  const [flag] = Object.entries(given).find(([, value]) => value) ?? [];
+  const hasFlags = endsBackOff || skipsRepairs || target.nodes || target.where;
   const writer = writerOf(context, await signerOf(context));
   const atMs = Math.floor(context.clock.wallMs());
-  if (flag === undefined) return await writer.controlSchedule(entry, "run", atMs);
+  if (!hasFlags) return await writer.controlSchedule(entry, "run", atMs);
   const members = await apiOf(context).members();
-  requireOfAll(members, "jobs", `-${flag}`);
   const selected = new Set(
     members.filter((member) => runsSchedule(member, info) && isTargeted(member, target))
       .map((member) => member.name),

@@ -39,7 +39,6 @@ import {
 import { askSecrets } from "./secret_requests.ts";
 import { withPlannedSecrets } from "./secret_versions.ts";
 import type { Companions, WantedSecret } from "./value_sender.ts";
-import { warnOfLackingFacts } from "../older_members.ts";
 import type { NamedVersion } from "../../../model/secret_versions.ts";
 
 /** Secrets that are compared at once. A member answers only 32 concurrent calls of one daemon. */
@@ -263,7 +262,6 @@ function checkTarget(
   { name, target }: WantedSecret,
   { members, present }: { members: readonly MemberInfo[]; present: SecretInfo | undefined },
 ): void {
-  for (const each of warnOfLackingFacts(target, members)) warn(context, each);
   const mistyped = target.where && mistypedCondition(target.where, members);
   if (selectMembers(members, target).length > 0) {
     if (mistyped) throw new UsageError(`${mistyped}; nothing was sent`);

@@ -30,7 +30,6 @@ import {
   selectMembers,
 } from "./secret_plan.ts";
 import { askSecrets } from "./secret_requests.ts";
-import { warnOfLackingFacts } from "../older_members.ts";
 
 /** Runs the subcommand. Returns the exit code. */
 export async function secret(context: CommandContext): Promise<number> {
@@ -69,7 +68,6 @@ async function planSet(given: CommandContext, name: string): Promise<SecretPlan>
   const signer = await signerOf(given);
   const context = sendAhead(given, (api) => [api.members(), api.entry(SECRETS, name)]);
   const api = apiOf(context);
-  // Ask for the secrets first, since that request gives a clear error if the daemon is too old.
   const [known] = await askSecrets(context, name);
   const [members, current] = [await api.members(), await api.entry(SECRETS, name)];
   requireKnownNames(target, members);
@@ -78,7 +76,6 @@ async function planSet(given: CommandContext, name: string): Promise<SecretPlan>
     const why = mistyped || 'the target selects no member: "gcheck list-members" shows all';
     throw new UsageError(`${why}; nothing was sent`);
   }
-  for (const each of warnOfLackingFacts(target, members)) warn(context, each);
   const facts = { members, current, present: known?.target && known };
   return await planSecret(context, { name, target, value }, facts, signer);
 }

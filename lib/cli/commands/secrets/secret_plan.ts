@@ -11,13 +11,8 @@
 import type { ReplyOf } from "../../../api/protocol.ts";
 import { isLoopback } from "../../../base/address.ts";
 import { HostError, UsageError } from "../../../base/errors.ts";
-import { firstReleaseWith, supports } from "../../../base/features.ts";
-import {
-  decodeSecret,
-  encodeExactSecret,
-  isBinarySecret,
-  SECRET_MAX_BYTES,
-} from "../../../base/secret_text.ts";
+import { isTooOld } from "../../../base/features.ts";
+import { decodeSecret, encodeExactSecret, SECRET_MAX_BYTES } from "../../../base/secret_text.ts";
 import { utf8Length } from "../../../base/utf8.ts";
 import type { NamedVersion } from "../../../model/secret_versions.ts";
 import type { Target } from "../../../model/target.ts";
@@ -31,7 +26,7 @@ import {
   SECRETS,
 } from "../../../secrets/entry.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
-import { describeNames, sortNames } from "../../../status/name_list.ts";
+import { sortNames } from "../../../status/name_list.ts";
 import { isUp, type MemberInfo } from "../../../status/read_model.ts";
 import type { SecretChangeRecord } from "../../../status/records/secret_records.ts";
 import { formatTargetFlags, type SecretInfo } from "../../../status/secret_model.ts";
@@ -146,7 +141,7 @@ export async function planSecret(
     losing: sortNames(losing.map(({ name }) => name)),
   };
   if (planned.change === "unchanged") return unsent(planned);
-  const takesIt = (member: MemberInfo) => isUp(member) && supports(member, "secrets");
+  const takesIt = (member: MemberInfo) => isUp(member) && !isTooOld(member);
   if (targeted.length > 0 && !targeted.some(takesIt)) {
     // No member would have the new version, so those that return could get none.
     const members = targeted.map((member) =>
@@ -156,13 +151,6 @@ export async function planSecret(
     return unsent({ change: "skipped", secret: { ...secret, members }, version: secret.version });
   }
   const stages = wanted.stages && isSame === false;
-  const involved = [...targeted, ...members.filter(({ self }) => self)];
-  if (isBinarySecret(wanted.value ?? "")) {
-    requireVersions(`secret ${wanted.name}: a binary value`, involved);
-  }
-  if (stages) {
-    requireVersions("a new value in stages", involved, ', or send it at once with "gcheck apply"');
-  }
   const sender = new ValueSender(context, wanted, { current, signer, isSame });
   const sent = async (change: SecretChange["change"], secret: Promise<SecretInfo>) => (
     { ...planned, change, secret: await secret }
@@ -184,11 +172,10 @@ export async function planSecret(
 /** Plans to make the previous value of a secret the current one. Raises `UsageError`. */
 export function planSecretRollback(
   context: CommandContext,
-  { members, current, present: secret }: SecretFacts & { readonly present: SecretInfo },
+  { current, present: secret }: SecretFacts & { readonly present: SecretInfo },
   signer: Signer | undefined,
 ): SecretPlan {
   const { name: key } = secret;
-  requireVersions(`secret ${key}: a rollback`, members.filter(({ self }) => self));
   if (secret.stagedVersion !== undefined) {
     throw new UsageError(
       `secret ${key} still has its old value, and an unfinished deploy has staged a new one: repeat that ` +
@@ -217,17 +204,6 @@ export function planSecretRollback(
       return { ...planned, secret: (await askSecrets(context, key))[0]! };
     },
   };
-}
-
-/** Raises `UsageError` if one of the members is too old for `what`. */
-function requireVersions(what: string, members: readonly MemberInfo[], alternative = ""): void {
-  const old = members.filter((member) => !supports(member, "secret_versions"));
-  if (old.length === 0) return;
-  throw new UsageError(
-    `${what} needs release ${firstReleaseWith("secret_versions")}: upgrade ${
-      describeNames([...new Set(old.map((member) => member.name))], { maxColumns: 200 })
-    } first${alternative}; nothing was sent`,
-  );
 }
 
 /** Plans to remove a secret. If it is already removed, `send` only reports which members know that. */

@@ -4,7 +4,7 @@
  * command time out.
  * @module
  */
-import type { Reply, Request } from "../../../api/protocol.ts";
+import type { Request } from "../../../api/protocol.ts";
 import { hasLargeTemplate, listSecretNames } from "../../../checks/secrets/named.ts";
 import type { Entry } from "../../../cluster/replication/entry.ts";
 import type { NamedVersion } from "../../../model/secret_versions.ts";
@@ -12,7 +12,7 @@ import type { Definition } from "../../../schedules/definition.ts";
 import { type SaltedValue, SECRETS, valueVersion } from "../../../secrets/entry.ts";
 import type { SecretInfo } from "../../../status/secret_model.ts";
 import type { CommandContext } from "../context.ts";
-import { apiOf, repliesIfKnown, repliesTo } from "../daemon_replies.ts";
+import { apiOf, repliesTo } from "../daemon_replies.ts";
 
 /**
  * The fractions of `-timeout` that the daemon waits for members. Before a list, it also waits for one
@@ -67,7 +67,6 @@ async function ask(
   share: number,
 ): Promise<SecretInfo[]> {
   const waitMs = Math.floor(context.settings.timeoutMs * share);
-  const replies: Reply[] = await repliesIfKnown(context, { ...request, waitMs }) ??
-    await repliesTo(context, request);
+  const replies = await repliesTo(context, { ...request, waitMs });
   return replies.flatMap((reply) => reply.type === "secret" ? reply.secret : []);
 }

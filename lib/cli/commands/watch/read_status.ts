@@ -6,7 +6,6 @@ import { statusIn } from "../../../api/api_client.ts";
 import type { Reply } from "../../../api/protocol.ts";
 import { GossipcheckError, UnreachableError, UsageError } from "../../../base/errors.ts";
 import { quoteWord } from "../../../base/quote.ts";
-import { briefStatus } from "../../../fleet/brief_status.ts";
 import { statusOfName } from "../../../fleet/selection.ts";
 import { isPattern, matchesNames } from "../../../model/node_patterns.ts";
 import type { FleetStatus, MemberStatus } from "../../../status/fleet_model.ts";
@@ -62,17 +61,17 @@ async function withOwnSilences(context: CommandContext, status: FleetStatus): Pr
   return { ...status, silences };
 }
 
-/** Reads a brief status. An older daemon sends all members, so each page is shortened here to save memory. */
+/** Reads a brief status. */
 async function readBrief(context: CommandContext): Promise<FleetStatus> {
   const { argument: name, target, timeoutMs } = context.settings;
   const replies: Reply[] = [];
   const request = { type: "status", allKinds: true, target, brief: true, name } as const;
-  const isWhole = await follow(context, request, (reply) => {
-    if (reply.type !== "status") return void replies.push(reply);
-    const page = statusIn([...replies.filter(({ type }) => type === "schedule"), reply]);
-    const { members, passing } = briefStatus(page, name);
-    replies.push({ ...reply, members, passing });
-  }, () => timeoutMs);
+  const isWhole = await follow(
+    context,
+    request,
+    (reply) => void replies.push(reply),
+    () => timeoutMs,
+  );
   if (!isWhole) throw makeTimeoutError(context);
   return statusIn(replies);
 }

@@ -3,7 +3,6 @@
  * @module
  */
 import { EXIT_STATUS } from "../../../base/errors.ts";
-import { firstReleaseWith } from "../../../base/features.ts";
 import { foldNames } from "../../../status/name_list.ts";
 import { periodOf } from "../../../status/since.ts";
 import { replacedFilesText } from "../../../status/text/differences.ts";
@@ -26,8 +25,7 @@ export async function readReplacedFiles(context: CommandContext): Promise<() => 
       warn(context, "only the newest files are shown: -until, -nodes or a check can select others");
     }
     if (tooOld.length > 0) {
-      const release = firstReleaseWith("file_differences");
-      warn(context, `members older than ${release} keep no replaced files: ${names(tooOld)}`);
+      warn(context, `some members are too old to keep replaced files: upgrade ${names(tooOld)}`);
     }
     if (unanswered.length === 0) return EXIT_STATUS.ok;
     warn(context, `the files of members that do not answer are missing: ${names(unanswered)}`);
