@@ -17,7 +17,6 @@ import { CLIENT_FLAGS } from "./client_flags.ts";
 import { COMMAND_GROUPS, COMMANDS, takesFlag } from "./definitions/groups.ts";
 import { type Commands, flagsOfSteps } from "./definitions/command.ts";
 import type { ExitCodes } from "./definitions/exit_codes.ts";
-import { findBrief } from "./definitions/flag_briefs.ts";
 
 const USAGE = "gcheck [flags] COMMAND";
 const ABOUT = "Configuration management and monitoring for Linux servers";
@@ -115,7 +114,7 @@ function exceptionsText(name: string, usual: Flag): string {
   }).join("");
 }
 
-/** `gcheck -help`: one line for each command, and for each basic flag. */
+/** `gcheck -h` and `-help`: one line for each command, and for each basic flag. */
 export function usageHelp(): string {
   const flags: FlagTable = CLIENT_FLAGS;
   return [
@@ -154,7 +153,7 @@ export function commandHelp(name: string, word = "", { isFull = false } = {}): s
       .map(([flag, text]) =>
         flag === "output" && !takesFlag(name, "quiet")
           ? { flag, text: { ...text, meaning: "Format: text, json or jsonl." } }
-          : { flag, text, brief: findBrief(name, flag) }
+          : { flag, text, brief: text.brief }
       );
     if (flags.length === 0) return [];
     const lines = isFull

@@ -1,5 +1,6 @@
 /**
- * Parses the command line of `gcheck`, and checks the rules between flags that several commands have.
+ * Parses the command line of `gcheck`, and checks the rules that hold for all commands. The rules
+ * between the flags of one command are in its definition.
  * @module
  */
 import { UsageError } from "../base/errors.ts";
@@ -49,6 +50,7 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
   const [word, ...args] = parsed.positional;
   if (parsed.request !== undefined) {
     if (parsed.request === "version") return { help: versionText("gcheck") };
+    if (word === undefined) return { help: usageHelp() };
     return helpOn(parsed.positional, { isFull: !words.includes("-h") });
   }
   const name = readCommand(word);
@@ -193,7 +195,7 @@ function mayBeTopic(word: string | undefined): boolean {
 }
 
 function helpOn([command, step]: readonly string[], { isFull = false } = {}): HelpRequest {
-  if (command === undefined) return { help: isFull ? usageHelp() : overviewHelp() };
+  if (command === undefined) return { help: overviewHelp() };
   return { help: commandHelp(readCommand(command), step, { isFull }) };
 }
 
@@ -214,14 +216,16 @@ function unexpectedArgument(name: string, argument: string): UsageError {
 /** Validates a command line against the definition of its command. Raises `UsageError`. */
 function checkLine(line: Line, words: readonly string[]): void {
   const { name, args, given, settings } = line;
-  const { argument, summary, steps, validate } = COMMANDS[name]!;
+  const { argument, argumentFlag, summary, steps, validate } = COMMANDS[name]!;
   const flags: ClientFlagTable = CLIENT_FLAGS;
   const unused = [...given].find((flag) =>
     !flags[flag]!.ignoredElsewhere && !takesFlag(name, flag)
   );
   if (unused) throw inapplicableFlag(unused, name, words);
   if (steps) checkStep(steps, line);
-  checkCombinations(line);
+  if (given.has("o") && given.has("output")) {
+    throw new UsageError("flag -o is short for -output: give one of them");
+  }
   checkStdin(settings);
   validate?.(line);
   if (takesFlag(name, "output") && !takesFlag(name, "quiet")) {
@@ -231,44 +235,9 @@ function checkLine(line: Line, words: readonly string[]): void {
       refuseReportFlags(settings, `${name} has the formats ${formats}`);
     }
   }
-  if (!settings.wait) refuseReportFlags(settings, "leave out -no-wait, or give it to results");
-  if (argument?.startsWith("[") === false && !args[0] && !given.has("script")) {
+  const hasArgument = args[0] || [...given].some((flag) => flag === argumentFlag);
+  if (argument?.startsWith("[") === false && !hasArgument) {
     throw new UsageError(`command ${name} needs ${argument}: ${summary}`);
-  }
-}
-
-/** Pairs of a flag and the flag that it requires. A pair applies only to commands that take both. */
-const NEEDED_FLAGS = [["stage-delay", "batch-size"], ["sleep", "retry-timeout"]] as const;
-
-/** More such pairs, which do not apply to a command that `describesSchedule`. */
-const NEEDED_IN_ROLLOUT = [
-  ["max-failures", "batch-size"],
-  ["drain", "healthy"],
-  ["healthy-timeout", "healthy"],
-] as const;
-
-function checkCombinations({ name, given, settings }: Line): void {
-  const command = COMMANDS[name]!;
-  const rules = [...command.describesSchedule ? [] : NEEDED_IN_ROLLOUT, ...NEEDED_FLAGS];
-  for (const [flag, needed] of rules) {
-    if (!given.has(flag) || given.has(needed) || !takesFlag(name, needed)) continue;
-    const hasStages = command.hasDefaultStages || goesOneByOne(command, settings);
-    if (needed === "batch-size" && hasStages) continue;
-    throw new UsageError(`flag -${flag} needs -${needed}: give both, or leave it out`);
-  }
-  if (given.has("o") && given.has("output")) {
-    throw new UsageError("flag -o is short for -output: give one of them");
-  }
-  if (given.has("strict") && given.has("no-wait")) {
-    throw new UsageError("flag -strict needs results: leave out -no-wait, or give it to results");
-  }
-  if (settings.comparesOutputs && (!settings.wait || settings.follows)) {
-    const other = settings.wait ? "-follow" : "-no-wait";
-    throw new UsageError(`flags -same and ${other} exclude each other: leave one out`);
-  }
-  if (settings.follows && (!settings.wait || settings.quiet)) {
-    const other = settings.wait ? "-quiet" : "-no-wait";
-    throw new UsageError(`flags -follow and ${other} exclude each other: leave one out`);
   }
 }
 

@@ -27,7 +27,7 @@ Deno.test("every usual spelling of the help and version flags works", () => {
       "gossip-group",
     ]);
   }
-  for (const args of [["-help"], ["--help"]]) {
+  for (const args of [["-h"], ["-help"], ["--help"]]) {
     const asked = parseClientArguments(args);
     assert("help" in asked);
     for (const name of [...Object.keys(COMMANDS), "-file", "-server"]) {
@@ -112,7 +112,12 @@ Deno.test("gcheck help names every command on one screen", () => {
     "status",
     "init",
   ]);
-  assertEquals(helpOf("-h"), helpOf("help"));
+});
+
+Deno.test("help lists schedule and apply after the everyday commands", () => {
+  const listed = /^ {2}(deploy|status|history|silence|schedule|apply) /gm;
+  const names = Array.from(helpOf("-h").matchAll(listed), ([, name]) => name);
+  assertEquals(names.slice(-2), ["schedule", "apply"]);
 });
 
 Deno.test("plain gcheck leads to plan, deploy, status and run", () => {

@@ -150,14 +150,19 @@ export function sharedFlags(): string {
   ]).join("\n");
 }
 
-/** Describes those of `names` that only this command has, and links to the shared ones. */
+/** Describes a flag in full if only this command has it. A shared flag gets one line and a link. */
 function listFlags(command: Command, names: readonly string[]): string {
-  const isShared = (name: string) => FLAG_USES.get(renderFlag(command, name))!.length > 1;
-  const links = names.filter(isShared).map((name) => `[\`-${name}\`](../flags.md#-${name})`);
-  return [
-    ...names.filter((name) => !isShared(name)).map((name) => renderFlag(command, name)),
-    links.length > 0 ? `\nShared with other commands: ${links.join(", ")}.` : "",
-  ].join("").trim();
+  return names.map((name) => {
+    const full = renderFlag(command, name);
+    if (FLAG_USES.get(full)!.length === 1) return full;
+    const flag = command.flags[name]!;
+    const head = "value" in flag ? `-${name} ${flag.value.placeholder}` : `-${name}`;
+    return `- [**\`${head}\`**](../flags.md#-${name}) ${toSentence(flag.brief)}\n`;
+  }).join("").trim();
+}
+
+function toSentence(phrase: string): string {
+  return toMarkdown(`${phrase.charAt(0).toUpperCase()}${phrase.slice(1)}.`);
 }
 
 /** The whole page of each command, by its path in the project. */
@@ -174,7 +179,7 @@ function renderPage(name: string, command: Command): string {
   const exitRows = Object.entries(exitCodes ?? {}).map(([code, text]) => [code, toMarkdown(text)]);
   const page = [
     `# gcheck ${name}`,
-    toMarkdown(`${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`),
+    toSentence(summary),
     "```text\n" + `gcheck [flags] ${withArgument(name, command)}\n` + "```",
     aliases && `Aliases: \`${aliases.join("`, `")}\`.`,
     toMarkdown(details).replace(/^(?!- ).+\n(?=- )/gm, "$&\n"),

@@ -38,6 +38,7 @@ export const ACCESS_COMMANDS = {
         flags: {
           role: {
             field: "role",
+            brief: "permissions, such as view or admin",
             value: oneOf(ROLES, { placeholder: "ROLE" }),
             unset: "none",
             meaning: "The permissions of the token. This flag is required, and takes one of " +
@@ -50,6 +51,7 @@ export const ACCESS_COMMANDS = {
           },
           paths: {
             field: "paths",
+            brief: "the only files that the token's checks may read",
             value: TOKEN_PATHS,
             unset: "all files, except for the daemons' own files",
             meaning: "With `-role check`: limit the token to these paths. A check that is sent " +
@@ -58,6 +60,7 @@ export const ACCESS_COMMANDS = {
           },
           expires: {
             ...SHARED_FLAGS.expires,
+            brief: "how long the token is valid",
             meaning: "How long the token is valid.",
             tradeOff: undefined,
             unset: "never",
@@ -79,6 +82,7 @@ export const ACCESS_COMMANDS = {
         );
       }
     },
+    load: { run: async () => (await import("../commands/token.ts")).token },
   }),
   keys: defineCommand({
     brief: "rotate the cluster key",
@@ -118,6 +122,7 @@ export const ACCESS_COMMANDS = {
     flags: {
       "key-file": {
         field: "keyFile",
+        brief: "file with a cluster key; - is stdin",
         value: INPUT_FILE,
         unset: "none",
         meaning: "File with a cluster key in base64. To read stdin, give `-`. The file must be " +
@@ -127,6 +132,7 @@ export const ACCESS_COMMANDS = {
       ...ASKING,
       timeout: { ...SHARED_FLAGS.timeout, meaning: "How long to wait for results." },
     },
+    load: { run: async () => (await import("../commands/keys.ts")).keys },
   }),
   keygen: defineCommand({
     brief: "generate a key",
@@ -148,12 +154,14 @@ export const ACCESS_COMMANDS = {
     flags: {
       sign: {
         field: "signKeyFile",
+        brief: "generate a signing key",
         on: "",
         meaning: "Generate a signing key instead of a cluster key.",
       },
       ...shared("out"),
       name: {
         field: "name",
+        brief: "name of a signing key",
         value: SIGNER_NAME,
         unset: DEFAULT_SIGNER_NAME,
         meaning: "With -sign: the name under which results and audit logs show the key.",
@@ -165,6 +173,7 @@ export const ACCESS_COMMANDS = {
         throw new UsageError("flag -name needs -sign: a cluster key has no name");
       }
     },
+    load: { run: async () => (await import("../commands/keygen.ts")).keygen },
   }),
   completion: defineCommand({
     brief: "set up tab completion",
@@ -182,6 +191,7 @@ export const ACCESS_COMMANDS = {
     examples: ["completion bash", "completion fish | source"],
     argument: "bash|zsh|fish",
     flags: {},
+    load: { run: async () => (await import("../completion/scripts.ts")).completion },
   }),
   help: defineCommand({
     brief: "explain a command",
@@ -195,6 +205,7 @@ export const ACCESS_COMMANDS = {
     examples: ["help check", "help schedule add", "help disk", "help targets"],
     argument: "[COMMAND|TYPE|TOPIC]",
     flags: {},
+    load: { run: async () => (await import("../commands/help.ts")).help },
   }),
   version: defineCommand({
     brief: "show the version",
@@ -203,5 +214,7 @@ export const ACCESS_COMMANDS = {
       "`commit`.",
     examples: ["version", "version -o json"],
     flags: OUTPUT,
+    // The parser answers, so that nothing more is loaded.
+    load: {},
   }),
 };

@@ -14,7 +14,13 @@ import { formatDuration } from "../../base/duration.ts";
 import { PACKAGE_PATTERN_SYNTAX, suggestWildcards } from "../../checks/packages/pattern.ts";
 import { durationBetween, INPUT_FILE, SIZE, wordList } from "../../config/value_kinds.ts";
 import { AMOUNT_FLAG, anyText, matching } from "../flag_values.ts";
-import { defineCommand, refuseReportFlags, requireChecks } from "./command.ts";
+import {
+  checkNeededFlag,
+  defineCommand,
+  refuseReportFlags,
+  requireChecks,
+  type TypedLine,
+} from "./command.ts";
 import { BATCH_EXIT_CODES, INVALID_USAGE, NO_DAEMON } from "./exit_codes.ts";
 import { splitPatterns } from "../../base/path_patterns.ts";
 import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
@@ -22,6 +28,7 @@ import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 /** The flag `-exclude` of the commands that take a folder. */
 export const EXCLUDE = {
   field: "excluded",
+  brief: "skip the paths that match",
   value: wordList({ placeholder: "PATTERN,…", split: splitPatterns }),
   unset: "none",
   meaning: "For a folder: skip the paths that match one of these patterns. A pattern that " +
@@ -36,6 +43,7 @@ const SENDING = {
   ...shared("target", "nodes"),
   "failed-of": {
     field: "failedOf",
+    brief: "only members that failed in that batch",
     value: anyText("ID"),
     unset: "all members",
     meaning: "Select only the members that failed in the earlier batch with this id. A member " +
@@ -47,6 +55,7 @@ const SENDING = {
   ...shared("alive-only"),
   limit: {
     field: "limit",
+    brief: "only a random sample of the members",
     value: AMOUNT_FLAG,
     unset: "no limit",
     meaning: "Use only a random sample of the selected members. The sample has N members, or N " +
@@ -67,6 +76,28 @@ const SENDING = {
   },
 } as const;
 
+type SendingLine = TypedLine<typeof SENDING>;
+
+/** The rules between the flags of every command that sends a batch. */
+function checkSending(line: SendingLine): void {
+  checkNeededFlag(line.given, "drain", "healthy");
+  checkNeededFlag(line.given, "healthy-timeout", "healthy");
+  checkNoWait(line);
+}
+
+/** The rules of a command that has stages only with `-batch-size` or `-healthy`. */
+function checkStages({ given }: SendingLine): void {
+  if (given.has("healthy")) return;
+  checkNeededFlag(given, "max-failures", "batch-size");
+  checkNeededFlag(given, "stage-delay", "batch-size");
+}
+
+function checkNoWait(
+  { settings }: { readonly settings: Pick<SendingLine["settings"], "wait" | "output" | "quiet"> },
+): void {
+  if (!settings.wait) refuseReportFlags(settings, "leave out -no-wait, or give it to results");
+}
+
 /** The flags whose defaults differ in a command that is always a roll-out. */
 const ONE_BY_ONE = {
   "batch-size": { ...SHARED_FLAGS["batch-size"], unset: "1" },
@@ -81,6 +112,7 @@ const ONE_BY_ONE = {
 const REBOOTING = {
   "boot-timeout": {
     field: "bootTimeoutMs",
+    brief: "how long a reboot may take",
     value: durationBetween({ least: 1_000, most: ACTION_TIMEOUT_MAX_MS }),
     default: "10m",
     meaning: "How long a member may take to reboot and start its daemon. A member that takes " +
@@ -88,6 +120,7 @@ const REBOOTING = {
   },
   command: {
     field: "rebootCommand",
+    brief: "command that reboots a member",
     value: matching("COMMAND", /\S/, "a shell command"),
     default: "reboot",
     meaning: "The shell command that reboots a member, such as `'systemctl kexec'`.",
@@ -121,6 +154,7 @@ export const BATCH_COMMANDS = {
       ...shared("strict"),
       diff: {
         field: "showsFiles",
+        brief: "show the diffs of files",
         on: true,
         meaning: "With -dry-run: also show a diff of each file that would change. Secret files " +
           "are left out, and a diff that is the same on several members is shown once. This flag " +
@@ -135,11 +169,22 @@ export const BATCH_COMMANDS = {
       },
     },
     validate(line) {
+      if (line.given.has("strict") && line.given.has("no-wait")) {
+        throw new UsageError(
+          "flag -strict needs results: leave out -no-wait, or give it to results",
+        );
+      }
+      checkStages(line);
+      checkSending(line);
       requireChecks(line);
       if (!line.settings.showsFiles || line.settings.dryRun) return;
       throw new UsageError(
         'flag -diff needs -dry-run: give both; "gcheck history -diff" shows what has changed',
       );
+    },
+    load: {
+      plan: async () => (await import("../commands/check_file.ts")).planCheck,
+      clusters: async () => (await import("../clusters/batches.ts")).sendToClusters,
     },
   }),
   run: defineCommand({
@@ -163,11 +208,13 @@ export const BATCH_COMMANDS = {
     examples: ["run uptime", "run -nodes 'web-*' -batch-size 1 systemctl restart nginx"],
     argument: "COMMAND [ARGUMENT…]",
     maxArguments: Infinity,
+    argumentFlag: "script",
     takesCommandLine: true,
     onClusters: "change",
     flags: {
       script: {
         field: "scriptFile",
+        brief: "run this local script; - is stdin",
         value: INPUT_FILE,
         unset: "none",
         meaning: "Run this local script on the members. The script runs with the interpreter in " +
@@ -176,17 +223,20 @@ export const BATCH_COMMANDS = {
       },
       stdin: {
         field: "sendsStdin",
+        brief: "pass stdin to the command on every member",
         on: true,
         meaning: "Read all of stdin, up to 4 MiB, and pass it to the command on every member.",
       },
       follow: {
         field: "follows",
+        brief: "stream the output",
         on: true,
         meaning: "Stream the output while the command runs. Each line is prefixed with the name " +
           "of its member.",
       },
       detach: {
         field: "detaches",
+        brief: "keep running if the daemon restarts",
         on: true,
         meaning: "Keep the command running even if the member's daemon stops. Use this flag for " +
           "a command that restarts the daemon. The restarted daemon then reports the result. " +
@@ -194,6 +244,7 @@ export const BATCH_COMMANDS = {
       },
       same: {
         field: "comparesOutputs",
+        brief: "fail where the output differs from the majority",
         on: true,
         meaning: "Compare the outputs of the members. A member fails if its output differs from " +
           "the output of the majority, and gcheck shows only the diffs. If no output has a " +
@@ -202,6 +253,7 @@ export const BATCH_COMMANDS = {
       ...shared("kill-after"),
       plugin: {
         field: "isPlugin",
+        brief: "treat the command as a Nagios plugin",
         on: true,
         off: false,
         meaning: "Treat the command as a Nagios plugin: exit code 1 is a warning, and 2 is a " +
@@ -209,9 +261,24 @@ export const BATCH_COMMANDS = {
       },
       ...SENDING,
     },
-    validate({ settings: { detaches, follows, isPlugin } }) {
+    validate(line) {
+      const { comparesOutputs, detaches, follows, isPlugin, quiet, wait } = line.settings;
+      if (comparesOutputs && (!wait || follows)) {
+        const other = wait ? "-follow" : "-no-wait";
+        throw new UsageError(`flags -same and ${other} exclude each other: leave one out`);
+      }
+      if (follows && (!wait || quiet)) {
+        const other = wait ? "-quiet" : "-no-wait";
+        throw new UsageError(`flags -follow and ${other} exclude each other: leave one out`);
+      }
+      checkStages(line);
+      checkSending(line);
       if (!detaches || !(follows || isPlugin)) return;
       throw new UsageError(`flag -detach cannot be given with ${follows ? "-follow" : "-plugin"}`);
+    },
+    load: {
+      plan: async () => (await import("../commands/batches/run.ts")).planRun,
+      clusters: async () => (await import("../clusters/batches.ts")).sendToClusters,
     },
   }),
   copy: defineCommand({
@@ -234,6 +301,7 @@ export const BATCH_COMMANDS = {
     flags: {
       mode: {
         field: "mode",
+        brief: "permissions of the copy, in octal",
         value: matching("MODE", /^0?[0-7]{3,4}$/, "an octal mode such as 644"),
         unset: "an existing file keeps its mode. A new file gets the mode of the source, without " +
           "write permission for group and others",
@@ -241,6 +309,7 @@ export const BATCH_COMMANDS = {
       },
       "file-mode": {
         field: "fileMode",
+        brief: "permissions of the files of a folder",
         value: matching("MODE", /^0?[0-7]{3}X?$/, "an octal mode such as 644, or 644X"),
         unset: "the same permissions as in the source",
         meaning: "For a folder: the permissions of all files, in octal. Add an X, as in `644X`, " +
@@ -249,6 +318,7 @@ export const BATCH_COMMANDS = {
       },
       "directory-mode": {
         field: "directoryMode",
+        brief: "permissions of the directories of a folder",
         value: matching(
           "MODE",
           /^0?[0-7]?[57][0-7]{2}$/,
@@ -259,6 +329,7 @@ export const BATCH_COMMANDS = {
       },
       owner: {
         field: "owner",
+        brief: "owner of the copy",
         value: matching("USER", ACCOUNT, "the name or id of a user; -group sets the group"),
         unset: "an existing file keeps its owner. A new file belongs to the user that the daemon " +
           "runs as",
@@ -266,6 +337,7 @@ export const BATCH_COMMANDS = {
       },
       group: {
         field: "group",
+        brief: "group of the copy",
         value: matching("GROUP", ACCOUNT, "the name or id of a group"),
         unset: "an existing file keeps its group. A new file gets the same group as any other " +
           "file that is created in its directory",
@@ -273,6 +345,7 @@ export const BATCH_COMMANDS = {
       },
       validate: {
         field: "validateCommand",
+        brief: "validate the new file before it is installed",
         value: matching("COMMAND", /\S/, "a shell command"),
         unset: "none",
         meaning: "A shell command that validates the new file on each member before the file is " +
@@ -282,6 +355,7 @@ export const BATCH_COMMANDS = {
       },
       delete: {
         field: "deletes",
+        brief: "delete files that are not in the source",
         on: true,
         meaning: "For a folder: delete the files in DESTINATION that are not in SOURCE. Excluded " +
           "paths and mount points are not deleted.",
@@ -289,12 +363,14 @@ export const BATCH_COMMANDS = {
       exclude: EXCLUDE,
       "max-size": {
         field: "maxFileBytes",
+        brief: "maximum size of a file or folder",
         value: SIZE,
         default: "1G",
         meaning: "Maximum size of the file or folder, up to 64G.",
       },
       template: {
         field: "isTemplate",
+        brief: "render SOURCE as a template on each member",
         on: true,
         meaning: "Treat SOURCE as a template, which each member renders with its own values. " +
           "With this flag, you can set variables for the template with -var, -vars and " +
@@ -311,7 +387,10 @@ export const BATCH_COMMANDS = {
       },
       ...SENDING,
     },
-    validate({ args, settings, given }) {
+    validate(line) {
+      const { args, settings, given } = line;
+      checkStages(line);
+      checkSending(line);
       const misplaced = (["var", "vars", "vars-inline"] as const).find((flag) => given.has(flag));
       if (misplaced && !settings.isTemplate) {
         throw new UsageError(`flag -${misplaced} is for a template: give -template`);
@@ -319,6 +398,10 @@ export const BATCH_COMMANDS = {
       if (args[0] === "-" && settings.signKeyFile === "-") {
         throw new UsageError("the source and -sign both read stdin: give one of them a file");
       }
+    },
+    load: {
+      plan: async () => (await import("../commands/batches/copy.ts")).planCopy,
+      clusters: async () => (await import("../clusters/batches.ts")).sendToClusters,
     },
   }),
   fetch: defineCommand({
@@ -354,6 +437,7 @@ export const BATCH_COMMANDS = {
       },
       "max-size": {
         field: "maxFileBytes",
+        brief: "maximum size of a file or folder",
         value: SIZE,
         default: "1G",
         meaning: "The maximum size to download from each member. If the file or folder is " +
@@ -363,6 +447,7 @@ export const BATCH_COMMANDS = {
       ...shared("sign"),
       expires: {
         ...SHARED_FLAGS.expires,
+        brief: "how long the signature is valid",
         unset: "1h",
         meaning: "With -sign: how long the signed request stays valid. After this time, no " +
           "member starts a transfer for it.",
@@ -374,6 +459,10 @@ export const BATCH_COMMANDS = {
         meaning: "How long to wait for a member that does not respond. A transfer may take " +
           "longer than this, as long as it makes progress.",
       },
+    },
+    load: {
+      plan: async () => (await import("../commands/fetch.ts")).planFetch,
+      clusters: async () => (await import("../clusters/fetch.ts")).fetchFromClusters,
     },
   }),
   reboot: defineCommand({
@@ -398,12 +487,14 @@ export const BATCH_COMMANDS = {
     flags: {
       "if-required": {
         field: "ifRequired",
+        brief: "only members that need a reboot",
         on: true,
         meaning: "Reboot only the members that need a reboot, for example after a kernel update. " +
           "The check type `reboot_required` decides this.",
       },
       force: {
         field: "forces",
+        brief: "do not wait for other changes or for locks",
         on: true,
         meaning: "Reboot without waiting for other changes or for the package manager's lock. " +
           "Use this flag for a member that is stuck.",
@@ -411,6 +502,11 @@ export const BATCH_COMMANDS = {
       ...REBOOTING,
       ...SENDING,
       ...ONE_BY_ONE,
+    },
+    validate: checkSending,
+    load: {
+      plan: async () => (await import("../commands/batches/reboot.ts")).planReboot,
+      clusters: async () => (await import("../clusters/batches.ts")).sendToClusters,
     },
   }),
   patch: defineCommand({
@@ -432,9 +528,15 @@ export const BATCH_COMMANDS = {
     rollout: { reboots: true, patches: true },
     onClusters: "change",
     flags: {
-      security: { field: "onlySecurity", on: true, meaning: "Install only security updates." },
+      security: {
+        field: "onlySecurity",
+        brief: "install only security updates",
+        on: true,
+        meaning: "Install only security updates.",
+      },
       reboot: {
         field: "reboots",
+        brief: "then reboot, if that is required",
         on: true,
         meaning: "After the upgrade, reboot the member if it needs a reboot. With -drain, the " +
           "member stays out of the load balancer during the reboot. If a program has blocked " +
@@ -442,6 +544,7 @@ export const BATCH_COMMANDS = {
       },
       restart: {
         field: "restartsServices",
+        brief: "then restart services that run outdated code",
         on: true,
         meaning: "After the upgrade, restart the services that still run outdated code. With " +
           "-drain, the member stays out of the load balancer during the restarts. Some services, " +
@@ -450,18 +553,21 @@ export const BATCH_COMMANDS = {
       },
       autoremove: {
         field: "autoremoves",
+        brief: "remove unneeded packages, such as old kernels",
         on: true,
         meaning: "Remove the packages that are no longer needed, such as old kernels. The " +
           "running kernel and the newest one are never removed.",
       },
       exclude: {
         ...EXCLUDE,
+        brief: "do not upgrade these packages",
         value: wordList({ placeholder: "PATTERN,…" }),
         meaning: "Do not upgrade the packages that match these patterns. The report still lists " +
           "the pending updates of these packages. `*` and `?` are wildcards.",
       },
       "skip-unavailable": {
         field: "skipsUnavailable",
+        brief: "continue if a repository is unreachable",
         on: true,
         meaning: "Continue even if a package repository is unreachable. The member then reports " +
           "a warning.",
@@ -481,7 +587,9 @@ export const BATCH_COMMANDS = {
       },
       ...ONE_BY_ONE,
     },
-    validate({ given, settings }) {
+    validate(line) {
+      const { given, settings } = line;
+      checkSending(line);
       const bad = settings.excluded?.find((pattern) => !PACKAGE_PATTERN_SYNTAX.test(pattern));
       if (bad !== undefined) {
         throw new UsageError(
@@ -497,9 +605,12 @@ export const BATCH_COMMANDS = {
             `such as "${suggestWildcards(expression)}"`,
         );
       }
-      const unused = (["boot-timeout", "command"] as const).find((flag) => given.has(flag));
-      if (unused === undefined || given.has("reboot")) return;
-      throw new UsageError(`flag -${unused} needs -reboot: give both, or leave it out`);
+      checkNeededFlag(given, "boot-timeout", "reboot");
+      checkNeededFlag(given, "command", "reboot");
+    },
+    load: {
+      plan: async () => (await import("../commands/batches/patch.ts")).planPatch,
+      clusters: async () => (await import("../clusters/batches.ts")).sendToClusters,
     },
   }),
   results: defineCommand({
@@ -545,6 +656,7 @@ export const BATCH_COMMANDS = {
       }
       if (id === undefined) refuseReportFlags(settings, "give the id of a batch");
     },
+    load: { run: async () => (await import("../commands/batches/results.ts")).results },
   }),
   cancel: defineCommand({
     brief: "stop a batch",
@@ -564,6 +676,7 @@ export const BATCH_COMMANDS = {
     argument: "ID",
     completes: "batches",
     flags: ASKING,
+    load: { run: async () => (await import("../commands/batches/cancel.ts")).cancel },
   }),
   pause: defineCommand({
     brief: "pause a roll-out",
@@ -583,6 +696,7 @@ export const BATCH_COMMANDS = {
     argument: "ID",
     completes: "batches",
     flags: ASKING,
+    load: { run: async () => (await import("../commands/batches/pause.ts")).pause },
   }),
   resume: defineCommand({
     brief: "resume a roll-out",
@@ -601,5 +715,7 @@ export const BATCH_COMMANDS = {
     argument: "ID",
     completes: "batches",
     flags: { ...shared("no-wait", "quiet", "v"), ...ASKING },
+    validate: checkNoWait,
+    load: { run: async () => (await import("../commands/batches/results.ts")).resume },
   }),
 };

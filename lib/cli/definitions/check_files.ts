@@ -6,7 +6,7 @@ import { UsageError } from "../../base/errors.ts";
 import { SECRETS_DIRECTORY } from "../../base/secret_paths.ts";
 import { DIRECTORY, durationBetween, wordList } from "../../config/value_kinds.ts";
 import { EXCLUDE } from "./batches.ts";
-import { defineCommand, requireChecks } from "./command.ts";
+import { checkNeededFlag, defineCommand, requireChecks } from "./command.ts";
 import { NO_DAEMON } from "./exit_codes.ts";
 import { ASKING, OUTPUT, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
@@ -36,13 +36,19 @@ export const CHECK_FILE_COMMANDS = {
     argument: "TYPE NAME…",
     maxArguments: Infinity,
     flags: {
-      file: { ...SHARED_FLAGS.file, meaning: "The check file to append to.", unset: "stdout" },
+      file: {
+        ...SHARED_FLAGS.file,
+        brief: "check file to append to",
+        meaning: "The check file to append to.",
+        unset: "stdout",
+      },
       format: {
         ...SHARED_FLAGS.format,
         unset: "the format of the file that -file names, or else yaml",
       },
       repair: {
         field: "addsRepairs",
+        brief: "write a role that keeps a member as it is",
         on: true,
         meaning: "Describe the member that -nodes names, with checks that repair. TYPE is then " +
           "package, service, user, group or file. The contents of files are saved in `files/` " +
@@ -51,11 +57,13 @@ export const CHECK_FILE_COMMANDS = {
       },
       nodes: {
         ...SHARED_FLAGS.nodes,
+        brief: "with -repair: the member to describe",
         meaning: "With -repair: the one member to describe.",
         unset: "none",
       },
       target: {
         ...SHARED_FLAGS.target,
+        brief: "with -repair: the members that get the secrets",
         meaning:
           "With -repair: the members that the role is for. The printed commands send the secrets to them.",
         unset:
@@ -63,6 +71,7 @@ export const CHECK_FILE_COMMANDS = {
       },
       recursive: {
         field: "addsRecursively",
+        brief: "take a folder's files and a link's target",
         on: true,
         meaning:
           "With -repair: also take everything in a named folder, and the target of a named link. " +
@@ -71,12 +80,14 @@ export const CHECK_FILE_COMMANDS = {
       exclude: EXCLUDE,
       secret: {
         field: "secretPaths",
+        brief: "make a secret of this file",
         value: PATHS,
         unset: "the files that seem confidential",
         meaning: "With -repair: make a secret of this file, or of each file in this folder.",
       },
       plain: {
         field: "plainPaths",
+        brief: "do not make a secret of this file",
         value: PATHS,
         unset: "none",
         meaning:
@@ -99,6 +110,7 @@ export const CHECK_FILE_COMMANDS = {
         throw new UsageError("flag -file: add writes to one file, or to stdout without the flag");
       }
     },
+    load: { run: async () => (await import("../commands/add.ts")).add },
   }),
   validate: defineCommand({
     brief: "check a file's syntax",
@@ -116,6 +128,7 @@ export const CHECK_FILE_COMMANDS = {
     completes: "files",
     flags: { ...READING, ...OUTPUT },
     validate: requireChecks,
+    load: { run: async () => (await import("../commands/validate.ts")).validate },
   }),
   "local-check": defineCommand({
     brief: "run checks on this host",
@@ -134,6 +147,7 @@ export const CHECK_FILE_COMMANDS = {
       ...READING,
       "retry-timeout": {
         field: "retryTimeoutMs",
+        brief: "repeat the checks this long, until they pass",
         value: durationBetween({ least: 0, most: 24 * 3_600_000 }),
         default: "0",
         meaning: "Run all checks again and again, until they all pass or this time is over. Only " +
@@ -141,12 +155,14 @@ export const CHECK_FILE_COMMANDS = {
       },
       sleep: {
         field: "sleepMs",
+        brief: "pause between two attempts",
         value: durationBetween({ least: 0, most: 24 * 3_600_000 }),
         default: "1s",
         meaning: "With -retry-timeout: the pause between two attempts.",
       },
       "secrets-dir": {
         field: "secretsDirectory",
+        brief: "directory of the secrets",
         value: DIRECTORY,
         default: SECRETS_DIRECTORY,
         meaning: "The directory that contains the secrets, with one file for each. " +
@@ -156,7 +172,11 @@ export const CHECK_FILE_COMMANDS = {
       ...OUTPUT,
     },
     permissions: { processes: true },
-    validate: requireChecks,
+    validate(line) {
+      checkNeededFlag(line.given, "sleep", "retry-timeout");
+      requireChecks(line);
+    },
+    load: { run: async () => (await import("../commands/local_check.ts")).localCheck },
   }),
   render: defineCommand({
     brief: "render a template",
@@ -177,6 +197,7 @@ export const CHECK_FILE_COMMANDS = {
     examples: ["render -nodes lb-1 lb/conf", "render -nodes web-1 -file web.yaml conf"],
     argument: "[SCHEDULE/]CHECK",
     flags: { ...READING, ...shared("nodes", "v"), ...ASKING },
+    load: { run: async () => (await import("../commands/render.ts")).render },
   }),
   convert: defineCommand({
     brief: "convert Goss files",
@@ -191,5 +212,6 @@ export const CHECK_FILE_COMMANDS = {
     examples: ["convert -file goss.yaml > web.yaml", "convert -file web.yaml -var port=8080"],
     flags: READING,
     validate: requireChecks,
+    load: { run: async () => (await import("../commands/check_file.ts")).convert },
   }),
 };

@@ -20,24 +20,28 @@ import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 const NODE = {
   "node-name": {
     field: "nodeName",
+    brief: "name of this member, instead of its host name",
     value: NODE_NAME_SETTING,
     unset: "the host name",
     meaning: "The name of this member, which must be unique in the cluster.",
   },
   tags: {
     field: "nodeTags",
+    brief: "tags of this member",
     value: TAGS,
     unset: "none",
     meaning: "The tags of this member.",
   },
   advertise: {
     field: "advertise",
+    brief: "address at which other members reach this one",
     value: REMOTE_ADDRESS,
     unset: "the daemon detects the address of this host",
     meaning: "The address that other members use to reach this member.",
   },
   http: {
     field: "nodeHttp",
+    brief: "address of this member's web UI",
     value: LISTEN_ADDRESS,
     unset: "none",
     meaning: "The address on which this member serves the web UI, the API and the health " +
@@ -45,6 +49,7 @@ const NODE = {
   },
   "agent-check": {
     field: "nodeAgentCheck",
+    brief: "address for HAProxy's agent-check",
     value: LISTEN_ADDRESS,
     unset: "none",
     meaning: "The address on which this member answers HAProxy's `agent-check`, which tells " +
@@ -52,6 +57,7 @@ const NODE = {
   },
   ephemeral: {
     field: "ephemeral",
+    brief: "this host is autoscaled",
     on: true,
     meaning: "Mark this host as autoscaled. When it stops, the cluster forgets it without an " +
       "alert. The -ephemeral flag of gossipcheckd has the details.",
@@ -80,6 +86,10 @@ export const CLUSTER_COMMANDS = {
     hasRows: true,
     onClusters: "question",
     flags: { ...shared("target", "nodes", "v"), ...ASKING },
+    load: {
+      run: async () => (await import("../commands/members/list_members.ts")).listMembers,
+      clusters: async () => (await import("../clusters/lists.ts")).listClustersMembers,
+    },
   }),
   facts: defineCommand({
     brief: "show OS, memory and more",
@@ -105,6 +115,7 @@ export const CLUSTER_COMMANDS = {
     flags: {
       columns: {
         field: "inventoryColumns",
+        brief: "columns of an inventory",
         value: COLUMNS,
         unset: "all facts",
         meaning: "The columns of the inventory. A column is the name of a fact, or one of " +
@@ -114,6 +125,10 @@ export const CLUSTER_COMMANDS = {
       },
       ...shared("target", "nodes", "sign", "v"),
       ...ASKING,
+    },
+    load: {
+      run: async () => (await import("../commands/members/list_members.ts")).facts,
+      clusters: async () => (await import("../clusters/lists.ts")).showClustersFacts,
     },
   }),
   tags: defineCommand({
@@ -142,6 +157,7 @@ export const CLUSTER_COMMANDS = {
       ...ASKING,
       timeout: { ...SHARED_FLAGS.timeout, meaning: "How long to wait for results." },
     },
+    load: { run: async () => (await import("../commands/members/tags.ts")).tags },
   }),
   forget: defineCommand({
     brief: "remove failed members",
@@ -162,6 +178,7 @@ export const CLUSTER_COMMANDS = {
     maxArguments: Infinity,
     completes: "absent members",
     flags: { ...shared("sign", "v"), ...ASKING },
+    load: { run: async () => (await import("../commands/members/forget.ts")).forget },
   }),
   init: defineCommand({
     brief: "start a new cluster",
@@ -184,6 +201,7 @@ export const CLUSTER_COMMANDS = {
     flags: {
       "cluster-name": {
         field: "clusterName",
+        brief: "name of the cluster in alerts and the web UI",
         value: NODE_NAME_SETTING,
         unset: "the first 8 digits of the cluster's id",
         meaning: "The name of the cluster in alerts and in the web UI. Members that join inherit " +
@@ -192,6 +210,7 @@ export const CLUSTER_COMMANDS = {
       ...NODE,
       label: {
         field: "label",
+        brief: "label of the cluster",
         value: LABEL,
         unset: "none",
         meaning: "A label that keeps this cluster apart from others on the same network. Members " +
@@ -200,6 +219,7 @@ export const CLUSTER_COMMANDS = {
       ...LOCAL_DAEMON,
     },
     permissions: { processes: true, files: true },
+    load: { run: async () => (await import("../commands/members/setup.ts")).init },
   }),
   "join-token": defineCommand({
     brief: "print a join token",
@@ -219,6 +239,7 @@ export const CLUSTER_COMMANDS = {
     ],
     flags: LOCAL_DAEMON,
     permissions: { processes: true, files: true },
+    load: { run: async () => (await import("../commands/members/setup.ts")).joinToken },
   }),
   join: defineCommand({
     brief: "join a cluster",
@@ -246,6 +267,7 @@ export const CLUSTER_COMMANDS = {
       },
     },
     permissions: { processes: true, files: true },
+    load: { run: async () => (await import("../commands/members/setup.ts")).join },
   }),
   leave: defineCommand({
     brief: "leave the cluster",
@@ -263,5 +285,6 @@ export const CLUSTER_COMMANDS = {
     examples: ["leave"],
     flags: { ...shared("sign"), ...LOCAL_DAEMON },
     permissions: { processes: true, files: true },
+    load: { run: async () => (await import("../commands/members/leave.ts")).leave },
   }),
 };

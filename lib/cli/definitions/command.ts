@@ -1,7 +1,7 @@
 /**
  * The definition of a command of `gcheck`. Parsing, help, completion, the manual page, the reference
  * and the permissions of the process follow from it, and so does the type of the settings. Its code
- * is in `../commands/`, and `../command_table.ts` loads it.
+ * is in `../commands/`, and is loaded only when the command runs.
  *
  * @example
  * ```ts ignore
@@ -14,11 +14,17 @@
  *   argument: "ID",
  *   completes: "batches",
  *   flags: {
- *     wait: { field: "waits", on: true, meaning: "Return when all members have stopped." },
+ *     wait: {
+ *       field: "waits",
+ *       brief: "wait for the members",
+ *       on: true,
+ *       meaning: "Return when all members have stopped.",
+ *     },
  *     ...shared("sign", "v"),
  *     ...ASKING,
  *     timeout: { ...ASKING.timeout, meaning: "How long to wait for the members." },
  *   },
+ *   load: { run: async () => (await import("../commands/batches/cancel.ts")).cancel },
  * }),
  * ```
  * @module
@@ -37,6 +43,8 @@ export type ClientFlagTable = Readonly<
   Record<
     string,
     Flag & {
+      /** What the flag does, in the few words that fit one line of `gcheck help COMMAND`. */
+      readonly brief: string;
       /** Whether commands that do not use the flag ignore it, so that a shell alias can include it. */
       readonly ignoredElsewhere?: true;
     }
@@ -75,6 +83,19 @@ export interface Step {
   readonly flags?: ClientFlagTable;
 }
 
+/**
+ * Imports the functions of a command, which has either `run` or `plan`. `../dispatch.ts` checks their
+ * types. That cannot be done here, because the type of their parameter follows from the definition.
+ */
+export interface CodeLoaders {
+  /** The function that runs the command, and returns its exit code. */
+  readonly run?: () => Promise<unknown>;
+  /** The function that plans a change, which is then sent (`../commands/planned_change.ts`). */
+  readonly plan?: () => Promise<unknown>;
+  /** The function that runs the command on several clusters. Required with `onClusters`. */
+  readonly clusters?: () => Promise<unknown>;
+}
+
 /** A command of `gcheck`. */
 export interface Command extends CommandText {
   /** For the overview of `gcheck help`: at most 24 characters. */
@@ -101,6 +122,8 @@ export interface Command extends CommandText {
   readonly flags: ClientFlagTable;
   /** Set if its arguments are another program's command line. The flags of `gcheck` end where that begins. */
   readonly takesCommandLine?: true;
+  /** A flag that can take the place of its required argument. */
+  readonly argumentFlag?: string;
   /** The error for an extra argument, if that argument may be a secret. The usual error would quote it. */
   readonly argumentRefusal?: string;
   /** Set if its batch is always a roll-out, by default of one member at a time. */
@@ -129,6 +152,7 @@ export interface Command extends CommandText {
    * checked.
    */
   readonly validate?: (line: TypedLine) => void;
+  readonly load: CodeLoaders;
 }
 
 /** Commands by name, in the order of help. */
@@ -140,21 +164,26 @@ type AllFlags<Flags, Steps> = Merged<
 >;
 
 /** The input of `defineCommand`. Here `flags` does not yet include the flags of the subcommands. */
-interface Definition<Flags, Steps>
-  extends Omit<Command, "maxArguments" | "flags" | "steps" | "validate"> {
+interface Definition<Flags, Steps, Load>
+  extends Omit<Command, "maxArguments" | "flags" | "steps" | "validate" | "load"> {
   readonly maxArguments?: number;
   readonly flags: Flags;
   readonly steps?: Steps;
+  readonly load: Load;
   readonly validate?: (line: TypedLine<AllFlags<Flags, Steps>>) => void;
 }
 
 /** Builds a command from its definition. Adds the subcommands to its usage, and their flags to its flags. */
 export function defineCommand<
   const Flags extends ClientFlagTable,
+  Load extends CodeLoaders,
   const Steps extends Readonly<Record<string, Step>> = Record<never, never>,
 >(
-  definition: Definition<Flags, Steps>,
-): Omit<Command, "flags"> & { readonly flags: AllFlags<Flags, Steps> };
+  definition: Definition<Flags, Steps, Load>,
+): Omit<Command, "flags" | "load"> & {
+  readonly flags: AllFlags<Flags, Steps>;
+  readonly load: Load;
+};
 export function defineCommand(command: Omit<Command, "maxArguments">): Command {
   const { steps, argument, flags } = command;
   if (steps === undefined) return { maxArguments: argument === undefined ? 0 : 1, ...command };
@@ -200,6 +229,16 @@ export function checkStep(
 /** The flags that only some subcommands of a command take. */
 export function flagsOfSteps(steps: Readonly<Record<string, Step>>): ClientFlagTable {
   return Object.assign({}, ...Object.values(steps).map(({ flags }) => flags));
+}
+
+/** Raises `UsageError` if `flag` is given without `needed`. */
+export function checkNeededFlag<Name extends string>(
+  given: { has(name: Name): boolean },
+  flag: NoInfer<Name>,
+  needed: NoInfer<Name>,
+): void {
+  if (!given.has(flag) || given.has(needed)) return;
+  throw new UsageError(`flag -${flag} needs -${needed}: give both, or leave it out`);
 }
 
 /** Raises `UsageError` without `-file`. */

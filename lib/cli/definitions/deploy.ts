@@ -30,6 +30,7 @@ const { "batch-size": _size, "stage-delay": _delay, ...SETTINGS } = SCHEDULE_FLA
 export const ROLE_FLAGS = {
   name: {
     field: "name",
+    brief: "name of the schedule of a role",
     value: anyText("NAME"),
     unset: "the name of the file, without its extension",
     meaning: "The name of the schedule that is created from the role.",
@@ -52,6 +53,7 @@ const IGNORED: ValueKind<readonly string[]> = {
 const SELECTING = {
   only: {
     field: "onlySchedules",
+    brief: "only these schedules of the file",
     value: {
       ...IGNORED,
       placeholder: "SCHEDULE,…",
@@ -62,6 +64,7 @@ const SELECTING = {
   },
   prune: {
     field: "prunes",
+    brief: "remove schedules that are not in the file",
     on: true,
     meaning: "Also remove the schedules that are not in the fleet file. If the file has a " +
       "`secrets` section, also remove the secrets that are missing from that section. This " +
@@ -74,12 +77,14 @@ const SELECTING = {
 const ROLLING = {
   yes: {
     field: "isConfirmed",
+    brief: "do not ask for confirmation",
     shorthand: { name: "y", text: "true" },
     on: true,
     meaning: "Do not ask for confirmation on a terminal.",
   },
   force: {
     field: "forces",
+    brief: "deploy even if a new step cannot work",
     on: true,
     meaning: "Deploy in the following cases, in which gcheck would otherwise stop. A change " +
       "that fails is still rolled back.\n" +
@@ -92,6 +97,7 @@ const ROLLING = {
   },
   ignore: {
     field: "ignored",
+    brief: "excuse a failure that is intended",
     value: IGNORED,
     unset: "none",
     meaning: "Do not count the failures of this schedule or check, because your change is " +
@@ -99,12 +105,14 @@ const ROLLING = {
   },
   "judge-all": {
     field: "judgesAll",
+    brief: "count failures of other schedules too",
     on: true,
     meaning: "Also roll back if a check begins to fail in a schedule that is not in FILE. " +
       "Without this flag, gcheck asks on a terminal, and warns otherwise.",
   },
   "batch-size": {
     ...SHARED_FLAGS["batch-size"],
+    brief: "members in each stage, instead of 1,25%",
     meaning: "Change N members at a time, or N percent of the members. You can give a list " +
       "of sizes, of which the last one repeats: `1,10%,50%` changes one member, then 10%, " +
       "and then 50% at a time.",
@@ -113,6 +121,7 @@ const ROLLING = {
   },
   "stage-delay": {
     ...SHARED_FLAGS["stage-delay"],
+    brief: "how long to monitor a stage",
     meaning: "How long to monitor the members of a stage for failures before the next stage " +
       "starts. The first stage is monitored even if it is the only stage. The last stage is " +
       `monitored for at most ${
@@ -124,6 +133,7 @@ const ROLLING = {
   },
   "confirm-canary": {
     field: "confirmsCanary",
+    brief: "ask again after the canary",
     on: true,
     meaning:
       "Ask again after the canary of each schedule has passed. If you answer no, the change is rolled back. Needs a terminal.",
@@ -162,11 +172,19 @@ export const DEPLOY_COMMANDS = {
     onClusters: "change",
     describesSchedule: true,
     flags: {
-      strict: { ...SHARED_FLAGS.strict, meaning: "Exit with code 1 if anything would change." },
+      strict: {
+        ...SHARED_FLAGS.strict,
+        brief: "exit with 1 if anything would change",
+        meaning: "Exit with code 1 if anything would change.",
+      },
       ...SELECTING,
       ...ROLE_FLAGS,
       ...shared("sign", "v"),
       ...ASKING,
+    },
+    load: {
+      plan: async () => (await import("../commands/deploy/plan.ts")).planPlan,
+      clusters: async () => (await import("../clusters/apply.ts")).deployToClusters,
     },
   }),
   deploy: defineCommand({
@@ -202,6 +220,10 @@ export const DEPLOY_COMMANDS = {
       ...shared("comment", "sign", "v"),
       ...ASKING,
     },
+    load: {
+      plan: async () => (await import("../commands/deploy/deploy.ts")).planDeploy,
+      clusters: async () => (await import("../clusters/apply.ts")).deployToClusters,
+    },
   }),
   deployments: defineCommand({
     brief: "list past deploys",
@@ -217,6 +239,7 @@ export const DEPLOY_COMMANDS = {
     examples: ["deployments", "deployments 4f9k2xq"],
     argument: "[ID]",
     flags: { ...shared("v"), ...ASKING },
+    load: { run: async () => (await import("../commands/deploy/deployments.ts")).deployments },
   }),
   rollback: defineCommand({
     brief: "deploy an older version",
@@ -245,6 +268,7 @@ export const DEPLOY_COMMANDS = {
     flags: {
       to: {
         field: "rollsBackTo",
+        brief: "the deployment to return to",
         value: anyText("ID"),
         unset: "the version before the current one",
         meaning: "Restore the versions of this deployment from `gcheck deployments`.",
@@ -257,5 +281,6 @@ export const DEPLOY_COMMANDS = {
       ...shared("comment", "sign", "v"),
       ...ASKING,
     },
+    load: { plan: async () => (await import("../commands/deploy/rollback.ts")).planRollback },
   }),
 };

@@ -1,6 +1,6 @@
 /**
  * The commands of `gcheck`, by group. To add one, add its definition to a group, and its code to
- * `../commands/` and `../command_table.ts`.
+ * `../commands/`.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -14,30 +14,34 @@ import { DEPLOY_COMMANDS } from "./deploy.ts";
 import { SECRET_COMMANDS } from "./secrets.ts";
 import { WATCH_COMMANDS } from "./watching.ts";
 
-/** The groups by their headings in help. */
-export const COMMAND_GROUPS = {
-  "Change servers, and write checks": {
-    ...DEPLOY_COMMANDS,
-    ...BATCH_COMMANDS,
-    ...SECRET_COMMANDS,
-    ...CHECK_FILE_COMMANDS,
-  },
-  "Monitor servers": WATCH_COMMANDS,
-  "Manage the cluster, and get help": { ...CLUSTER_COMMANDS, ...ACCESS_COMMANDS },
-} satisfies Record<string, Commands>;
+const CHANGING = {
+  ...DEPLOY_COMMANDS,
+  ...BATCH_COMMANDS,
+  ...SECRET_COMMANDS,
+  ...CHECK_FILE_COMMANDS,
+};
+const MANAGING = { ...CLUSTER_COMMANDS, ...ACCESS_COMMANDS };
 
-type Group = typeof COMMAND_GROUPS[keyof typeof COMMAND_GROUPS];
-type NameIn<G> = G extends unknown ? keyof G : never;
-type FlagsIn<G> = G extends Commands ? G[keyof G]["flags"] : never;
+/** The groups by their headings in help. */
+export const COMMAND_GROUPS: Readonly<Record<string, Commands>> = {
+  "Change servers, and write checks": CHANGING,
+  "Monitor servers": WATCH_COMMANDS,
+  "Manage the cluster, and get help": MANAGING,
+};
+
+/** All commands, each with the exact types of its flags and its code. */
+export const DEFINITIONS = { ...CHANGING, ...WATCH_COMMANDS, ...MANAGING };
+
+/** The same commands, for a lookup by any string. */
+export const COMMANDS: Commands = DEFINITIONS;
 
 /** The name of a command. */
-export type CommandName = NameIn<Group>;
+export type CommandName = keyof typeof DEFINITIONS;
 
-/** The flags of all commands. */
-export type DefinedFlags = Merged<FlagsIn<Group>>;
-
-/** All commands by name. */
-export const COMMANDS: Commands = Object.assign({}, ...Object.values(COMMAND_GROUPS));
+/** The flags of a command, or those of any of several commands. */
+export type DefinedFlags<Name extends CommandName = CommandName> = Merged<
+  typeof DEFINITIONS[Name]["flags"]
+>;
 
 /** The name of the command that has this name or alias; undefined if there is none. */
 export function findCommand(word: string): string | undefined {

@@ -8,7 +8,7 @@ import { EVERY_MAX_MS, EVERY_MIN_MS, SCHEDULE_COUNT_MAX } from "../../base/limit
 import { durationBetween, integerBetween, wordList } from "../../config/value_kinds.ts";
 import { AMOUNT_FLAG } from "../flag_values.ts";
 import { DEFAULT_TIME_ZONE } from "../time_zones.ts";
-import { defineCommand, requireTextForDiff } from "./command.ts";
+import { checkNeededFlag, defineCommand, requireTextForDiff } from "./command.ts";
 import { CHANGE_EXIT_CODES } from "./exit_codes.ts";
 import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
@@ -43,6 +43,7 @@ const STAGES = {
 export const SCHEDULE_FLAGS = {
   every: {
     field: "everyMs",
+    brief: "interval between runs",
     value: PERIOD,
     unset: "none",
     meaning: "How often the schedule runs. The members do not all run at the same moment, but " +
@@ -51,6 +52,7 @@ export const SCHEDULE_FLAGS = {
   ...shared("cron", "time-zone", "target", "nodes"),
   job: {
     field: "isJob",
+    brief: "the repairs are planned work, such as patching",
     on: true,
     meaning: "Treat the repairs as planned work, such as patching, rather than as faults. A " +
       "check that is waiting for its repair is then shown as `due`, and raises no alert. A " +
@@ -58,6 +60,7 @@ export const SCHEDULE_FLAGS = {
   },
   "max-repairing": {
     field: "maxRepairing",
+    brief: "maximum members that repair at once",
     value: AMOUNT_FLAG,
     unset: "no limit",
     meaning: "Limit how many members may repair for this schedule at the same time, as a number " +
@@ -66,18 +69,21 @@ export const SCHEDULE_FLAGS = {
   },
   "max-repairs": {
     field: "maxRepairs",
+    brief: "maximum repairs of a check per window",
     value: COUNT,
     unset: String(SCHEDULE_DEFAULTS.maxRepairs),
     meaning: "Limit how many times a member may repair the same check within -repair-window.",
   },
   "repair-window": {
     field: "repairWindowMs",
+    brief: "time window for -max-repairs",
     value: PERIOD,
     unset: formatDuration(SCHEDULE_DEFAULTS.repairWindowMs),
     meaning: "The time window for -max-repairs.",
   },
   "max-failures": {
     ...SHARED_FLAGS["max-failures"],
+    brief: "halt all repairs when this many members fail",
     value: { ...SHARED_FLAGS["max-failures"].value, placeholder: "N" },
     meaning: "Halt the schedule's repairs on all members as soon as repairs have failed on this " +
       "many members. With 1, the first failure halts them. The flag counts differently for a " +
@@ -86,6 +92,7 @@ export const SCHEDULE_FLAGS = {
   },
   arbiters: {
     field: "arbiters",
+    brief: "voters that enforce the limits on repairs",
     value: NAMES,
     unset: "the current voters of an existing schedule, or else `auto`",
     meaning: "The members that act as voters. The voters enforce -max-repairing and " +
@@ -115,6 +122,7 @@ export const SCHEDULE_FLAGS = {
   },
   "alert-after": {
     field: "alertAfter",
+    brief: "alert after N failed runs in a row",
     value: COUNT,
     unset: "2. The default is 1 for checks that search logs, and for schedules whose runs can be " +
       "more than 10 minutes apart",
@@ -122,6 +130,7 @@ export const SCHEDULE_FLAGS = {
   },
   "alert-when": {
     field: "alertWhen",
+    brief: "alert only if this many members fail",
     value: AMOUNT_FLAG,
     unset: "1",
     meaning: "Alert only if a check fails on at least N members, or on at least N percent of the " +
@@ -129,6 +138,7 @@ export const SCHEDULE_FLAGS = {
   },
   "fail-when": {
     field: "failWhen",
+    brief: "show a failure only if this many members fail",
     value: AMOUNT_FLAG,
     unset: "1",
     meaning: "Count a check as failing only if it fails on at least N members, or on at least N " +
@@ -149,6 +159,7 @@ const DRY_RUN = {
 const WAITING = {
   wait: {
     field: "awaitsResults",
+    brief: "wait for the results of the members",
     on: true,
     meaning: "Wait until each targeted member has run the checks and their repairs. The exit " +
       "code is then 1 if a check still fails, and 3 if a member has not reported a result. The " +
@@ -160,12 +171,14 @@ const CHANGING = shared("comment", "sign");
 const RUNNING = {
   retry: {
     field: "endsBackOff",
+    brief: "retry failed repairs now",
     on: true,
     meaning: "Retry failed repairs in this run. Normally, a member waits longer and longer " +
       "before it retries a repair that has failed (the back-off).",
   },
   "no-repairs": {
     field: "skipsRepairs",
+    brief: "run the checks without repairs",
     on: true,
     meaning: "Run the checks without their repairs, for example to resolve an alert after a " +
       "manual fix.",
@@ -245,11 +258,16 @@ export const SCHEDULE_COMMANDS = {
     describesSchedule: true,
     flags: { ...shared("v"), ...ASKING },
     validate({ args: [step], given }) {
+      checkNeededFlag(given, "stage-delay", "batch-size");
       if (step === "add") checkScheduleFlags(given);
       checkWait(given);
       if (given.has("retry") && given.has("no-repairs")) {
         throw new UsageError("flags -retry and -no-repairs exclude each other: leave one out");
       }
+    },
+    load: {
+      run: async () => (await import("../commands/schedules/schedule.ts")).schedule,
+      clusters: async () => (await import("../clusters/lists.ts")).listClustersSchedules,
     },
   }),
   apply: defineCommand({
@@ -282,6 +300,7 @@ export const SCHEDULE_COMMANDS = {
     flags: {
       prune: {
         field: "prunes",
+        brief: "remove schedules that are not in the file",
         on: true,
         meaning: "Also remove the schedules that are not in the fleet file. If the file has a " +
           "`secrets` section, also remove the secrets that are missing from that section. This " +
@@ -293,6 +312,7 @@ export const SCHEDULE_COMMANDS = {
       ...WAITING,
       diff: {
         field: "showsFiles",
+        brief: "show the diffs of files",
         on: true,
         meaning: "Also show a diff of each file that a `file_equals` check manages, and list the " +
           "changed files in managed folders. Secret files are left out. This flag requires an " +
@@ -300,6 +320,7 @@ export const SCHEDULE_COMMANDS = {
       },
       strict: {
         ...SHARED_FLAGS.strict,
+        brief: "with -dry-run: exit with 1 if anything differs",
         meaning: "With -dry-run: exit with code 1 if a schedule would change.",
       },
       ...CHANGING,
@@ -308,10 +329,15 @@ export const SCHEDULE_COMMANDS = {
     },
     validate(line) {
       const { strict, dryRun } = line.settings;
+      checkNeededFlag(line.given, "stage-delay", "batch-size");
       requireTextForDiff(line);
       checkWait(line.given);
       if (!strict || dryRun) return;
       throw new UsageError("flag -strict needs -dry-run: give both, or leave it out");
+    },
+    load: {
+      plan: async () => (await import("../commands/schedules/apply.ts")).planApply,
+      clusters: async () => (await import("../clusters/apply.ts")).applyToClusters,
     },
   }),
 };
@@ -332,10 +358,8 @@ export function checkScheduleFlags(given: Pick<ReadonlySet<string>, "has">): voi
       "flag -alert-after cannot be used with -job, whose failures alert at once",
     );
   }
-  const needsDrain = ["healthy", "healthy-timeout"].find((flag) => given.has(flag));
-  if (needsDrain !== undefined && !given.has("drain")) {
-    throw new UsageError(`flag -${needsDrain} needs -drain: give both, or leave it out`);
-  }
+  checkNeededFlag(given, "healthy", "drain");
+  checkNeededFlag(given, "healthy-timeout", "drain");
   const hasBrake = ["max-repairing", "max-failures", "drain"].some((flag) => given.has(flag));
   if (given.has("arbiters") && !hasBrake) {
     throw new UsageError("flag -arbiters needs -max-repairing or -max-failures");

@@ -57,6 +57,7 @@ export const SECRET_COMMANDS = {
         flags: {
           file: {
             ...SHARED_FLAGS.file,
+            brief: "file with the value, instead of stdin",
             value: { ...SHARED_FLAGS.file.value, repeated: "You can give this flag only once." },
             unset: "stdin",
             meaning: "Read the value from this file, which may be a named pipe (FIFO). The value " +
@@ -64,6 +65,7 @@ export const SECRET_COMMANDS = {
           },
           binary: {
             field: "isExact",
+            brief: "store the exact bytes of the value",
             on: true,
             meaning: "Store the exact bytes of the value, up to 32 KiB. Use this flag for binary " +
               "data, such as a Kerberos keytab. A secret that is not text cannot be embedded in " +
@@ -95,5 +97,6 @@ export const SECRET_COMMANDS = {
         );
       }
     },
+    load: { run: async () => (await import("../commands/secrets/secret.ts")).secret },
   }),
 };

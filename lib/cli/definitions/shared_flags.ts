@@ -92,6 +92,7 @@ function validTarget(text: string): string {
 export const SHARED_FLAGS = {
   file: {
     field: "files",
+    brief: "check file or folder; - is stdin",
     value: INPUT_FILES,
     unset: "none",
     meaning: "A check file in JSON, YAML or TOML, or a directory of check files. The file may be " +
@@ -99,12 +100,14 @@ export const SHARED_FLAGS = {
   },
   format: {
     field: "format",
+    brief: "json, jsonc, yaml, toml or goss",
     value: oneOf(FORMAT_NAMES, { placeholder: "FORMAT" }),
     unset: "detected from the name of each file, or else from its content",
     meaning: `Format of the check files: ${FORMAT_NAMES.join(", ")}.`,
   },
   var: {
     field: "variables",
+    brief: "set a variable",
     value: VARIABLE_VALUES,
     unset: "none",
     meaning: "Set a variable, which files can use as `{{vars.NAME}}`. This flag overrides a " +
@@ -112,6 +115,7 @@ export const SHARED_FLAGS = {
   },
   vars: {
     field: "variableFiles",
+    brief: "read variables from a file",
     value: INPUT_FILES,
     unset: "none",
     meaning: "A file of variables in JSON, YAML or TOML. To read stdin, give `-`. If several " +
@@ -119,6 +123,7 @@ export const SHARED_FLAGS = {
   },
   "vars-inline": {
     field: "inlineVariables",
+    brief: "set variables in JSON or YAML",
     value: OBJECTS,
     unset: "none",
     meaning: 'Set variables from an object in JSON or YAML, such as `\'{"tls": false, "port": ' +
@@ -127,6 +132,7 @@ export const SHARED_FLAGS = {
   },
   "kill-after": {
     field: "killAfterMs",
+    brief: "kill it after this time",
     value: durationBetween({ least: 1, most: ACTION_TIMEOUT_MAX_MS }),
     unset: formatDuration(ACTION_TIMEOUT_DEFAULT_MS),
     meaning: "Kill the command and all its child processes if it is still running after this " +
@@ -135,6 +141,7 @@ export const SHARED_FLAGS = {
   },
   server: {
     field: "server",
+    brief: "address of the daemon",
     value: SERVER_ADDRESS,
     default: `127.0.0.1:${DEFAULT_CLIENT_PORT}`,
     meaning: `Address of the daemon to connect to. The default port is ${DEFAULT_CLIENT_PORT}, ` +
@@ -145,6 +152,7 @@ export const SHARED_FLAGS = {
   },
   cluster: {
     field: "cluster",
+    brief: "use these named clusters",
     value: CLUSTER_NAME,
     unset: "the value of the environment variable GOSSIPCHECK_CLUSTER, which is ignored if you " +
       "give -server",
@@ -158,6 +166,7 @@ export const SHARED_FLAGS = {
   },
   "ca-file": {
     field: "caFile",
+    brief: "certificate of the CA, for tls://",
     value: FILE,
     unset: "the CAs that this host trusts",
     meaning: "With `-server tls://HOST`: a PEM file with the certificate to trust. This is the " +
@@ -166,6 +175,7 @@ export const SHARED_FLAGS = {
   },
   "token-file": {
     field: "tokenFile",
+    brief: "file with an access token",
     value: FILE,
     unset: "the file whose path is in the environment variable GOSSIPCHECK_TOKEN. If that " +
       "variable is not set, gcheck asks the daemon where its token file is",
@@ -175,6 +185,7 @@ export const SHARED_FLAGS = {
   },
   timeout: {
     field: "timeoutMs",
+    brief: "how long to wait",
     value: durationBetween({ least: 1, most: 7 * 24 * 3_600_000 }),
     default: formatDuration(RESULTS_TIMEOUT_DEFAULT_MS),
     meaning: "How long to wait for the daemon's response.",
@@ -182,6 +193,7 @@ export const SHARED_FLAGS = {
   },
   "dry-run": {
     field: "dryRun",
+    brief: "change nothing: show what would happen",
     on: true,
     off: false,
     meaning: "Change nothing. Show which members are selected, what would run on them, and what " +
@@ -190,6 +202,7 @@ export const SHARED_FLAGS = {
   },
   "no-wait": {
     field: "wait",
+    brief: "print the id of the batch, and return",
     on: false,
     off: true,
     meaning: "Print the id of the batch and return, without waiting for results. The exit code " +
@@ -197,6 +210,7 @@ export const SHARED_FLAGS = {
   },
   target: {
     field: "where",
+    brief: "only members that match, such as role=web",
     value: TARGET,
     unset: "all members",
     meaning: "Select only the members whose tags and facts match these conditions, such as " +
@@ -205,6 +219,7 @@ export const SHARED_FLAGS = {
   },
   nodes: {
     field: "targetNodes",
+    brief: "only these members, such as 'web-*,db-1'",
     value: NODES,
     unset: "all members",
     meaning: "Select only the members with these names. In a name, `*` matches any characters, " +
@@ -213,6 +228,7 @@ export const SHARED_FLAGS = {
   },
   since: {
     field: "since",
+    brief: "only after this time, such as 90m or 2025-01-31",
     value: SINCE,
     unset: `the newest ${BATCH_LINES_MAX} batches`,
     meaning: "Show only what happened after this time. Give an age such as `90m` or `7d`, the " +
@@ -221,6 +237,7 @@ export const SHARED_FLAGS = {
   },
   "alive-only": {
     field: "aliveOnly",
+    brief: "skip failed and suspect members",
     on: true,
     off: false,
     meaning: "Do not wait for the members that appear to be down, that is, whose state is " +
@@ -229,6 +246,7 @@ export const SHARED_FLAGS = {
   },
   "batch-size": {
     field: "batchSize",
+    brief: "roll out in stages of this many members",
     value: STAGE_SIZES,
     unset: "all members at once, or 1 if you give -healthy",
     meaning: "Roll the change out in stages of N members, or of N percent of the members. The " +
@@ -241,6 +259,7 @@ export const SHARED_FLAGS = {
   },
   "max-failures": {
     field: "maxFailures",
+    brief: "failed members to tolerate in a roll-out",
     value: FAILURE_LIMIT,
     default: "0",
     meaning: "With -batch-size: how many members may fail without stopping the roll-out, as a " +
@@ -252,6 +271,7 @@ export const SHARED_FLAGS = {
   },
   "stage-delay": {
     field: "stageDelayMs",
+    brief: "pause between two stages",
     value: durationBetween({ least: 0, most: STAGE_DELAY_MAX_MS }),
     unset: "none",
     meaning: "With -batch-size: how long to wait after a stage has ended, before the next stage " +
@@ -259,6 +279,7 @@ export const SHARED_FLAGS = {
   },
   strict: {
     field: "strict",
+    brief: "exit with 1 even if a check was repaired",
     on: true,
     off: false,
     meaning: "Exit with code 1 if a check needed a repair, even if the repair succeeded. This " +
@@ -266,6 +287,7 @@ export const SHARED_FLAGS = {
   },
   expires: {
     field: "expiresInMs",
+    brief: "how long a late member may still start",
     value: durationOrNever({ least: 1_000, most: BATCH_EXPIRES_MAX_MS }),
     unset: `${formatDuration(ROLLOUT_EXPIRES_DEFAULT_MS)} for a roll-out, and otherwise ` +
       `${formatDuration(ACTIONS_EXPIRE_DEFAULT_MS)}`,
@@ -276,6 +298,7 @@ export const SHARED_FLAGS = {
   },
   sign: {
     field: "signKeyFile",
+    brief: "sign with this key",
     value: { ...INPUT_FILE, placeholder: "KEYFILE" },
     unset: "none",
     meaning: "Sign the request with this Ed25519 key. You need this flag if the members run with " +
@@ -286,6 +309,7 @@ export const SHARED_FLAGS = {
   },
   out: {
     field: "outFile",
+    brief: "write the secret to this new file",
     value: OUTPUT_FILE,
     unset: "stdout",
     meaning: "Write the new key or token to this file, and make the file readable only by its " +
@@ -293,6 +317,7 @@ export const SHARED_FLAGS = {
   },
   v: {
     field: "verbose",
+    brief: "verbose: do not truncate the output",
     on: true,
     off: false,
     meaning: "Verbose text output: do not truncate names or reasons, and print the full output " +
@@ -301,11 +326,13 @@ export const SHARED_FLAGS = {
   },
   quiet: {
     field: "quiet",
+    brief: "print nothing on success",
     on: true,
     meaning: "Print no report if the exit code is 0. This is useful in cron jobs.",
   },
   output: {
     field: "output",
+    brief: "text, json, jsonl, junit, tap and more",
     value: FORMAT,
     default: "text",
     shorthand: { name: "json", text: "json" },
@@ -316,6 +343,7 @@ export const SHARED_FLAGS = {
   },
   o: {
     field: "output",
+    brief: "short for -output",
     value: FORMAT,
     unset: "text",
     meaning: "Short for -output.",
@@ -323,6 +351,7 @@ export const SHARED_FLAGS = {
   },
   cron: {
     field: "cron",
+    brief: "cron expression, such as '30 4 * * 1-5'",
     value: CRON,
     unset: "none",
     meaning: "Run the schedule at the times given by this cron expression, such as `'30 4 * * " +
@@ -330,18 +359,21 @@ export const SHARED_FLAGS = {
   },
   "time-zone": {
     field: "timeZone",
+    brief: "time zone of -cron, instead of UTC",
     value: ZONE,
     unset: DEFAULT_TIME_ZONE,
     meaning: "The time zone of the -cron expression, such as `Europe/Berlin`.",
   },
   comment: {
     field: "comment",
+    brief: "the reason, shown to other users",
     value: COMMENT,
     unset: "none",
     meaning: "A note on why you are doing this. Other users see it together with your name.",
   },
   healthy: {
     field: "healthy",
+    brief: "health check: schedules that must pass",
     value: anyText("SCHEDULE,…"),
     unset: "none",
     meaning: "Use this schedule as the health check of the roll-out. Without " +
@@ -357,6 +389,7 @@ export const SHARED_FLAGS = {
   },
   "healthy-timeout": {
     field: "healthyTimeoutMs",
+    brief: "how long a member has to become healthy",
     value: durationBetween({ least: 1_000, most: GUARD_MAX_MS }),
     unset: formatDuration(HEALTHY_TIMEOUT_MS),
     meaning: "With -healthy: how long a member may take to become healthy after its change. A " +
@@ -364,6 +397,7 @@ export const SHARED_FLAGS = {
   },
   drain: {
     field: "drainMs",
+    brief: "drain a member this long before its change",
     value: durationBetween({ least: 0, most: GUARD_MAX_MS }),
     unset: "none",
     meaning: "With -healthy: take each member out of the load balancer, and wait this long " +

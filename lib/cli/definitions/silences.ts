@@ -32,6 +32,7 @@ const HOLD: ValueKind<Hold> = {
 const SILENCING = {
   for: {
     field: "silenceMs",
+    brief: "how long it lasts",
     value: DURATION,
     unset: "none",
     meaning: "How long the silence lasts. With -cron, this is the length of each recurring " +
@@ -43,6 +44,7 @@ const SILENCING = {
 const TIMING = {
   from: {
     field: "from",
+    brief: "when it starts: a delay or a time",
     value: FROM,
     unset: "now",
     meaning: "When the silence starts. Give a delay such as `2h`, a time of day such as `22:00`, " +
@@ -99,12 +101,14 @@ export const SILENCE_COMMANDS = {
           ...TIMING,
           schedule: {
             field: "silencedSchedule",
+            brief: "only the schedules with this name",
             value: NAME,
             unset: "all schedules",
             meaning: "Silence only the schedules with this name. `*` and `?` are wildcards.",
           },
           check: {
             field: "silencedCheck",
+            brief: "only the checks with this name",
             value: NAME,
             unset: "all checks",
             meaning: "Silence only the checks with this name. To name the check of one schedule, " +
@@ -112,6 +116,7 @@ export const SILENCE_COMMANDS = {
           },
           hold: {
             field: "hold",
+            brief: "only suppress alerts, or only block repairs",
             value: HOLD,
             unset: "the silence does both",
             meaning: "Limit what the silence does. With `alerts`, it only suppresses alerts. " +
@@ -143,6 +148,10 @@ export const SILENCE_COMMANDS = {
       }
       if (!given.has("for")) throw new UsageError("silence add needs -for, such as -for 2h");
     },
+    load: {
+      run: async () => (await import("../commands/watch/silence.ts")).silence,
+      clusters: async () => (await import("../clusters/silences.ts")).silenceClusters,
+    },
   }),
   maintenance: defineCommand({
     brief: "drain members for work",
@@ -166,6 +175,7 @@ export const SILENCE_COMMANDS = {
     },
     defaultsToOwnNode: true,
     flags: { ...shared("v"), ...ASKING },
+    load: { run: async () => (await import("../commands/watch/silence.ts")).maintenance },
   }),
   ack: defineCommand({
     brief: "acknowledge a problem",
@@ -200,6 +210,7 @@ export const SILENCE_COMMANDS = {
       if (args.length > 0 || given.has("nodes") || given.has("target")) return;
       throw new UsageError("ack needs a NAME such as web/nginx, or -nodes");
     },
+    load: { run: async () => (await import("../commands/watch/silence.ts")).mark },
   }),
   accept: defineCommand({
     brief: "accept a known failure",
@@ -223,5 +234,6 @@ export const SILENCE_COMMANDS = {
       ...shared("v"),
       ...ASKING,
     },
+    load: { run: async () => (await import("../commands/watch/silence.ts")).mark },
   }),
 };

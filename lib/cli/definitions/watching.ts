@@ -1,5 +1,5 @@
 /**
- * The monitoring commands: schedules, status, history, silences, notifications and the web UI.
+ * The monitoring commands: status, history, silences, notifications, the web UI and schedules.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -12,7 +12,6 @@ import { SILENCE_COMMANDS } from "./silences.ts";
 
 /** The commands of this group, in the order in which help lists them. */
 export const WATCH_COMMANDS = {
-  ...SCHEDULE_COMMANDS,
   status: defineCommand({
     brief: "show failing checks",
     summary: "show the scheduled checks that are failing: where, since when and why",
@@ -43,6 +42,7 @@ export const WATCH_COMMANDS = {
       ...shared("target", "nodes"),
       watch: {
         field: "watch",
+        brief: "show each change, until Control-C",
         on: true,
         meaning: "Keep running, and show the status again whenever it changes, until you press " +
           "Control-C. On a terminal, the screen is redrawn.",
@@ -54,6 +54,10 @@ export const WATCH_COMMANDS = {
       if (given.has("watch") && given.has("quiet")) {
         throw new UsageError("flag -watch shows every change: leave out -quiet");
       }
+    },
+    load: {
+      run: async () => (await import("../commands/watch/status.ts")).status,
+      clusters: async () => (await import("../clusters/status.ts")).showClustersStatus,
     },
   }),
   history: defineCommand({
@@ -77,12 +81,14 @@ export const WATCH_COMMANDS = {
       since: { ...SHARED_FLAGS.since, unset: "24 hours before the time in -until" },
       until: {
         field: "until",
+        brief: "only before this time",
         value: SINCE,
         unset: "now",
         meaning: "Show only the events before this time. Give an age or a time, as for -since.",
       },
       timeline: {
         field: "timeline",
+        brief: "include batches and edits in JSON output",
         on: true,
         meaning: "Add batches, and changes to schedules and silences, to the JSON output. These " +
           "entries do not name a check, whereas the other events do. The text output includes " +
@@ -90,6 +96,7 @@ export const WATCH_COMMANDS = {
       },
       diff: {
         field: "showsFiles",
+        brief: "show the diffs of files",
         on: true,
         meaning: "Also show a diff of each file that a member has replaced, and say why the file " +
           "was replaced: because a new version was deployed, or to correct drift. This flag " +
@@ -99,6 +106,10 @@ export const WATCH_COMMANDS = {
       ...ASKING,
     },
     validate: requireTextForDiff,
+    load: {
+      run: async () => (await import("../commands/watch/status.ts")).history,
+      clusters: async () => (await import("../clusters/lists.ts")).showClustersHistory,
+    },
   }),
   ...SILENCE_COMMANDS,
   notify: defineCommand({
@@ -117,6 +128,7 @@ export const WATCH_COMMANDS = {
     argument: "[NAME]",
     steps: { test: { mayHaveArgument: true } },
     flags: ASKING,
+    load: { run: async () => (await import("../commands/watch/notify.ts")).notify },
   }),
   ui: defineCommand({
     brief: "log in to the web UI",
@@ -131,5 +143,7 @@ export const WATCH_COMMANDS = {
     },
     examples: ["ui", "ui -token-file view.token"],
     flags: ASKING,
+    load: { run: async () => (await import("../commands/watch/ui.ts")).ui },
   }),
+  ...SCHEDULE_COMMANDS,
 };

@@ -10,7 +10,7 @@ import type { CommandContext, Requester } from "../../../lib/cli/commands/contex
 import "../../../lib/cli/commands/batches/failed_of.ts";
 import "../../../lib/cli/commands/guard.ts";
 import "../../../lib/cli/commands/members/inventory.ts";
-import { dispatchCommand } from "../../../lib/cli/command_table.ts";
+import { dispatchCommand } from "../../../lib/cli/dispatch.ts";
 import type { DownloadFolder } from "../../../lib/runtime/downloads.ts";
 import "../../../lib/cli/commands/upload.ts";
 import { INPUT_MAX_BYTES } from "../../../lib/base/limits.ts";

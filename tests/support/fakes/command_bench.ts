@@ -11,7 +11,7 @@ import { presentCheck } from "../../../lib/checks/present_state.ts";
 import { Prober } from "../../../lib/checks/probe.ts";
 import { UnreachableError, UsageError } from "../../../lib/base/errors.ts";
 import type { CommandContext } from "../../../lib/cli/commands/context.ts";
-import { dispatchCommand } from "../../../lib/cli/command_table.ts";
+import { dispatchCommand } from "../../../lib/cli/dispatch.ts";
 import { parseClientArguments } from "../../../lib/cli/client_settings.ts";
 import type { Reply, Request } from "../../../lib/api/protocol.ts";
 import { Counter } from "./api_server.ts";

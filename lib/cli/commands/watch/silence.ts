@@ -82,7 +82,8 @@ export async function maintenance(context: CommandContext): Promise<number> {
 }
 
 /** Acknowledges or accepts what the argument names: `SCHEDULE/CHECK`, a schedule or a check. */
-export async function mark(context: CommandContext, kind: SilenceKind): Promise<number> {
+export async function mark(context: CommandContext): Promise<number> {
+  const kind = context.settings.command === "ack" ? "ack" : "accept";
   return await (await planNamed(context, kind, context.settings.argument)).send();
 }
 

@@ -1,0 +1,65 @@
+/**
+ * Loads the code of a command of `gcheck`, and runs it.
+ * @module
+ */
+import { EXIT_STATUS, GossipcheckError } from "../base/errors.ts";
+import { inFlag } from "../base/flag_errors.ts";
+import { quoteWord } from "../base/quote.ts";
+import { mustCompile } from "../model/target.ts";
+import { type CommandName, DEFINITIONS, takesFlag } from "./definitions/groups.ts";
+import type { CommandContext } from "./commands/context.ts";
+import { Interrupted } from "./commands/interrupted.ts";
+import type { PlannedChange } from "./commands/planned_change.ts";
+
+/** The code of a command, as functions of the context `C`. */
+interface Code<C> {
+  readonly run?: () => Promise<(context: C) => number | Promise<number>>;
+  readonly plan?: () => Promise<(context: C) => Promise<PlannedChange>>;
+  readonly clusters?: () => Promise<
+    (context: C, planner: (context: C) => Promise<PlannedChange>) => Promise<number>
+  >;
+}
+
+/** Compiles only if the code of each command needs no more than the settings of that command. */
+const CHECKED: { readonly [Name in CommandName]: { readonly load: Code<CommandContext> } } =
+  DEFINITIONS;
+
+/** Runs the command that the settings name. Returns the exit code; raises `GossipcheckError`. */
+export async function dispatchCommand(context: CommandContext): Promise<number> {
+  inFlag("-target", () => mustCompile(context.settings.target));
+  try {
+    return await loadAndRun(context);
+  } catch (error) {
+    if (error instanceof GossipcheckError) error.message += adviseOn(error, context);
+    if (!(error instanceof Interrupted)) throw error;
+    if (error.message !== "") context.printError(`gcheck: ${error.message}\n`);
+    return EXIT_STATUS.interrupted;
+  }
+}
+
+async function loadAndRun(context: CommandContext): Promise<number> {
+  // The parser has filled the settings from the flags of this very command.
+  const load = CHECKED[context.settings.command as CommandName].load as Code<CommandContext>;
+  const planner = await load.plan?.();
+  if (context.clusters) {
+    const { readingOnce } = await import("./clusters/each_cluster.ts");
+    const runOnClusters = await load.clusters!();
+    return await runOnClusters(readingOnce(context), planner!);
+  }
+  if (planner) {
+    const change = await planner(context);
+    return await change.send();
+  }
+  const run = await load.run!();
+  return await run(context);
+}
+
+/** A hint to append to an error message, if the command has a flag that would help. */
+function adviseOn({ kind }: GossipcheckError, { settings, clusters }: CommandContext): string {
+  const { command, target } = settings;
+  if (kind === "unsigned" && takesFlag(command, "sign") && !clusters) return ": give -sign KEYFILE";
+  const condition = target.nodes?.find((name) => name.includes("="));
+  return kind === "unknown_member" && condition && takesFlag(command, "target")
+    ? `; for a tag, use -target ${quoteWord(condition)}`
+    : "";
+}
