@@ -7,7 +7,12 @@
 import type { FlagTable, SettingsOf } from "../config/flag_table.ts";
 import type { RolloutOptions } from "../model/progress.ts";
 import type { Target } from "../model/target.ts";
-import { COMMANDS, type DefinedFlags, findCommand } from "./definitions/groups.ts";
+import {
+  type CommandName,
+  COMMANDS,
+  type DefinedFlags,
+  findCommand,
+} from "./definitions/groups.ts";
 import { SHARED_FLAGS } from "./definitions/shared_flags.ts";
 import type { ServerAddress } from "./flag_values.ts";
 
@@ -59,8 +64,13 @@ export type ClientFlagSettings = SettingsOf<typeof CLIENT_FLAGS>;
 /** The fields that are combined into `target` and `rollout`. */
 export type CombinedField = "where" | "targetNodes" | "batchSize" | "maxFailures" | "stageDelayMs";
 
-/** The settings of `gcheck`: its command, its arguments and the values of its flags. */
-export interface ClientSettings extends Omit<ClientFlagSettings, CombinedField> {
+type SharedFlag = typeof SHARED_FLAGS[keyof typeof SHARED_FLAGS];
+
+/** The fields of the flags that every command accepts, and the key, which a cluster's file can name. */
+type CommonField = Extract<SharedFlag, { ignoredElsewhere: true }>["field"] | "signKeyFile";
+
+/** The settings that every command has: its arguments, its connection, its target and its output. */
+export interface CommonSettings extends Pick<ClientFlagSettings, CommonField> {
   /** The canonical name of the command, even if an alias was typed. */
   readonly command: string;
   /** The first argument: the id of a batch, a name, or the subcommand. */
@@ -79,12 +89,44 @@ export interface ClientSettings extends Omit<ClientFlagSettings, CombinedField> 
   readonly servers?: readonly ServerAddress[];
   /** Whether -timeout was given: `gcheck` then waits for a busy daemon, and `results ID` for what is missing. */
   readonly waitsForMissing: boolean;
+  /** The members that run the batch. */
+  readonly target: Target;
+}
+
+/** All that the parser can fill. The code of a command sees only its part, `CommandSettings`. */
+export interface ClientSettings
+  extends CommonSettings, Omit<ClientFlagSettings, CombinedField | CommonField> {
   /** For a command that `describesSchedule`: `-max-failures`, if it was given. */
   readonly haltAfter?: number;
   /** For `deploy`: `-stage-delay`, if it was given. */
   readonly watchMs?: number | undefined;
-  /** The members that run the batch. */
-  readonly target: Target;
   /** Stages, and the failures that end the roll-out; absent if all members start at once. */
   readonly rollout?: RolloutOptions;
 }
+
+/** The settings that the parser derives from a flag, by the name of the flag. */
+interface DerivedFields {
+  "batch-size": "rollout";
+  "max-failures": "haltAfter";
+  "stage-delay": "watchMs";
+}
+
+type FieldIn<Flags> = Flags extends FlagTable
+  ? Flags[keyof Flags]["field"] | DerivedFields[keyof Flags & keyof DerivedFields]
+  : never;
+
+/** The names of the settings that the flags of a command fill, or those of any of several commands. */
+export type CommandField<Name extends CommandName> =
+  & FieldIn<DefinedFlags<Name>>
+  & keyof ClientSettings;
+
+/** For code that many commands share: the common settings, and `Field` if the command has its flag. */
+export type SettingsWith<Field extends keyof ClientSettings> =
+  & CommonSettings
+  & Partial<Pick<ClientSettings, Field>>;
+
+/** The settings of a command. With several names, a setting that only some of them have is optional. */
+export type CommandSettings<Name extends CommandName> =
+  & { readonly command: Name }
+  & SettingsWith<CommandField<Name>>
+  & (Name extends unknown ? Pick<ClientSettings, CommandField<Name>> : never);

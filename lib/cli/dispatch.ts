@@ -7,21 +7,21 @@ import { inFlag } from "../base/flag_errors.ts";
 import { quoteWord } from "../base/quote.ts";
 import { mustCompile } from "../model/target.ts";
 import { type CommandName, DEFINITIONS, takesFlag } from "./definitions/groups.ts";
-import type { CommandContext } from "./commands/context.ts";
+import type { CommandContext, ContextOf } from "./commands/context.ts";
 import { Interrupted } from "./commands/interrupted.ts";
-import type { PlannedChange } from "./commands/planned_change.ts";
+import type { ChangePlanner, PlannedChange } from "./commands/planned_change.ts";
 
 /** The code of a command, as functions of the context `C`. */
 interface Code<C> {
   readonly run?: () => Promise<(context: C) => number | Promise<number>>;
   readonly plan?: () => Promise<(context: C) => Promise<PlannedChange>>;
   readonly clusters?: () => Promise<
-    (context: C, planner: (context: C) => Promise<PlannedChange>) => Promise<number>
+    (context: C, planner: ChangePlanner) => Promise<number>
   >;
 }
 
 /** Compiles only if the code of each command needs no more than the settings of that command. */
-const CHECKED: { readonly [Name in CommandName]: { readonly load: Code<CommandContext> } } =
+const CHECKED: { readonly [Name in CommandName]: { readonly load: Code<ContextOf<Name>> } } =
   DEFINITIONS;
 
 /** Runs the command that the settings name. Returns the exit code; raises `GossipcheckError`. */

@@ -6,7 +6,7 @@ import type { ReadFile, Translator, TranslatorContext } from "../language/files/
 import type { CheckSource } from "../language/parse.ts";
 import { readTemplateFile } from "../deno/storage/check_file.ts";
 import { isGossFile } from "../language/goss/recognize.ts";
-import type { ClientSettings } from "./client_flags.ts";
+import type { SettingsWith } from "./client_flags.ts";
 
 /**
  * Values of `-var` that the user probably means as false. They are strings, so a template treats them as
@@ -16,12 +16,12 @@ const LOOKS_FALSE = /^(false|no|off|0)$/i;
 
 /** Translates Goss files; the translator is loaded on first use. */
 export class GossFiles implements Translator {
-  readonly #settings: ClientSettings;
+  readonly #settings: SettingsWith<"variables">;
   readonly #environment: Readonly<Record<string, string>>;
   #isUsed = false;
 
   /** `environment` has the environment variables that Goss templates can read. */
-  constructor(settings: ClientSettings, environment: Readonly<Record<string, string>>) {
+  constructor(settings: SettingsWith<"variables">, environment: Readonly<Record<string, string>>) {
     this.#settings = settings;
     this.#environment = environment;
   }

@@ -6,7 +6,7 @@
 import { formatAddress } from "../base/address.ts";
 import { printable } from "../base/printable.ts";
 import { quoteWord } from "../base/quote.ts";
-import { CLIENT_FLAGS, type ClientSettings } from "./client_flags.ts";
+import { CLIENT_FLAGS, type CommonSettings } from "./client_flags.ts";
 import { findCommand, takesFlag } from "./definitions/groups.ts";
 
 /**
@@ -16,7 +16,7 @@ import { findCommand, takesFlag } from "./definitions/groups.ts";
 const QUOTED_COMMAND = /"gcheck ([a-z][a-z-]*)(?=[^"]*"(?! there| on a))/g;
 
 /** A command line with the flags that reach the daemon: `gcheck -cluster=eu results ID`. */
-export function hintedCommand(settings: ClientSettings, words: readonly string[]): string {
+export function hintedCommand(settings: CommonSettings, words: readonly string[]): string {
   const { cluster, namesServer, server, credentialFlags = [] } = settings;
   const address = `${server.tls ? "tls://" : ""}${formatAddress(server)}`;
   // The file of a cluster has its servers, its token and its certificate.
@@ -32,7 +32,7 @@ export function hintedCommand(settings: ClientSettings, words: readonly string[]
 /**
  * Adds the connection flags (see `hintedCommand`) to each quoted command in `text` that talks to a daemon.
  */
-export function completeHints(settings: ClientSettings, text: string): string {
+export function completeHints(settings: CommonSettings, text: string): string {
   return text.replace(QUOTED_COMMAND, (start, word) => {
     const command = findCommand(word);
     return command && takesFlag(command, "cluster") ? `"${hintedCommand(settings, [word])}` : start;

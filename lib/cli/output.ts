@@ -15,7 +15,7 @@ import {
 } from "../status/report_format.ts";
 import type { TextOptions } from "../status/text/table.ts";
 import { proseText } from "../status/text/wrap.ts";
-import type { CommandContext, Output } from "./commands/context.ts";
+import type { CommandContext, ContextWith, Output } from "./commands/context.ts";
 
 export type { Output };
 
@@ -34,7 +34,10 @@ export function printOutput(context: CommandContext, output: Output): void {
 }
 
 /** Prints results that have just arrived, if the format is a streaming one. */
-export function printResults(context: CommandContext, arrived: readonly ArrivedResults[]): void {
+export function printResults(
+  context: ContextWith<"quiet">,
+  arrived: readonly ArrivedResults[],
+): void {
   if (context.collector) return context.collector.results(arrived);
   // With `-quiet`, only the verdict decides whether anything is printed.
   if (context.settings.quiet) return;
@@ -46,7 +49,7 @@ export function printResults(context: CommandContext, arrived: readonly ArrivedR
 /** Prints a report whose results have been passed to `printResults`. Returns the exit code. */
 export function printReport(
   { settings, print, color, terminal, columns, verbose, collector, clock, completeHints }:
-    CommandContext,
+    ContextWith<"quiet" | "showsFiles">,
   report: BatchReport,
   shown: Omit<ReportOptions, keyof TextOptions>,
 ): number {

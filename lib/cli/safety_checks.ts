@@ -6,7 +6,7 @@
  */
 import { UsageError } from "../base/errors.ts";
 import { printable } from "../base/printable.ts";
-import type { CommandContext } from "./commands/context.ts";
+import type { CommandContext, ContextWith } from "./commands/context.ts";
 
 export { mistypedCondition } from "../status/mistyped_condition.ts";
 
@@ -29,7 +29,7 @@ export function refuseOrWarn(
 
 /** Prints warnings. If the command was typed, it then asks, and raises `UsageError` after a "no". */
 export async function askOrWarn(
-  context: CommandContext,
+  context: ContextWith<"dryRun">,
   messages: readonly string[],
 ): Promise<void> {
   for (const message of messages) warn(context, message);

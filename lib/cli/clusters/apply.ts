@@ -3,7 +3,7 @@
  * @module
  */
 import { invalidChecks } from "../commands/check_file.ts";
-import type { CommandContext } from "../commands/context.ts";
+import type { ContextOf } from "../commands/context.ts";
 import { readFleet, readSource } from "../commands/schedules/apply.ts";
 import type { ChangePlanner } from "../commands/planned_change.ts";
 import { deriveContext } from "../commands/derived_context.ts";
@@ -12,7 +12,7 @@ import { changeWithOutputs, indentBelow, printWithVerdict } from "./outputs.ts";
 
 /** Applies the file to each cluster. Returns the exit code. */
 export async function applyToClusters(
-  context: CommandContext,
+  context: ContextOf<"apply">,
   planner: ChangePlanner,
 ): Promise<number> {
   const { argument = "", dryRun } = context.settings;
@@ -36,7 +36,7 @@ export async function applyToClusters(
 
 /** Plans the file on all clusters at once, or deploys it to one after the other. Returns the exit code. */
 export async function deployToClusters(
-  context: CommandContext,
+  context: ContextOf<"plan" | "deploy">,
   planner: ChangePlanner,
 ): Promise<number> {
   const isInTurn = context.settings.command === "deploy";

@@ -21,7 +21,7 @@ import type { ArrivedResults } from "../../status/report_format.ts";
 import { isForScreen } from "../../status/text/blocks.ts";
 import { lacksNodes } from "../../status/verdict.ts";
 import { invalidChecks, readChecks } from "../commands/check_file.ts";
-import type { CommandContext, Requester } from "../commands/context.ts";
+import type { ContextOf, ContextWith, Requester } from "../commands/context.ts";
 import { seeLater } from "../commands/batches/find_batch.ts";
 import { formatOutput, type Output } from "../output.ts";
 import { ProgressLine } from "../progress_line.ts";
@@ -34,7 +34,7 @@ import { selectSites } from "./selection.ts";
 
 /** Sends the batch to each cluster. Returns the exit code. */
 export async function sendToClusters(
-  context: CommandContext,
+  context: ContextOf<"check" | "run" | "copy" | "reboot" | "patch">,
   planner: ChangePlanner,
 ): Promise<number> {
   const { clock, settings: { command, failedOf, rollout, wait } } = context;
@@ -76,8 +76,8 @@ function hasFailed({ nodes, counts, state }: BatchReport): boolean {
 }
 
 function collectReport(
-  { settings, print }: CommandContext,
-  context: CommandContext,
+  { settings, print }: ContextWith<"dryRun" | "quiet" | "rollout" | "strict">,
+  context: ContextWith<"dryRun" | "quiet" | "rollout" | "strict">,
   progress: JointProgress,
 ): ChangeCollector<BatchReport> {
   const cluster = context.settings.cluster!;
@@ -124,7 +124,7 @@ function resultLines(arrived: readonly ArrivedResults[]): object[] {
 
 /** Prints the report on all clusters. Returns the exit code. */
 function printJoined(
-  context: CommandContext,
+  context: ContextWith<"quiet" | "showsFiles">,
   sites: readonly Site[],
   parts: readonly ClusterPart<BatchReport>[],
   elapsedMs: number,
@@ -171,11 +171,11 @@ function jsonOutput(parts: readonly ClusterPart<BatchReport>[], withResults: boo
 /** One progress line for the batches that run at once. A roll-out draws its own. */
 class JointProgress {
   /** Prints above the line. */
-  readonly context: CommandContext;
+  readonly context: ContextWith<"dryRun" | "quiet" | "rollout">;
   readonly #builders = new Set<ReportBuilder>();
   readonly #line: ProgressLine;
 
-  constructor(context: CommandContext) {
+  constructor(context: ContextWith<"dryRun" | "quiet" | "rollout">) {
     const { live, clock, timers, columns, print, printError, settings } = context;
     const line = this.#line = new ProgressLine({
       live: live && !settings.quiet && settings.rollout === undefined,

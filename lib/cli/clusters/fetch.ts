@@ -3,7 +3,7 @@
  * @module
  */
 import type { DownloadFolder } from "../../runtime/downloads.ts";
-import type { CommandContext } from "../commands/context.ts";
+import type { ContextOf } from "../commands/context.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import type { ChangePlanner } from "../commands/planned_change.ts";
 import { listSites } from "./each_cluster.ts";
@@ -12,7 +12,7 @@ import { selectSites } from "./selection.ts";
 
 /** Fetches from all clusters at once. Returns the exit code. */
 export async function fetchFromClusters(
-  context: CommandContext,
+  context: ContextOf<"fetch">,
   planner: ChangePlanner,
 ): Promise<number> {
   const { secondArgument: path = "" } = context.settings;

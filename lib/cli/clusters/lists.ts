@@ -20,7 +20,7 @@ import { isTargeted } from "../../status/member_selection.ts";
 import { compareNames, foldNames } from "../../status/name_list.ts";
 import { historyText } from "../../status/text/history.ts";
 import { isoTime } from "../../status/text/times.ts";
-import type { CommandContext, Output } from "../commands/context.ts";
+import type { CommandContext, ContextOf, Output } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import { readTimeline, warnOfUnknownName } from "../commands/watch/status.ts";
 import { factsOutput, membersOutput } from "../commands/members/list_members.ts";
@@ -45,13 +45,13 @@ import { withOwnNames } from "./selection.ts";
 import { UsageError } from "../../base/errors.ts";
 
 /** Shows the members of all clusters. Returns the exit code. */
-export async function listClustersMembers(context: CommandContext): Promise<number> {
+export async function listClustersMembers(context: ContextOf<"list-members">): Promise<number> {
   const parts = await selectMembers(context, listSites(context));
   return printJoined(context, passingParts(parts, membersOutput), membersOutput(joinNamed(parts)));
 }
 
 /** Shows the facts, or the inventory, of all clusters. Returns the exit code. */
-export async function showClustersFacts(context: CommandContext): Promise<number> {
+export async function showClustersFacts(context: ContextOf<"facts">): Promise<number> {
   const sites = listSites(context);
   const parts = await selectMembers(context, sites);
   const { inventoryColumns, output } = context.settings;
@@ -75,7 +75,7 @@ export async function showClustersFacts(context: CommandContext): Promise<number
 }
 
 /** Shows the schedules of all clusters, equal lists once. Returns the exit code. */
-export async function listClustersSchedules(context: CommandContext): Promise<number> {
+export async function listClustersSchedules(context: ContextOf<"schedule">): Promise<number> {
   const parts = await askDistinct(listSites(context), (own) => apiOf(own).schedules());
   const texts = (options: TextOptions) => {
     const shown = parts.flatMap(({ cluster, report }) =>
@@ -132,7 +132,7 @@ function printJoined(
 }
 
 /** Shows the events of all clusters in the order of their times. Returns the exit code. */
-export async function showClustersHistory(context: CommandContext): Promise<number> {
+export async function showClustersHistory(context: ContextOf<"history">): Promise<number> {
   const { argument: check, showsFiles } = context.settings;
   if (showsFiles) throw new UsageError("history -diff asks one cluster: name it with -cluster");
   const sites = listSites(context);

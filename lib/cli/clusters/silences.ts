@@ -6,7 +6,7 @@ import { newSilenceId } from "../../api/silence_changes.ts";
 import { EXIT_STATUS } from "../../base/errors.ts";
 import type { ClusterPart } from "../../status/clusters/cluster_part.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";
-import type { CommandContext } from "../commands/context.ts";
+import type { ContextOf } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import type { ChangePlanner } from "../commands/planned_change.ts";
 import {
@@ -28,7 +28,7 @@ import {
 import { selectSites } from "./selection.ts";
 
 /** Runs the subcommand. Returns the exit code. */
-export async function silenceClusters(context: CommandContext): Promise<number> {
+export async function silenceClusters(context: ContextOf<"silence">): Promise<number> {
   const { argument: step, secondArgument: start = "" } = context.settings;
   const sites = listSites(context);
   if (step === "add") {

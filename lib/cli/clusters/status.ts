@@ -12,7 +12,7 @@ import { statusLines, statusRecord } from "../../status/records/fleet_records.ts
 import { fleetReport } from "../../status/fleet/fleet_report.ts";
 import { reportFormat } from "../../status/formats/registry.ts";
 import { isForScreen } from "../../status/text/blocks.ts";
-import type { CommandContext } from "../commands/context.ts";
+import type { CommandContext, ContextOf } from "../commands/context.ts";
 import { readStatus } from "../commands/watch/read_status.ts";
 import { screenOptions, showStatus, type StatusScreen } from "../commands/watch/status.ts";
 import { formatOutput } from "../output.ts";
@@ -28,7 +28,7 @@ import {
 import { askDistinct } from "./identity.ts";
 
 /** Shows the status of all clusters, once or until Control-C. Returns the exit code. */
-export function showClustersStatus(context: CommandContext): Promise<number> {
+export function showClustersStatus(context: ContextOf<"status">): Promise<number> {
   const sites = listSites(context);
   let isChecked = false;
   return showStatus(context, async () => {
@@ -75,7 +75,7 @@ async function checkTarget(
 }
 
 function screenOf(
-  context: CommandContext,
+  context: ContextOf<"status">,
   parts: readonly ClusterPart<FleetStatus>[],
 ): StatusScreen {
   const { settings: { output, watch }, color, terminal, columns, verbose } = context;

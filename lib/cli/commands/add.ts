@@ -10,12 +10,12 @@ import { printable } from "../../base/printable.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import { plural } from "../../status/text/counts.ts";
 import { printProblems } from "./check_file.ts";
-import type { CommandContext } from "./context.ts";
+import type { CommandContext, ContextOf } from "./context.ts";
 import type { Adoption } from "./adopt/adoption.ts";
 import type { NamedThing } from "../../checks/present_state.ts";
 
 /** Generates a check for each name, and prints it or appends it to the file. Returns the exit code. */
-export async function add(context: CommandContext): Promise<number> {
+export async function add(context: ContextOf<"add">): Promise<number> {
   const { settings, printError } = context;
   const { words: [word = "", ...things] = [], files: [path] = [] } = settings;
   if (things.length === 0) {
@@ -74,7 +74,7 @@ async function printChecks(
 
 /** Returns the notes for the user. */
 async function addToFile(
-  context: CommandContext,
+  context: ContextOf<"add">,
   things: readonly NamedThing[],
   { path, format }: { readonly path: string; readonly format: Language },
 ): Promise<readonly string[]> {

@@ -16,7 +16,7 @@ import type { ValidationRecord } from "../../status/records/json_types.ts";
 import { plural } from "../../status/text/counts.ts";
 import { paint } from "../../status/text/table.ts";
 import { type Output, printFailure } from "../output.ts";
-import type { CommandContext } from "./context.ts";
+import type { CommandContext, ContextOf, ContextWith } from "./context.ts";
 import { type PlannedChange, planNothing } from "./planned_change.ts";
 import { sameOf } from "../../model/same.ts";
 import { warn } from "../safety_checks.ts";
@@ -40,7 +40,7 @@ export async function readChecks(
 
 /** The text of the one file of `-file`, if it has errors only because it is a fleet file. */
 export async function findFleet(
-  context: CommandContext,
+  context: ContextWith<"files">,
   problems: readonly Problem[],
 ): Promise<SourceText | undefined> {
   const [path, other] = context.settings.files ?? [];
@@ -73,7 +73,7 @@ export function printWarning(context: CommandContext, file: string, warning: Pro
 }
 
 /** Plans the command `check`, which sends the checks of the files. */
-export async function planCheck(context: CommandContext): Promise<PlannedChange> {
+export async function planCheck(context: ContextOf<"check">): Promise<PlannedChange> {
   const checks = await readChecks(context);
   if (checks === undefined) return planNothing(invalidChecks(context));
   warnOfSame(context, checks);
@@ -117,7 +117,7 @@ export function validationOutput(
 }
 
 /** The command `convert`: prints the checks as one file in YAML. Returns the exit code. */
-export async function convert(context: CommandContext): Promise<number> {
+export async function convert(context: ContextOf<"convert">): Promise<number> {
   const { file, found, problems } = await readCheckFiles(context, context.convertChecks);
   printProblems(context, { file, problems });
   if (found === undefined) return EXIT_STATUS.usage;
@@ -134,7 +134,7 @@ export interface FileRead<T> {
 
 /** Loads the files of `-file`. Raises `UsageError` without that flag. */
 export async function readCheckFiles<T>(
-  context: CommandContext,
+  context: ContextWith<"files" | "format" | "inlineVariables" | "variableFiles" | "variables">,
   load: (options: LoadOptions) => Promise<T>,
 ): Promise<FileRead<T>> {
   const { files: paths = [], format, variables, variableFiles, inlineVariables } = context.settings;

@@ -410,3 +410,11 @@ Deno.test("validate takes several files, each by itself", async () => {
     "b.json",
   ]]);
 });
+
+Deno.test("render warns that variables do not change a stored schedule", async () => {
+  for (const flags of [[], ["-var", "port=80"]]) {
+    const bench = new CommandBench();
+    await assertRejects(() => bench.run("render", ...flags, "web/conf"));
+    assertEquals(bench.stderr.includes("do not change a stored schedule"), flags.length > 0);
+  }
+});

@@ -14,7 +14,13 @@ import type { BatchReport } from "../../status/batch_report.ts";
 import type { ArrivedResults } from "../../status/report_format.ts";
 import type { TextOptions } from "../../status/text/table.ts";
 import type { AgentConnection } from "../../trust/ssh_agent.ts";
-import type { ClientSettings } from "../client_flags.ts";
+import type {
+  ClientSettings,
+  CommandSettings,
+  CommonSettings,
+  SettingsWith,
+} from "../client_flags.ts";
+import type { CommandName } from "../definitions/groups.ts";
 import type { ServerAddress } from "../flag_values.ts";
 import type { SourceFiles } from "../source_files.ts";
 import type { OnQueued } from "../../api/client_connection.ts";
@@ -64,7 +70,10 @@ export interface Output {
 }
 
 /** The parts of the context that differ between clusters. `settings.cluster` is the cluster's name. */
-export type ClusterAccess = Pick<CommandContext, "settings" | "client" | "agent" | "findServer">;
+export type ClusterAccess<Settings extends CommonSettings = ClientSettings> = Pick<
+  CommandContext<Settings>,
+  "settings" | "client" | "agent" | "findServer"
+>;
 
 /** Takes the output of a command on one of several clusters, to be joined with that of the others. */
 export interface ClusterCollector {
@@ -75,9 +84,15 @@ export interface ClusterCollector {
   progress?(describe: () => string): void;
 }
 
-/** The settings and dependencies of a command. */
-export interface CommandContext {
-  readonly settings: ClientSettings;
+/** The context of a command's own code, such as `ContextOf<"run">`. It has only that command's flags. */
+export type ContextOf<Name extends CommandName> = CommandContext<CommandSettings<Name>>;
+
+/** The context of shared code that reads some flags if the command has them: `ContextWith<"dryRun">`. */
+export type ContextWith<Field extends keyof ClientSettings> = CommandContext<SettingsWith<Field>>;
+
+/** The settings and dependencies of a command. By default, it has only the settings of every command. */
+export interface CommandContext<Settings extends CommonSettings = CommonSettings> {
+  readonly settings: Settings;
   /** Writes to stdout. Raises an error if stdout is closed. */
   readonly print: (text: string) => void;
   /** Writes to stderr. */
@@ -113,7 +128,7 @@ export interface CommandContext {
   /** The daemon that `client` asks now, if the file of the cluster lists several. */
   readonly findServer?: (() => ServerAddress) | undefined;
   /** Present if `-cluster` selects several; `client` is then not to be used. */
-  readonly clusters?: readonly ClusterAccess[];
+  readonly clusters?: readonly ClusterAccess<Settings>[];
   /** Present while the command runs on one of several clusters. */
   readonly collector?: ClusterCollector;
   readonly runner: LocalRunner;

@@ -8,7 +8,7 @@ import type { ReplyOf, Request } from "../../api/protocol.ts";
 import type { Entry } from "../../cluster/replication/entry.ts";
 import { readBatchSignature } from "../../trust/batch_signature.ts";
 import type { Signer } from "../signed_submission.ts";
-import type { CommandContext } from "./context.ts";
+import type { CommandContext, ContextWith } from "./context.ts";
 import { apiOf, repliesIfKnown } from "./daemon_replies.ts";
 import type { Author } from "../../model/sender.ts";
 import type { MemberReceipt } from "../../api/message_parts.ts";
@@ -19,7 +19,7 @@ export function writerOf(context: CommandContext, signer: Signer | undefined): E
 }
 
 /** The local user with `-comment`, as the author of a change that is made now. */
-export function authorOf({ clock, user, settings: { comment } }: CommandContext): Author {
+export function authorOf({ clock, user, settings: { comment } }: ContextWith<"comment">): Author {
   return { user: user(), atMs: Math.floor(clock.wallMs()), comment };
 }
 

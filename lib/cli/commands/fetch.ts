@@ -16,7 +16,7 @@ import { FetchedFiles } from "../fetched_files.ts";
 import { printOutput } from "../output.ts";
 import { RedrawnLines } from "../redrawn_lines.ts";
 import { type Signer, signerOf, signOrder } from "../signed_submission.ts";
-import type { CommandContext } from "./context.ts";
+import type { CommandContext, ContextOf, ContextWith } from "./context.ts";
 import type { PlannedChange } from "./planned_change.ts";
 import { follow, makeTimeoutError } from "./daemon_replies.ts";
 import { Interrupted } from "./interrupted.ts";
@@ -28,7 +28,7 @@ import { reviewCondition } from "./member_review.ts";
 const DAEMON_GRACE_MS = 5_000;
 
 /** Plans to fetch the file, and to show what was downloaded. */
-export async function planFetch(context: CommandContext): Promise<PlannedChange> {
+export async function planFetch(context: ContextOf<"fetch">): Promise<PlannedChange> {
   const { settings } = context;
   const { argument = "", secondArgument: folderPath = "", maxFileBytes: maxBytes } = settings;
   if (folderPath === "") throw new UsageError("command fetch needs PATH FOLDER");
@@ -91,7 +91,7 @@ function readPath(typed: string): Pick<WantedFile, "path" | "isPattern"> {
 
 /** The request for a file of the targeted members. */
 export async function fetchRequest(
-  context: CommandContext,
+  context: ContextWith<"aliveOnly" | "expiresInMs">,
   wanted: WantedFile,
   signer: Signer | undefined,
 ): Promise<RequestSource> {

@@ -18,7 +18,7 @@ import { foldNames } from "../../status/name_list.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
 import type { ScheduleInfo } from "../../status/schedule_model.ts";
 import type { ScheduleSettings } from "../../model/schedule_settings.ts";
-import type { CommandContext } from "./context.ts";
+import type { ContextWith } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { SAME_CHECKS_MAX, sameOf } from "../../model/same.ts";
 
@@ -30,7 +30,7 @@ type HealthSchedule = Pick<ScheduleInfo, "name" | "target"> & { readonly paused?
 
 /** The guard that the flags ask for. Raises `UsageError` if a member could never pass it. */
 export async function guardFor(
-  context: CommandContext,
+  context: ContextWith<"drainMs" | "healthy" | "healthyTimeoutMs">,
   checks: readonly Check[],
   target: Target,
 ): Promise<Guard> {

@@ -9,10 +9,10 @@ import { commandHelp } from "../client_help.ts";
 import { COMMANDS, readCommand } from "../definitions/groups.ts";
 import { HELP_TOPICS } from "../definitions/help_topics.ts";
 import { topicHelp } from "../help_topics.ts";
-import type { CommandContext } from "./context.ts";
+import type { ContextOf } from "./context.ts";
 
 /** Prints the help. Raises `UsageError` that names the nearest command, topic or type. */
-export function help({ settings, print }: CommandContext): Promise<number> {
+export function help({ settings, print }: ContextOf<"help">): Promise<number> {
   const word = settings.argument!;
   print(topicHelp(word) ?? helpOnOtherWord(word));
   return Promise.resolve(EXIT_STATUS.ok);

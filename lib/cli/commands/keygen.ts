@@ -11,13 +11,13 @@ import { printable } from "../../base/printable.ts";
 import type { KeyRecord } from "../../status/records/json_types.ts";
 import { type Output, printOutput } from "../output.ts";
 import { DEFAULT_SIGNER_NAME } from "../definitions/access.ts";
-import type { CommandContext } from "./context.ts";
+import type { ContextOf } from "./context.ts";
 
 /** AES-256. */
 const CLUSTER_KEY_BYTES = 32;
 
 /** Generates a key. Returns the exit code; raises `UsageError` if its file cannot be created. */
-export function keygen(context: CommandContext): Promise<number> {
+export function keygen(context: ContextOf<"keygen">): Promise<number> {
   const { settings: { signKeyFile, outFile, name = DEFAULT_SIGNER_NAME }, printError, random } =
     context;
   const file = outFile === "-" ? undefined : outFile;

@@ -25,7 +25,7 @@ import { batchRequest, signerOf } from "../signed_submission.ts";
 import { shownPath } from "../../base/paths.ts";
 import { printable } from "../../base/printable.ts";
 import { describeNames } from "../../status/name_list.ts";
-import type { CommandContext } from "./context.ts";
+import type { CommandContext, ContextOf } from "./context.ts";
 import { apiOf, follow, makeTimeoutError } from "./daemon_replies.ts";
 import { ifInterrupted } from "./interrupted.ts";
 import { memberNoun } from "../../status/text/counts.ts";
@@ -34,7 +34,7 @@ import { memberNoun } from "../../status/text/counts.ts";
  * Runs the step that the argument names. Returns the exit code; raises `UsageError` for bad
  * arguments.
  */
-export async function keys(context: CommandContext): Promise<number> {
+export async function keys(context: ContextOf<"keys">): Promise<number> {
   const operation = await readOperation(context);
   if (operation.type === "use" || operation.type === "remove") {
     const before = await ifInterrupted(
@@ -77,7 +77,7 @@ function keysOnScreen(nodes: readonly NodeResults[], options: TextOptions): stri
   return rows.length === 0 ? "" : table(heads, { ...options, rows });
 }
 
-async function readOperation(context: CommandContext): Promise<KeyOperation> {
+async function readOperation(context: ContextOf<"keys">): Promise<KeyOperation> {
   const { argument, secondArgument, keyFile } = context.settings;
   const type = argument as KeyOperation["type"];
   if (type === "list") return { type };
@@ -108,7 +108,7 @@ async function readKey(context: CommandContext, path: string): Promise<Uint8Arra
 
 /** Sends a key operation to all nodes and collects their reports. */
 async function sendOperation(
-  context: CommandContext,
+  context: ContextOf<"keys">,
   operation: KeyOperation,
 ): Promise<BatchReport> {
   const { clock } = context;

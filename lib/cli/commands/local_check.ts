@@ -11,14 +11,14 @@ import { type BatchReport, ReportBuilder } from "../../status/batch_report.ts";
 import { printReport, printResults } from "../output.ts";
 import { warnOfBroadMatches } from "./batches/broad_matches.ts";
 import { invalidChecks, readChecks, warnOfSame } from "./check_file.ts";
-import type { CommandContext } from "./context.ts";
+import type { ContextOf } from "./context.ts";
 import { Interrupted } from "./interrupted.ts";
 
 /** The member name in results. Without a daemon, this host has no member name. */
 const NODE = "localhost";
 
 /** Runs every check, without actions, and shows every outcome. Returns the exit code. */
-export async function localCheck(context: CommandContext): Promise<number> {
+export async function localCheck(context: ContextOf<"local-check">): Promise<number> {
   const checks = await readChecks(context);
   if (checks === undefined) return invalidChecks(context);
   warnOfSame(context, checks);
@@ -43,7 +43,7 @@ export async function localCheck(context: CommandContext): Promise<number> {
 
 /** Runs all checks until they succeed or `-retry-timeout` is over; returns the last results. */
 async function runUntilPassing(
-  { clock, timers, interrupted, runner, settings, printError }: CommandContext,
+  { clock, timers, interrupted, runner, settings, printError }: ContextOf<"local-check">,
   checks: readonly Check[],
 ): Promise<readonly CheckResult[]> {
   const { retryTimeoutMs, sleepMs } = settings;

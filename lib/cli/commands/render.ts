@@ -17,13 +17,14 @@ import { isTargeted } from "../../status/member_selection.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
 import { printFailure, printOutput } from "../output.ts";
 import { invalidChecks, readChecks } from "./check_file.ts";
-import type { CommandContext } from "./context.ts";
+import { warn } from "../safety_checks.ts";
+import type { ContextOf } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { requireKnownNames } from "./members/list_members.ts";
 import { readSchedules } from "./schedules/schedule_plan.ts";
 
 /** Prints the filled template of a check. Returns the exit code; raises `UsageError`. */
-export async function render(context: CommandContext): Promise<number> {
+export async function render(context: ContextOf<"render">): Promise<number> {
   const { target } = context.settings;
   const [all, check] = await Promise.all([apiOf(context).members(), findCheck(context)]);
   if (check === undefined) return invalidChecks(context);
@@ -72,7 +73,7 @@ export async function render(context: CommandContext): Promise<number> {
 }
 
 /** The check of the argument; undefined if the files have errors, which are printed. */
-async function findCheck(context: CommandContext): Promise<Check | undefined> {
+async function findCheck(context: ContextOf<"render">): Promise<Check | undefined> {
   const { argument = "", files } = context.settings;
   if (files !== undefined) {
     const checks = await readChecks(context);
@@ -82,6 +83,13 @@ async function findCheck(context: CommandContext): Promise<Check | undefined> {
   if (name === undefined || check === undefined) {
     throw new UsageError(
       "command render needs SCHEDULE/CHECK, or -file FILE and the name of a check",
+    );
+  }
+  const { format, variables, variableFiles, inlineVariables } = context.settings;
+  if (format || variables || variableFiles || inlineVariables) {
+    warn(
+      context,
+      "-format, -var, -vars and -vars-inline do not change a stored schedule: give -file FILE",
     );
   }
   const { schedules, entries } = await readSchedules(context, { names: [name] });

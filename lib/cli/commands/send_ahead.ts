@@ -30,10 +30,10 @@ interface EarlyRequest {
  * const members = await apiOf(context).members();
  * ```
  */
-export function sendAhead(
-  context: CommandContext,
+export function sendAhead<Context extends CommandContext>(
+  context: Context,
   ask: (api: ApiClient) => unknown,
-): CommandContext {
+): Context {
   const early: EarlyRequest[] = [];
   const api = new ApiClient((request) => {
     const ending = new AbortController();
@@ -48,16 +48,19 @@ export function sendAhead(
 }
 
 /** A context in which a request has these replies, and is not sent. */
-export function withReplies(
-  context: CommandContext,
+export function withReplies<Context extends CommandContext>(
+  context: Context,
   request: Request,
   replies: readonly Reply[],
-): CommandContext {
+): Context {
   const ending = new AbortController();
   return answering(context, [{ request, replies: Promise.resolve(replies), ending }]);
 }
 
-function answering(context: CommandContext, early: readonly EarlyRequest[]): CommandContext {
+function answering<Context extends CommandContext>(
+  context: Context,
+  early: readonly EarlyRequest[],
+): Context {
   const client: Requester = {
     request(source, options) {
       const found = findEqual(source, early);

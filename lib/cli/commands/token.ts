@@ -19,12 +19,12 @@ import { table } from "../../status/text/table.ts";
 import { printOutput } from "../output.ts";
 import { receiptsStatus, receiptsText } from "../schedule_output.ts";
 import { type Signer, signerOf } from "../signed_submission.ts";
-import type { CommandContext } from "./context.ts";
+import type { CommandContext, ContextOf } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { removeEntry, writerOf } from "./entries.ts";
 
 /** Runs the subcommand. Returns the exit code. */
-export async function token(context: CommandContext): Promise<number> {
+export async function token(context: ContextOf<"token">): Promise<number> {
   const { argument: step, secondArgument: name = "" } = context.settings;
   if (step === "list") return await list(context);
   if (!isTokenName(name)) {
@@ -42,7 +42,7 @@ export async function token(context: CommandContext): Promise<number> {
 
 /** In the format text, stdout gets only the token, so that it can be redirected. */
 async function create(
-  context: CommandContext,
+  context: ContextOf<"token">,
   name: string,
   signer: Signer | undefined,
 ): Promise<number> {
@@ -84,7 +84,7 @@ async function create(
 }
 
 async function revoke(
-  context: CommandContext,
+  context: ContextOf<"token">,
   name: string,
   signer: Signer | undefined,
 ): Promise<WrittenEntry> {

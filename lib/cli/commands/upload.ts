@@ -18,7 +18,7 @@ import {
 import { printable } from "../../base/printable.ts";
 import { pause } from "../../runtime/on_abort.ts";
 import { RedrawnLines } from "../redrawn_lines.ts";
-import type { CommandContext } from "./context.ts";
+import type { CommandContext, ContextWith } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { askOrWarn, warn } from "../safety_checks.ts";
 
@@ -72,7 +72,7 @@ function describeExcess(sizeBytes: number, cacheBytes: number): string {
   }: raise -max-store-size on the members`;
 }
 
-async function upload(context: CommandContext, listing: SourceListing): Promise<void> {
+async function upload(context: ContextWith<"quiet">, listing: SourceListing): Promise<void> {
   const [api, { pieces }, { clock }] = [apiOf(context), listing, context];
   const lacking: typeof pieces = [];
   const totalBytes = pieces.reduce((sum, { size }) => sum + size, 0);

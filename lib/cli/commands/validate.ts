@@ -6,7 +6,7 @@ import { EXIT_STATUS, type Problem, UsageError } from "../../base/errors.ts";
 import { shownPath } from "../../base/paths.ts";
 import { type Output, printOutput } from "../output.ts";
 import { findFleet, printWarning, readCheckFiles, validationOutput } from "./check_file.ts";
-import type { CommandContext } from "./context.ts";
+import type { ContextOf } from "./context.ts";
 import { findSizeProblem } from "./schedules/schedule_size.ts";
 import { SCHEDULE_MAX_BYTES } from "../../schedules/definition.ts";
 import type { Check } from "../../model/check.ts";
@@ -20,7 +20,7 @@ interface Validation {
 }
 
 /** The command `validate`: shows every error in the files. Returns the exit code. */
-export async function validate(context: CommandContext): Promise<number> {
+export async function validate(context: ContextOf<"validate">): Promise<number> {
   const { words: paths = [] } = context.settings;
   const found = paths.length > 1
     ? await validateEach(context, paths)
@@ -38,7 +38,7 @@ export async function validate(context: CommandContext): Promise<number> {
  * files.
  */
 async function validateEach(
-  context: CommandContext,
+  context: ContextOf<"validate">,
   paths: readonly string[],
 ): Promise<Validation[]> {
   const all: Validation[] = [];
@@ -64,7 +64,7 @@ function joinOutputs(outputs: readonly Output[], valid: boolean): Output {
 }
 
 /** Validates the files of `-file` as one. Raises `UsageError`. */
-async function validateFile(context: CommandContext): Promise<Validation> {
+async function validateFile(context: ContextOf<"validate">): Promise<Validation> {
   const { file, found = [], problems: errors } = await readCheckFiles(context, context.loadChecks);
   await warnOfSize(context, found);
   const source = await findFleet(context, errors);
@@ -79,7 +79,7 @@ async function validateFile(context: CommandContext): Promise<Validation> {
 }
 
 /** Warns if checks fit in a batch, but not in a schedule, where more of their files become artifacts. */
-async function warnOfSize(context: CommandContext, checks: readonly Check[]): Promise<void> {
+async function warnOfSize(context: ContextOf<"validate">, checks: readonly Check[]): Promise<void> {
   if (findSizeProblem(checks) === undefined || context.settings.files!.includes("-")) return;
   const { file, found = [] } = await readCheckFiles(
     context,

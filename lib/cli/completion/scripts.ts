@@ -5,7 +5,7 @@
  * @module
  */
 import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
-import type { CommandContext } from "../commands/context.ts";
+import type { ContextOf } from "../commands/context.ts";
 
 /** The script of each shell. */
 export const COMPLETION_SCRIPTS = {
@@ -56,7 +56,7 @@ complete -c gossipcheckd -f -a '(__gcheck_complete)'
 } as const;
 
 /** Prints the script of the shell that the argument names. Returns the exit code. */
-export function completion({ settings, print }: CommandContext): number {
+export function completion({ settings, print }: ContextOf<"completion">): number {
   const script = Object.entries(COMPLETION_SCRIPTS).find(([shell]) => shell === settings.argument);
   if (script === undefined) {
     const shells = Object.keys(COMPLETION_SCRIPTS).join(", ");

@@ -108,13 +108,16 @@ const ONE_BY_ONE = {
   },
 } as const;
 
+/** How long `gcheck` waits for a member that reboots, or whose daemon restarts. */
+export const BOOT_TIMEOUT_MS = 600_000;
+
 /** The flags of the commands that reboot. */
 const REBOOTING = {
   "boot-timeout": {
     field: "bootTimeoutMs",
     brief: "how long a reboot may take",
     value: durationBetween({ least: 1_000, most: ACTION_TIMEOUT_MAX_MS }),
-    default: "10m",
+    default: formatDuration(BOOT_TIMEOUT_MS),
     meaning: "How long a member may take to reboot and start its daemon. A member that takes " +
       "longer counts as failed.",
   },

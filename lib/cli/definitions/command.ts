@@ -1,7 +1,8 @@
 /**
  * The definition of a command of `gcheck`. Parsing, help, completion, the manual page, the reference
  * and the permissions of the process follow from it, and so does the type of the settings. Its code
- * is in `../commands/`, and is loaded only when the command runs.
+ * is in `../commands/`, and is loaded only when the command runs. That code takes a
+ * `ContextOf<"cancel">`, whose settings have only the common fields and those of its own flags.
  *
  * @example
  * ```ts ignore

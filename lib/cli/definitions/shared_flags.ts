@@ -100,7 +100,7 @@ export const SHARED_FLAGS = {
   },
   format: {
     field: "format",
-    brief: "json, jsonc, yaml, toml or goss",
+    brief: "file format: json, jsonc, yaml, toml or goss",
     value: oneOf(FORMAT_NAMES, { placeholder: "FORMAT" }),
     unset: "detected from the name of each file, or else from its content",
     meaning: `Format of the check files: ${FORMAT_NAMES.join(", ")}.`,

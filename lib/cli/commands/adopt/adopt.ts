@@ -7,7 +7,7 @@ import { UsageError } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
 import type { NamedThing } from "../../../checks/present_state.ts";
 import type { Suggestion, WrittenCheck } from "../../../language/files/extend.ts";
-import type { CommandContext } from "../context.ts";
+import type { ContextOf } from "../context.ts";
 import type { Adoption } from "./adoption.ts";
 import { adoptFiles } from "./files.ts";
 import {
@@ -35,7 +35,7 @@ const SAFETY_ADVICE =
  * `UsageError`, `HostError`, and as `follow` does.
  */
 export async function adopt(
-  context: CommandContext,
+  context: ContextOf<"add">,
   things: readonly NamedThing[],
   present: readonly WrittenCheck[],
 ): Promise<Adoption> {

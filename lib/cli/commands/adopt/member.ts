@@ -15,7 +15,7 @@ import { BATCH_LABEL } from "../../../status/node_results.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import { readIdentity } from "../../clusters/identity.ts";
 import { type Signer, signerOf } from "../../signed_submission.ts";
-import type { CommandContext } from "../context.ts";
+import type { ContextOf } from "../context.ts";
 import { apiOf, follow, Forbidden } from "../daemon_replies.ts";
 import { dryRunOn } from "../deploy/ask_members.ts";
 import { deriveContext } from "../derived_context.ts";
@@ -24,7 +24,7 @@ import { selectMembers } from "../secrets/secret_plan.ts";
 
 /** The member of `-nodes`, and the means to ask it. */
 export interface AskedMember {
-  readonly context: CommandContext;
+  readonly context: ContextOf<"add">;
   readonly info: MemberInfo;
   readonly signer: Signer | undefined;
 }
@@ -41,7 +41,7 @@ export interface ThingDescription {
 }
 
 /** Finds the member of `-nodes`. Raises `UsageError`, and as `follow` does. */
-export async function chooseMember(context: CommandContext): Promise<AskedMember> {
+export async function chooseMember(context: ContextOf<"add">): Promise<AskedMember> {
   const signer = await signerOf(context);
   const refusal = roleRefusal((await readIdentity(context)).caller, "admin");
   if (refusal !== undefined) throw new Forbidden(refusal, { reason: "unauthorised" });

@@ -9,7 +9,7 @@ import type { BatchEnd } from "../../../status/read_model.ts";
 import { type Output, printOutput } from "../../output.ts";
 import { proseText } from "../../../status/text/wrap.ts";
 import { memberNoun } from "../../../status/text/counts.ts";
-import type { CommandContext } from "../context.ts";
+import type { ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { batchIdOf, seeLater } from "./find_batch.ts";
 
@@ -25,7 +25,7 @@ export interface Cancellation {
 }
 
 /** Cancels the batch whose id begins with the argument. Returns the exit code. */
-export async function cancel(context: CommandContext): Promise<number> {
+export async function cancel(context: ContextOf<"cancel">): Promise<number> {
   const batchId = await batchIdOf(context, context.settings.argument ?? "");
   const done = await apiOf(context).ask({ type: "cancel", batchId });
   printOutput(context, cancelOutput({ ...done, batchId, seeLater: seeLater(context, batchId) }));

@@ -16,7 +16,7 @@ import { bytesText } from "../../../base/byte_size.ts";
 import { UsageError } from "../../../base/errors.ts";
 import { INPUT_MAX_BYTES, RECHECK_DEFAULT_MS } from "../../../base/limits.ts";
 import { refuseOrWarn, warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextOf } from "../context.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import { nameOf, planCommand } from "./run.ts";
 import { planChecks } from "./send_batch.ts";
@@ -35,7 +35,7 @@ import { join } from "@std/path";
 import { PATH } from "../../../checks/fields/kinds.ts";
 
 /** Plans to put a local file or folder on the members. */
-export async function planCopy(context: CommandContext): Promise<PlannedChange> {
+export async function planCopy(context: ContextOf<"copy">): Promise<PlannedChange> {
   const { argument: source = "", secondArgument: destination = "", ...settings } = context.settings;
   const { mode, owner, group, validateCommand, dryRun } = settings;
   requireDestination(destination, source);
@@ -89,7 +89,7 @@ export async function planCopy(context: CommandContext): Promise<PlannedChange> 
 
 /** Reads a small file, a template or a pipe. Raises `UsageError`. */
 function readSmallSource(
-  { readInput, settings: { isTemplate, maxFileBytes } }: CommandContext,
+  { readInput, settings: { isTemplate, maxFileBytes } }: ContextOf<"copy">,
   source: string,
 ): ReturnType<CommandContext["readInput"]> {
   if (maxFileBytes < INPUT_MAX_BYTES) return readInput(source, maxFileBytes, "raise -max-size");
@@ -99,7 +99,7 @@ function readSmallSource(
 
 /** Reads a folder or a large file; undefined for a small one. Raises `UsageError`. */
 async function readLargeSource(
-  context: CommandContext,
+  context: ContextOf<"copy">,
   source: string,
   destination: string,
 ): Promise<SourceListing | undefined> {
@@ -142,7 +142,7 @@ async function readLargeSource(
 }
 
 async function planFolder(
-  context: CommandContext,
+  context: ContextOf<"copy">,
   { name: content }: SourceListing,
   destination: string,
 ): Promise<PlannedChange> {

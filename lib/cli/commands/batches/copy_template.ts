@@ -11,11 +11,11 @@ import { formatProblem } from "../../../language/parse.ts";
 import { loadVariables } from "../../../language/variables/load.ts";
 import type { FieldValue } from "../../../model/check.ts";
 import { printWarning } from "../check_file.ts";
-import type { CommandContext } from "../context.ts";
+import type { ContextOf } from "../context.ts";
 
 /** The field `stdin` for a template, with the variables of the flags. Raises `UsageError`. */
 export async function templateInput(
-  context: CommandContext,
+  context: ContextOf<"copy">,
   source: string,
   bytes: Uint8Array,
 ): Promise<FieldValue> {

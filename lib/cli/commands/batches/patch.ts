@@ -11,7 +11,7 @@ import {
 } from "../../../base/limits.ts";
 import { NO_COMMAND } from "../../../checks/repairs/repair.ts";
 import type { Check, Condition } from "../../../model/check.ts";
-import type { CommandContext } from "../context.ts";
+import type { ContextOf } from "../context.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import { planForHosts, rebootCheck } from "./reboot.ts";
 
@@ -29,7 +29,7 @@ const REBOOT_FOR_SERVICES: Condition = {
 };
 
 /** Plans to install the updates on the members. */
-export async function planPatch(context: CommandContext): Promise<PlannedChange> {
+export async function planPatch(context: ContextOf<"patch">): Promise<PlannedChange> {
   const { onlySecurity, reboots, killAfterMs = ACTION_TIMEOUT_MAX_MS } = context.settings;
   const { autoremoves, excluded, restartsServices, skipsUnavailable } = context.settings;
   const options = {
@@ -68,6 +68,6 @@ export async function planPatch(context: CommandContext): Promise<PlannedChange>
 }
 
 /** Whether a dry run lists package versions. It does so only on a terminal. */
-function showsPreview({ settings, terminal }: CommandContext): boolean {
+function showsPreview({ settings, terminal }: ContextOf<"patch">): boolean {
   return settings.dryRun === true && terminal && settings.output === "text";
 }

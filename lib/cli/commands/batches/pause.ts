@@ -12,14 +12,14 @@ import { CHECK_TIMEOUT_MS } from "../../../base/limits.ts";
 import { printable } from "../../../base/printable.ts";
 import type { BatchState } from "../../../status/read_model.ts";
 import { printOutput } from "../../output.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextOf, ContextWith } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { batchIdOf, cancelCommand, resumeCommand } from "./find_batch.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
 import { proseText } from "../../../status/text/wrap.ts";
 
 /** Pauses the roll-out whose id begins with the argument. Returns the exit code. */
-export async function pause(context: CommandContext): Promise<number> {
+export async function pause(context: ContextOf<"pause">): Promise<number> {
   const batchId = await batchIdOf(context, context.settings.argument ?? "");
   await apiOf(context).ask({ type: "pause", batchId });
   printOutput(context, {
@@ -66,7 +66,7 @@ function pausedText(context: CommandContext, batchId: string): string {
  * maximum.
  */
 export async function warnOfExpiry(
-  context: CommandContext,
+  context: ContextWith<"expiresInMs" | "limit" | "rollout">,
   checks: readonly Check[],
   target: Target,
 ): Promise<void> {

@@ -8,22 +8,24 @@ import { UnreachableError, UsageError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
 import type { Check } from "../../../model/check.ts";
 import { pause } from "../../../runtime/on_abort.ts";
-import type { CommandContext, Requester } from "../context.ts";
+import { BOOT_TIMEOUT_MS } from "../../definitions/batches.ts";
+import type { CommandContext, ContextOf, ContextWith, Requester } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { seeLater } from "./find_batch.ts";
 import { planChecks } from "./send_batch.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import { sendAhead } from "../send_ahead.ts";
+import type { CommandSettings } from "../../client_flags.ts";
 
 const RECONNECT_MS = 2_000;
 
 /** Plans to reboot the members. */
-export async function planReboot(context: CommandContext): Promise<PlannedChange> {
+export async function planReboot(context: ContextOf<"reboot">): Promise<PlannedChange> {
   return await planForHosts(context, [rebootCheck(context.settings)]);
 }
 
 /** The check that reboots a member. */
-export function rebootCheck(settings: CommandContext["settings"]): Check {
+export function rebootCheck(settings: CommandSettings<"reboot" | "patch">): Check {
   const { bootTimeoutMs, forces, ifRequired, rebootCommand } = settings;
   const required = { type: "reboot_required", fields: { required: true } };
   return {
@@ -43,7 +45,7 @@ export function rebootCheck(settings: CommandContext["settings"]): Check {
  * gets the list of members first, and may raise an error.
  */
 export async function planForHosts(
-  context: CommandContext,
+  context: ContextOf<"reboot" | "patch">,
   checks: readonly Check[],
 ): Promise<PlannedChange> {
   const { command, target, failedOf, limit, dryRun } = context.settings;
@@ -58,7 +60,9 @@ export async function planForHosts(
 }
 
 /** A context that keeps following a batch even if the connected daemon restarts. */
-export async function overRestart(context: CommandContext): Promise<CommandContext> {
+export async function overRestart(
+  context: ContextWith<"healthy">,
+): Promise<CommandContext> {
   const { healthy } = context.settings;
   const ahead = sendAhead(context, (api) => [api.members(), healthy && api.schedules()]);
   const members = await apiOf(ahead).members();
@@ -67,9 +71,12 @@ export async function overRestart(context: CommandContext): Promise<CommandConte
 }
 
 /** A client that reconnects, and resumes following the batch, after the connected daemon has rebooted. */
-function overReboot(context: CommandContext, origin: string): Requester {
-  const { client, clock, printError, settings: { bootTimeoutMs, dryRun, quiet, wait }, timers } =
-    context;
+function overReboot(
+  context: ContextWith<"bootTimeoutMs" | "dryRun" | "quiet" | "reboots" | "wait">,
+  origin: string,
+): Requester {
+  const { client, clock, printError, timers } = context;
+  const { bootTimeoutMs = BOOT_TIMEOUT_MS, dryRun, quiet, wait } = context.settings;
   async function* request(...[source, options]: Parameters<Requester["request"]>) {
     let batchId: string | undefined;
     let lostMs: number | undefined;

@@ -9,7 +9,7 @@ import { batchesText } from "../../../status/text/batches.ts";
 import { type Output, printOutput } from "../../output.ts";
 import { warn } from "../../safety_checks.ts";
 import { sinceTimeMs } from "../../../status/since.ts";
-import type { CommandContext } from "../context.ts";
+import type { ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { listFailed } from "./failed_of.ts";
 import { batchIdOf, findResults, pauseCommand } from "./find_batch.ts";
@@ -20,7 +20,7 @@ import { sendAhead } from "../send_ahead.ts";
 import { isPlanStep } from "../../../status/records/plan_steps.ts";
 
 /** Lists batches, or shows the one whose id begins with the argument. Returns the exit code. */
-export async function results(context: CommandContext): Promise<number> {
+export async function results(context: ContextOf<"results">): Promise<number> {
   const { argument, waitsForMissing, since, target: { nodes } } = context.settings;
   if (argument !== undefined && waitsForMissing) {
     const batchId = await batchIdOf(context, argument);
@@ -63,7 +63,7 @@ export function batchesOutput(batches: readonly BatchInfo[], nowMs: number): Out
 }
 
 /** Resumes the roll-out whose id begins with the argument, and shows it. Returns the exit code. */
-export async function resume(context: CommandContext): Promise<number> {
+export async function resume(context: ContextOf<"resume">): Promise<number> {
   const { batchId, context: found } = await findResults(context, context.settings.argument ?? "");
   const failed = await listFailed(found, batchId);
   await apiOf(context).ask({ type: "resume", batchId });

@@ -15,9 +15,9 @@ import {
 } from "../../../base/limits.ts";
 import { passwordWarnings } from "../../../model/passwords.ts";
 import { decodeUtf8 } from "../../../base/utf8.ts";
-import type { ClientSettings } from "../../client_flags.ts";
+import type { SettingsWith } from "../../client_flags.ts";
 import { misplacedFlags, refuseOrWarn, shutdownWarning, warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextOf } from "../context.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { planChecks } from "./send_batch.ts";
@@ -33,7 +33,7 @@ import { shownPath } from "../../../base/paths.ts";
 const REPORT_MS = 2_000;
 
 /** Plans to run a command or a script, and to show its output. */
-export async function planRun(context: CommandContext): Promise<PlannedChange> {
+export async function planRun(context: ContextOf<"run">): Promise<PlannedChange> {
   const { settings } = context;
   const { words = [], scriptFile, sendsStdin, isPlugin, follows, dryRun } = settings;
   if (scriptFile === undefined && words.join("").trim() === "") {
@@ -73,7 +73,7 @@ export async function planRun(context: CommandContext): Promise<PlannedChange> {
 }
 
 /** Raises `UsageError` for a typed `run web-2 uptime`, which would run `web-2` on all members. */
-async function refuseMemberAsProgram(context: CommandContext): Promise<void> {
+async function refuseMemberAsProgram(context: ContextOf<"run">): Promise<void> {
   const { words: [first, second] = [], target, wordsAreVerbatim, scriptFile } = context.settings;
   if (!context.isTyped || second === undefined || wordsAreVerbatim || scriptFile) return;
   if (target.nodes !== undefined || target.where !== undefined) return;
@@ -138,7 +138,7 @@ async function storeInput(
 }
 
 function killAfterMs(
-  { killAfterMs, waitsForMissing: hasTimeout, timeoutMs }: ClientSettings,
+  { killAfterMs, waitsForMissing: hasTimeout, timeoutMs }: SettingsWith<"killAfterMs">,
 ): number {
   if (killAfterMs !== undefined) return killAfterMs;
   if (!hasTimeout) return ACTION_TIMEOUT_DEFAULT_MS;

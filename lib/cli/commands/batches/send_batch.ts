@@ -42,7 +42,7 @@ import {
   type UnsignedBatch,
 } from "../../signed_submission.ts";
 import { warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextWith } from "../context.ts";
 import { apiOf, makeTimeoutError, repliesTo } from "../daemon_replies.ts";
 import { warnOfExpiry } from "./pause.ts";
 import { interruptedEarly, showBatch, untilRolloutEnds } from "./show_batch.ts";
@@ -52,6 +52,10 @@ import { needsReview, reviewCondition, reviewForMembers } from "../member_review
 import type { TypeLookup } from "../older_members.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { listContents } from "../../../model/content.ts";
+import type { CommandField } from "../../client_flags.ts";
+
+/** The context of a command that sends checks. `check` and `run` have all flags that shape a batch. */
+type BatchContext = ContextWith<CommandField<"check" | "run">>;
 
 /** Sends checks and, without `-no-wait`, waits for their results. Returns the exit code. */
 export async function sendChecks(
@@ -63,12 +67,12 @@ export async function sendChecks(
 
 /** Plans `sendChecks`. For checks from files, pass `checkType` to get warnings about older members. */
 export async function planChecks(
-  given: CommandContext,
+  given: BatchContext,
   checks: readonly Check[],
   checkType: TypeLookup = () => undefined,
 ): Promise<PlannedChange> {
   const { settings, collector } = given;
-  const { failedOf, healthy, rollout, expiresInMs, signKeyFile } = settings;
+  const { failedOf, healthy, rollout, expiresInMs, signKeyFile, wait = true } = settings;
   // A target for several clusters is compared with the members of all of them.
   const where = collector === undefined ? settings.target.where : undefined;
   const needsMembers = Boolean(failedOf ?? healthy ?? (rollout && expiresInMs));
@@ -94,7 +98,7 @@ export async function planChecks(
   const signer = await signerOf(context);
   const hasContents = listContents(checks).length > 0;
   const show = (request: RequestSource) =>
-    settings.wait
+    wait
       ? showBatch(rollout?.delayMs || guard ? untilRolloutEnds(context) : context, request, checks)
       : sendWithoutWaiting(context, request);
   return {
@@ -192,11 +196,11 @@ function mayAct({ settings }: CommandContext, checks: readonly Check[]): boolean
 
 /** The body is encoded here, and these bytes are signed and sent. */
 function unsignedBatch(
-  context: CommandContext,
+  context: BatchContext,
   sent: BatchBody & { readonly checks: readonly Check[] },
   target: Target,
 ): UnsignedBatch {
-  const { limit, rollout, expiresInMs, wait, aliveOnly } = context.settings;
+  const { limit, rollout, expiresInMs, wait = true, aliveOnly } = context.settings;
   const body = encodeBody(sent);
   // A batch that changes hosts expires sooner, so that a member that returns late changes nothing
   // unexpectedly.
@@ -220,7 +224,7 @@ function unsignedBatch(
 }
 
 /** The names of the check files of `gcheck check`, which are the title of its batch. */
-function nameFiles({ settings: { command, files = [] } }: CommandContext): { file?: string } {
+function nameFiles({ settings: { command, files = [] } }: ContextWith<"files">): { file?: string } {
   const file = files.filter((path) => !/^-$|^\/dev\//.test(path)).map((path) => basename(path))
     .join(", ");
   return command === "check" && file !== "" && utf8Length(file) <= NAME_MAX_BYTES ? { file } : {};

@@ -17,7 +17,7 @@ import { runLimitMs } from "../../patience.ts";
 import { printReport, printResults } from "../../output.ts";
 import { ProgressLine } from "../../progress_line.ts";
 import { warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextWith } from "../context.ts";
 import { follow, makeTimeoutError } from "../daemon_replies.ts";
 import { warnOfBroadMatches } from "./broad_matches.ts";
 import { cancelCommand, seeLater } from "./find_batch.ts";
@@ -35,7 +35,7 @@ import { listContents } from "../../../model/content.ts";
  * the request sends the batch. Returns the exit code.
  */
 export async function showBatch(
-  context: CommandContext,
+  context: ContextWith<"comparesOutputs" | "dryRun" | "strict" | "validateCommand">,
   request: RequestSource,
   sentChecks?: readonly Check[],
 ): Promise<number> {
@@ -90,7 +90,7 @@ export function untilRolloutEnds(context: CommandContext): CommandContext {
 
 /** Adds the daemon's replies to `builder`; prints what can be shown at once. */
 async function streamResults(
-  context: CommandContext,
+  context: ContextWith<"dryRun" | "quiet">,
   request: RequestSource,
   builder: ReportBuilder,
   sentChecks: readonly Check[] | undefined,

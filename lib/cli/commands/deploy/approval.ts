@@ -3,7 +3,7 @@
  * @module
  */
 import { printable } from "../../../base/printable.ts";
-import type { CommandContext } from "../context.ts";
+import type { ContextWith } from "../context.ts";
 import { Interrupted } from "../interrupted.ts";
 import {
   type FileComparison,
@@ -18,7 +18,7 @@ import { isChange } from "./steps.ts";
 
 /** Makes the plan. On a terminal it asks, and asks again if the plan has gained a step meanwhile. */
 export async function agreeOnPlan(
-  context: CommandContext,
+  context: ContextWith<"isConfirmed">,
   compared: FileComparison,
 ): Promise<{ previews: SchedulePreview[]; isApproved: boolean }> {
   let previews = await previewFile(context, compared);
@@ -46,7 +46,7 @@ function listChanges(previews: readonly SchedulePreview[]): Set<string> {
 
 /** Shows the plan. Resolves with whether it may be deployed. */
 async function approve(
-  context: CommandContext,
+  context: ContextWith<"forces">,
   compared: FileComparison,
   previews: readonly SchedulePreview[],
   { asks }: { readonly asks: boolean },

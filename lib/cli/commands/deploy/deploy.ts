@@ -10,7 +10,7 @@ import { printable } from "../../../base/printable.ts";
 import type { DeployedScheduleRecord, DeployRecord } from "../../../status/records/plan_records.ts";
 import { printOutput } from "../../output.ts";
 import { invalidChecks } from "../check_file.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextOf, ContextWith } from "../context.ts";
 import { Forbidden } from "../daemon_replies.ts";
 import { Interrupted } from "../interrupted.ts";
 import { type PlannedChange, planNothing } from "../planned_change.ts";
@@ -46,7 +46,7 @@ const EXIT_STATUSES: Readonly<Record<DeployRecord["result"], number>> = {
 };
 
 /** Plans the command. Raises each usage error before anything is sent. */
-export async function planDeploy(given: CommandContext): Promise<PlannedChange> {
+export async function planDeploy(given: ContextOf<"deploy">): Promise<PlannedChange> {
   const context = explainSlowRequests(given);
   const compared = await compareFile(context);
   if (compared === undefined) return planNothing(invalidChecks(context));
@@ -54,7 +54,10 @@ export async function planDeploy(given: CommandContext): Promise<PlannedChange> 
 }
 
 /** Plans to deploy what was compared. Raises `UsageError`. */
-export function planCompared(context: CommandContext, compared: FileComparison): PlannedChange {
+export function planCompared(
+  context: ContextWith<"confirmsCanary">,
+  compared: FileComparison,
+): PlannedChange {
   requireStages(compared);
   checkIgnored(context, compared);
   if (context.settings.confirmsCanary && !context.interactive) {

@@ -11,7 +11,7 @@ import type {
 import { paint, type Style, table, type TextOptions } from "../../../status/text/table.ts";
 import { timeText } from "../../../status/text/times.ts";
 import { printOutput } from "../../output.ts";
-import type { CommandContext } from "../context.ts";
+import type { ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import {
   labelDeployedSchedule,
@@ -33,7 +33,7 @@ const STYLES: Readonly<Record<string, Style>> = {
 };
 
 /** Returns the exit code. */
-export async function deployments(context: CommandContext): Promise<number> {
+export async function deployments(context: ContextOf<"deployments">): Promise<number> {
   const { argument: id } = context.settings;
   const lines = await apiOf(context).deployments(id);
   printOutput(

@@ -7,7 +7,7 @@ import { runsAtOnce } from "../../../schedules/timing.ts";
 import { warn } from "../../safety_checks.ts";
 import { warnOfBroadMatches } from "../batches/broad_matches.ts";
 import { warnOfSkippedChecks } from "../batches/skipped_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextWith } from "../context.ts";
 import { compareFleet, type FleetChange, type FleetFile } from "../schedules/apply.ts";
 import { uploadContents } from "../upload.ts";
 import { listAdoptedFiles, listPlaceholders } from "./moved_files.ts";
@@ -81,7 +81,7 @@ export async function compareInput(
  * Runs the dry runs for all schedules of the file. It first uploads the artifacts, which the members need.
  */
 export async function previewFile(
-  context: CommandContext,
+  context: ContextWith<"dryRun">,
   { edits, facts }: FileComparison,
 ): Promise<SchedulePreview[]> {
   const checks = edits.flatMap(({ draft }) =>

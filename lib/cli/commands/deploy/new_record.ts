@@ -16,7 +16,7 @@ import type { DeploymentView } from "../../../deployments/report.ts";
 import { newBatchId } from "../../../model/id.ts";
 import { runsAtOnce } from "../../../schedules/timing.ts";
 import { isUp } from "../../../status/read_model.ts";
-import type { CommandContext } from "../context.ts";
+import type { ContextWith } from "../context.ts";
 import { authorOf } from "../entries.ts";
 import type { Plan } from "../schedules/schedule_plan.ts";
 import { selectMembers } from "../secrets/secret_plan.ts";
@@ -30,7 +30,10 @@ import { isTooOld } from "../../../base/features.ts";
 const OBSERVERS_MAX = 3;
 
 /** Raises `UsageError` if a value of `-ignore` names nothing, since it would then excuse nothing. */
-export function checkIgnored({ settings }: CommandContext, { edits, facts }: FileComparison): void {
+export function checkIgnored(
+  { settings }: ContextWith<"ignored">,
+  { edits, facts }: FileComparison,
+): void {
   const schedules = [...edits.flatMap(({ draft }) => draft ?? []), ...facts.schedules];
   const unknown = settings.ignored?.find((value) =>
     !schedules.some(({ name, checks }) =>
@@ -48,7 +51,7 @@ export function checkIgnored({ settings }: CommandContext, { edits, facts }: Fil
 
 /** The record for `plans`, which will change the members `changing`. `known` are the open deployments. */
 export function makeDeployment(
-  context: CommandContext,
+  context: ContextWith<"ignored" | "judgesAll">,
   compared: FileComparison,
   { plans, changing, known }: {
     readonly plans: readonly Plan[];

@@ -5,14 +5,14 @@
 import { UsageError } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
 import { mayUseSecret } from "../../../checks/secrets/named.ts";
-import type { ClientSettings } from "../../client_flags.ts";
+import type { SettingsWith } from "../../client_flags.ts";
 import type { FleetFile } from "../schedules/apply.ts";
 import type { SecretChange } from "../secrets/secret_plan.ts";
 
 /** The selected schedules, with the secrets that they use. Raises `UsageError`. */
 export function selectPart(
   file: FleetFile,
-  { onlySchedules: only, prunes }: ClientSettings,
+  { onlySchedules: only, prunes }: SettingsWith<"onlySchedules" | "prunes">,
 ): FleetFile {
   if (only === undefined) return file;
   if (prunes) {

@@ -6,7 +6,7 @@ import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import type { PlanRecord } from "../../../status/records/plan_records.ts";
 import { printOutput } from "../../output.ts";
 import { invalidChecks } from "../check_file.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextOf, ContextWith } from "../context.ts";
 import { deriveContext } from "../derived_context.ts";
 import { type PlannedChange, planNothing } from "../planned_change.ts";
 import {
@@ -23,7 +23,7 @@ import type { SchedulePreview } from "./preview.ts";
 import { printable } from "../../../base/printable.ts";
 
 /** Plans the command `plan`. Its `send` only runs dry runs, and changes nothing. */
-export async function planPlan(given: CommandContext): Promise<PlannedChange> {
+export async function planPlan(given: ContextOf<"plan">): Promise<PlannedChange> {
   const context = deriveContext(given, { settings: { ...given.settings, dryRun: true } });
   const compared = await compareFile(context);
   if (compared === undefined) return planNothing(invalidChecks(context));
@@ -31,7 +31,10 @@ export async function planPlan(given: CommandContext): Promise<PlannedChange> {
 }
 
 /** Plans to show what deploying would do. */
-export function planPreview(context: CommandContext, compared: FileComparison): PlannedChange {
+export function planPreview(
+  context: ContextWith<"strict">,
+  compared: FileComparison,
+): PlannedChange {
   return {
     isUnchanged: true,
     async send() {
@@ -44,7 +47,7 @@ export function planPreview(context: CommandContext, compared: FileComparison): 
       warnOfMistakes(context, compared);
       warnOfRefusal(context, compared, previews);
       return findExitStatus(record, {
-        isStrict: context.settings.strict,
+        isStrict: context.settings.strict ?? false,
         isUnsure: compared.edits.some(({ plan }) => plan.isUnsure),
       });
     },

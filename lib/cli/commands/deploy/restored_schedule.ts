@@ -10,10 +10,10 @@ import { findWaiting } from "../../../model/change_groups.ts";
 import type { Target } from "../../../model/target.ts";
 import type { Definition } from "../../../schedules/definition.ts";
 import { diffDefinitions } from "../../../schedules/difference.ts";
-import type { ClientSettings } from "../../client_flags.ts";
+import type { CommandSettings } from "../../client_flags.ts";
 import { rolloutOptions } from "../../flag_values.ts";
 import { warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextOf } from "../context.ts";
 import { deriveContext } from "../derived_context.ts";
 import type { Wanted } from "../schedules/apply.ts";
 import { type ClusterFacts, readStored, type Stored } from "../schedules/schedule_plan.ts";
@@ -24,7 +24,7 @@ import { planRestoration } from "./restored_files.ts";
 
 /** Reads the version of a goal, and warns of what it will not restore. Raises `UsageError`. */
 export async function restoreSchedule(
-  context: CommandContext,
+  context: ContextOf<"rollback">,
   goal: RollbackGoal,
   { cluster, all }: { readonly cluster: ClusterFacts; readonly all: readonly Deployment[] },
 ): Promise<Wanted> {
@@ -82,9 +82,9 @@ function findKeptTarget(
 
 /** The flags that are given, or else those of the last deployment that is taken back and has changed the checks. */
 function chooseStages(
-  { rollout, watchMs }: ClientSettings,
+  { rollout, watchMs }: CommandSettings<"rollback">,
   { schedule, version, later }: RollbackGoal,
-): Pick<ClientSettings, "rollout" | "watchMs"> {
+): Pick<CommandSettings<"rollback">, "rollout" | "watchMs"> {
   const steps = later.flatMap(({ deployment }) =>
     deployment && findStep(deployment, schedule) || []
   );

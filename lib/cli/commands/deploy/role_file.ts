@@ -10,7 +10,7 @@ import { nameProblem } from "../../../model/schedule_codec.ts";
 import type { Definition } from "../../../schedules/definition.ts";
 import { defaultAlertAfter } from "../../../schedules/timing.ts";
 import type { SilenceInfo } from "../../../status/silence_model.ts";
-import type { ClientSettings } from "../../client_flags.ts";
+import type { CommandField, SettingsWith } from "../../client_flags.ts";
 import { readIdentity } from "../../clusters/identity.ts";
 import { ROLE_EVERY_MS, ROLE_FLAGS } from "../../definitions/deploy.ts";
 import { checkScheduleFlags } from "../../definitions/schedules.ts";
@@ -22,6 +22,9 @@ import { readIfFleet } from "../fleet_source.ts";
 import { type FleetFile, readFleetFile, readSchedule } from "../schedules/apply.ts";
 import { type ClusterFacts, readCluster, readStored } from "../schedules/schedule_plan.ts";
 import { locateArgument } from "../schedules/origins.ts";
+
+/** The flags of a role, and its file. */
+type RoleSettings = SettingsWith<CommandField<"plan" | "deploy"> | "files">;
 
 /** A file, and the state of the cluster for which it is meant. */
 export interface DeployInput {
@@ -36,7 +39,7 @@ export interface DeployInput {
  * Raises `UsageError`.
  */
 export async function readWanted(
-  context: CommandContext,
+  context: CommandContext<RoleSettings>,
 ): Promise<DeployInput | undefined> {
   const { argument: path = "", prunes } = context.settings;
   const source = path === "-" ? undefined : await readIfFleet(context, path);
@@ -79,7 +82,10 @@ export async function readWanted(
  * Raises `UsageError` about the flags of a role. If the file has errors, prints those instead: it may be a
  * broken fleet file, for which the flags are right.
  */
-async function refuseRole(context: CommandContext, message: string): Promise<undefined> {
+async function refuseRole(
+  context: CommandContext<RoleSettings>,
+  message: string,
+): Promise<undefined> {
   const settings = {
     ...context.settings,
     command: "validate",
@@ -107,7 +113,7 @@ export async function readState(
   return { cluster, caller, silences };
 }
 
-function chooseName({ name: given }: ClientSettings, path: string): string {
+function chooseName({ name: given }: RoleSettings, path: string): string {
   const name = given ?? basename(path).replace(/(?<=.)\.[^.]*$/, "");
   const problem = nameProblem(name);
   if (problem === undefined) return name;
@@ -116,12 +122,12 @@ function chooseName({ name: given }: ClientSettings, path: string): string {
   );
 }
 
-function hasTarget({ target }: ClientSettings): boolean {
+function hasTarget({ target }: RoleSettings): boolean {
   return target.where !== undefined || target.nodes !== undefined;
 }
 
 /** The flags of a role that have a value. */
-function listGivenFlags(settings: ClientSettings): string[] {
+function listGivenFlags(settings: RoleSettings): string[] {
   const values: Readonly<Record<string, unknown>> = {
     ...settings,
     where: settings.target.where,
@@ -133,7 +139,7 @@ function listGivenFlags(settings: ClientSettings): string[] {
 }
 
 /** Fills in each setting that is not given from the existing schedule, or else the default interval. */
-function completeSettings(given: ClientSettings, existing: Definition | undefined): ClientSettings {
+function completeSettings(given: RoleSettings, existing: Definition | undefined): RoleSettings {
   const hasTiming = given.everyMs !== undefined || given.cron !== undefined;
   if (existing === undefined) return hasTiming ? given : { ...given, everyMs: ROLE_EVERY_MS };
   const { timing, brakes, guard, alertAfter, job } = existing;
@@ -154,7 +160,7 @@ function completeSettings(given: ClientSettings, existing: Definition | undefine
     alertAfter: hasOwnAlertAfter && !given.isJob ? alertAfter : undefined,
     alertWhen: existing.alertWhen,
     failWhen: existing.failWhen,
-  } satisfies Partial<ClientSettings>;
+  } satisfies Partial<RoleSettings>;
   const missing = Object.entries(kept).filter(([field, value]) =>
     value !== undefined && given[field as keyof typeof kept] === undefined
   );

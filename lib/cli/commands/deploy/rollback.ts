@@ -16,7 +16,7 @@ import {
 import { unknownSchedule } from "../../../fleet/selection.ts";
 import { sharedPathWarnings } from "../../managed_files.ts";
 import { warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { ContextOf } from "../context.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import type { Wanted } from "../schedules/apply.ts";
 import { type ClusterFacts, readIfPossible, type Stored } from "../schedules/schedule_plan.ts";
@@ -34,7 +34,7 @@ import { findKey } from "./stored_versions.ts";
 const SOURCE_BYTES = 200;
 
 /** Plans the command. Raises each usage error before anything is sent. */
-export async function planRollback(given: CommandContext): Promise<PlannedChange> {
+export async function planRollback(given: ContextOf<"rollback">): Promise<PlannedChange> {
   const context = explainSlowRequests(given);
   const { argument: name, rollsBackTo, dryRun, forces } = context.settings;
   if (name === undefined && rollsBackTo === undefined && !context.interactive && !dryRun) {
@@ -71,7 +71,7 @@ export async function planRollback(given: CommandContext): Promise<PlannedChange
  * rollback that has just succeeded: two operators who react to one outage must not go back two versions.
  */
 async function readHistory(
-  context: CommandContext,
+  context: ContextOf<"rollback">,
 ): Promise<{ all: Deployment[]; named: Deployment | undefined }> {
   const { argument: name, rollsBackTo: id, dryRun } = context.settings;
   const awaited = new Set<string>();

@@ -13,7 +13,7 @@ import {
 import type { DeploymentView, MemberAnswer, ReportQuery } from "../../../deployments/report.ts";
 import { pollUntil } from "../../poll.ts";
 import type { Signer } from "../../signed_submission.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextWith } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { deriveContext } from "../derived_context.ts";
 import { writerOf } from "../entries.ts";
@@ -101,7 +101,7 @@ export class DeploymentSession implements AsyncDisposable {
   #deployment: Deployment;
   #cancelRenewal = () => {};
 
-  readonly context: CommandContext;
+  readonly context: ContextWith<"isConfirmed">;
   readonly signer: Signer | undefined;
   readonly absences: AbsenceTimer = new AbsenceTimer();
   /** When the operator was last told what is going on. Several short waits in a row make a long one. */

@@ -11,7 +11,7 @@ const SILENT_MS = 9_000;
 const SLOW_MS = 1_000;
 
 /** A context whose slow requests print a line, once in each silence. */
-export function explainSlowRequests(context: CommandContext): CommandContext {
+export function explainSlowRequests<Context extends CommandContext>(context: Context): Context {
   const { client, clock, timers } = context;
   let printedAtMs = clock.nowMs();
   let isExplained = false;

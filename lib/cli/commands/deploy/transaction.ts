@@ -16,7 +16,7 @@ import { printable } from "../../../base/printable.ts";
 import { describeCause } from "../../../deployments/cause.ts";
 import { runsAtOnce } from "../../../schedules/timing.ts";
 import type { DeployedScheduleRecord, DeployRecord } from "../../../status/records/plan_records.ts";
-import type { CommandContext } from "../context.ts";
+import type { ContextWith } from "../context.ts";
 import { printNextRuns } from "../schedules/schedule_add.ts";
 import { describeResult, printFailures, printProgress } from "./deploy_output.ts";
 import { awaitFinalRun } from "./ending.ts";
@@ -47,7 +47,7 @@ export class DeploymentCollision extends Error {}
 
 /** The deployment of one file. */
 export class DeployTransaction {
-  readonly #context: CommandContext;
+  readonly #context: ContextWith<"forces">;
   readonly #compared: FileComparison;
   readonly #steps: readonly ScheduleStep[];
   /** The index of the step in progress. */
@@ -58,7 +58,7 @@ export class DeployTransaction {
   #session: DeploymentSession | undefined;
 
   constructor(
-    context: CommandContext,
+    context: ContextWith<"forces">,
     compared: FileComparison,
     previews: readonly SchedulePreview[],
   ) {

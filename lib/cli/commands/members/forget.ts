@@ -17,7 +17,7 @@ import { printOutput } from "../../output.ts";
 import { receiptsStatus, receiptsText } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import { warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
 import { sendAhead } from "../send_ahead.ts";
@@ -26,7 +26,7 @@ import { sendAhead } from "../send_ahead.ts";
 const RECEIPTS_MAX = 1_000_000;
 
 /** Forgets the members that the words name. Returns the exit code; raises `UsageError`. */
-export async function forget(context: CommandContext): Promise<number> {
+export async function forget(context: ContextOf<"forget">): Promise<number> {
   const patterns = (context.settings.words ?? []).flatMap(parseNodePatterns);
   const signer = await signerOf(context);
   const api = apiOf(context);

@@ -16,7 +16,7 @@ import { printableCell } from "../../../status/text/cell_text.ts";
 import { table } from "../../../status/text/table.ts";
 import { FIRST_COLUMNS } from "../../inventory_columns.ts";
 import { type Output, printOutput } from "../../output.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextWith } from "../context.ts";
 import { deriveContext } from "../derived_context.ts";
 import { sendChecks } from "../batches/send_batch.ts";
 import { findCode } from "../../../model/reason_patterns.ts";
@@ -37,7 +37,7 @@ export async function showInventory(
 }
 
 /** The columns of `-columns`, or else the basic facts. */
-export function listColumns({ settings }: CommandContext): string[] {
+export function listColumns({ settings }: ContextWith<"inventoryColumns">): string[] {
   return [...new Set(settings.inventoryColumns ?? BASIC_FACTS)];
 }
 

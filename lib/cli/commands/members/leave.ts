@@ -14,7 +14,7 @@ import { FORGET_RECORD, FORGOTTEN } from "../../../members/forgotten.ts";
 import { receiptsText } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import { warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
 import { warnOfArbiters } from "./forget.ts";
@@ -33,7 +33,7 @@ import { SECRET_STORE_DIRECTORY } from "../../../runtime/secret_store.ts";
 import { join } from "@std/path";
 
 /** Returns the exit code, which is 3 if no other member was notified. Raises `UsageError` and `HostError`. */
-export async function leave(context: CommandContext): Promise<number> {
+export async function leave(context: ContextOf<"leave">): Promise<number> {
   const { server } = context.settings;
   requireRoot();
   requireSystemd('stop gossipcheckd, and run "gcheck forget NAME" on another member');

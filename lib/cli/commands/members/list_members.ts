@@ -13,20 +13,20 @@ import { factsText } from "../../../status/text/facts.ts";
 import { membersText } from "../../../status/text/members.ts";
 import { type Output, printOutput } from "../../output.ts";
 import { mistypedCondition, warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 
 /**
  * Shows the members that `-target` and `-nodes` select, sorted by name. Returns the exit code;
  * raises `UsageError` if a name without wildcards is not that of a member.
  */
-export async function listMembers(context: CommandContext): Promise<number> {
+export async function listMembers(context: ContextOf<"list-members">): Promise<number> {
   printOutput(context, membersOutput(await selectMembers(context)));
   return EXIT_STATUS.ok;
 }
 
 /** Shows the facts of the members that `listMembers` selects. */
-export async function facts(context: CommandContext): Promise<number> {
+export async function facts(context: ContextOf<"facts">): Promise<number> {
   const members = await selectMembers(context);
   const { inventoryColumns, output } = context.settings;
   if (inventoryColumns !== undefined || output === "csv") {

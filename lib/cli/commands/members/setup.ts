@@ -38,7 +38,7 @@ import {
   UNIT_TEXT,
 } from "../../service_unit.ts";
 import { warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf, follow, repliesTo } from "../daemon_replies.ts";
 import {
   clusterSource,
@@ -67,7 +67,7 @@ const POLL_MS = 250;
 const [ASKED_MAX, REACH_ATTEMPTS] = [3, 2];
 
 /** Starts a new cluster. Returns the exit code; raises `UsageError` and `HostError`. */
-export async function init(context: CommandContext): Promise<number> {
+export async function init(context: ContextOf<"init">): Promise<number> {
   const present = await presentCluster();
   const { label = "", clusterName: name } = context.settings;
   if (present === undefined) {
@@ -107,7 +107,7 @@ async function makeClusterId(context: CommandContext): Promise<string | undefine
 }
 
 /** Joins the cluster of the token on stdin. Returns the exit code; raises as `init` does. */
-export async function join(context: CommandContext): Promise<number> {
+export async function join(context: ContextOf<"join">): Promise<number> {
   const present = await presentCluster();
   if (SETUP_MACHINE.readsTerminal()) {
     context.printError("Paste the join token, then press Control-D.\n");
@@ -123,7 +123,7 @@ export async function join(context: CommandContext): Promise<number> {
 }
 
 /** Prints a join token. Returns the exit code; raises `UsageError` and `UnreachableError`. */
-export async function joinToken(context: CommandContext): Promise<number> {
+export async function joinToken(context: ContextOf<"join-token">): Promise<number> {
   const configured = await configuration();
   // Use only a configured id. An id that the members have negotiated may still change.
   const { label, clusterId: id, trustedKeysFile } = configured.settings;
@@ -196,7 +196,7 @@ function configuredAlready(
  * needed.
  */
 async function keepRunning(
-  context: CommandContext,
+  context: ContextOf<"init" | "join">,
   present: PresentCluster,
   tokenPeers: readonly string[],
 ): Promise<number> {
@@ -287,7 +287,7 @@ function exemptFromNeedrestart(context: CommandContext): void {
 }
 
 /** Writes key and configuration and starts the service; removes both if the node does not come up. */
-async function setUp(context: CommandContext, cluster: JoinToken): Promise<number> {
+async function setUp(context: ContextOf<"init" | "join">, cluster: JoinToken): Promise<number> {
   const remedy = await findExecmemRemedy();
   if (remedy) {
     warn(
@@ -397,7 +397,10 @@ async function requireReached(
 }
 
 /** The text of the configuration: YAML whose values are JSON. */
-function clusterFile({ settings }: CommandContext, { peers, label, id, name }: JoinToken): string {
+function clusterFile(
+  { settings }: ContextOf<"init" | "join">,
+  { peers, label, id, name }: JoinToken,
+): string {
   const { nodeName, nodeTags, advertise, nodeHttp, nodeAgentCheck, ephemeral } = settings;
   return Object.entries({
     "keyring-file": KEYRING_FILE,

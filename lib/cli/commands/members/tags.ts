@@ -16,7 +16,7 @@ import type { MemberInfo } from "../../../status/read_model.ts";
 import { describeLeftBehind, listLeftOnMembers } from "../../left_behind.ts";
 import { batchRequest, signerOf } from "../../signed_submission.ts";
 import { warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { showBatch } from "../batches/show_batch.ts";
 import { type ClusterFacts, readCluster, readIfPossible } from "../schedules/schedule_plan.ts";
@@ -26,7 +26,7 @@ const POLL_MS = 100;
 const POLLS_MAX = 50;
 
 /** Sends the change to the members of `-nodes`, or to the daemon's node. Returns the exit code. */
-export async function tags(context: CommandContext): Promise<number> {
+export async function tags(context: ContextOf<"tags">): Promise<number> {
   const { words = [], target, aliveOnly, expiresInMs = ACTIONS_EXPIRE_DEFAULT_MS } =
     context.settings;
   const changes = parseTagChanges(words);
@@ -58,7 +58,7 @@ export async function tags(context: CommandContext): Promise<number> {
 
 /** Warns of what is left behind on members that leave the target of a schedule because of their new tags. */
 async function warnOfLeftBehind(
-  context: CommandContext,
+  context: ContextOf<"tags">,
   cluster: ClusterFacts,
   { nodes, changes }: { readonly nodes: readonly string[]; readonly changes: readonly TagChange[] },
 ): Promise<void> {
@@ -114,7 +114,7 @@ function parseTagChanges([step, ...words]: readonly string[]): TagChange[] {
  * them.
  */
 async function untilSeen(
-  context: CommandContext,
+  context: ContextOf<"tags">,
   nodes: readonly string[],
   changes: readonly TagChange[],
 ): Promise<void> {

@@ -23,7 +23,7 @@ import {
 import { type Signer, signerOf } from "../../signed_submission.ts";
 import { askOrWarn, warn } from "../../safety_checks.ts";
 import { invalidChecks, printWarning } from "../check_file.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextOf, ContextWith } from "../context.ts";
 import { checkScheduleGuard } from "../guard.ts";
 import {
   checkSameTags,
@@ -75,7 +75,7 @@ import { makeConfirmation } from "../entries.ts";
 /** A schedule of a fleet file, with its checks. */
 export interface Wanted {
   /** A context whose settings come from the keys of this schedule. */
-  readonly context: CommandContext;
+  readonly context: ContextWith<"rollout">;
   /** For messages. */
   readonly place: ValueSource;
   readonly draft: Draft;
@@ -150,7 +150,7 @@ export async function readSchedule(
 
 /** Compares a file with the cluster. If it `isDeployed`, `deploy` chooses the stages. Raises `UsageError`. */
 export async function compareFleet(
-  context: CommandContext,
+  context: ContextWith<"dryRun" | "prunes">,
   { wanted, secrets: values, listsAllSchedules, origin }: FleetFile,
   cluster: ClusterFacts,
   { isDeployed = false } = {},
@@ -210,7 +210,7 @@ export async function compareFleet(
 }
 
 /** Plans to apply the file that the argument names. */
-export async function planApply(context: CommandContext): Promise<PlannedChange> {
+export async function planApply(context: ContextOf<"apply">): Promise<PlannedChange> {
   const { argument = "", dryRun, showsFiles } = context.settings;
   const file = await readFleetFile(context, await readSource(context, argument));
   if (file === undefined) return planNothing(invalidChecks(context));
@@ -257,7 +257,7 @@ export async function planApply(context: CommandContext): Promise<PlannedChange>
 }
 
 /** On a terminal, says that no result was awaited if a schedule went to all its members at once. */
-function suggestDeploy(context: CommandContext, steps: readonly FleetStep[]): void {
+function suggestDeploy(context: ContextOf<"apply">, steps: readonly FleetStep[]): void {
   const { dryRun, awaitsResults } = context.settings;
   const isUntried = ({ plan: { change, next: { present } }, members }: FleetStep) =>
     change.change !== "unchanged" && members.length === 0 && present?.timing.type === "every" &&
@@ -300,7 +300,7 @@ function isUnchanged({ plan }: FleetStep): boolean {
 
 /** Sends the steps in order, up to the first that fails. `Interrupted` names what was changed. */
 async function sendSteps(
-  context: CommandContext,
+  context: ContextOf<"apply">,
   steps: readonly FleetStep[],
   signer: Signer | undefined,
   cluster: ClusterFacts,
@@ -352,7 +352,7 @@ function describeChanged(changes: readonly ScheduleChange[]): string {
  * irrelevant.
  */
 async function confirmUnchanged(
-  context: CommandContext,
+  context: ContextOf<"apply">,
   steps: readonly FleetStep[],
   signer: Signer | undefined,
   { members }: ClusterFacts,
@@ -375,7 +375,7 @@ async function confirmUnchanged(
 }
 
 /** Prints the heading for a schedule's differences and, with `-diff`, the diffs of its files. */
-async function printHeading(context: CommandContext, { name, plan }: FleetStep): Promise<void> {
+async function printHeading(context: ContextOf<"apply">, { name, plan }: FleetStep): Promise<void> {
   const { dryRun, showsFiles } = context.settings;
   const { change: planned, differences = [] } = plan.change;
   if (differences.length > 0 && (dryRun || planned !== "added")) {
@@ -390,7 +390,7 @@ async function printHeading(context: CommandContext, { name, plan }: FleetStep):
 
 /** Prints the record, and the schedules that were left alone. Returns the exit code. */
 function printResult(
-  context: CommandContext,
+  context: ContextOf<"apply">,
   { steps, changes, unlisted, secrets }: {
     readonly steps: readonly FleetStep[];
     readonly changes: readonly ScheduleChange[];
@@ -460,7 +460,7 @@ function notesOf({ skipped, unlisted }: ApplyRecord): string {
  * check files. Raises `UsageError`.
  */
 export async function readFleet(
-  context: CommandContext,
+  context: ContextWith<"rollout" | "watchMs">,
   path: string,
   source: SourceText,
 ): Promise<Wanted[] | undefined> {

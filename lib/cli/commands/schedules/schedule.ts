@@ -13,7 +13,7 @@ import { printOutput } from "../../output.ts";
 import { listOutput, printChange, showOutput } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import { warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { removeEntry, writerOf } from "../entries.ts";
 import { unknownSchedule } from "../../../fleet/selection.ts";
@@ -23,7 +23,7 @@ import { rollBack } from "./schedule_rollback.ts";
 import { runSchedule } from "./schedule_run.ts";
 
 /** Runs the subcommand. Returns the exit code. */
-export async function schedule(context: CommandContext): Promise<number> {
+export async function schedule(context: ContextOf<"schedule">): Promise<number> {
   const { argument, secondArgument: name = "" } = context.settings;
   const step = argument as ControlStep | "add" | "list" | "show" | "remove" | "rollback" | "export";
   if (step === "list") return await list(context);
@@ -62,7 +62,7 @@ export async function schedule(context: CommandContext): Promise<number> {
 }
 
 /** A pause can empty a load balancer, so a user at a terminal is asked first. */
-async function confirmPause(context: CommandContext, name: string): Promise<boolean> {
+async function confirmPause(context: ContextOf<"schedule">, name: string): Promise<boolean> {
   warn(context, pauseWarning(name));
   if (await context.confirm?.(`Pause schedule ${name}?`) ?? true) return true;
   context.printError("gcheck: nothing was sent\n");

@@ -27,7 +27,7 @@ import { signerOf } from "../../signed_submission.ts";
 import { askOrWarn, mistypedCondition, refuseOrWarn, warn } from "../../safety_checks.ts";
 import { timeZoneWarning } from "../../time_zones.ts";
 import { invalidChecks, readChecks } from "../check_file.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextWith } from "../context.ts";
 import { checkScheduleGuard } from "../guard.ts";
 import { reviewForMembers } from "../member_review.ts";
 import { type Draft, planChange, readFacts, withSignature } from "./schedule_plan.ts";
@@ -40,6 +40,7 @@ import { describeMissingReceiver } from "../../../status/receiver_model.ts";
 import { apiOf } from "../daemon_replies.ts";
 import type { Target } from "../../../model/target.ts";
 import { quoteWord } from "../../../base/quote.ts";
+import type { CommandField } from "../../client_flags.ts";
 
 /** Adds the schedule `name`. Returns the exit code. */
 export async function addSchedule(context: CommandContext, name: string): Promise<number> {
@@ -97,7 +98,10 @@ export async function printNextRuns(
 }
 
 /** The schedule of the flags; undefined after its check files had errors. Raises `UsageError`. */
-export async function draftOf(context: CommandContext, name: string): Promise<Draft | undefined> {
+export async function draftOf(
+  context: ContextWith<"alertAfter">,
+  name: string,
+): Promise<Draft | undefined> {
   const settings = settingsOf(context, name);
   const checks = await readChecks(context);
   checks?.forEach(requireSchedulable);
@@ -108,7 +112,10 @@ export async function draftOf(context: CommandContext, name: string): Promise<Dr
 }
 
 /** The settings of the flags, without arbiters. Raises `UsageError`. */
-function settingsOf(context: CommandContext, name: string): ScheduleSettings {
+function settingsOf(
+  context: ContextWith<CommandField<"schedule">>,
+  name: string,
+): ScheduleSettings {
   const given = { ...SCHEDULE_DEFAULTS, ...context.settings };
   const { target, maxRepairing, maxRepairs, repairWindowMs, alertWhen, failWhen } = given;
   const { haltAfter: maxFailures, everyMs, cron = "", timeZone: zone } = given;

@@ -14,7 +14,7 @@ import { chooseArbiters, quorumSize } from "../../../schedules/rosters.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import { lacksMajority, type ScheduleInfo } from "../../../status/schedule_model.ts";
 import { warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { ContextWith } from "../context.ts";
 
 /** The value of `-arbiters` that leaves the choice to the cluster, unless a member has this name. */
 export const AUTO = "auto";
@@ -41,7 +41,7 @@ export interface FirstArbiters {
  * Choosing again from the members that seem alive would give each side of a partition its own voters.
  * Raises `UsageError`.
  */
-export function arbitersOf(context: CommandContext, facts: ArbiterFacts): FirstArbiters {
+export function arbitersOf(context: ContextWith<"arbiters">, facts: ArbiterFacts): FirstArbiters {
   const { name, version, before, info } = facts;
   const able = facts.members.filter((each) => each.runsGossipcheck && !isTooOld(each));
   const alive = able.filter(({ state }) => state === "alive");

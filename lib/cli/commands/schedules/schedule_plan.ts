@@ -43,7 +43,7 @@ import { verifySignature } from "../../../trust/signing.ts";
 import type { ScheduleChange } from "../../schedule_output.ts";
 import type { Signer } from "../../signed_submission.ts";
 import { warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextWith } from "../context.ts";
 import { apiOf, repliesTo } from "../daemon_replies.ts";
 import { askReceipts, needsSignature, writerOf } from "../entries.ts";
 import { readSecretVersions } from "../secrets/secret_requests.ts";
@@ -106,7 +106,9 @@ export interface Stored {
 /** A change that is not written yet. */
 export interface Plan extends Stored {
   /** A context with the settings of this schedule. */
-  readonly context: CommandContext;
+  readonly context: ContextWith<
+    "awaitsResults" | "confirmsCanary" | "dryRun" | "ignored" | "rollout" | "watchMs"
+  >;
   readonly change: ScheduleChange;
   /** The versions afterwards; without `present` if the schedule is removed. */
   readonly next: DefinitionVersions;
@@ -189,7 +191,7 @@ export async function readFacts(
  * hidden from the token are compared by the daemon.
  */
 export async function planChange(
-  context: CommandContext,
+  context: ContextWith<"dryRun">,
   draft: Draft,
   facts: ClusterFacts & Stored,
 ): Promise<Plan> {

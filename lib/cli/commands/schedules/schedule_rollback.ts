@@ -12,7 +12,7 @@ import {
 } from "../../../schedules/definition.ts";
 import { printChange } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextOf } from "../context.ts";
 import { readCurrentVersions } from "../secrets/secret_requests.ts";
 import { unknownSchedule } from "../../../fleet/selection.ts";
 import { AUTO } from "./schedule_arbiters.ts";
@@ -32,7 +32,7 @@ import { endUnfinished } from "../deploy/other_deployments.ts";
 import { readOpenDeployments } from "../deploy/session.ts";
 
 /** Rolls the schedule `name` back. Returns the exit code. */
-export async function rollBack(context: CommandContext, name: string): Promise<number> {
+export async function rollBack(context: ContextOf<"schedule">, name: string): Promise<number> {
   const signer = await signerOf(context);
   const facts = await readFacts(context, name);
   const { rollout } = context.settings;

@@ -14,13 +14,13 @@ import { allChecks, type ScheduleInfo } from "../../../status/schedule_model.ts"
 import { printChange, printLine } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import { warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
 
 /** Starts the run. `entry` is the schedule's definition. Returns the exit code. */
 export async function runSchedule(
-  context: CommandContext,
+  context: ContextOf<"schedule">,
   info: ScheduleInfo,
   entry: Entry,
 ): Promise<number> {
@@ -101,7 +101,7 @@ function runsSchedule(member: MemberInfo, { target, stage }: ScheduleInfo): bool
 }
 
 async function sendRequest(
-  context: CommandContext,
+  context: ContextOf<"schedule">,
   info: ScheduleInfo,
   entry: Entry,
 ): Promise<Pick<WrittenEntry, "receipts">> {

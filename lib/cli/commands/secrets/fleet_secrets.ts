@@ -16,7 +16,7 @@ import type { SecretInfo } from "../../../status/secret_model.ts";
 import type { ListedSecret } from "../../fleet_file.ts";
 import type { Signer } from "../../signed_submission.ts";
 import { mistypedCondition, warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextWith } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import type { Plan } from "../schedules/schedule_plan.ts";
 import { sendAhead } from "../send_ahead.ts";
@@ -49,13 +49,13 @@ export type FleetSecret = WantedSecret & Pick<ListedSecret, "place">;
 
 /** The planned changes of the secrets of one cluster. */
 export class FleetSecrets {
-  readonly #context: CommandContext;
+  readonly #context: ContextWith<"dryRun">;
   readonly #writes: readonly SecretPlan[];
   readonly #removals: readonly SecretPlan[];
   /** The last step of each change. */
   readonly #done = new Map<SecretPlan, ShownChange>();
 
-  constructor(context: CommandContext, writes: SecretPlan[], removals: SecretPlan[]) {
+  constructor(context: ContextWith<"dryRun">, writes: SecretPlan[], removals: SecretPlan[]) {
     this.#context = context;
     this.#writes = writes;
     this.#removals = removals;
@@ -176,7 +176,7 @@ function listCompanions(
 
 /** Reads the values. A dry run goes on without one that is missing. Raises `UsageError`. */
 export async function readFleetSecrets(
-  context: CommandContext,
+  context: ContextWith<"dryRun">,
   listed: readonly ListedSecret[],
   fleet?: string,
 ): Promise<FleetSecret[]> {
@@ -196,7 +196,7 @@ export async function readFleetSecrets(
 
 /** Compares the secrets with the cluster. Raises `UsageError`, and as `repliesTo` does. */
 export async function planFleetSecrets(
-  given: CommandContext,
+  given: ContextWith<"prunes">,
   wanted: readonly FleetSecret[],
   { members, signer, fleet, remaining, stages }: {
     members: readonly MemberInfo[];

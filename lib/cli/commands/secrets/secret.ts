@@ -9,7 +9,7 @@ import { isSecretName, SECRET_NAME_RULE, SECRETS } from "../../../secrets/entry.
 import { printOutput } from "../../output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import { mistypedCondition, warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { requireKnownNames } from "../members/list_members.ts";
 import { readIfPossible, readSchedules, type Stored } from "../schedules/schedule_plan.ts";
@@ -32,7 +32,7 @@ import {
 import { askSecrets } from "./secret_requests.ts";
 
 /** Runs the subcommand. Returns the exit code. */
-export async function secret(context: CommandContext): Promise<number> {
+export async function secret(context: ContextOf<"secret">): Promise<number> {
   const { argument: step, secondArgument: name = "", dryRun } = context.settings;
   if (step === "list") {
     printOutput(context, secretsOutput(await askSecrets(context)));
@@ -54,7 +54,7 @@ export async function secret(context: CommandContext): Promise<number> {
   return secretChangeStatus(shown);
 }
 
-async function planSet(given: CommandContext, name: string): Promise<SecretPlan> {
+async function planSet(given: ContextOf<"secret">, name: string): Promise<SecretPlan> {
   const { target, files: [path = "-"] = [], isExact } = given.settings;
   if (path === "-" && given.interactive) {
     throw new UsageError(
@@ -95,7 +95,7 @@ function noSecret(name: string): UsageError {
   return new UsageError(`there is no secret "${name}": "gcheck secret list" shows all`);
 }
 
-async function planRemove(given: CommandContext, name: string): Promise<SecretPlan> {
+async function planRemove(given: ContextOf<"secret">, name: string): Promise<SecretPlan> {
   const signer = await signerOf(given);
   const context = sendAhead(given, (api) => api.entry(SECRETS, name));
   const [[known], stored] = await Promise.all([

@@ -31,7 +31,7 @@ import { isUp, type MemberInfo } from "../../../status/read_model.ts";
 import type { SecretChangeRecord } from "../../../status/records/secret_records.ts";
 import { formatTargetFlags, type SecretInfo } from "../../../status/secret_model.ts";
 import type { Signer } from "../../signed_submission.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextWith } from "../context.ts";
 import { apiOf, describeServer, Forbidden } from "../daemon_replies.ts";
 import { needsSignature, writerOf } from "../entries.ts";
 import { askSecrets } from "./secret_requests.ts";
@@ -107,7 +107,7 @@ export function hasTarget(secret: SecretInfo, target: Target): boolean {
 
 /** Compares a secret with the cluster. Raises `UsageError`, and as `repliesTo` does. */
 export async function planSecret(
-  context: CommandContext,
+  context: ContextWith<"dryRun">,
   wanted: WantedSecret,
   facts: SecretFacts,
   signer: Signer | undefined,
@@ -242,7 +242,7 @@ function isPrivate({ settings: { server, servers = [server] } }: CommandContext)
 }
 
 async function chooseChange(
-  context: CommandContext,
+  context: ContextWith<"dryRun">,
   wanted: WantedSecret,
   facts: SecretFacts,
   signer: Signer | undefined,
@@ -289,7 +289,7 @@ async function awaitsCompanions(
 
 /** Whether the members have this value; undefined if that cannot be known. It sends only a commitment. */
 async function compareValue(
-  context: CommandContext,
+  context: ContextWith<"dryRun">,
   { name, value }: WantedSecret,
   signer: Signer | undefined,
 ): Promise<boolean | undefined> {

@@ -8,11 +8,11 @@ import { printable } from "../../../base/printable.ts";
 import { truncateUtf8 } from "../../../base/utf8.ts";
 import { printOutput } from "../../output.ts";
 import { warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 
 /** Tests the receivers. Returns the exit code. */
-export async function notify(context: CommandContext): Promise<number> {
+export async function notify(context: ContextOf<"notify">): Promise<number> {
   const { secondArgument = "" } = context.settings;
   const name = truncateUtf8(secondArgument, NAME_MAX_BYTES).text;
   const reply = await apiOf(context).ask({ type: "notify_test", ...(name && { name }) });

@@ -7,11 +7,11 @@ import { foldNames } from "../../../status/name_list.ts";
 import { periodOf } from "../../../status/since.ts";
 import { replacedFilesText } from "../../../status/text/differences.ts";
 import { warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { ContextOf } from "../context.ts";
 import { repliesTo } from "../daemon_replies.ts";
 
 /** Reads the files that the flags select. Returns a function that prints them and returns the exit code. */
-export async function readReplacedFiles(context: CommandContext): Promise<() => number> {
+export async function readReplacedFiles(context: ContextOf<"history">): Promise<() => number> {
   const { argument: check, since, until, target: { nodes } } = context.settings;
   const query = { ...periodOf(context.clock.wallMs(), since, until), nodes, ...check && { check } };
   const pages = (await repliesTo(context, { type: "replaced_files", query }))

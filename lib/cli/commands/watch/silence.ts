@@ -27,7 +27,7 @@ import { receiptsStatus, receiptsText } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import { refuseOrWarn, warn } from "../../safety_checks.ts";
 import { timeZoneWarning } from "../../time_zones.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextOf, ContextWith } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
 import type { PlannedChange } from "../planned_change.ts";
@@ -38,7 +38,7 @@ import { reviewCondition } from "../member_review.ts";
 const DAY_MS = 86_400_000;
 
 /** Runs the subcommand of `silence`. Returns the exit code. */
-export async function silence(context: CommandContext): Promise<number> {
+export async function silence(context: ContextOf<"silence">): Promise<number> {
   const { argument: step, secondArgument: start = "" } = context.settings;
   if (step === "add") return await (await planSilence(context)).send();
   if (step === "list") {
@@ -50,7 +50,10 @@ export async function silence(context: CommandContext): Promise<number> {
 }
 
 /** Plans `silence add`. Without `id`, the silence gets a new one. */
-export function planSilence(context: CommandContext, id?: string): Promise<PlannedChange> {
+export function planSilence(
+  context: ContextWith<"silencedCheck" | "silencedSchedule">,
+  id?: string,
+): Promise<PlannedChange> {
   const { secondArgument: name, silencedSchedule: schedule, silencedCheck: check } =
     context.settings;
   if (name) return planNamed(context, "silence", name, id);
@@ -62,7 +65,7 @@ export function planSilence(context: CommandContext, id?: string): Promise<Plann
 }
 
 /** Starts or ends maintenance. Returns the exit code. */
-export async function maintenance(context: CommandContext): Promise<number> {
+export async function maintenance(context: ContextOf<"maintenance">): Promise<number> {
   const { argument: step, target: { nodes, where: target } } = context.settings;
   if (step === "start") {
     const ahead = sendAhead(context, (api) => api.members());
@@ -82,9 +85,9 @@ export async function maintenance(context: CommandContext): Promise<number> {
 }
 
 /** Acknowledges or accepts what the argument names: `SCHEDULE/CHECK`, a schedule or a check. */
-export async function mark(context: CommandContext): Promise<number> {
-  const kind = context.settings.command === "ack" ? "ack" : "accept";
-  return await (await planNamed(context, kind, context.settings.argument)).send();
+export async function mark(context: ContextOf<"ack" | "accept">): Promise<number> {
+  const { command: kind, argument } = context.settings;
+  return await (await planNamed(context, kind, argument)).send();
 }
 
 async function planNamed(
@@ -103,7 +106,7 @@ async function planNamed(
 }
 
 async function planOrder(
-  context: CommandContext,
+  context: ContextWith<"comment" | "cron" | "from" | "hold" | "silenceMs" | "timeZone">,
   given: SilenceOrder,
   id?: string,
 ): Promise<PlannedChange> {

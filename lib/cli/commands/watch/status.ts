@@ -23,7 +23,7 @@ import { utf8Length } from "../../../base/utf8.ts";
 import { formatOutput, printOutput } from "../../output.ts";
 import { periodOf } from "../../../status/since.ts";
 import { mistypedCondition, warn } from "../../safety_checks.ts";
-import type { CommandContext } from "../context.ts";
+import type { CommandContext, ContextOf, ContextWith } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { deriveContext } from "../derived_context.ts";
 import { requireKnownNames } from "../members/list_members.ts";
@@ -54,7 +54,7 @@ export interface StatusScreen {
 }
 
 /** Shows the status, once or until Control-C. Returns the exit code. */
-export async function status(context: CommandContext): Promise<number> {
+export async function status(context: ContextOf<"status">): Promise<number> {
   const [checked, first] = await Promise.allSettled([checkTarget(context), fetchScreen(context)]);
   // If both fail, report the error in the target.
   if (checked.status === "rejected") throw checked.reason;
@@ -70,7 +70,7 @@ export async function status(context: CommandContext): Promise<number> {
 
 /** Prints the status that `fetch` gives, as `-watch` and `-quiet` say. Returns the exit code. */
 export async function showStatus(
-  context: CommandContext,
+  context: ContextOf<"status">,
   fetch: () => Promise<StatusScreen>,
   first?: StatusScreen,
 ): Promise<number> {
@@ -82,7 +82,7 @@ export async function showStatus(
 
 /** The options of a status on a terminal that follow from the command line and the present moment. */
 export function screenOptions(
-  { settings: { argument, watch }, clock, readHeight, completeHints }: CommandContext,
+  { settings: { argument, watch }, clock, readHeight, completeHints }: ContextOf<"status">,
 ): Pick<StatusScreenOptions, "nowMs" | "isNamed" | "rows" | "completeHints"> {
   const isNamed = argument !== undefined;
   return {
@@ -94,7 +94,7 @@ export function screenOptions(
 }
 
 /** Shows the events. Returns the exit code, which is 3 if the events of a member are missing. */
-export async function history(given: CommandContext): Promise<number> {
+export async function history(given: ContextOf<"history">): Promise<number> {
   const { argument: check, target: { nodes } } = given.settings;
   const context = sendAhead(given, (api) => [nodes && api.members(), check && api.schedules()]);
   const found = await readTimeline(context);
@@ -128,7 +128,9 @@ export async function history(given: CommandContext): Promise<number> {
 }
 
 /** Reads the events that the flags select. Raises `UsageError`. */
-export async function readTimeline(context: CommandContext): Promise<History<TimelineEvent>> {
+export async function readTimeline(
+  context: ContextWith<"since" | "timeline" | "until">,
+): Promise<History<TimelineEvent>> {
   const { argument: check, since, until, target: { nodes } } = context.settings;
   if (utf8Length(check ?? "") > CHECK_FILTER_MAX_BYTES) {
     const length = utf8Length(check!);
@@ -179,7 +181,7 @@ export async function warnOfUnknownName(context: CommandContext, name: string): 
 
 /** Prints the status again when it changes. While the daemon does not answer, it says so. */
 async function watch(
-  context: CommandContext,
+  context: ContextOf<"status">,
   first: StatusScreen,
   fetch: () => Promise<StatusScreen>,
 ): Promise<never> {
@@ -218,7 +220,7 @@ async function watch(
   }
 }
 
-async function fetchScreen(context: CommandContext): Promise<StatusScreen> {
+async function fetchScreen(context: ContextOf<"status">): Promise<StatusScreen> {
   const { settings: { output, watch }, color, terminal, columns, verbose } = context;
   const status = await readStatus(context);
   const report = fleetReport(status);

@@ -6,11 +6,11 @@ import { isLoopback, splitHostPort } from "../../../base/address.ts";
 import { EXIT_STATUS } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
 import { printOutput } from "../../output.ts";
-import type { CommandContext } from "../context.ts";
+import type { ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 
 /** Prints the link. Returns the exit code. */
-export async function ui(context: CommandContext): Promise<number> {
+export async function ui(context: ContextOf<"ui">): Promise<number> {
   const link = await apiOf(context).ask({ type: "login_link" });
   const { url, expiresAtMs } = link;
   printOutput(context, {
