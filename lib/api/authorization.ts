@@ -14,7 +14,7 @@ import { confinedBody } from "../access/confinement.ts";
 import { effectOf } from "../access/read_only.ts";
 import { TOKENS } from "../access/token_entry.ts";
 import { WireError } from "../base/errors.ts";
-import { firstReleaseWith } from "../base/features.ts";
+import { OLDEST_PEER } from "../base/features.ts";
 import { DEPLOYMENTS } from "../deployments/record.ts";
 import { type Batch, type BatchContent, decodeBatchContent } from "../model/batch.ts";
 import { readBody } from "../model/body.ts";
@@ -63,7 +63,7 @@ export function denial(
   if (excess !== undefined) return `${has}, but ${excess}: that needs the role admin`;
   if (content === undefined || confinedBody(content.body, paths) === content.body) return undefined;
   return `${has}, but the signed checks are not confined: send them with gcheck ` +
-    `${firstReleaseWith("confined_checks")} or later`;
+    `${OLDEST_PEER} or later`;
 }
 
 function neededRole(request: Request): NeededRole {

@@ -1,10 +1,8 @@
 /**
- * The client's end of the client protocol. Requests share one connection; a daemon that does not
- * multiplex gets a connection for each.
+ * The client's end of the client protocol. Requests share one connection.
  * @module
  */
 import { CLIENT_FRAME_TIMEOUT_MS } from "../base/limits.ts";
-import { Slots } from "../checks/slots.ts";
 import type { Clock } from "../runtime/runtime.ts";
 import { ClientConnection, type OnQueued } from "./client_connection.ts";
 import { releaseNeededBy } from "./compatibility.ts";
@@ -18,9 +16,6 @@ export type { DaemonIdentity } from "./dialer.ts";
  * `CLIENT_FRAME_TIMEOUT_MS`, and a request sent at that moment would be lost.
  */
 export const REUSE_MS = CLIENT_FRAME_TIMEOUT_MS / 2;
-
-/** Further connections to a daemon that does not multiplex, for requests that are made together. */
-const FURTHER_CONNECTIONS_MAX = 10;
 
 export interface ClientOptions extends DialerOptions {
   /**
@@ -40,7 +35,6 @@ export class Client {
   #shared: ClientConnection | undefined;
   /** By the wall clock, which also counts a suspend. */
   #lastRequestMs = 0;
-  readonly #further = new Slots({ count: FURTHER_CONNECTIONS_MAX });
 
   constructor(options: ClientOptions) {
     this.#dialer = new Dialer(options);
@@ -58,17 +52,9 @@ export class Client {
   ): AsyncGenerator<Reply, void, undefined> {
     const { signal = new AbortController().signal } = options;
     signal.throwIfAborted();
-    let connection = this.#share().retain();
-    using slot = this.#further.slot();
+    const connection = this.#share().retain();
     try {
-      let daemon = await connection.claim(signal);
-      while (daemon === undefined) {
-        await slot.take(signal);
-        signal.throwIfAborted();
-        connection.release();
-        connection = new ClientConnection(this.#dialer, { staysOpen: false }).retain();
-        daemon = await connection.claim(signal);
-      }
+      const daemon = await connection.untilOpen(signal);
       const request = typeof source === "function" ? await source(daemon) : source;
       this.#dialer.requireRelease(daemon, releaseNeededBy(request));
       yield* connection.exchange(request, signal, options.onQueued);
@@ -86,7 +72,7 @@ export class Client {
   async connect(signal: AbortSignal): Promise<void> {
     const connection = this.#share().retain();
     try {
-      await (await connection.claim(signal))?.grant;
+      await (await connection.untilOpen(signal)).grant;
     } catch (error) {
       signal.throwIfAborted();
       throw this.#dialer.explain(error);

@@ -42,8 +42,6 @@ export class ClientConnection {
   #users = 0;
   #nextId = 0;
   #isRetired = false;
-  /** Whether the one request of a connection that is not multiplexed is taken. */
-  #isClaimed = false;
   #failure: { readonly error: unknown } | undefined;
   #writing = Promise.resolve();
   #resumeReading = () => {};
@@ -78,26 +76,20 @@ export class ClientConnection {
     if (this.#users === 0) this.#close();
   }
 
-  /**
-   * Waits until a request may be sent. Returns undefined if the connection carries only one request,
-   * and another user has claimed that. Rejects as `Dialer.dial` does, and when `signal` aborts.
-   */
-  async claim(signal: AbortSignal): Promise<DaemonIdentity | undefined> {
+  /** Waits until a request may be sent. Rejects as `Dialer.dial` does, and when `signal` aborts. */
+  async untilOpen(signal: AbortSignal): Promise<DaemonIdentity> {
     signal.throwIfAborted();
     const aborted = Promise.withResolvers<never>();
     const removeListener = onAbort(signal, () => aborted.reject(signal.reason));
     try {
-      const { daemon, isMultiplexed } = await Promise.race([this.#dialed, aborted.promise]);
-      if (isMultiplexed) return daemon;
-      if (this.#isClaimed) return undefined;
-      this.#isClaimed = this.#isRetired = true;
+      const { daemon } = await Promise.race([this.#dialed, aborted.promise]);
       return daemon;
     } finally {
       removeListener();
     }
   }
 
-  /** Sends a request after `claim`, and yields its replies. Ending the iteration cancels the request. */
+  /** Sends a request after `untilOpen`, and yields its replies. Ending the iteration cancels the request. */
   async *exchange(
     request: Request,
     signal: AbortSignal,
@@ -122,7 +114,7 @@ export class ClientConnection {
     } finally {
       removeListener();
       this.#leaveLine(id);
-      if (this.#open.delete(id) && !this.#isClaimed) this.#send(id, CANCEL);
+      if (this.#open.delete(id)) this.#send(id, CANCEL);
       this.#resumeReading();
     }
   }
@@ -150,8 +142,8 @@ export class ClientConnection {
   }
 
   /** Passes each reply to its request, until the connection ends. */
-  async #read({ channel, daemon, isMultiplexed }: DialedConnection): Promise<void> {
-    const frames = this.#frames = new RequestFrames(channel, { isMultiplexed });
+  async #read({ channel, daemon }: DialedConnection): Promise<void> {
+    const frames = this.#frames = new RequestFrames(channel, { isMultiplexed: true });
     await daemon.grant;
     for (;;) {
       while (!this.#mayRead()) await new Promise<void>((resolve) => this.#resumeReading = resolve);

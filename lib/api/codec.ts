@@ -56,7 +56,7 @@ const REQUEST = tagged<Request, "type">(
   "type",
   Object.fromEntries(
     Object.entries(REQUESTS)
-      .map(([type, { fields }]) => [type, Object.assign({}, ...Object.values(fields))]),
+      .map(([type, { fields }]) => [type, fields]),
   ) as Variants<Request, "type">,
 );
 

@@ -9,27 +9,14 @@
  * response to a request or field that is at least as new.
  * @module
  */
-import { FIRST_RELEASE, isOlder } from "../base/features.ts";
-import { ROLLOUT_FIELDS } from "./message_parts.ts";
+import { isOlder, OLDEST_PEER } from "../base/features.ts";
 import type { Request } from "./protocol.ts";
-import { type Codecs, REQUESTS } from "./requests.ts";
+import { REQUESTS } from "./requests.ts";
 
-/** The oldest release whose daemon knows a request and all the fields that it sets. */
+/** The oldest supported release whose daemon knows a request and all the fields that it sets. */
 export function releaseNeededBy(request: Request): string {
-  const rollout = request.type === "check" ? request.rollout : undefined;
-  return [
-    ...releasesOf(request, REQUESTS[request.type].fields),
-    ...releasesOf({ ...rollout }, ROLLOUT_FIELDS),
-  ]
-    .reduce((needed, since) => isOlder(needed, since) ? since : needed, FIRST_RELEASE);
-}
-
-/** The release that introduced an object, and the releases that introduced the fields that it sets. */
-function releasesOf(
-  values: Readonly<Record<string, unknown>>,
-  fields: Readonly<Record<string, Codecs>>,
-): string[] {
-  return Object.keys(fields).filter((release, index) =>
-    index === 0 || Object.keys(fields[release]!).some((name) => values[name] !== undefined)
-  );
+  const { since = OLDEST_PEER, addedFields = {} } = REQUESTS[request.type];
+  return Object.entries(request)
+    .flatMap(([name, value]) => value === undefined ? [] : addedFields[name] ?? [])
+    .reduce((needed, added) => isOlder(needed, added) ? added : needed, since);
 }

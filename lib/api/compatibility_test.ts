@@ -16,7 +16,7 @@ import { VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { UnreachableError } from "../base/errors.ts";
 import { VERSION } from "../base/version.ts";
 import { Client } from "./client.ts";
-import { decodeReply, encodeReply } from "./codec.ts";
+import { decodeReply } from "./codec.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
 import type { Handshake } from "./protocol.ts";
 
@@ -36,34 +36,33 @@ Deno.test("gcheck learns the daemon's release, and works with a later one", asyn
 Deno.test("a request that the daemon is too old for is not sent, and names the version", async () => {
   let handled = 0;
   const handle = () => (handled++, answerDone());
-  await using served = new TestServer({ release: "0.0.9", handle });
+  await using served = new TestServer({ release: "0.7.0", handle });
   const asking = () => collect(served.client().request(MEMBERS));
   const error = await assertRejects(asking, UnreachableError);
   assertEquals(
     error.message,
-    "the gossipcheckd at 127.0.0.1:5924 is version 0.0.9, and this command needs 0.1.0 or later: " +
+    "the gossipcheckd at 127.0.0.1:5924 is version 0.7.0, and this command needs 0.8.0 or later: " +
       "upgrade the daemon and restart it",
   );
   assertEquals([error.exitStatus, handled], [4, 0]);
 });
 
-Deno.test("a daemon that names no release is 0.1.0", async () => {
+Deno.test("a daemon that names no release is too old", async () => {
   const network = new MemoryNetwork();
   const listener = network.listenStreams(SERVER);
   const [timers, random] = [new VirtualTime(), new Counter()];
   const client = new Client({ network, timers, random, server: SERVER, timeoutMs: 5_000 });
-  const asking = collect(client.request(({ release }) => {
-    assertEquals(release, "0.1.0");
-    return MEMBERS;
-  }));
+  const asking = assertRejects(
+    () => collect(client.request(MEMBERS)),
+    UnreachableError,
+    "is version 0.1.0",
+  );
   const stream = (await listener.accept())!;
   await hear(stream);
   await say(stream, { ...hello(), node: "old" } as Handshake);
   await hear(stream);
   await say(stream, { type: "welcome" });
-  await readFrame(stream, { maxBytes: 1024 });
-  await stream.write(encodeFrame(encodeReply({ type: "settled" })));
-  assertEquals(await asking, [{ type: "settled" }]);
+  await asking;
 });
 
 Deno.test("a daemon names its version when it refuses a request of a later release", async () => {

@@ -4,7 +4,7 @@
  * @module
  */
 import { type NamedToken, tokenProof, verifierOf } from "../access/named_token.ts";
-import { FIRST_RELEASE, firstReleaseWith, isOlder } from "../base/features.ts";
+import { isOlder, OLDEST_PEER } from "../base/features.ts";
 import type { Address, ByteStream, Network, Random, Timers } from "../runtime/runtime.ts";
 import { formatAddress, type HostPort } from "../base/address.ts";
 import {
@@ -29,6 +29,9 @@ import {
 } from "./protocol.ts";
 
 const DIAL_ATTEMPTS = 3;
+
+/** The only release whose daemon does not state its version. */
+const UNSTATED_RELEASE = "0.1.0";
 
 export interface DialerOptions {
   /** Where connections are made. */
@@ -76,8 +79,6 @@ export interface WelcomedToken {
 export interface DialedConnection {
   readonly channel: FrameChannel;
   readonly daemon: Required<DaemonIdentity>;
-  /** Whether it carries any number of requests; otherwise it carries one. */
-  readonly isMultiplexed: boolean;
 }
 
 /** Opens connections to one daemon. */
@@ -128,10 +129,16 @@ export class Dialer {
     };
     const { node, release, secrets } = await this.#greet(stream).catch(fail);
     const grant = this.#welcome(stream, secrets).finally(cancel).catch(fail);
+    if (release === undefined) {
+      // Its welcome has the release, which the error should name.
+      const welcomed = await grant;
+      stream.close();
+      this.requireRelease({ node, release: welcomed.release }, OLDEST_PEER);
+      throw this.#notGossipcheckd();
+    }
     return {
       channel: new FrameChannel(stream, { self: "gcheck", secrets }),
-      daemon: { node, release: release ?? (await grant).release, grant },
-      isMultiplexed: release !== undefined,
+      daemon: { node, release, grant },
     };
   }
 
@@ -231,9 +238,6 @@ export class Dialer {
     const { node, release } = hello;
     const nonces = { clientNonce, daemonNonce: hello.nonce };
     const named = this.#named;
-    if (named !== undefined && hello.token === undefined) {
-      this.requireRelease({ node, release: FIRST_RELEASE }, firstReleaseWith("named_tokens"));
-    }
     if (hello.proof === undefined) {
       if (this.#options.token === undefined) return { answer: { type: "proof" }, node, release };
       throw this.#unauthorised("it did not prove that it knows the token that gcheck has");
@@ -259,7 +263,7 @@ export class Dialer {
     { release, proof }: Handshake & { type: "welcome" },
     secrets?: SessionSecrets,
   ): string {
-    if (release === undefined) return FIRST_RELEASE;
+    if (release === undefined) return UNSTATED_RELEASE;
     if (secrets && !isProof(proof, { ...secrets, prover: "daemon", texts: [release] })) {
       throw this.#unauthorised("a message was changed on its way");
     }

@@ -2,6 +2,7 @@
  * The daemon's answers to requests that read and write replicated entries.
  * @module
  */
+import { isTooOld } from "../base/features.ts";
 import type { Caller } from "../access/caller.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
 import type { Receipt } from "../cluster/replication/replicated_map.ts";
@@ -119,7 +120,7 @@ async function receiptsOf(
 }
 
 async function receiptOf(
-  { name, state }: Peer,
+  { name, state, version }: Peer,
   entry: Entry,
   { replication, calls }: EntryService,
   known: Receipt | undefined,
@@ -128,5 +129,6 @@ async function receiptOf(
   if (!calls.supports(name)) return { state: "too_old" };
   const receipt = known ?? await replication.confirm(name, entry);
   if (receipt === undefined || receipt.state === "missing") return { state: "unreached" };
+  if (receipt.state === "refused" && isTooOld({ version })) return { ...receipt, state: "too_old" };
   return { ...receipt, state: receipt.state };
 }

@@ -92,24 +92,16 @@ export const NODE_NAME: Codec<string> = text({ min: 1, max: NAME_MAX_BYTES });
 /** A human-readable string from a daemon. */
 export const FREE_TEXT: Codec<string> = text({ max: 64 * 1024 });
 
-/** The fields of a roll-out, by the release that added them. */
-export const ROLLOUT_FIELDS = {
-  "0.1.0": { size: AMOUNT, maxFailures: count(ROLLOUT_MAX_FAILURES_MAX) },
-  "0.2.0": {
-    firstSizes: optional(list(AMOUNT, STAGE_SIZES_MAX)),
-    maxFailuresPercent: optional(PERCENT),
-    delayMs: optional(count(STAGE_DELAY_MAX_MS)),
-  },
-  "0.3.0": { healthy: optional(GUARD_SCHEDULE), reboots: optional(boolean) },
-  "0.4.0": { patches: optional(boolean) },
-};
-
 /** The stages and the failure limit of a roll-out. */
 export const ROLLOUT = record<RolloutOptions>({
-  ...ROLLOUT_FIELDS["0.1.0"],
-  ...ROLLOUT_FIELDS["0.2.0"],
-  ...ROLLOUT_FIELDS["0.3.0"],
-  ...ROLLOUT_FIELDS["0.4.0"],
+  size: AMOUNT,
+  maxFailures: count(ROLLOUT_MAX_FAILURES_MAX),
+  firstSizes: optional(list(AMOUNT, STAGE_SIZES_MAX)),
+  maxFailuresPercent: optional(PERCENT),
+  delayMs: optional(count(STAGE_DELAY_MAX_MS)),
+  healthy: optional(GUARD_SCHEDULE),
+  reboots: optional(boolean),
+  patches: optional(boolean),
 });
 
 /** With `-follow`, a longer line is split. */

@@ -11,8 +11,7 @@ import {
   SERVER,
   TestServer,
 } from "../../tests/support/fakes/api_server.ts";
-import { MemoryNetwork } from "../../tests/support/fakes/memory_network.ts";
-import { settle, VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
+import { settle } from "../../tests/support/fakes/virtual_time.ts";
 import { parseNamedToken, verifierOf } from "../access/named_token.ts";
 import type { ValidToken } from "../access/tokens.ts";
 import { UnreachableError } from "../base/errors.ts";
@@ -22,12 +21,11 @@ import {
   CLIENT_WAITING_MAX,
   CLIENT_WAITING_REQUESTS_MAX,
 } from "../base/limits.ts";
-import type { ByteStream } from "../runtime/runtime.ts";
 import { Client, REUSE_MS } from "./client.ts";
-import { decodeReply, encodeReply } from "./codec.ts";
-import { encodeFrame, readFrame } from "./frames.ts";
+import { decodeReply } from "./codec.ts";
+import { readFrame } from "./frames.ts";
 import { PARALLEL_REQUESTS_MAX } from "./multiplexing.ts";
-import type { Handshake, Reply, Request } from "./protocol.ts";
+import type { Reply, Request } from "./protocol.ts";
 
 const ID = "01JGFJJZ00ABCDEFGHJKMNPQRS";
 const RESULTS: Request = { type: "results", batchId: ID };
@@ -157,35 +155,6 @@ Deno.test("a client that names no release gets one request, without an id", asyn
   await sayRequest(stream, MEMBERS);
   assertEquals([decodeReply((await readFrame(stream, { maxBytes: 1024 }))!)], DONE);
   assertEquals(await readFrame(stream, { maxBytes: 1024 }), undefined);
-});
-
-Deno.test("a daemon that names no release in its hello gets a few connections at a time", async () => {
-  const [network, time] = [new MemoryNetwork(), new VirtualTime()];
-  const listener = network.listenStreams(SERVER);
-  const counts = { all: 0, open: 0, most: 0 };
-  const answer = async (stream: ByteStream) => {
-    counts.all++;
-    counts.most = Math.max(counts.most, ++counts.open);
-    await hear(stream);
-    await say(stream, { ...hello(), node: "old" } as Handshake);
-    await hear(stream);
-    await say(stream, { type: "welcome", release: "0.3.0" });
-    await readFrame(stream, { maxBytes: 1024 });
-    await settle();
-    counts.open--;
-    await stream.write(encodeFrame(encodeReply(DONE[0]!)));
-    stream.close();
-  };
-  const serving = (async () => {
-    for (let stream; (stream = await listener.accept());) void answer(stream);
-  })();
-  const parts = { network, timers: time, clock: time, random: new Counter() };
-  const client = new Client({ ...parts, server: SERVER, timeoutMs: 5_000 });
-  const asks = Array.from({ length: 100 }, () => collect(client.request(MEMBERS)));
-  for (const replies of await Promise.all(asks)) assertEquals(replies, DONE);
-  assertEquals(counts, { all: 100, open: 0, most: 11 });
-  listener.close();
-  await serving;
 });
 
 Deno.test("a request above the bound learns when it is queued, and when its turn comes", async () => {

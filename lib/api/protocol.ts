@@ -23,7 +23,7 @@
  * client's proof is that of SCRAM (`lib/access/named_token.ts`).
  * @module
  */
-import type { REPLIES, RequestFieldValues, REQUESTS, Values } from "./requests.ts";
+import type { REPLIES, REQUESTS, Values } from "./requests.ts";
 
 export type { ReplyErrorCode } from "./message_parts.ts";
 
@@ -65,10 +65,10 @@ export type Handshake =
     readonly proof?: Uint8Array;
     /** Only beside a proof: the path of the token's file, at most `TOKEN_PATH_MAX_BYTES`. */
     readonly tokenFile?: string;
-    /** The name of the client's named token. A daemon repeats it, unless it lacks `named_tokens`. */
+    /** The name of the client's named token. A daemon repeats it. */
     readonly token?: string;
     /**
-     * The sender's release, by which it offers to multiplex; absent without `multiplexing`. A daemon
+     * The sender's release, by which it offers to multiplex. A daemon
      * states it only if the client has, and its proof then covers it.
      */
     readonly release?: string;
@@ -84,7 +84,7 @@ export type Handshake =
   /** From the daemon: the handshake is complete. */
   | {
     readonly type: "welcome";
-    /** The daemon's release, such as `0.2.0`; absent from 0.1.0. */
+    /** The daemon's release, such as `0.9.0`. */
     readonly release?: string;
     /** The name that results and audit logs give the client's token; absent for the daemon's own. */
     readonly token?: string;
@@ -105,7 +105,7 @@ type Replies = typeof REPLIES;
 
 /** A request to a daemon: of the types `T`, or of any. */
 export type Request<T extends keyof Requests = keyof Requests> = {
-  [K in T]: { readonly type: K } & RequestFieldValues<Requests[K]["fields"]>;
+  [K in T]: { readonly type: K } & Values<Requests[K]["fields"]>;
 }[T];
 
 /** A reply of the types `T`. */

@@ -12,6 +12,8 @@
  * - The protocol changes only by additions, and each request field belongs to a release (`compatibility.ts`).
  * @module
  */
+import { describeNames } from "../status/name_list.ts";
+import { isTooOld, TOO_OLD } from "../base/features.ts";
 import type { Caller } from "../access/caller.ts";
 import type { Tokens } from "../access/tokens.ts";
 import type { BatchId } from "../model/id.ts";
@@ -367,12 +369,21 @@ export class RequestHandler implements ClientService {
     if ("code" in batch) return yield batch;
     const untilIssued = () => this.#issuer.untilIssued(batch.id);
     for await (const reply of this.#results.ofNew(batch.id, request, untilIssued, signal)) {
-      if (reply.type !== "accepted") yield reply;
-      else {yield {
-          ...reply,
-          ...silenceWarnings(batch, reply.nodes, this.#options.alerts.silences.list()),
-        };}
+      if (reply.type !== "accepted") {
+        yield reply;
+        continue;
+      }
+      const silenced = silenceWarnings(batch, reply.nodes, this.#options.alerts.silences.list());
+      const warnings = [...silenced.warnings ?? [], ...this.#warnOfTooOld(reply.nodes)];
+      yield { ...reply, ...warnings.length > 0 && { warnings } };
     }
+  }
+
+  /** Such members get the batch, since it may upgrade them. But they may not understand it. */
+  #warnOfTooOld(nodes: readonly string[]): string[] {
+    const tooOld = nodes.filter((name) => isTooOld(this.#options.peers.peer(name) ?? {}));
+    if (tooOld.length === 0) return [];
+    return [`${TOO_OLD}: ${describeNames(tooOld, { maxColumns: 60 })}`];
   }
 
   #findMistyped(order: Order): string | undefined {

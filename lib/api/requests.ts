@@ -4,6 +4,7 @@
  * `request_handler.ts`, so that `gcheck` does not load them.
  * @module
  */
+import type { Release } from "../base/features.ts";
 import type { Role } from "../access/caller.ts";
 import { CHECKS_MAX, INPUT_MAX_BYTES, INPUT_PART_BYTES, REASON_MAX_BYTES } from "../base/limits.ts";
 import {
@@ -67,17 +68,21 @@ export const ENTRY_NAMES_MAX = 256;
 export const OFFERED_MAX = 512;
 
 /** The definition of a request. */
-export interface RequestDefinition<ByRelease, Early, Last> {
+export interface RequestDefinition<FieldCodecs, Early, Last> {
   /** The lowest role that may make it. */
   readonly role: Role;
-  /** The codecs of its fields, by the release that added them. The first release added the request. */
-  readonly fields: ByRelease;
+  /** The release that added it, if that is newer than `OLDEST_PEER`. */
+  readonly since?: Release;
+  /** The release of each field that is newer than the request and than `OLDEST_PEER`. */
+  readonly addedFields?: Readonly<Record<string, Release>>;
+  /** The codecs of its fields. */
+  readonly fields: FieldCodecs;
   /** The replies that may come, any number of times, before the last one. */
   readonly replies?: readonly Early[];
   /** The last reply, unless that is `error`. */
   readonly last: Last;
   /** What it changes, for the audit log. Absent if it only reads, or is recorded as a batch. */
-  readonly changes?: (request: RequestFieldValues<ByRelease>) => string;
+  readonly changes?: (request: Values<FieldCodecs>) => string;
 }
 
 /** The requests, by their `type`. */
@@ -86,26 +91,20 @@ export const REQUESTS = {
   check: request({
     role: "check",
     fields: {
-      "0.1.0": {
-        /** The batch. */
-        order: ORDER,
-        /** The size of a random sample of the target. If absent, the whole target runs the batch. */
-        limit: optional(AMOUNT),
-        /** The stages of a roll-out. If absent, all members start at once. */
-        rollout: optional(ROLLOUT),
-        /** Whether to leave out members that are failed or suspect. Default false. */
-        aliveOnly: optional(boolean),
-        /** Whether to follow the batch until it is settled. */
-        wait: boolean,
-      },
-      "0.2.0": {
-        /** Whether to also send `lines` replies for commands that have the field `follow`. Default false. */
-        follow: optional(boolean),
-      },
-      "0.4.0": {
-        /** Whether a target with a condition that is probably mistyped gets `bad_request`. */
-        refusesMistyped: optional(boolean),
-      },
+      /** The batch. */
+      order: ORDER,
+      /** The size of a random sample of the target. If absent, the whole target runs the batch. */
+      limit: optional(AMOUNT),
+      /** The stages of a roll-out. If absent, all members start at once. */
+      rollout: optional(ROLLOUT),
+      /** Whether to leave out members that are failed or suspect. Default false. */
+      aliveOnly: optional(boolean),
+      /** Whether to follow the batch until it is settled. */
+      wait: boolean,
+      /** Whether to also send `lines` replies for commands that have the field `follow`. Default false. */
+      follow: optional(boolean),
+      /** Whether a target with a condition that is probably mistyped gets `bad_request`. */
+      refusesMistyped: optional(boolean),
     },
     replies: ["accepted", "state", "progress", "lines"],
     last: "settled",
@@ -113,7 +112,7 @@ export const REQUESTS = {
   /** Lists the members, the daemon's own node among them. */
   members: request({
     role: "view",
-    fields: { "0.1.0": {} },
+    fields: {},
     replies: ["members"],
     last: "settled",
   }),
@@ -121,13 +120,10 @@ export const REQUESTS = {
   batches: request({
     role: "view",
     fields: {
-      "0.1.0": {},
-      "0.2.0": {
-        /** Only batches issued from this Unix time on, in milliseconds; more are then listed. */
-        sinceMs: optional(count()),
-        /** Only batches for members with these names or patterns, and counts over these members. */
-        nodes: optional(NODE_PATTERNS),
-      },
+      /** Only batches issued from this Unix time on, in milliseconds; more are then listed. */
+      sinceMs: optional(count()),
+      /** Only batches for members with these names or patterns, and counts over these members. */
+      nodes: optional(NODE_PATTERNS),
     },
     last: "batches",
   }),
@@ -135,16 +131,12 @@ export const REQUESTS = {
   results: request({
     role: "view",
     fields: {
-      "0.1.0": {
-        /** The whole id. */
-        batchId: BATCH_ID_TEXT,
-        /** Whether to follow the batch until it is settled. Default false. */
-        wait: optional(boolean),
-      },
-      "0.4.0": {
-        /** A prefix of an id, in place of `batchId`. It selects the newest batch in memory that matches. */
-        idStart: optional(text({ min: 1, max: ID_CHARACTERS })),
-      },
+      /** The whole id. */
+      batchId: BATCH_ID_TEXT,
+      /** Whether to follow the batch until it is settled. Default false. */
+      wait: optional(boolean),
+      /** A prefix of an id, in place of `batchId`. It selects the newest batch in memory that matches. */
+      idStart: optional(text({ min: 1, max: ID_CHARACTERS })),
     },
     replies: ["accepted", "state", "progress"],
     last: "settled",
@@ -152,7 +144,7 @@ export const REQUESTS = {
   /** Cancels a batch on every node; idempotent. Error: `unknown_batch`. */
   cancel: request({
     role: "check",
-    fields: { "0.1.0": { batchId: BATCH_ID_TEXT } },
+    fields: { batchId: BATCH_ID_TEXT },
     last: "done",
     changes: ({ batchId }) => batchId,
   }),
@@ -160,14 +152,12 @@ export const REQUESTS = {
   put_input: request({
     role: "admin",
     fields: {
-      "0.2.0": {
-        /** SHA-256 of the whole input, in hexadecimal. */
-        sha256: text({ min: 64, max: 64 }),
-        /** The number of the part, from 0. */
-        index: count(INPUT_MAX_BYTES / INPUT_PART_BYTES - 1),
-        /** `INPUT_PART_BYTES` of the input, or its rest. */
-        part: bytes({ min: 1, max: INPUT_PART_BYTES }),
-      },
+      /** SHA-256 of the whole input, in hexadecimal. */
+      sha256: text({ min: 64, max: 64 }),
+      /** The number of the part, from 0. */
+      index: count(INPUT_MAX_BYTES / INPUT_PART_BYTES - 1),
+      /** `INPUT_PART_BYTES` of the input, or its rest. */
+      part: bytes({ min: 1, max: INPUT_PART_BYTES }),
     },
     last: "done",
   }),
@@ -178,10 +168,8 @@ export const REQUESTS = {
   offer_pieces: request({
     role: "admin",
     fields: {
-      "0.5.0": {
-        /** Each chunk is an array of its SHA-256 and its size. */
-        pieces: list(PIECE_RECORD, OFFERED_MAX),
-      },
+      /** Each chunk is an array of its SHA-256 and its size. */
+      pieces: list(PIECE_RECORD, OFFERED_MAX),
     },
     last: "lacking_pieces",
   }),
@@ -189,69 +177,63 @@ export const REQUESTS = {
   put_piece: request({
     role: "admin",
     fields: {
-      "0.5.0": { piece: bytes({ max: PIECE_BYTES }) },
-      "0.6.0": {
-        /** Further chunks, if the reply `lacking_pieces` had `takesMore`. */
-        more: optional(list(bytes({ max: PIECE_BYTES }), OFFERED_MAX)),
-      },
+      piece: bytes({ max: PIECE_BYTES }),
+      /** Further chunks, if the reply `lacking_pieces` had `takesMore`. */
+      more: optional(list(bytes({ max: PIECE_BYTES }), OFFERED_MAX)),
     },
     last: "done",
   }),
   /** Asks for the members' download progress of an artifact, for a batch that this daemon has issued. */
   pulls: request({
     role: "admin",
-    fields: { "0.5.0": { root: text({ min: 64, max: 64 }) } },
+    fields: { root: text({ min: 64, max: 64 }) },
     last: "pulls",
   }),
   /** Reads the file list of an artifact that a schedule uses. */
   content_list: request({
     role: "admin",
-    fields: { "0.6.0": { root: text({ min: 64, max: 64 }) } },
+    fields: { root: text({ min: 64, max: 64 }) },
     replies: ["list_part"],
     last: "settled",
   }),
   /** Asks which other members have a copy of an artifact that a schedule uses. */
   content_copies: request({
     role: "admin",
-    fields: { "0.6.0": { root: text({ min: 64, max: 64 }) } },
+    fields: { root: text({ min: 64, max: 64 }) },
     last: "content_copies",
   }),
   /** Downloads one file from each targeted member. The daemon reads only as fast as the client does. */
   fetch: request({
     role: "admin",
     fields: {
-      "0.4.0": {
-        /** Its body is an array of `fetch`, the path, the maximum size, whether the path is a pattern, and exclusions. */
-        order: ORDER,
-        /** Whether to leave out members that are failed or suspect. Default false. */
-        aliveOnly: optional(boolean),
-        /** A member that does not answer for this many milliseconds is unreached. */
-        patienceMs: count(),
-      },
-      "0.5.0": {
-        /** Whether the client accepts a folder or the matches of a pattern as an archive. */
-        takesArchive: optional(boolean),
-      },
+      /** Its body is an array of `fetch`, the path, the maximum size, whether the path is a pattern, and exclusions. */
+      order: ORDER,
+      /** Whether to leave out members that are failed or suspect. Default false. */
+      aliveOnly: optional(boolean),
+      /** A member that does not answer for this many milliseconds is unreached. */
+      patienceMs: count(),
+      /** Whether the client accepts a folder or the matches of a pattern as an archive. */
+      takesArchive: optional(boolean),
     },
     replies: ["accepted", "file_part", "file_end"],
     last: "settled",
   }),
   /** Asks for the precedence of a batch that the client is about to sign. */
-  precedence: request({ role: "admin", fields: { "0.2.0": {} }, last: "precedence" }),
+  precedence: request({ role: "admin", fields: {}, last: "precedence" }),
   /**
    * Starts no further stage of a roll-out; idempotent. The role `operator` may make it too. Error:
    * `unknown_batch`.
    */
   pause: request({
     role: "check",
-    fields: { "0.2.0": { batchId: BATCH_ID_TEXT } },
+    fields: { batchId: BATCH_ID_TEXT },
     last: "done",
     changes: ({ batchId }) => batchId,
   }),
   /** Continues a roll-out on the members that it skipped. Error: `unknown_batch`. */
   resume: request({
     role: "check",
-    fields: { "0.2.0": { batchId: BATCH_ID_TEXT } },
+    fields: { batchId: BATCH_ID_TEXT },
     last: "done",
     changes: ({ batchId }) => batchId,
   }),
@@ -259,16 +241,13 @@ export const REQUESTS = {
   schedules: request({
     role: "view",
     fields: {
-      "0.2.0": {},
-      "0.4.0": {
-        /**
-         * Also returns the `entry` replies for these schedules, in this order, after synchronizing with one
-         * peer.
-         */
-        entriesOf: optional(list(ENTRY_NAME, ENTRY_NAMES_MAX)),
-        /** With `entriesOf`: also returns the entries of all other listed schedules. */
-        allEntries: optional(boolean),
-      },
+      /**
+       * Also returns the `entry` replies for these schedules, in this order, after synchronizing with one
+       * peer.
+       */
+      entriesOf: optional(list(ENTRY_NAME, ENTRY_NAMES_MAX)),
+      /** With `entriesOf`: also returns the entries of all other listed schedules. */
+      allEntries: optional(boolean),
     },
     replies: ["schedule", "entry"],
     last: "settled",
@@ -277,22 +256,14 @@ export const REQUESTS = {
   status: request({
     role: "view",
     fields: {
-      "0.2.0": {
-        /** Absent for all members. */
-        target: optional(TARGET),
-        /**
-         * Also returns the silences that a client without `silence_kinds` would misread. A daemon without
-         * that feature has none.
-         */
-        allKinds: optional(boolean),
-        /**
-         * Whether passing members may be counted instead of listed. A daemon without `brief_status` lists
-         * them all.
-         */
-        brief: optional(boolean),
-        /** With `brief`: the `SCHEDULE` or `SCHEDULE/CHECK` that the client shows; absent for all. */
-        name: optional(FREE_TEXT),
-      },
+      /** Absent for all members. */
+      target: optional(TARGET),
+      /** Returns the silences of all kinds, and not only plain ones. */
+      allKinds: optional(boolean),
+      /** Whether passing members may be counted instead of listed. */
+      brief: optional(boolean),
+      /** With `brief`: the `SCHEDULE` or `SCHEDULE/CHECK` that the client shows; absent for all. */
+      name: optional(FREE_TEXT),
     },
     replies: ["silence", "schedule", "status"],
     last: "settled",
@@ -300,27 +271,27 @@ export const REQUESTS = {
   /** Asks a member for all its checks. Error: `busy`, if it does not answer. */
   member_status: request({
     role: "view",
-    fields: { "0.2.0": { node: NODE_NAME } },
+    fields: { node: NODE_NAME },
     replies: ["run"],
     last: "settled",
   }),
   /** Asks a member to connect to the daemon's node over TCP. Error: `busy`, if it cannot. */
   connect_back: request({
     role: "admin",
-    fields: { "0.3.0": { node: NODE_NAME } },
+    fields: { node: NODE_NAME },
     last: "done",
   }),
   /** Reads the events of members and schedules. */
   history: request({
     role: "view",
-    fields: { "0.2.0": { query: QUERY } },
+    fields: { query: QUERY },
     replies: ["history"],
     last: "settled",
   }),
   /** Reads the differences of the files that members have replaced. */
   replaced_files: request({
     role: "admin",
-    fields: { "0.6.0": { query: QUERY } },
+    fields: { query: QUERY },
     replies: ["replaced_files"],
     last: "settled",
   }),
@@ -328,14 +299,12 @@ export const REQUESTS = {
   availability: request({
     role: "view",
     fields: {
-      "0.3.0": {
-        /** `day`, `week` or `month`. */
-        period: PERIOD,
-        /** Only this schedule, and its checks. */
-        schedule: optional(FREE_TEXT),
-        /** Only this check of that schedule. */
-        check: optional(FREE_TEXT),
-      },
+      /** `day`, `week` or `month`. */
+      period: PERIOD,
+      /** Only this schedule, and its checks. */
+      schedule: optional(FREE_TEXT),
+      /** Only this check of that schedule. */
+      check: optional(FREE_TEXT),
     },
     last: "availability",
   }),
@@ -343,13 +312,8 @@ export const REQUESTS = {
   silences: request({
     role: "view",
     fields: {
-      "0.2.0": {
-        /**
-         * Also returns the silences that a client without `silence_kinds` would misread. A daemon without
-         * that feature has none.
-         */
-        allKinds: optional(boolean),
-      },
+      /** Returns the silences of all kinds, and not only plain ones. */
+      allKinds: optional(boolean),
     },
     replies: ["silence"],
     last: "settled",
@@ -358,10 +322,8 @@ export const REQUESTS = {
   notify_test: request({
     role: "admin",
     fields: {
-      "0.2.0": {
-        /** The receiver; absent for all of this daemon. */
-        name: optional(ENTRY_NAME),
-      },
+      /** The receiver; absent for all of this daemon. */
+      name: optional(ENTRY_NAME),
     },
     last: "notify_tested",
   }),
@@ -371,7 +333,7 @@ export const REQUESTS = {
    */
   entry: request({
     role: "view",
-    fields: { "0.2.0": { collection: ENTRY_NAME, key: ENTRY_NAME } },
+    fields: { collection: ENTRY_NAME, key: ENTRY_NAME },
     last: "entry",
   }),
   /**
@@ -381,12 +343,10 @@ export const REQUESTS = {
   put_entry: request({
     role: "operator",
     fields: {
-      "0.2.0": {
-        /** The new version. Sending the version that the daemon already has is allowed. */
-        entry: ENTRY,
-        /** Whether to ask all alive members for their receipts before the reply. */
-        confirm: boolean,
-      },
+      /** The new version. Sending the version that the daemon already has is allowed. */
+      entry: ENTRY,
+      /** Whether to ask all alive members for their receipts before the reply. */
+      confirm: boolean,
     },
     last: "entry_put",
     changes: ({ entry }) => `${entry.collection}/${entry.key}`,
@@ -397,7 +357,8 @@ export const REQUESTS = {
    */
   confirm_entry: request({
     role: "admin",
-    fields: { "0.9.0": { collection: ENTRY_NAME, key: ENTRY_NAME, hash: ENTRY_NAME } },
+    since: "0.9.0",
+    fields: { collection: ENTRY_NAME, key: ENTRY_NAME, hash: ENTRY_NAME },
     last: "entry_confirmed",
   }),
   /**
@@ -406,21 +367,17 @@ export const REQUESTS = {
    */
   compare_hidden: request({
     role: "view",
-    fields: { "0.4.0": { schedule: ENTRY_NAME, checks: list(CHECK, CHECKS_MAX) } },
+    fields: { schedule: ENTRY_NAME, checks: list(CHECK, CHECKS_MAX) },
     last: "hidden_differences",
   }),
   /** Lists the secrets, after it has asked the members which versions they have. */
   secrets: request({
     role: "view",
     fields: {
-      "0.6.0": {
-        /** Only this one, also if it is removed. */
-        name: optional(ENTRY_NAME),
-      },
-      "0.7.0": {
-        /** A member that has not answered within this time counts as unreached. */
-        waitMs: optional(count()),
-      },
+      /** Only this one, also if it is removed. */
+      name: optional(ENTRY_NAME),
+      /** A member that has not answered within this time counts as unreached. */
+      waitMs: optional(count()),
     },
     replies: ["secret"],
     last: "settled",
@@ -429,22 +386,18 @@ export const REQUESTS = {
   put_secret: request({
     role: "admin",
     fields: {
-      "0.6.0": {
-        /**
-         * An entry of the map `secrets`. Its value is an array that begins with the target, the commitment
-         * and the fleet file.
-         */
-        entry: ENTRY,
-        /**
-         * An array of the salt and the secret value. The commitment is the HMAC-SHA-256 of the value, with
-         * the salt as the key.
-         */
-        value: SALTED_VALUE,
-      },
-      "0.7.0": {
-        /** A member that has not answered within this time counts as unreached. */
-        waitMs: optional(count()),
-      },
+      /**
+       * An entry of the map `secrets`. Its value is an array that begins with the target, the commitment
+       * and the fleet file.
+       */
+      entry: ENTRY,
+      /**
+       * An array of the salt and the secret value. The commitment is the HMAC-SHA-256 of the value, with
+       * the salt as the key.
+       */
+      value: SALTED_VALUE,
+      /** A member that has not answered within this time counts as unreached. */
+      waitMs: optional(count()),
     },
     last: "secret",
     changes: ({ entry }) => `${entry.collection}/${entry.key}`,
@@ -453,10 +406,8 @@ export const REQUESTS = {
   compare_secret: request({
     role: "admin",
     fields: {
-      "0.6.0": {
-        /** An array of its content and its signature. The content has the name, a new salt and a commitment. */
-        comparison: SIGNED_COMPARISON,
-      },
+      /** An array of its content and its signature. The content has the name, a new salt and a commitment. */
+      comparison: SIGNED_COMPARISON,
     },
     last: "secret_compared",
   }),
@@ -464,10 +415,8 @@ export const REQUESTS = {
   open_deployments: request({
     role: "admin",
     fields: {
-      "0.8.0": {
-        /** Whether to list those that have ended too. */
-        all: optional(boolean),
-      },
+      /** Whether to list those that have ended too. */
+      all: optional(boolean),
     },
     replies: ["deployment"],
     last: "settled",
@@ -475,7 +424,7 @@ export const REQUESTS = {
   /** Describes the last deployments, or one with its stages and its diff. */
   deployments: request({
     role: "view",
-    fields: { "0.8.0": { id: optional(ENTRY_NAME) } },
+    fields: { id: optional(ENTRY_NAME) },
     replies: ["deployment_record"],
     last: "settled",
   }),
@@ -483,27 +432,25 @@ export const REQUESTS = {
   renew_deployment: request({
     role: "admin",
     fields: {
-      "0.8.0": {
-        id: ENTRY_NAME,
-        /** Whether the client ends, so that another one need not wait for the lease to lapse. */
-        isReleased: boolean,
-      },
+      id: ENTRY_NAME,
+      /** Whether the client ends, so that another one need not wait for the lease to lapse. */
+      isReleased: boolean,
     },
     last: "done",
   }),
   /** Asks members how far they are with a deployment, and which checks it has broken. */
   deployment_reports: request({
     role: "admin",
-    fields: { "0.8.0": { nodes: list(NODE_NAME), query: REPORT_QUERY } },
+    fields: { nodes: list(NODE_NAME), query: REPORT_QUERY },
     replies: ["deployment_report"],
     last: "deployment",
   }),
   /** Lists the named tokens. */
-  tokens: request({ role: "admin", fields: { "0.2.0": {} }, last: "tokens" }),
+  tokens: request({ role: "admin", fields: {}, last: "tokens" }),
   /** Asks for a login link for the web UI, with the role of the client's token. */
-  login_link: request({ role: "view", fields: { "0.2.0": {} }, last: "login_link" }),
+  login_link: request({ role: "view", fields: {}, last: "login_link" }),
   /** Asks for the data that identifies this cluster, and for the role of the client's token. */
-  identity: request({ role: "view", fields: { "0.4.0": {} }, last: "identity" }),
+  identity: request({ role: "view", fields: {}, last: "identity" }),
 };
 
 /** The codecs of the fields of the replies, by their `type`. */
@@ -520,7 +467,7 @@ export const REPLIES = {
      * cluster.
      */
     state: optional(BATCH_STATE),
-    /** For a new batch with actions: a line for each silence that blocks repairs on its members. */
+    /** For a new batch: the silences that block its repairs, and its members that are too old. */
     warnings: optional(list(text({ max: REASON_MAX_BYTES }))),
   },
   /** The current progress of some members. */
@@ -556,7 +503,7 @@ export const REPLIES = {
   lacking_pieces: {
     /** Their positions in the offer, from 0. */
     places: list(count(OFFERED_MAX), OFFERED_MAX),
-    /** Whether `put_piece` may have `more`. Absent before 0.6.0. */
+    /** Whether `put_piece` may have `more`. */
     takesMore: optional(boolean),
     /** The maximum size of the daemon's artifact cache. Absent before 0.9.0. */
     cacheBytes: optional(count()),
@@ -630,7 +577,7 @@ export const REPLIES = {
     holders: list(NODE_NAME),
     /** The members in `holders` that have the complete artifact. */
     complete: list(NODE_NAME),
-    /** Whether this daemon has it too. Absent before 0.8.0. */
+    /** Whether this daemon has it too. */
     isHere: optional(boolean),
   },
   /** The availability in a period. */
@@ -742,20 +689,12 @@ export type Values<F> =
   & { readonly [K in keyof F as undefined extends Decoded<F[K]> ? never : K]: Decoded<F[K]> }
   & { readonly [K in keyof F as undefined extends Decoded<F[K]> ? K : never]?: Decoded<F[K]> };
 
-/** The object with the fields of all releases. */
-export type RequestFieldValues<ByRelease> = Values<Intersection<ByRelease[keyof ByRelease]>>;
-
-/** `A & B` for `A | B`. */
-type Intersection<U> = (U extends unknown ? (each: U) => void : never) extends
-  (all: infer I) => void ? I
-  : never;
-
 function request<
-  ByRelease extends Readonly<Record<string, Codecs>>,
+  FieldCodecs extends Codecs,
   Last extends keyof typeof REPLIES,
   Early extends keyof typeof REPLIES = never,
 >(
-  definition: RequestDefinition<ByRelease, Early, Last>,
-): RequestDefinition<ByRelease, NoInfer<Early>, Last> {
+  definition: RequestDefinition<FieldCodecs, Early, Last>,
+): RequestDefinition<FieldCodecs, NoInfer<Early>, Last> {
   return definition;
 }

@@ -3,16 +3,9 @@
  * @module
  */
 import { UsageError } from "../base/errors.ts";
-import { firstReleaseWith, supports } from "../base/features.ts";
 import { ACCEPT_MAX_MS, SILENCE_MAX_MS } from "../base/limits.ts";
 import { isPattern } from "../model/node_patterns.ts";
-import {
-  chooseCollection,
-  divideNames,
-  newSilenceId,
-  periodAt,
-  SILENCES,
-} from "../silences/entry.ts";
+import { divideNames, newSilenceId, periodAt } from "../silences/entry.ts";
 import type { Clock, Random } from "../runtime/runtime.ts";
 import { isTargeted } from "../status/member_selection.ts";
 import type { MemberInfo } from "../status/read_model.ts";
@@ -126,18 +119,13 @@ export class SilenceChanges {
     for (const problem of findUnmatchedScope(scope, members, schedules)) warn(problem);
     if (kind === "ack") scope = await this.#withProblem(scope);
     const fields = { ...scope, ...times, kind: kind === "silence" ? undefined : kind, hold };
-    return () => this.#write({ ...fields, comment }, members, id);
+    return () => this.#write({ ...fields, comment }, id);
   }
 
   /** Ends a silence that `ApiClient.silences` has listed. */
   async remove(silence: SilenceInfo): Promise<SilenceChange> {
     const { receipts } = await this.#options.writer.removeSilence(silence);
-    // A member that lacks the map has never had the silence.
-    const old = chooseCollection(silence) === SILENCES
-      ? []
-      : oldOf(await this.#options.api.members());
-    const others = receipts.filter(({ node }) => !old.includes(node));
-    return { silence, change: "removed", receipts: others };
+    return { silence, change: "removed", receipts };
   }
 
   /**
@@ -174,7 +162,7 @@ export class SilenceChanges {
       const { kind, comment, endsAtMs } = silence;
       const times = { createdAtMs: Math.floor(clock.wallMs()), endsAtMs };
       for (const nodes of divideNames(staying)) {
-        changes.push(await this.#write({ kind, nodes, comment, ...times }, members));
+        changes.push(await this.#write({ kind, nodes, comment, ...times }));
       }
       changes.push({ ...await this.remove(silence), endsDrain: ofDrains.includes(silence) });
     }
@@ -200,41 +188,13 @@ export class SilenceChanges {
 
   async #write(
     fields: Omit<SilenceInfo, "id" | "author">,
-    members: readonly MemberInfo[],
     id = newSilenceId(this.#options.random),
   ): Promise<SilenceChange> {
     const { writer, author } = this.#options;
     const silence = { id, ...fields, author };
-    const isPlain = chooseCollection(silence) === SILENCES;
-    const old = oldOf(members);
-    const self = members.find(({ self }) => self)?.name ?? "";
-    if (!isPlain && old.includes(self)) {
-      throw new UsageError(
-        `the daemon ${self} is too old for this silence: upgrade it to ` +
-          `${firstReleaseWith("silence_kinds")} or later`,
-      );
-    }
-    const { kind } = silence;
-    const reason = !isPlain
-      ? "it ignores this silence"
-      : `it suppresses alerts and blocks repairs, but ` +
-        (kind === "accept" ? "still fails" : "is not drained");
-    const receipts = (await writer.addSilence(silence)).receipts.map((receipt) => {
-      const { node, state } = receipt;
-      const lacksEffect = !isPlain ||
-        kind !== undefined && state === "held" && coversMember(silence, node);
-      return lacksEffect && old.includes(node)
-        ? { node, state: "too_old" as const, reason }
-        : receipt;
-    });
+    const { receipts } = await writer.addSilence(silence);
     return { silence, change: "added", receipts };
   }
-}
-
-/** The names of the members whose release supports only plain silences, or no silences. */
-function oldOf(members: readonly MemberInfo[]): string[] {
-  return members.filter((member) => !supports(member, "silence_kinds"))
-    .map(({ name }) => name);
 }
 
 function orSelf({ nodes, target }: SilenceScope, members: readonly MemberInfo[]): SilenceScope {

@@ -23,7 +23,7 @@ const PARTS_MAX = 16 * INPUT_MAX_BYTES / INPUT_PART_BYTES;
 const FETCH_TIMEOUT_MS = 30_000;
 const FETCH_ATTEMPTS = 5;
 
-const PUT_INPUT = REQUESTS.put_input.fields["0.2.0"];
+const PUT_INPUT = REQUESTS.put_input.fields;
 
 /** Fetches a part. The response is empty if the origin does not have it. */
 export const FETCH_INPUT: Method<InputPartId, Uint8Array | undefined> = {

@@ -5,10 +5,8 @@
 
 /** The only argument with which a daemon starts its own executable as the writer. */
 export const SERVE_WRITES = "--serve-writes";
-/** Starts a writer for a single order. Detached repairs and daemons of 0.6.0 use it. */
+/** Starts a writer for a single order. Detached repairs use it. */
 export const WRITE_FILES = "--write-files";
-/** Starts a writer for a folder. A daemon of 0.5.0 uses it, possibly after its executable was upgraded. */
-export const WRITE_FOLDER = "--write-folder";
 
 /** The programs of gossipcheck. */
 export type Program = "gossipcheckd" | "gcheck";
@@ -16,7 +14,7 @@ export type Program = "gossipcheckd" | "gcheck";
 /** The one argument with which a daemon starts its own program, to read small files for a fetch. */
 export const READ_FILES = "--read-files";
 
-const HELPER_MODES = [READ_FILES, SERVE_WRITES, WRITE_FILES, WRITE_FOLDER] as const;
+const HELPER_MODES = [READ_FILES, SERVE_WRITES, WRITE_FILES] as const;
 
 /** An argument with which a daemon starts its own program as a helper process. */
 export type HelperMode = typeof HELPER_MODES[number];

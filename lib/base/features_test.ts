@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { isOlder, supports } from "./features.ts";
+import { isOlder, isTooOld, supports } from "./features.ts";
 
 Deno.test("releases are ordered by their numbers", () => {
   assertEquals(isOlder("0.9.0", "0.10.0"), true);
@@ -11,15 +11,13 @@ Deno.test("releases are ordered by their numbers", () => {
 });
 
 Deno.test("a member supports the features of its release and of earlier ones", () => {
-  for (
-    const [version, feature, expected] of [
-      ["0.2.0", "named_tokens", true],
-      ["0.2.1", "schedule_stages", false],
-      ["0.3.0", "schedule_stages", true],
-      ["0.10.0", "schedule_stages", true],
-      ["0.2.0", "arbiter_succession", false],
-      [undefined, "schedule_stages", false],
-      [undefined, "arbiter_succession", true],
-    ] as const
-  ) assertEquals(supports({ version }, feature), expected, `${version} ${feature}`);
+  const members = ["0.7.9", "0.8.0", undefined, "0.9.0", "0.10.0"].map((version) => ({ version }));
+  assertEquals(members.map((each) => supports(each, "restorations")), [
+    false,
+    false,
+    false,
+    true,
+    true,
+  ]);
+  assertEquals(members.map(isTooOld), [true, false, false, false, false]);
 });

@@ -2,7 +2,6 @@
  * Creates a batch from an operator's submission: its id, its sample of members and its stages.
  * @module
  */
-import { firstReleaseWith, supports } from "../base/features.ts";
 import type { Order } from "../model/order.ts";
 import { resolveAmount } from "../model/amount.ts";
 import { type Batch, batchOf, encodeBatchContent, lifetimeMs } from "../model/batch.ts";
@@ -52,24 +51,14 @@ export function issueBatch(context: GossipContext, submission: Submission): Issu
     return { batch, collection: { members, leftOut, rollout: stages } };
   }
   const { peers } = context;
-  const what = rollout.patches ? "patch" : rollout.reboots ? "reboot" : "-healthy";
-  const feature = rollout.patches ? "patching" : "guarded_rollouts";
-  const needed = firstReleaseWith(feature);
-  const reason = `not changed: ${what} needs gossipcheckd ${needed} or later; upgrade it`;
-  const tooOld = new Map(
-    members.filter((name) => !supports(peers.peer(name)!, feature)).map((
-      name,
-    ) => [name, reason]),
-  );
-  // Members that are too old or not alive come last, so that they cannot stop a roll-out early. In a reboot,
+  // Members that are not alive come last, so that they cannot stop a roll-out early. In a reboot,
   // the origin comes just before them.
   const sortKey = (name: string) => {
-    if (tooOld.has(name)) return 3;
     if (peers.peer(name)!.state !== "alive") return 2;
     return Number(rollout.reboots === true && name === peers.self.name);
   };
   const sorted = members.toSorted((a, b) => sortKey(a) - sortKey(b));
-  return { batch, collection: { members: sorted, leftOut, tooOld, rollout: stages } };
+  return { batch, collection: { members: sorted, leftOut, rollout: stages } };
 }
 
 /**
@@ -160,14 +149,12 @@ export function openCollection(
   context: GossipContext,
   { batch, collection }: IssuedBatch,
 ): RestoredCollection {
-  const { members, leftOut = [], tooOld, ...stages } = collection;
+  const { members, leftOut = [], ...stages } = collection;
   const progress = (name: string): MemberProgress => {
     const peer = context.peers.peer(name);
     if (peer?.unsupported !== undefined && !isGone(peer)) {
       return { state: "refused", reason: peer.unsupported };
     }
-    const reason = tooOld?.get(name);
-    if (reason !== undefined && !isGone(peer)) return { state: "refused", reason };
     if (!isGone(peer) || mayJoinSoon(context, peer)) return { state: "pending" };
     return { state: "unreached", memberState: peer?.state ?? "dead" };
   };

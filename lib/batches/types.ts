@@ -198,8 +198,6 @@ export interface Collection {
   readonly members: readonly string[];
   /** Members that were left out because they were failed or suspect: they are not waited for. */
   readonly leftOut?: readonly string[];
-  /** The `members` whose release is too old for the batch, each with the reason. */
-  readonly tooOld?: ReadonlyMap<string, string>;
   /** Absent if all start at once. */
   readonly rollout?: Rollout;
 }

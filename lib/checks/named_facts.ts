@@ -4,17 +4,11 @@
  */
 import type { Check } from "../model/check.ts";
 import { FACT_NAMES, type FactName, findFact } from "../model/facts.ts";
-import type { Target } from "../model/target.ts";
 import { listTemplates } from "./templates/packed.ts";
 
 /** A fact as a value, `facts.os`, or as the subject of a condition, `os!=debian`. */
 const FACT_USE =
   /\bfacts\.(\w+)|(?:^|["(,]|\b(?:target|not|and|or) ) *(\w+)(?:\\?")? *(?:!?[=~]|[<>])/g;
-
-/** The facts in the conditions of a target. */
-export function listTargetFacts({ where = "" }: Target): FactName[] {
-  return findFacts(where);
-}
 
 /** The facts in the variables of a check, in its `only_if`, and in the templates of its files. */
 export function listNamedFacts(check: Check): FactName[] {

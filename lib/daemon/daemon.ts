@@ -218,7 +218,6 @@ export class Daemon {
       dissemination: node.dissemination,
       peers: node.peers,
       schedules,
-      fleet,
       drains,
       isInMaintenance: (member) =>
         silences.list().some((each) => each.kind === "maintenance" && coversMember(each, member)),

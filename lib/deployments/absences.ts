@@ -3,6 +3,7 @@
  * same limits.
  * @module
  */
+import { OLDEST_PEER } from "../base/features.ts";
 import { formatDuration } from "../base/duration.ts";
 import type { MemberAnswer, MemberExcuse } from "./report.ts";
 
@@ -15,7 +16,7 @@ const EXCUSES: Readonly<Record<MemberExcuse, { readonly text: string; readonly w
     upkeep: { text: "a job, patch or reboot has taken it out of service", waitMs: 15 * 60_000 },
     maintenance: { text: "it is in maintenance", waitMs: LOSS_MS },
     gone: { text: "it has left the cluster", waitMs: 0 },
-    unsupported: { text: "its release is older than 0.8.0", waitMs: 0 },
+    unsupported: { text: `its release is older than ${OLDEST_PEER}`, waitMs: 0 },
   };
 
 /** Says why a member cannot be judged. */

@@ -25,7 +25,7 @@ export interface Health {
 
 /** The answer of a member, or why there is none. */
 export interface HealthAnswer extends Health {
-  readonly failure?: "down" | "unanswered" | "unsupported";
+  readonly failure?: "down" | "unanswered";
 }
 
 /** Asks a member to run a schedule as its health check. */
@@ -38,13 +38,6 @@ export const HEALTH: Method<string, Health> = {
     isDrained: optional(boolean),
     problem: optional(text({ max: REASON_MAX_BYTES })),
   }),
-};
-
-/** Asks only whether a member is serving. Members without `shared_guard` support only this call. */
-const IS_HEALTHY: Method<string, boolean> = {
-  name: "rollout.healthy",
-  request: GUARD_SCHEDULE,
-  response: boolean,
 };
 
 /** How long a member has for its run. */
@@ -78,7 +71,6 @@ export function serveHealth(options: ServeHealthOptions): void {
     };
   };
   calls.serve(HEALTH, health);
-  calls.serve(IS_HEALTHY, async (schedule) => isServing(await health(schedule)));
 }
 
 /**
@@ -93,10 +85,5 @@ export async function askHealth(
     isUnderWay(drains.of(name)) ? { isChanging: true } : { failure };
   if (state === "dead" || state === "left") return without("down");
   const answer = await calls.call(name, HEALTH, schedule, ANSWER_MS);
-  if (answer.ok) return answer.response;
-  if (answer.failure !== "unsupported") return without("unanswered");
-  if (isUnderWay(drains.of(name))) return { isChanging: true };
-  const short = await calls.call(name, IS_HEALTHY, schedule, ANSWER_MS);
-  if (short.ok) return short.response ? {} : { problem: "it fails a check, or is drained" };
-  return without(short.failure === "unsupported" ? "unsupported" : "unanswered");
+  return answer.ok ? answer.response : without("unanswered");
 }

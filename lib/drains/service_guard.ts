@@ -18,7 +18,7 @@ import { backoffMs } from "../runtime/backoff.ts";
 import { LinkedAbort, pause } from "../runtime/on_abort.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { Drains } from "./drains.ts";
-import { askHealth, CHANGE_WAIT_MS, type HealthAnswer, isServing } from "./member_health.ts";
+import { askHealth, CHANGE_WAIT_MS, isServing } from "./member_health.ts";
 import type { StoredDrain } from "./states.ts";
 
 /** Maximum number of members that are asked at once. */
@@ -208,7 +208,7 @@ export class ServiceGuard implements ServiceLock {
       const answers = await Promise.all(
         asked.map((member) => askHealth(member, health.schedule, this.#options)),
       );
-      if (answers.some(mayServe)) return undefined;
+      if (answers.some(isServing)) return undefined;
       changing ??= asked.find((_, index) => answers[index]!.isChanging);
       isContested ||= asked.some(({ name }, at) => answers[at]!.isAsking && name > peers.self.name);
     }
@@ -231,9 +231,4 @@ export class ServiceGuard implements ServiceLock {
       awaitsMaintenance: true,
     };
   }
-}
-
-/** A member too old to be asked counts as serving here. The origin decides by that member's last run. */
-function mayServe(answer: HealthAnswer): boolean {
-  return isServing(answer) || answer.failure === "unsupported";
 }

@@ -5,21 +5,18 @@
  * - At least one member outside the stage must be serving.
  * @module
  */
-import { supports } from "../base/features.ts";
 import { REASON_MAX_BYTES } from "../base/limits.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import type { Dissemination } from "../batches/dissemination.ts";
 import type { Peer, PeerView, StageDue, StageVerdict } from "../batches/types.ts";
 import { askEach } from "../cluster/transport/parallel_calls.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
-import { guardOf, readBody } from "../model/body.ts";
 import { healthSchedules } from "../model/guard.ts";
 import { matchesTarget } from "../model/target.ts";
 import { pause } from "../runtime/on_abort.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
-import type { FleetView } from "../status/fleet_model.ts";
 import { foldNames } from "../status/name_list.ts";
-import { healthProblem, type ScheduleView } from "../status/schedule_model.ts";
+import type { ScheduleView } from "../status/schedule_model.ts";
 import type { Drains } from "./drains.ts";
 import { askHealth, CHANGE_WAIT_MS, type HealthAnswer, isServing } from "./member_health.ts";
 
@@ -32,12 +29,11 @@ const CHANGE_RETRY_MS = 10_000;
 export interface StageGuardOptions {
   /** Calls back with each stage that waits for a decision. */
   readonly onStageDue: (listener: (stage: StageDue) => void) => void;
-  readonly dissemination: Pick<Dissemination, "batch" | "clearStage" | "isCancelled">;
+  readonly dissemination: Pick<Dissemination, "clearStage" | "isCancelled">;
   readonly peers: PeerView;
   readonly calls: PeerCalls;
   readonly drains: Pick<Drains, "of">;
   readonly schedules: Pick<ScheduleView, "list">;
-  readonly fleet: Pick<FleetView, "member">;
   /** Whether an operator has taken a member out of service. */
   readonly isInMaintenance: (member: string) => boolean;
   readonly clock: Clock;
@@ -54,8 +50,6 @@ export function guardStages(options: StageGuardOptions): void {
     const isRejoining = () =>
       clock.nowMs() - startMs < REJOIN_MS && targeted(stage, peers).some(({ unheard }) => unheard);
     while (!signal.aborted && isRejoining()) await pause(RETRY_MS, timers, signal);
-    const backMs = unwaitedBackMs(stage, options);
-    if (backMs > 0 && !signal.aborted) await pause(backMs, timers, signal);
     const untilMs = clock.nowMs() + CHANGE_WAIT_MS;
     while (!signal.aborted && !dissemination.isCancelled(stage.batchId)) {
       const verdict = await decide(stage, clock.nowMs() < untilMs, options);
@@ -69,17 +63,6 @@ export function guardStages(options: StageGuardOptions): void {
 function targeted({ target }: StageDue, peers: PeerView): Peer[] {
   return [peers.self, ...peers.peers()]
     .filter((peer) => peer.runsGossipcheck && matchesTarget(target, peer));
-}
-
-/**
- * How long the origin waits for the load balancer. A member without `shared_guard` does not wait itself: it
- * reports as soon as its drain has ended.
- */
-function unwaitedBackMs({ batchId, passed }: StageDue, options: StageGuardOptions): number {
-  const { dissemination, peers } = options;
-  if (passed.every((name) => supports(peers.peer(name) ?? peers.self, "shared_guard"))) return 0;
-  const batch = dissemination.batch(batchId);
-  return (batch && guardOf(readBody(batch.body))?.drainMs) ?? 0;
 }
 
 /** Resolves with undefined if the decision must wait for the end of another change. */
@@ -175,22 +158,7 @@ async function askAll(
 ): Promise<Map<string, HealthAnswer>> {
   const answers = new Map<string, HealthAnswer>();
   await askEach(members, async (member) => {
-    const answer = await askHealth(member, schedule, options);
-    const isOld = answer.failure === "unsupported";
-    answers.set(member.name, isOld ? await lastRun(member.name, schedule, options) : answer);
+    answers.set(member.name, await askHealth(member, schedule, options));
   });
   return answers;
-}
-
-/** Judges a member by its last run, because a member without `guarded_rollouts` cannot run on request. */
-async function lastRun(
-  name: string,
-  schedule: string,
-  { fleet, schedules }: StageGuardOptions,
-): Promise<HealthAnswer> {
-  const run = (await fleet.member(name))?.find((each) => each.schedule === schedule);
-  const info = schedules.list().find((each) => each.name === schedule);
-  if (run === undefined || info === undefined) return { failure: "unanswered" };
-  const problem = healthProblem(run.checks.map(({ result }) => result), info.checks);
-  return problem === undefined ? {} : { problem };
 }

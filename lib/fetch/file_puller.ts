@@ -13,16 +13,11 @@
  * @module
  */
 import { formatDuration } from "../base/duration.ts";
-import { type Feature, firstReleaseWith, supports } from "../base/features.ts";
+import { isTooOld, TOO_OLD } from "../base/features.ts";
 import type { PeerView } from "../batches/types.ts";
 import type { CallResult, PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { Batch } from "../model/batch.ts";
-import {
-  decodeWantedFile,
-  FETCH_PART_BYTES,
-  FETCH_WINDOW_BYTES,
-  type FetchEnd,
-} from "../model/fetch.ts";
+import { FETCH_PART_BYTES, FETCH_WINDOW_BYTES, type FetchEnd } from "../model/fetch.ts";
 import { pause } from "../runtime/on_abort.ts";
 import type { Clock, Random, Timers } from "../runtime/runtime.ts";
 import { isUp, memberStateName } from "../status/read_model.ts";
@@ -164,10 +159,6 @@ export class FilePuller {
     const { peers, calls, server, random } = this.#options;
     const obstacle = this.#findObstacle(node);
     if (obstacle !== undefined) return obstacle;
-    const { isPattern, exclude } = decodeWantedFile(pull.order.body);
-    if ((isPattern || exclude) && !this.#hasFolders(node)) {
-      return this.#tooOld(node, "folder_fetch");
-    }
     const transfer = random.bytes(TRANSFER_ID_BYTES);
     const state: MemberTransfer = { ...pull, transfer, openedMs: -Infinity };
     this.#active++;
@@ -216,7 +207,9 @@ export class FilePuller {
         }));
       for (const { offset, result: asked } of round) {
         const result = await asked;
-        if (!result.ok && result.failure === "unsupported") return this.#tooOld(node, "file_fetch");
+        if (!result.ok && result.failure === "unsupported") {
+          return { status: "refused", reason: TOO_OLD };
+        }
         if (!result.ok || offset !== received) continue;
         const answer = result.response;
         if (answer.type === "failed") return answer.end;
@@ -253,15 +246,10 @@ export class FilePuller {
   async #openStream(node: string, state: MemberTransfer): Promise<void> {
     const { peers, bulk, clock, timers } = this.#options;
     if (state.stream?.isOpen || clock.nowMs() - state.openedMs < STREAM_RETRY_MS) return;
-    if (node === peers.self.name || !this.#hasFolders(node)) return;
+    if (node === peers.self.name) return;
     const channel = await bulk.open(node, STREAM_PARTS, true);
     state.openedMs = clock.nowMs();
     state.stream = channel && new PartStream(channel, timers);
-  }
-
-  #hasFolders(node: string): boolean {
-    const { peers } = this.#options;
-    return node === peers.self.name || supports(peers.peer(node) ?? {}, "folder_fetch");
   }
 
   async #ask(
@@ -285,18 +273,8 @@ export class FilePuller {
     if (!isUp(peer)) {
       return { status: "unreached", reason: `it has ${memberStateName(peer?.state ?? "left")}` };
     }
-    const reason = peer?.unsupported;
+    const reason = isTooOld(peer ?? {}) ? TOO_OLD : peer?.unsupported;
     return reason === undefined ? undefined : { status: "refused", reason };
-  }
-
-  #tooOld(node: string, feature: Feature): FetchEnd {
-    const { version = "an older release" } = this.#options.peers.peer(node) ?? {};
-    const needed = firstReleaseWith(feature);
-    const what = feature === "file_fetch" ? "fetch" : "a pattern or -exclude";
-    return {
-      status: "refused",
-      reason: `it runs ${version}, and ${what} needs ${needed}: upgrade it`,
-    };
   }
 }
 

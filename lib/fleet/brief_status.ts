@@ -1,9 +1,9 @@
 /**
  * The brief form of a status, for text output: the members that the text would not mention are only counted.
- * The daemon builds it, so that a large cluster sends only its problems and a few kilobytes more. If the
- * daemon is too old for that, the client builds it from each page.
+ * The daemon builds it, so that a large cluster sends only its problems and a few kilobytes more.
  * @module
  */
+import { isTooOld } from "../base/features.ts";
 import { UsageError } from "../base/errors.ts";
 import { isAccepted, isDue, isSuccess } from "../model/check.ts";
 import type { FleetStatus, MemberStatus, RunState } from "../status/fleet_model.ts";
@@ -49,7 +49,7 @@ function selectMembers(status: FleetStatus, name: string | undefined): readonly 
 function isPassing(member: MemberStatus): boolean {
   const { standing, why, stale, drain, runs, repairing, waiting, overdue, receivers } = member;
   return standing === "ok" && why === undefined && !stale && drain === undefined &&
-    !member.degraded && !member.isSlow &&
+    !isTooOld(member) && !member.degraded && !member.isSlow &&
     repairing.length + waiting.length + overdue.length === 0 && runs.length > 0 &&
     runs.every(hasNoFinding) && receivers.every((each) => receiverProblems(each).length === 0);
 }

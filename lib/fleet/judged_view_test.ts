@@ -32,9 +32,9 @@ Deno.test("a member that cannot run the schedule hides no failure", async () => 
     const idle = { ...FAILING, name: "idle", standing: "unknown", runs: [], ...other } as const;
     return (await viewOf([FAILING, idle]).view.status()).members[0]!.standing;
   };
-  assertEquals(await standingBeside({ version: "0.4.0" }), "ok");
+  assertEquals(await standingBeside({ version: "0.8.0" }), "ok");
   assertEquals(await standingBeside({ version: undefined }), "ok");
-  assertEquals(await standingBeside({ version: "0.3.0", runs: FLEET.members[0]!.runs }), "ok");
-  assertEquals(await standingBeside({ version: "0.3.0" }), "failing");
+  assertEquals(await standingBeside({ version: "0.7.0", runs: FLEET.members[0]!.runs }), "ok");
+  assertEquals(await standingBeside({ version: "0.7.0" }), "failing");
   assertEquals(await standingBeside({ version: undefined, standing: "too_old" }), "failing");
 });

@@ -4,7 +4,6 @@
  */
 import type { Peer } from "../batches/types.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
-import { supports } from "../base/features.ts";
 import { rendezvous } from "../base/rendezvous.ts";
 import { isUp } from "../status/read_model.ts";
 
@@ -33,11 +32,6 @@ export interface FleetPeers {
   peers(): readonly FleetPeer[];
   /** A member by name. */
   peer(name: string): FleetPeer | undefined;
-}
-
-/** Whether a member is up, but so old that it alerts only on the checks that a summary has in detail. */
-export function readsOnlyDetails(peer: FleetPeer): boolean {
-  return isUp(peer) && !supports(peer, "summary_outcomes");
 }
 
 /** This node, and the members that run any release of gossipcheck, except ephemeral ones that have left. */

@@ -187,7 +187,7 @@ export function isEvent(subject: Parameters<typeof findRules>[0]): boolean {
   return findRules(subject).endedBy === "age";
 }
 
-/** Whether only senders with the feature `degraded_alerts` know a kind. */
+/** Whether an encoded notification log has the alerts of a kind in its list `further`. */
 export function isLateKind(kind: AlertKind): boolean {
   return kind === "daemon_degraded" || kind === "deployment" || kind === "deploy";
 }

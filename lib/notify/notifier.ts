@@ -15,7 +15,6 @@
  * - The heartbeat is not called while the cluster cannot alert, for example because a receiver is down.
  * @module
  */
-import { supports } from "../base/features.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
@@ -144,7 +143,7 @@ export class Notifier {
     const { replication, members, calls, clock, timers, host, fleet, records } = options;
     this.#options = options;
     const ledgers = openMap(replication, "notify_ledgers", decodeLedger);
-    const turns = new Turns({ calls, ledgers, clock, first: (key) => this.#senders.first(key) });
+    const turns = new Turns({ calls, clock, first: (key) => this.#senders.first(key) });
     this.#senders = new Senders(replication, members, clock);
     const stored = records("notify.logs");
     this.#versions = new ReceiverVersions({
@@ -337,7 +336,7 @@ export class Notifier {
     const startMs = this.#host.clock.nowMs();
     for (const own of this.#settings.receivers ?? []) {
       const [channel, rank] = [this.#channels.get(own.name)!, ranks.get(own.name)];
-      const receiver = this.#agree(own, rank, observed);
+      const receiver = this.#agree(own, rank);
       channel.configure(receiver);
       channel.health.expire();
       const observation = observed && this.#select(observed, receiver);
@@ -364,14 +363,9 @@ export class Notifier {
   }
 
   /** A receiver with the settings that its senders have agreed on. */
-  #agree(own: Receiver, rank: number | undefined, observed: Observation | undefined): Receiver {
-    const firstName = this.#senders.first(own.name);
-    const first = observed?.status.members.find(({ name }) => name === firstName);
-    const followsOlder = first?.version !== undefined && !supports(first, "agreed_receivers");
-    this.#versions.offer(own, { rank, followsOlder });
-    const agreed = rank === undefined
-      ? undefined
-      : this.#versions.agree(own, { rank, followsOlder });
+  #agree(own: Receiver, rank: number | undefined): Receiver {
+    this.#versions.offer(own, rank);
+    const agreed = rank === undefined ? undefined : this.#versions.agree(own);
     if (agreed?.differs !== this.#differences.get(own.name)) {
       this.#differences.set(own.name, agreed?.differs);
       this.#host.onChange();

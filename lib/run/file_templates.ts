@@ -4,7 +4,7 @@
  * @module
  */
 import { HostError } from "../base/errors.ts";
-import { supports } from "../base/features.ts";
+import { isOlder } from "../base/features.ts";
 import type { CheckMemory } from "../checks/check_type.ts";
 import { type ContentAccess, requireContents } from "../checks/content_access.ts";
 import { type ContentName, readTemplateText } from "../model/content.ts";
@@ -24,6 +24,9 @@ import { ReasonError } from "../model/private_span.ts";
 import type { Host } from "../runtime/host.ts";
 import { pause } from "../runtime/on_abort.ts";
 import type { Timers } from "../runtime/runtime.ts";
+
+/** The first release that marks the schedules that it sends. */
+const FIRST_MARKED_RELEASE = "0.7.0";
 
 /** Returns the members that templates can list; undefined until this node has caught up with the cluster. */
 export type ListMembers = () => MemberListing | undefined;
@@ -72,7 +75,7 @@ export class FileTemplates {
   async fill(given: Check, signal: AbortSignal, stored?: StoredCheck): Promise<Check> {
     const present = await this.#fill(given, signal, false);
     const { sentWith } = given;
-    if (!stored || !sentWith || supports({ version: sentWith.release }, "release_marks")) {
+    if (!stored || !sentWith || !isOlder(sentWith.release, FIRST_MARKED_RELEASE)) {
       return present;
     }
     const hasMovedOn = stored.memory?.own<boolean>("present rendering");

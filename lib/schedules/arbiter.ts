@@ -47,7 +47,6 @@ import {
   type LeaseRequest,
   type LeaseResponse,
   LEASES_MAX,
-  RELEASE,
   SLOTS_MAX,
 } from "./lease_calls.ts";
 import { quorumSize, type Rosters } from "./rosters.ts";
@@ -142,7 +141,6 @@ export class Arbiter {
     }
     const { calls, catalog, seats } = options;
     calls.serve(LEASE, (request, from) => this.#grant(request, from));
-    calls.serve(RELEASE, (release, from) => this.#release(release, from));
     calls.serve(END, async (release, from) => {
       const failed = await this.#release(release, from);
       const schedule = release.roster && catalog.get(release.schedule);

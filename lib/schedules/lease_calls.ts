@@ -40,7 +40,7 @@ export interface LeaseRequest {
   readonly roster?: string;
 }
 
-/** An arbiter's answer. An arbiter without `arbiter_succession` sends only the first three fields. */
+/** An arbiter's answer. */
 export interface LeaseResponse {
   /** Whether the lease is durable at the arbiter. */
   readonly granted: boolean;
@@ -122,14 +122,6 @@ export const END: Method<LeaseRelease & { readonly roster?: string | undefined }
     request: row({ ...RELEASE_FIELDS, roster: optional(TOKEN) }),
     response: row<ReleaseResponse>({ failed: FAILED, changing: boolean }),
   };
-
-/** `END` for an arbiter without `arbiter_succession`. It answers with the members whose repairs failed. */
-export const RELEASE: Method<LeaseRelease, readonly string[]> = {
-  name: "repair.release",
-  runsLate: true,
-  request: row<LeaseRelease>(RELEASE_FIELDS),
-  response: FAILED,
-};
 
 /**
  * Counts the slots of `-max-repairing`. A percentage of the targeted members is rounded down, to at least 1.

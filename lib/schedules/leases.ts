@@ -28,7 +28,6 @@ import {
   LEASE_MAX_MS,
   type LeaseRelease,
   type LeaseResponse,
-  RELEASE,
   type ReleaseResponse,
   SLOTS_MAX,
 } from "./lease_calls.ts";
@@ -286,10 +285,7 @@ export class Leases {
   async #end(arbiter: string, lease: Lease): Promise<ReleaseResponse | undefined> {
     const { calls } = this.#options;
     const ended = await calls.call(arbiter, END, lease);
-    if (ended.ok) return ended.response;
-    if (ended.failure !== "unsupported") return undefined;
-    const released = await calls.call(arbiter, RELEASE, lease);
-    return released.ok ? { failed: released.response, changing: false } : undefined;
+    return ended.ok ? ended.response : undefined;
   }
 
   /** Stores a lease lazily. It becomes durable together with the record of the action, which follows. */

@@ -1,6 +1,5 @@
 /**
- * The packed form of a schedule's entry, for one that is too large for the plain form. Only members with the
- * feature `deployments` can read it.
+ * The packed form of a schedule's entry, for one that is too large for the plain form.
  *
  * All versions are compressed together, in one window. So whatever a stage or the previous version shares
  * with the present one is stored once.

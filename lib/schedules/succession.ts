@@ -26,17 +26,13 @@
  * - Clocks and the membership decide only when a change is tried, and who is proposed.
  *
  * Generation 0 has no state ids, so it is replaced at once by a roster of the same members.
- *
- * A member without `arbiter_succession` asks the arbiters of the definition, and cannot seal. While such a
- * member is up, no other members are proposed. If it comes up later, the sealed majority refuses its
- * requests.
  * @module
  */
 import { GossipcheckError } from "../base/errors.ts";
-import { supports } from "../base/features.ts";
+import { isTooOld } from "../base/features.ts";
 import { rendezvous } from "../base/rendezvous.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
-import { matchesTarget, type TargetedMember } from "../model/target.ts";
+import type { TargetedMember } from "../model/target.ts";
 import { backoffMs } from "../runtime/backoff.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { Arbiter } from "./arbiter.ts";
@@ -207,25 +203,13 @@ export class Succession {
     // Do not shrink to one arbiter: two arbiters and a third that may return are safer.
     const isWorse = chosen.length === 1 &&
       known.filter(({ ephemeral }) => !ephemeral).length >= 3;
-    return isWorse || chosen.length === 0 || this.#hasOldMember(schedule) ? names : chosen;
+    return isWorse || chosen.length === 0 ? names : chosen;
   }
 
   #candidates(): ArbiterCandidate[] {
     const { members } = this.#options;
     return members.scheduling().flatMap(({ name }) => members.member(name) ?? [])
-      .filter((member) => supports(member, "arbiter_succession"));
-  }
-
-  /**
-   * Whether a member without `arbiter_succession` is up, and either runs the schedule or is one of its first
-   * arbiters.
-   */
-  #hasOldMember({ definition: { brakes, target } }: Schedule): boolean {
-    const { members } = this.#options;
-    return members.scheduling().some((member) =>
-      !supports(members.member(member.name) ?? {}, "arbiter_succession") &&
-      (brakes.arbiters.includes(member.name) || matchesTarget(target, member))
-    );
+      .filter((member) => !isTooOld(member));
   }
 
   /** Tries one change. Resolves with whether the next roster is published. */
@@ -302,9 +286,9 @@ export class Succession {
     const quorum = successionQuorum(roster.seats, stateless.filter((it) => !voters.includes(it)));
     const names = this.#choose(schedule, watch, (name) => ids.has(name));
     const isNeeded = roster.generation === 0
-      // An arbiter that is up may get the definition late, or lack `arbiter_succession`.
+      // An arbiter that is up may get the definition late.
       ? present.every((name) => ids.has(name) || !isUp(name)) ||
-        watch.attempts >= FIRST_ATTEMPTS && !this.#hasOldMember(schedule)
+        watch.attempts >= FIRST_ATTEMPTS
       : !hasSameNames(names, present) || stateless.some((name) => ids.has(name));
     const copied = names.filter((name) => ids.has(name));
     const isPossible = voters.length >= quorum && copied.length >= quorumSize(names);

@@ -152,26 +152,13 @@ export function withoutStage(
   return { present, previous, previousNumber, isRollback: true };
 }
 
-/**
- * Encodes the versions, and drops `previous` if it does not fit. The plain form is preferred even then, since
- * clients of 0.7.0 read no other. Raises `UsageError`.
- */
+/** Encodes the versions, packed if they are large. Drops `previous` if it does not fit. Raises `UsageError`. */
 export function encodeVersions(versions: DefinitionVersions): Uint8Array {
-  return encodePlain(versions) ?? encodePacked(versions);
-}
-
-function encodePlain(versions: DefinitionVersions): Uint8Array | undefined {
   const encoded = encodeMessage(VERSIONS, versions);
   if (encoded.length <= SCHEDULE_MAX_BYTES) return encoded;
-  if (versions.previous) return encodePlain({ ...versions, previous: undefined });
-  const alone = versions.stage ? encoded : encodeDefinition(versions.present!);
-  return alone.length <= SCHEDULE_MAX_BYTES ? alone : undefined;
-}
-
-function encodePacked(versions: DefinitionVersions): Uint8Array {
-  const packed = pack(encodeMessage(VERSIONS, versions));
+  const packed = pack(encoded);
   if (packed.length <= PACKED_MAX_BYTES) return packed;
-  if (versions.previous) return encodePacked({ ...versions, previous: undefined });
+  if (versions.previous) return encodeVersions({ ...versions, previous: undefined });
   const what = versions.stage && versions.present ? "its old and new version are" : "it is";
   throw new UsageError(
     `${what} ${packed.length} bytes long when compressed; maximum ${PACKED_MAX_BYTES}: give long ` +

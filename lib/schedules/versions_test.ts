@@ -56,15 +56,15 @@ Deno.test("a reader of one version runs the present one, and nothing of a first 
   }
 });
 
-Deno.test("a schedule of over half the limit stays readable for 0.7.0, and is packed in stages", () => {
+Deno.test("a schedule of over half the limit is packed, and keeps its previous version", () => {
   const length = Math.ceil(0.6 * SCHEDULE_MAX_BYTES / 1_000);
   const large = definitionWith({
     checks: Array.from({ length }, (_, at) => checkNamed(`c${at}`, { action: "x".repeat(1_000) })),
   });
   const encoded = encodeVersions({ present: large, previous: encodeDefinition(large) });
-  assertEquals(defined(decodeVersions(encoded)), { present: large });
+  assertEquals(decodeDefinition(decodeVersions(encoded).previous!), large);
   const staged = { present: large, stage: { ...stage, definition: large } };
-  assertEquals([encoded, encodeVersions(staged)].map(isPacked), [false, true]);
+  assertEquals([encoded, encodeVersions(staged)].map(isPacked), [true, true]);
   assertEquals(decodeVersions(encodeVersions(staged)).stage?.definition, large);
 });
 

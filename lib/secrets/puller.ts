@@ -3,7 +3,6 @@
  * tag. No node knows which members have a value, so each round asks a few at random.
  * @module
  */
-import { supports } from "../base/features.ts";
 import { sample } from "../batches/sample.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
@@ -90,7 +89,7 @@ export class SecretPuller {
     const { target } = readSecretDefinition(entry)!;
     const { inside = [], outside = [] } = Object.groupBy(
       members.alive().flatMap((name) => members.member(name) ?? [])
-        .filter((member) => calls.supports(member.name) && supports(member, "secrets")),
+        .filter((member) => calls.supports(member.name)),
       (member) => matchesTarget(target, member) ? "inside" : "outside",
     );
     const asked = [

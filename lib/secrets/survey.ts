@@ -7,7 +7,6 @@
  * @module
  */
 import { HostError } from "../base/errors.ts";
-import { supports } from "../base/features.ts";
 import type { Peer, PeerView } from "../batches/types.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
 import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
@@ -185,7 +184,7 @@ export class SecretSurvey {
     const asked = members.filter((member) => {
       const { name, state } = member;
       const isOld = name !== peers.self.name &&
-        !(calls.supports(name) && supports(member, "secrets"));
+        !calls.supports(name);
       if (state === "dead" || state === "left") {
         answers.set(name, state === "left" ? "left" : "unreached");
       } else if (isOld) answers.set(name, "too_old");

@@ -5,7 +5,7 @@
  * @module
  */
 import { equals } from "@std/bytes";
-import { supports } from "../base/features.ts";
+import { isTooOld } from "../base/features.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
@@ -49,7 +49,7 @@ export class AckReviews {
   holdsChanged(): void {
     const { members, silences } = this.#options;
     const comesFirst = (name: string) =>
-      name < members.self && supports(members.member(name) ?? {}, "ack_reviews");
+      name < members.self && !isTooOld(members.member(name) ?? {});
     this.#isReviewer = silences.acks().length > 0 &&
       members.alive().filter(comesFirst).length < REVIEWERS;
     this.#plan();

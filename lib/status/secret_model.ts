@@ -2,7 +2,7 @@
  * A secret of `gcheck secret set` as clients see it: its target, and which members have which version.
  * @module
  */
-import { firstReleaseWith } from "../base/features.ts";
+import { TOO_OLD } from "../base/features.ts";
 import { quoteWord } from "../base/quote.ts";
 import type { Author } from "../model/sender.ts";
 import type { Target } from "../model/target.ts";
@@ -117,7 +117,7 @@ export function describeSecretMember(
       return `${state === "left" ? "stopped" : state}; when it returns, it ` +
         (secret.target ? "gets the value from the other members" : "deletes its value");
     case "too_old":
-      return `too old for secrets; upgrade it to ${firstReleaseWith("secrets")} or later`;
+      return TOO_OLD;
   }
 }
 

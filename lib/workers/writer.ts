@@ -4,19 +4,11 @@
  * @module
  */
 import { runOneOrder, serveOrders } from "../deno/storage/writer_process.ts";
-import type { WriterOrder } from "../writer/operations.ts";
 import { carryOut } from "../writer/writer.ts";
 import { answerJob, type ComparingOrder } from "../content/folders/writer_jobs.ts";
 import { makeFolderReader } from "../deno/storage/folder_reader.ts";
 import { runSmallFileReader } from "../deno/storage/small_files.ts";
-import { translateFolderOrder } from "../content/folders/write_order.ts";
-import {
-  type HelperMode,
-  READ_FILES,
-  SERVE_WRITES,
-  WRITE_FILES,
-  WRITE_FOLDER,
-} from "../base/called_program.ts";
+import { type HelperMode, READ_FILES, SERVE_WRITES, WRITE_FILES } from "../base/called_program.ts";
 
 /** Runs the writer, or the reader of `gcheck fetch`, and exits with its status. */
 export function runHelperMode(mode: HelperMode): Promise<never> {
@@ -26,9 +18,7 @@ export function runHelperMode(mode: HelperMode): Promise<never> {
         order.job ? answerJob(order, system, makeFolderReader()) : carryOut(order, system)
       );
     case WRITE_FILES:
-      return runOneOrder((input): WriterOrder => JSON.parse(input), carryOut);
-    case WRITE_FOLDER:
-      return runOneOrder((input) => translateFolderOrder(input, makeFolderReader()), carryOut);
+      return runOneOrder(carryOut);
     case READ_FILES:
       return runSmallFileReader();
   }

@@ -72,15 +72,13 @@ export function gossipReference(): string {
 export function clientReference(): string {
   const [, requestSource = "", replySource = ""] = sourceOf("lib/api/requests.ts")
     .split(/^export const (?:REQUESTS|REPLIES) = \{$/m);
-  const requests = Object.entries(REQUESTS).map(([name, { role, fields, replies = [], last }]) => {
-    const [first] = Object.keys(fields);
-    const names = Object.entries(fields).flatMap(([release, codecs]) =>
-      Object.keys(codecs).map((field) => ({ field, since: release === first ? "" : release }))
-    );
+  const requests = Object.entries(REQUESTS).map(([name, request]) => {
+    const { role, since, addedFields, fields, replies = [], last } = request;
+    const names = Object.keys(fields).map((field) => ({ field, since: addedFields?.[field] }));
     const { comment, properties } = entryOf(requestSource, name, names);
     const early = replies.map((type) => `\`${type}\``).join(", ");
     const order = `${early && `${early}; last `}\`${last}\``;
-    const facts = `Role \`${role}\`. Since ${first}. Replies: ${order}.`;
+    const facts = `Role \`${role}\`.${since ? ` Since ${since}.` : ""} Replies: ${order}.`;
     return { name, comment: `${comment}\n\n${facts}`, properties };
   });
   const replies = Object.entries(REPLIES).map(([name, codecs]) =>

@@ -10,7 +10,7 @@ import { runCommand } from "../support/process.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
 import { beside, CAN_ISOLATE, isolated, writeCheckFiles } from "./check_files.ts";
 import { PATIENT } from "./fleet.ts";
-import { CURRENT, type Programs, running, testLastRelease, testRelease } from "./programs.ts";
+import { CURRENT, type Programs, running, testLastRelease } from "./programs.ts";
 import { sample } from "../support/seeds.ts";
 
 /** Exit status of `gcheck` for a text that is no check file, or that needs variables. */
@@ -106,23 +106,3 @@ function errorsOf(results: readonly Result[]): Result[] {
     status === "error" && !reason?.includes("timed out")
   );
 }
-
-testRelease(
-  "0.2.0",
-  "a node of %s runs no check with the placeholder of a secret",
-  async (release) => {
-    await inTemporaryFolder(async (folder) => {
-      await using node = await start(release);
-      const path = join(folder, "secret.json");
-      const literal = { type: "file_contains", path, check: "{{secrets.a}}" };
-      const checks = { literal, condition: { type: "file_exists", path, only_if: literal } };
-      Deno.writeTextFileSync(path, JSON.stringify(checks));
-      const results = await send(CURRENT, node, path);
-      assertEquals(results?.map(({ reason }) => reason?.split(":")[0]), [
-        "unsupported",
-        "unsupported",
-      ]);
-    });
-  },
-  { ignore: !CAN_ISOLATE },
-);

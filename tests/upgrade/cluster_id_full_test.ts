@@ -1,11 +1,11 @@
-/** A configured id beside nodes and clients of 0.3.0, which has no such setting. */
+/** A configured id in join tokens, and beside nodes of the last release that do not set it. */
 import { assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { formatJoinToken, parseJoinToken } from "../../lib/cli/join_token.ts";
 import type { Json } from "../support/http_client.ts";
 import { eventually } from "../support/process.ts";
 import { Fleet } from "./fleet.ts";
-import { CURRENT, testRelease, testSources } from "./programs.ts";
+import { CURRENT, testLastRelease, testSources } from "./programs.ts";
 import { onlyRelease } from "./releases.ts";
 import { Inbox } from "./watching.ts";
 
@@ -18,7 +18,7 @@ testSources("join tokens of %s and of this version work with both", async (relea
   assertEquals(old.parseJoinToken(formatJoinToken({ ...token, id: ID })), token);
 }, { releases: onlyRelease("0.3.0") });
 
-testRelease("0.3.0", "nodes of %s learn a configured id, and keep it", async (release, test) => {
+testLastRelease("nodes of %s learn a configured id, and keep it", async (release, test) => {
   await using inbox = new Inbox();
   await using fleet = await Fleet.create(release);
   await using staging = await Fleet.create(release);

@@ -2,28 +2,13 @@
  * One session of an operator gives the same exit statuses, outcomes and JSON fields with each release
  * as with this version, and with the client of one and the daemon of the other.
  */
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { eventually } from "../support/process.ts";
 import { Fleet, PATIENT } from "./fleet.ts";
-import { CURRENT, testRelease } from "./programs.ts";
 import { type Cast, Operator, testSessions, type Transcript } from "./sessions.ts";
 import { parseOutput, statementsOf } from "./statements.ts";
 
 testSessions("commands", session, { id: "commands" });
-
-testRelease(
-  "0.1.0",
-  "a command that the daemon of %s cannot do names the version",
-  async (release) => {
-    await using fleet = await Fleet.create(release);
-    await fleet.add("a", release);
-    for (const args of [["results", "-since=1h"], ["ui"]]) {
-      const { code, stdout, stderr } = await fleet.gcheck("a", args, CURRENT);
-      assertMatch(stderr, /^gcheck: .*0\.2\.0.*\n$/);
-      assertEquals([code, stdout], [4, ""]);
-    }
-  },
-);
 
 async function session(cast: Cast): Promise<Transcript> {
   const { client, daemon } = cast;

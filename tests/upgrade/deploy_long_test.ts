@@ -19,6 +19,11 @@ function operate(fleet: Fleet) {
   );
   return {
     manage,
+    async upgrade(name: string) {
+      await fleet.node(name).leave();
+      await fleet.restart(name, CURRENT);
+      await fleet.converged();
+    },
     texts: (name = "conf") =>
       NAMES.map((node) => Deno.readTextFileSync(fleet.path(`${name}-${node}`))),
     deploy(content: string, more = {}) {
@@ -39,14 +44,15 @@ function operate(fleet: Fleet) {
 }
 
 testLastRelease(
-  "members and clients of %s take part in a deploy and its rollback",
+  "a cluster of %s upgrades member by member, and deploys and rolls back meanwhile",
   async (release) => {
     await using fleet = await Fleet.create(release);
-    await fleet.add("a", CURRENT);
-    await fleet.add("b", release);
+    for (const name of NAMES) await fleet.add(name, release);
     await fleet.converged();
-    const { manage, texts, deploy, run } = operate(fleet);
+    const { manage, texts, deploy, run, upgrade } = operate(fleet);
     for (const node of NAMES) Deno.writeTextFileSync(fleet.path(`own-${node}`), "by hand");
+    await run(deploy("good first"), 0, release);
+    await upgrade("a");
     for (const [client, through] of [[CURRENT, "a"], [CURRENT, "b"], [release, "a"]]) {
       const good = `good ${client.version} ${through}`;
       await run(deploy(good), 0, client, through);
@@ -63,23 +69,53 @@ testLastRelease(
     const restores = supports(release, "restorations");
     assertEquals(texts("own"), ["by hand", restores ? "by hand" : "managed"], text);
     assertEquals(/not rolled back on b: .* older than 0\.9\.0/.test(text), !restores, text);
+    const before = texts();
+    await run([...deploy("good mixed"), "-batch-size=100%"]);
+    await upgrade("b");
+    assertEquals(texts(), ["good mixed", "good mixed"]);
+    await run(["rollback", "app"]);
+    assertEquals(texts(), before);
+    fleet.assertAllRead();
   },
 );
 
 testRelease(
   "0.7.0",
-  "a member of %s is left out and named, and blocks nothing",
+  "a member of %s shows as too old, blocks nothing, and takes the batch that upgrades it",
   async (release) => {
     await using fleet = await Fleet.create(release);
     await fleet.add("a", CURRENT);
     await fleet.add("b", release);
     await fleet.converged();
-    const { texts, deploy, run } = operate(fleet);
+    const { texts, deploy, run, upgrade } = operate(fleet);
     assertStringIncludes(await run(deploy("good 1"), 3), "older than 0.8.0: b");
     await run([...deploy("bad"), "-batch-size=100%"], 1);
     await eventually(() => assertEquals(texts(), ["good 1", "good 1"]));
+    const advice = "too old, upgrade to 0.8.0 or later";
+    assertStringIncludes(await run(["list-members"]), `${advice}: b`);
+    await eventually(async () => assertStringIncludes(await run(["status"]), `${advice} (1): b`));
+    const marks = async (command: string) => {
+      const { members, nodes } = await fleet.json("a", [command]);
+      return (members ?? nodes).map((each) => each.too_old);
+    };
+    for (const command of ["list-members", "status"]) {
+      assertEquals(await marks(command), [undefined, true]);
+    }
+    assertStringIncludes(await run(["status"], 4, CURRENT, "b"), "needs 0.8.0 or later: upgrade");
+
+    const large = "good".repeat(80_000);
+    assertStringIncludes(await run(deploy(large), 2), "upgrade b");
     await run([...deploy("good 2").with(-1, "-nodes=a"), "-judge-all"]);
-    assertStringIncludes(await run(deploy("good".repeat(80_000)), 2), "upgrade b");
+    await run(deploy(large).with(-1, "-nodes=a"));
+
+    const path = fleet.path("installed");
+    const file = fleet.file("upgrade", {
+      installed: { type: "file_exists", path, action: `touch ${path}`, detach: true },
+    });
+    assertStringIncludes(await run(["check", file, "-nodes=b", "-batch-size=1"]), `${advice}: b`);
+    assert(Deno.statSync(path).isFile);
+    await upgrade("b");
+    assertEquals(await marks("list-members"), [undefined, undefined]);
   },
 );
 

@@ -72,7 +72,7 @@ export function testLastRelease(name: string, test: ReleaseTest, { ignore = fals
   testEachRelease(name, test, { releases: RELEASES.slice(-1), ignore });
 }
 
-/** Registers a test of what a node of one release lacks. Only a full run builds older releases. */
+/** Registers a test of a release that is too old, or of what it stores. Only a full run builds older releases. */
 export function testRelease(
   version: string,
   name: string,

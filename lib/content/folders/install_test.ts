@@ -13,9 +13,7 @@ import { SourceListing } from "../source_listing.ts";
 import { carryOut } from "../../writer/writer.ts";
 import { compareFolder } from "./compare.ts";
 import { runFolderJob } from "./jobs.ts";
-import { translateFolderOrder } from "./write_order.ts";
 import { Fingerprints } from "../../model/fingerprints.ts";
-import { compileExclusions } from "../../base/path_patterns.ts";
 
 function fill(disk: MemoryFolders, top: string, random: SeededRandom, depth = 0): void {
   disk.put(top, { type: "directory", mode: random.pick([0o755, 0o555]) });
@@ -240,15 +238,6 @@ Deno.test("the modes of a source can be chosen, and X keeps programs executable"
     [...decodeList(prepare(disk, {}, options).listing.list)].map(({ mode }) => mode.toString(8));
   assertEquals(modes({ fileMode: "0644", directoryMode: "2750" }), ["2750", "644", "644"]);
   assertEquals(modes({ fileMode: "640X" }), ["755", "640", "750"]);
-});
-
-Deno.test("the writer carries out the order of a daemon of 0.5.0", async () => {
-  const disk = new MemoryFolders();
-  for (const path of ["/source/a", "/site/gone", "/site/bound/f"]) disk.put(path, "x");
-  const order = { ...prepare(disk).store(), path: "/site", exclude: [], deletes: true, owner: {} };
-  const input = `${JSON.stringify(order)}\n1 0 8:1 / /site/bound rw - ext4 /dev/sda1 rw\n`;
-  await carryOut(translateFolderOrder(input, disk), disk.system());
-  assertEquals(disk.names("/site").sort(), ["a", "bound"]);
 });
 
 Deno.test("excluded paths and mount points stay, with the folders around them", () => {

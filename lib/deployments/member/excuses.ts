@@ -6,7 +6,7 @@
  */
 import type { MemberExcuse } from "../report.ts";
 import type { DeploymentHost } from "./host.ts";
-import { supports } from "../../base/features.ts";
+import { isTooOld } from "../../base/features.ts";
 
 /** After a patch or a boot, the services get this long to start. */
 const SETTLE_MS = 15_000;
@@ -15,7 +15,7 @@ const SETTLE_MS = 15_000;
 export function findExcuse(host: DeploymentHost, node: string): MemberExcuse | undefined {
   const member = host.members.member(node);
   if (member === undefined || member.ephemeral && member.state === "left") return "gone";
-  if (!supports(member, "deployments")) return "unsupported";
+  if (isTooOld(member)) return "unsupported";
   const drain = host.drains.status(node);
   const isDrained = drain?.isChanging && (drain.schedule === undefined || drain.isJob);
   if (isDrained || host.store.isInUpkeep(node)) return "upkeep";

@@ -1,12 +1,8 @@
 /**
- * The ledger: the older format in which senders without `notify_log` record what they have sent.
- *
- * A newer sender imports the ledger into its notification log, and derives a ledger from that log. Old and
- * new senders can therefore share a receiver, and an upgrade loses no open alert. No other file knows this
- * format. When support for those senders ends, remove this file and the ledger in `turns.ts`.
+ * Migrates the ledger, in which releases up to 0.3.0 stored what they had sent. A sender imports it into its
+ * notification log, so that an upgrade loses no open alert. No other file knows this format.
  * @module
  */
-import { supports } from "../../base/features.ts";
 import { CHECK_NAME_MAX_BYTES } from "../../base/limits.ts";
 import {
   boolean,
@@ -23,10 +19,9 @@ import { weightOf } from "../../base/rendezvous.ts";
 import type { ReplicatedMap } from "../../cluster/replication/replicated_map.ts";
 import type { Severity } from "../../model/check.ts";
 import { alertKey, type AlertSubject, type Incident } from "../alert.ts";
-import { ALERT_KINDS, isEvent, isLateKind } from "../kinds.ts";
-import { isOwed } from "./deliveries.ts";
+import { ALERT_KINDS, isEvent } from "../kinds.ts";
 import { PARTS_MAX } from "./log_codec.ts";
-import { isQuiet, lastSerial, type LoggedAlert, readLog } from "./logged_alerts.ts";
+import { type LoggedAlert, readLog } from "./logged_alerts.ts";
 import type { IncidentRecord, LogEdit, NotificationLog } from "./notification_log.ts";
 import type { Observation } from "../observe/observation.ts";
 
@@ -57,7 +52,7 @@ export interface OldLedger {
   /** The number of notifications. */
   readonly serial: number;
   readonly told: readonly LedgerAlert[];
-  /** Set if it was derived from a log. An older sender drops this field when it writes. */
+  /** Set if a log has all its alerts. */
   readonly isDerived?: boolean | undefined;
 }
 
@@ -77,7 +72,7 @@ const LEDGER_ALERT = row<LedgerAlert>({
   startedAtMs: optional(count(8.64e15)),
 });
 
-/** Release 0.2.0 reads `told`, of up to 500 records of its kinds, and ignores `further`. */
+/** The records are divided between `told` and `further`. */
 const LEDGER = row<OldLedger & { readonly further?: readonly LedgerAlert[] }>({
   serial: count(2 ** 48),
   told: list(LEDGER_ALERT, FIRST_RECORDS_MAX),
@@ -86,15 +81,8 @@ const LEDGER = row<OldLedger & { readonly further?: readonly LedgerAlert[] }>({
 });
 
 /** Encodes a ledger. */
-export function encodeLedger({ told: given, ...head }: OldLedger): Uint8Array {
-  const all = given.filter(({ kind }) => !isLateKind(kind));
-  const isNew = ({ kind, schedule }: LedgerAlert) =>
-    kind === "member_left" || kind === "no_majority" ||
-    kind === "member_drained" ||
-    kind === "overflow" && schedule;
-  const told = all.filter((each) => !isNew(each));
-  const further = [...told.splice(FIRST_RECORDS_MAX), ...all.filter(isNew)].slice(0, RECORDS_MAX);
-  return encodeMessage(LEDGER, { ...head, told, ...(further.length > 0 && { further }) });
+export function encodeLedger(ledger: OldLedger): Uint8Array {
+  return encodeMessage(LEDGER, ledger);
 }
 
 /** Decodes a ledger. Raises `WireError`. */
@@ -105,11 +93,10 @@ export function decodeLedger(value: Uint8Array): OldLedger {
 }
 
 /** The ledger of one receiver, for a sender that has a log. */
-export class LedgerBridge {
+export class LedgerImport {
   readonly #receiver: string;
   readonly #ledgers: Pick<ReplicatedMap, "get" | "write">;
   #readHash: string | undefined;
-  #hasOlderMember = false;
   #ledger: OldLedger = { serial: 0, told: [] };
 
   constructor(receiver: string, ledgers: Pick<ReplicatedMap, "get" | "write">) {
@@ -122,9 +109,8 @@ export class LedgerBridge {
     return this.#ledger.serial;
   }
 
-  /** The edits that add to a log what older senders have sent since the last call. */
+  /** The edits that add to a log the alerts of a ledger that was not read before. */
   read(log: NotificationLog, observation: Observation): LogEdit[] {
-    this.#hasOlderMember = observation.status.members.some((each) => !supports(each, "notify_log"));
     const entry = this.#ledgers.get(this.#receiver);
     if (entry?.value === undefined || entry.hash === this.#readHash) return [];
     this.#readHash = entry.hash;
@@ -145,22 +131,15 @@ export class LedgerBridge {
   }
 
   /**
-   * Writes a ledger derived from the log, if an older member may need it. It does not overwrite a ledger that
-   * `read` has not seen yet. Rejects with `StoreError` and `UsageError`.
+   * Empties the ledger that `read` has imported, so that a restart does not bring back alerts that have ended
+   * since. Call it once the log is published. Rejects with `StoreError` and `UsageError`.
    */
-  async write(log: NotificationLog): Promise<void> {
+  async finish(): Promise<void> {
     const entry = this.#ledgers.get(this.#receiver);
-    const isUnread = entry?.value !== undefined && entry.hash !== this.#readHash;
-    // An existing ledger is updated even if no member needs it, so that it never contains outdated alerts.
-    if (isUnread || !this.#hasOlderMember && entry?.value === undefined) return;
-    const listed = new Set(this.#ledger.told.map(alertKey));
-    const told = [...readLog(log)]
-      .filter(([key, { message }]) => !isQuiet(message) || listed.has(key))
-      .flatMap(([, logged]) => exportAlert(logged) ?? []);
-    const ledger = { serial: Math.max(this.serial, lastSerial(log)), told, isDerived: true };
-    const value = encodeLedger(ledger);
-    if (ledger.serial === 0 || value.toBase64() === entry?.value?.toBase64()) return;
-    this.#readHash = (await this.#ledgers.write(this.#receiver, value)).hash;
+    const isRead = entry !== undefined && entry.hash === this.#readHash;
+    if (!isRead || this.#ledger.isDerived) return;
+    const ledger = { serial: this.serial, told: [], isDerived: true };
+    this.#readHash = (await this.#ledgers.write(this.#receiver, encodeLedger(ledger))).hash;
     this.#ledger = ledger;
   }
 }
@@ -190,17 +169,6 @@ function importAlert(
     put.push({ ...accepted, node: "", count: count - named.length, parts });
   }
   return { subject: told, message, put };
-}
-
-/** An older sender must repeat what may not have arrived, so the ledger has only accepted messages. */
-function exportAlert({ subject, message, incidents }: LoggedAlert): LedgerAlert | undefined {
-  if (message === undefined || subject.node !== undefined) return undefined;
-  const { isAccepted, state, lastEnd: recovery, ...rest } = message;
-  if (!isAccepted && state !== "resolved") return undefined;
-  const sent = incidents.map(({ value }) => value).filter(({ delivery }) => !isOwed(delivery));
-  const marks = sent.flatMap((each) => each.node === "" ? each.parts ?? [] : hashMark(each));
-  const count = sent.reduce((sum, each) => sum + (each.parts?.length ?? each.count ?? 1), 0);
-  return { ...subject, ...rest, state: isAccepted ? state : "firing", recovery, count, marks };
 }
 
 function hashMark({ node, atMs }: Pick<Incident, "node" | "atMs">): number {

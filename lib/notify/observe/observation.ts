@@ -2,7 +2,6 @@
  * Finds the incidents in the status of the fleet, and groups them into alerts. A pure function.
  * @module
  */
-import { supports } from "../../base/features.ts";
 import { weightOf } from "../../base/rendezvous.ts";
 import { actionLine } from "../../model/action_line.ts";
 import { endText, isSuccess, type Severity } from "../../model/check.ts";
@@ -40,7 +39,7 @@ import { blockedText } from "../../status/records/schedule_records.ts";
 import { isUp } from "../../status/read_model.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";
 import { type Alert, type AlertSubject, hashIncident, type Incident } from "../alert.ts";
-import { findRules, isEvent, isLateKind } from "../kinds.ts";
+import { findRules, isEvent } from "../kinds.ts";
 import { KeptIncidents } from "./kept_incidents.ts";
 import type { Proofs } from "./proofs.ts";
 import { describeDegradations } from "../../status/degradation.ts";
@@ -100,12 +99,7 @@ export function findAlerts(
     ...finder.findOfMembers(),
     finder.findOfEnds(),
     ...verdict.status.schedules.flatMap((info) => finder.findOfSchedule(info)),
-  ].filter(({ incidents, held }) => incidents.length + held.length > 0)
-    // An older sender would drop such an alert from the notification log, so it would be sent again and again.
-    .filter(({ kind }) =>
-      !isLateKind(kind) ||
-      verdict.status.members.every((each) => !isUp(each) || supports(each, "degraded_alerts"))
-    );
+  ].filter(({ incidents, held }) => incidents.length + held.length > 0);
 }
 
 /** Whether an alert is about the lines of a log. */

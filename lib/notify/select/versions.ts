@@ -51,16 +51,6 @@ export interface VersionsOptions {
   readonly isMember: (name: string) => boolean;
 }
 
-/** This node's role for a receiver. */
-export interface SenderRole {
-  readonly rank: number | undefined;
-  /**
-   * Whether the first sender runs an older release, which publishes its match regardless of the other
-   * senders.
-   */
-  readonly followsOlder: boolean;
-}
-
 /** A receiver with the agreed settings. */
 export interface AgreedReceiver {
   readonly receiver: Receiver;
@@ -89,11 +79,11 @@ export class ReceiverVersions {
   }
 
   /** Publishes this node's settings if the other senders should adopt them. Call it in each round. */
-  offer(own: Receiver, { rank, followsOlder }: SenderRole): void {
+  offer(own: Receiver, rank: number | undefined): void {
     const { self, published, isMember } = this.#options;
     const { name, match, severity, perMember, repeatMs, summarizesDeploys } = own;
     const entry = this.read(name);
-    if (followsOlder || this.#writing.has(name)) return;
+    if (this.#writing.has(name)) return;
     if (rank === undefined && entry?.node !== self) return;
     const value = encodeMessage(VERSION, {
       ...match,
@@ -126,13 +116,13 @@ export class ReceiverVersions {
   }
 
   /** The receiver with the agreed settings. The result is cached until they change. */
-  agree(own: Receiver, { followsOlder }: SenderRole): AgreedReceiver {
+  agree(own: Receiver): AgreedReceiver {
     if (this.#writing.has(own.name)) return { receiver: own };
     const entry = this.#options.published.get(own.name);
-    const hash = `${followsOlder} ${entry?.hash}`;
+    const hash = entry?.hash ?? "";
     const known = this.#agreed.get(own);
     if (known?.hash === hash) return known;
-    const version = this.read(own.name) ?? (followsOlder ? {} : undefined);
+    const version = this.read(own.name);
     const isOwn = version === undefined || version.node === this.#options.self;
     const agreed = { ...isOwn ? { receiver: own } : follow(own, version), hash };
     this.#agreed.set(own, agreed);

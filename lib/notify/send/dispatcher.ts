@@ -28,7 +28,7 @@ import { type DueMessage, findDueMessages } from "../log/due_messages.ts";
 import { findIncidentChanges, type IncidentChange } from "../log/incident_changes.ts";
 import { lastSerial, type LoggedAlert, readLog } from "../log/logged_alerts.ts";
 import type { LogEdit, NotificationLog } from "../log/notification_log.ts";
-import { LedgerBridge } from "../log/old_ledger.ts";
+import { LedgerImport } from "../log/old_ledger.ts";
 import { assignSlots } from "../log/alert_slots.ts";
 import type { Isolation } from "../observe/isolation.ts";
 import type { Observation } from "../observe/observation.ts";
@@ -77,7 +77,7 @@ interface Assigned {
 export class Dispatcher {
   readonly #host: ChannelHost;
   readonly #log: SharedLog;
-  readonly #ledger: LedgerBridge;
+  readonly #ledger: LedgerImport;
   readonly #transmitter: Transmitter;
   readonly #poster: AlertPoster;
   /** How long each change and each message has been due, and how long ago each incident ended. */
@@ -111,7 +111,7 @@ export class Dispatcher {
     this.#host = host;
     this.health = new ReceiverHealth(receiver.name, host);
     this.#log = new SharedLog(receiver.name, host);
-    this.#ledger = new LedgerBridge(receiver.name, host.ledgers);
+    this.#ledger = new LedgerImport(receiver.name, host.ledgers);
     this.#transmitter = new Transmitter(receiver.name, host, this.health);
     this.#poster = new AlertPoster(host, this.health);
     this.#refusals = new Refusals(host.clock);
@@ -508,7 +508,7 @@ export class Dispatcher {
     if (clock.nowMs() < Math.max(this.#publishAtMs, this.#publishRetryAtMs)) return;
     try {
       await this.#log.publish();
-      if (!this.#sendsEachIncident) await this.#ledger.write(this.#log.log);
+      if (!this.#sendsEachIncident) await this.#ledger.finish();
       this.#publishAtMs = undefined;
     } catch (error) {
       log.write("error", "store_failed", (error as Error).message, {

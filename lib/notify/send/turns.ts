@@ -1,14 +1,12 @@
 /**
  * A lock that keeps the senders of a receiver from sending at the same time, for example when their retries
- * coincide after an outage. The first sender grants the lock, which is called a turn. Each message also
- * carries the newest ledger, for older senders. A node that gets no response sends anyway, because a
- * duplicate is better than a lost notification.
+ * coincide after an outage. The first sender grants the lock, which is called a turn. A node that gets no
+ * response sends anyway, because a duplicate is better than a lost notification.
  * @module
  */
-import { ENTRY, type Entry, ENTRY_NAME } from "../../cluster/replication/entry.ts";
-import type { ReplicatedMap } from "../../cluster/replication/replicated_map.ts";
+import { ENTRY_NAME } from "../../cluster/replication/entry.ts";
 import type { Method, PeerCalls } from "../../cluster/transport/peer_calls.ts";
-import { boolean, optional, row } from "../../base/msgpack_codec.ts";
+import { boolean, row } from "../../base/msgpack_codec.ts";
 import type { Clock } from "../../runtime/runtime.ts";
 
 /** A turn ends after this time if its holder does not renew or return it. */
@@ -16,15 +14,14 @@ const TURN_MS = 15_000;
 /** Time between two renewals of a turn. */
 export const RENEW_MS: number = TURN_MS / 3;
 
-/** A request for a turn, its release, or the response. It includes the newest ledger that its sender has. */
+/** A request for a turn, its release, or the response. */
 export interface TurnMessage {
   readonly receiver: string;
   /** In a request, whether the caller wants the turn; in the answer, whether it has it. */
   readonly holds: boolean;
-  readonly ledger: Entry | undefined;
 }
 
-const MESSAGE = row<TurnMessage>({ receiver: ENTRY_NAME, holds: boolean, ledger: optional(ENTRY) });
+const MESSAGE = row<TurnMessage>({ receiver: ENTRY_NAME, holds: boolean });
 
 /** Takes, renews or returns a turn. */
 export const TURN: Method<TurnMessage, TurnMessage> = {
@@ -37,7 +34,6 @@ export const TURN: Method<TurnMessage, TurnMessage> = {
 /** What the turns of a node need. */
 export interface TurnsOptions {
   readonly calls: PeerCalls;
-  readonly ledgers: ReplicatedMap;
   /** The sender of a receiver that has the first rank; undefined if none is up. */
   readonly first: (receiver: string) => string | undefined;
   readonly clock: Clock;
@@ -64,18 +60,16 @@ export class Turns {
   }
 
   async #ask(receiver: string, holds: boolean): Promise<boolean> {
-    const { calls, ledgers, first } = this.#options;
+    const { calls, first } = this.#options;
     const to = first(receiver);
     if (to === undefined) return true;
-    const asked = await calls.call(to, TURN, { receiver, holds, ledger: ledgers.get(receiver) });
+    const asked = await calls.call(to, TURN, { receiver, holds });
     if (!asked.ok) return true;
-    if (asked.response.ledger) await ledgers.merge(asked.response.ledger);
     return asked.response.holds;
   }
 
-  async #answer({ receiver, holds, ledger }: TurnMessage, from: string): Promise<TurnMessage> {
-    const { ledgers, clock, first } = this.#options;
-    if (ledger) await ledgers.merge(ledger);
+  #answer({ receiver, holds }: TurnMessage, from: string): TurnMessage {
+    const { clock, first } = this.#options;
     const holder = this.#holders.get(receiver);
     const isFree = holder === undefined || holder.node === from || holder.untilMs <= clock.nowMs();
     if (isFree) this.#holders.delete(receiver);
@@ -83,6 +77,6 @@ export class Turns {
     if (isFree && holds && first(receiver) !== undefined) {
       this.#holders.set(receiver, { node: from, untilMs: clock.nowMs() + TURN_MS });
     }
-    return { receiver, holds: isFree && holds, ledger: ledgers.get(receiver) };
+    return { receiver, holds: isFree && holds };
   }
 }

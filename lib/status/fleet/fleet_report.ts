@@ -2,6 +2,7 @@
  * Converts the status of the fleet to a report, so that it has the same formats and exit codes as a batch.
  * @module
  */
+import { isTooOld, TOO_OLD } from "../../base/features.ts";
 import {
   type CheckResult,
   isAccepted,
@@ -344,6 +345,7 @@ function notesOf({ members, schedules, silences = [] }: FleetStatus, time: NoteT
       )
     ),
     lines(describeDegradations),
+    lines((member) => isTooOld(member) ? [TOO_OLD] : []),
     lines(({ receivers, stale }) => stale ? [] : receivers.flatMap(receiverProblems)),
     lines((member) =>
       schedules.length === 0 || isWatched(member)

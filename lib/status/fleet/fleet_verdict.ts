@@ -12,7 +12,7 @@
  * - Shutting down one failing member does not end the incident of another member.
  * @module
  */
-import { supports } from "../../base/features.ts";
+import { isTooOld } from "../../base/features.ts";
 import { type Amount, resolveAmount } from "../../model/amount.ts";
 import { isSuccess, type Severity } from "../../model/check.ts";
 import { findDifferences, withDifferences } from "./differences.ts";
@@ -283,7 +283,7 @@ function tallyFailures(
   return tallies;
 }
 
-/** Whether a member's release accepts a schedule with `-fail-when`. */
+/** Whether a member's release is sure to accept a schedule. */
 function canRun({ standing, version }: MemberStatus): boolean {
-  return standing !== "too_old" && (version === undefined || supports({ version }, "fail_when"));
+  return standing !== "too_old" && !isTooOld({ version });
 }

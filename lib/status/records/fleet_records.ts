@@ -2,6 +2,7 @@
  * The JSON records of the status and the history of the fleet.
  * @module
  */
+import { isTooOld } from "../../base/features.ts";
 import type { CheckResult } from "../../model/check.ts";
 import { listAwaited } from "../fleet/awaited_runs.ts";
 import type {
@@ -90,6 +91,8 @@ export interface MemberStatusRecord {
   readonly member_state: string;
   readonly tags: Readonly<Record<string, string>>;
   readonly version?: string;
+  /** True if the member is older than the previous release, and must be upgraded. */
+  readonly too_old?: true;
   /**
    * When the member's latest results arrived at a collector, which is a member that gathers the results of
    * the others.
@@ -278,6 +281,7 @@ export function memberStatusRecord(
     member_state: member.state,
     tags: member.tags,
     version,
+    too_old: isTooOld(member) || undefined,
     heard_at: heardAtMs === undefined ? undefined : isoTime(heardAtMs),
     schedules: member.schedules,
     overdue: ifAny(overdue),

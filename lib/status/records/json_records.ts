@@ -2,6 +2,7 @@
  * Builds the JSON objects of `-output json` and `-output jsonl`; their types are in `json_types.ts`.
  * @module
  */
+import { isTooOld } from "../../base/features.ts";
 import type { ActionResult, CheckResult, CommandOutput } from "../../model/check.ts";
 import { parsePerformance } from "../../model/performance.ts";
 import { utf8Length } from "../../base/utf8.ts";
@@ -179,6 +180,7 @@ export function memberRecord(member: MemberInfo): MemberRecord {
     facts: member.facts,
     gossipcheck: member.runsGossipcheck,
     version: member.version,
+    too_old: isTooOld(member) || undefined,
     ephemeral: member.ephemeral,
     unsupported: member.unsupported,
     degraded: member.degraded,

@@ -387,6 +387,8 @@ export interface MemberRecord {
    * or the responding daemon runs a release that does not publish versions.
    */
   readonly version?: string;
+  /** True if the member is older than the previous release, and must be upgraded. */
+  readonly too_old?: true;
   /** True if the member runs with `-ephemeral`. */
   readonly ephemeral?: boolean;
   /**

@@ -2,6 +2,7 @@
  * The table of `gcheck list-members`.
  * @module
  */
+import { isTooOld, TOO_OLD } from "../../base/features.ts";
 import { formatAddress } from "../../base/address.ts";
 import { printable } from "../../base/printable.ts";
 import { unreachableText } from "../../model/unreachable.ts";
@@ -11,7 +12,8 @@ import { printableCell } from "./cell_text.ts";
 import { countIfAny, plural } from "./counts.ts";
 import { type Cell, type Style, table, type TextOptions } from "./table.ts";
 
-const UNKNOWN_VERSION_HINT = "unknown: gossipcheckd 0.1.0 neither publishes nor shows versions\n";
+const UNKNOWN_VERSION_HINT =
+  "unknown: the tags leave no room for the version, or the member is too old\n";
 
 /** A row for each member, and a line that counts them by state. */
 export function membersText(members: readonly MemberInfo[], options: TextOptions): string {
@@ -52,10 +54,12 @@ export function membersText(members: readonly MemberInfo[], options: TextOptions
     { head: "TAGS", weight: 2 },
     { head: "", fixed: true },
   ];
+  const tooOld = members.filter(isTooOld).map(({ name }) => printable(name));
   const total = plural(members.length, "member");
   return [
     rows.length === 0 ? "" : table(columns, { ...options, rows }),
     members.some(hasUnknownVersion) ? UNKNOWN_VERSION_HINT : "",
+    tooOld.length > 0 ? `${TOO_OLD}: ${describeNames(tooOld, { maxColumns: 60 })}\n` : "",
     ...reachNotes(members).map((note) => `${printable(note)}\n`),
     parts.length === 0 ? `${total}\n` : `${total}: ${parts.join(", ")}\n`,
   ].join("");
@@ -88,7 +92,8 @@ function hasUnknownVersion({ runsGossipcheck, version }: MemberInfo): boolean {
 
 function versionCell(member: MemberInfo): Cell {
   if (hasUnknownVersion(member)) return { text: "unknown", style: "dim" };
-  return { text: printableCell(member.version ?? "") };
+  const text = printableCell(member.version ?? "");
+  return isTooOld(member) ? { text: `${text}, too old`, style: "yellow" } : { text };
 }
 
 function stateCell({ state, degraded, indirect, unreachable, conflict }: MemberInfo): Cell {

@@ -10,7 +10,6 @@ import type { GossipcheckNode } from "../../support/gossipcheck_node.ts";
 import { eventually, mustRun } from "../../support/process.ts";
 import { commandOf } from "../../support/programs.ts";
 import { CONTROL_C, TerminalSession } from "../../support/terminal.ts";
-import { running, testRelease } from "../../upgrade/programs.ts";
 
 /** Runs the current `gcheck`, also for a daemon of an earlier release. */
 function gcheck(node: GossipcheckNode, ...args: string[]) {
@@ -114,25 +113,3 @@ Deno.test("changes to a cluster of three", async (test) => {
     assertEquals([short.code, short.stderr.includes("raise -expires")], [2, true]);
   });
 });
-
-testRelease(
-  "0.1.0",
-  "%s runs ordered batches and new roll-outs, and refuses to lead one",
-  async (release) => {
-    await using cluster = new TestCluster();
-    const current = await cluster.add("new");
-    const old = await cluster.add("old", { wrap: running(release) });
-    await cluster.together();
-    const sign = await signFlag(cluster);
-    for (const node of [current, old]) {
-      assertEquals((await report(node, sign, "run", "true")).summary.passed, 2);
-    }
-    const stopped = await report(current, "-batch-size=1,1", "-stage-delay=10ms", "run", "false");
-    assertEquals((await report(current, "resume", stopped.batch!)).summary.failed, 2);
-    for (const args of [["-batch-size=1,2", "run", "true"], ["pause", stopped.batch!]]) {
-      const { code, stderr } = await gcheck(old, ...args);
-      assertEquals(code, 4);
-      assertStringIncludes(stderr, "is version 0.1.0, and this command needs 0.2.0 or later");
-    }
-  },
-);

@@ -7,10 +7,9 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import type { BatchRecord, ReportRecord } from "../../../lib/status/records/json_types.ts";
 import { PATIENCE_MS, TestCluster } from "../../support/cluster.ts";
 import type { GossipcheckNode } from "../../support/gossipcheck_node.ts";
-import { eventually, mustRun, runCommand } from "../../support/process.ts";
+import { eventually, mustRun } from "../../support/process.ts";
 import { commandOf } from "../../support/programs.ts";
 import { runOnTerminal, type TerminalOptions, unwrapped } from "../../support/terminal.ts";
-import { running, testRelease } from "../../upgrade/programs.ts";
 
 function onTerminal(node: GossipcheckNode, args: readonly string[], options?: TerminalOptions) {
   return runOnTerminal(commandOf("gcheck", ["-server", node.clientAddress, ...args]), options);
@@ -238,30 +237,4 @@ Deno.test("slips, and what happened", async (t) => {
       "partial results: web-1 has the results of all nodes, and does not answer",
     );
   });
-});
-
-testRelease("0.1.0", "reports with a member, a daemon and a client of %s", async (release) => {
-  await using cluster = new TestCluster();
-  const current = await cluster.add("new", { tags: { role: "web" } });
-  const old = await cluster.add("old", { tags: { role: "db" }, wrap: running(release) });
-  await cluster.together();
-
-  const sent = await report(current, "run", "true");
-  assertEquals([sent.summary.passed, sent.command], [2, "true"]);
-  const oldClient = release.command("gcheck", ["-server", current.clientAddress, "results"]);
-  assertStringIncludes((await runCommand(oldClient)).stdout, sent.batch!);
-
-  const { screen, code } = await onTerminal(old, ["-target=rol!=db", "run", "true"]);
-  assertEquals([code, unwrapped(screen).includes('the nearest known one is "role"')], [2, true]);
-  const nagios = await gcheck(old, "-output=nagios", "run", "true");
-  assertMatch(nagios.stdout, /^GOSSIPCHECK OK - 2 nodes answered/);
-  const since = await gcheck(old, "results", "-since=1h");
-  assertEquals(since.code, 4);
-  assertStringIncludes(since.stderr, "is version 0.1.0, and this command needs 0.2.0 or later");
-
-  const [ofOld] = await batches(current);
-  assertEquals([ofOld?.origin, ofOld?.counts, ofOld?.sender], ["old", undefined, undefined]);
-  const part = await gcheck(current, "results", ofOld!.batch);
-  assertEquals(part.code, 3);
-  assertStringIncludes(part.stdout, "only old has the results of all nodes");
 });

@@ -187,31 +187,6 @@ Deno.test(
         assertEquals(read("hung/conf"), "old");
       });
 
-      await t.step(
-        "a daemon of 0.6.0 gets its report and the words of validate as text",
-        async () => {
-          const write = {
-            kind: "write",
-            path: at("older"),
-            content: { base64: "" },
-            report: "made",
-          };
-          const steps = [write, { kind: "shell", command: "echo ran" }, {
-            ...write,
-            validate: "echo no; false",
-          }];
-          const { code, stdout, stderr } = await runCommand(
-            commandOf("gossipcheckd", ["--write-files"]),
-            { input: JSON.stringify({ steps }) },
-          );
-          assertEquals([code, stdout, stderr], [
-            1,
-            "made\nran\n",
-            "not written: validate exited with 1: no\n",
-          ]);
-        },
-      );
-
       await t.step("a detached repair reports the words of validate apart", async () => {
         const conf = {
           type: "file_equals",

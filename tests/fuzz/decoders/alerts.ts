@@ -110,7 +110,7 @@ export const ALERT_DECODERS: readonly Subject[] = [
   subject({
     ...common,
     name: "turns of senders",
-    samples: [encodeMessage(TURN.request, { receiver: "ops", holds: true, ledger: undefined })],
+    samples: [encodeMessage(TURN.request, { receiver: "ops", holds: true })],
     decode: (bytes) => decodeMessage(bytes, { codec: TURN.request, what: "a turn" }),
   }),
   subject({
