@@ -51,7 +51,7 @@ export interface TokenInfo extends TokenGrant {
 }
 
 /**
- * The wire format of a grant. A daemon without `scoped_tokens` knows only these three roles, and ignores
+ * The wire format of a grant. A daemon before 0.3.0 knows only these three roles, and ignores
  * `later`.
  */
 export interface SentGrant extends Pick<TokenGrant, "createdAtMs" | "author"> {
@@ -75,7 +75,7 @@ export const GRANT_FIELDS: Fields<SentGrant> = {
 };
 
 /**
- * Converts the grant in a value to its wire format. `later` is omitted if a daemon without `scoped_tokens`
+ * Converts the grant in a value to its wire format. `later` is omitted if a daemon before 0.3.0
  * can enforce the whole grant.
  */
 export function sentGrant<T extends TokenGrant>(
@@ -101,7 +101,7 @@ const KEY = checked(bytes({ max: TOKEN_KEY_BYTES }), (key, at) => {
 const { later, ...FIRST_FIELDS } = GRANT_FIELDS;
 
 /**
- * The codec of a stored token. A daemon without `scoped_tokens` would give a restricted token too many
+ * The codec of a stored token. A daemon before 0.3.0 would give a restricted token too many
  * permissions. The real key of such a token is therefore in `laterKey`, and `storedKey` has a dummy that no
  * proof matches. The older daemon still accepts and forwards the entry, which replaces any earlier token of
  * that name, but it never accepts the token.

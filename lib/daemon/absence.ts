@@ -17,7 +17,7 @@ export interface MembersBeforeOptions {
   /** Must be read immediately, before any member has joined. */
   readonly known: KnownMembers | undefined;
   readonly peers: PeerView;
-  /** False for members without the feature `calls`, and for those of other programs. */
+  /** False for members that answer no calls, and for those of other programs. */
   readonly holdsEntries: (name: string) => boolean;
   /** Whether a member belongs to another cluster. */
   readonly excludes: (name: string) => boolean;

@@ -182,7 +182,7 @@ function detailed(
   );
   if (omitted === 0 || source === undefined) return run;
   const { findings, isComplete } = findingsOf(run, info);
-  // For another version, or a member without `summary_outcomes`, only the answer has the outcomes.
+  // For another version, only the answer has the outcomes.
   if (!isComplete) return { ...source, checks: source.checks.filter(isFinding) };
   const byName = new Map(findings.map((finding) => [finding.check, finding]));
   const checks = findingsOf(source, info).findings.flatMap(({ check, outcome, ...later }) => {

@@ -69,8 +69,8 @@ export interface ChecksRequest {
   /** The number of its checks to skip. */
   readonly skip: number;
   /**
-   * Whether to leave out the checks that pass, and measured values. A member without
-   * `summary_outcomes` ignores it.
+   * Whether to leave out the checks that pass, and measured values. A member before
+   * 0.3.0 ignores it.
    */
   readonly findings?: boolean;
 }

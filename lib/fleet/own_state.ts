@@ -494,7 +494,7 @@ export class OwnChecks {
 /** Why the repair of each check is blocked, as far as the status shows it. */
 function findShownHolds({ held, due }: ScheduleRan): EndedRun["holds"] {
   return new Map(held.map(({ check, why }) => {
-    // A member without `boot_holds` cannot decode `booting`; the result has the reason.
+    // For these, the result has the reason.
     const isOmitted = why === "booting" || why === "postponed" || due?.has(check);
     return [check, isOmitted ? undefined : why];
   }));

@@ -57,9 +57,9 @@ export interface BatchContent {
   readonly held: boolean;
   /** What the nodes are to do, encoded (`body.ts`). */
   readonly body: Uint8Array;
-  /** Who sent the batch. A node without `batch_senders` does not set it, and forwards it unread. */
+  /** Who sent the batch. */
   readonly sender?: Sender;
-  /** Present if the batch changes hosts. A node without `batch_order` sets none, and passes it on unread. */
+  /** Present if the batch changes hosts. */
   readonly precedence?: Precedence;
 }
 

@@ -43,7 +43,7 @@ export type BatchBody =
   | {
     readonly type: "dry_run";
     readonly checks: readonly Check[];
-    /** Set by `-diff`. A member without `file_differences` skips it. */
+    /** Set by `-diff`. */
     readonly showsFiles?: boolean;
   }
   | {

@@ -74,7 +74,7 @@ export type Condition =
     readonly type: "check";
     readonly check: Probed;
     /**
-     * Whether the outcome is `pass` if the condition is not met. Without `passing_conditions` it is
+     * Whether the outcome is `pass` if the condition is not met. Before 0.2.0 it is
      * `skipped`.
      */
     readonly passesOtherwise?: boolean;
@@ -349,7 +349,7 @@ export interface CommandOutput {
   readonly text: string;
   /** How many bytes were dropped after `text`. */
   readonly droppedBytes: number;
-  /** The text after the dropped bytes. Without `output_digests`, the fields from here on are absent. */
+  /** The text after the dropped bytes. Before 0.2.0, the fields from here on are absent. */
   readonly end?: string;
   /** Equal only for commands that wrote the same bytes to stdout, and to stderr. */
   readonly digest?: string;

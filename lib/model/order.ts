@@ -25,7 +25,6 @@ export type Order =
     readonly target: Target;
     /** How long the batch lives; 0 for ever. */
     readonly expiresInMs: number;
-    /** A daemon without `batch_senders` ignores it. */
     readonly sender?: Sender;
   }
   | {

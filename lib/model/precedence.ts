@@ -1,6 +1,6 @@
 /**
  * The order of batches that change hosts. Each such batch states its rank and its predecessors in its
- * content, so that they are signed with it, and a node without `batch_order` passes them on unread.
+ * content, so that they are signed with it.
  * @module
  */
 import { type Codec, count, list, row } from "../base/msgpack_codec.ts";
@@ -53,7 +53,7 @@ export interface Ranked {
   readonly precedence?: Precedence;
 }
 
-/** The rank of a batch; its time of issue if a program without `batch_order` has issued or signed it. */
+/** The rank of a batch; its time of issue if a program before 0.2.0 has issued or signed it. */
 export function rankOf({ precedence, issuedAtMs }: Ranked): number {
   return precedence?.rank ?? issuedAtMs;
 }

@@ -49,7 +49,7 @@ export type Report =
   | {
     readonly type: "checks";
     readonly results: readonly CheckResult[];
-    /** A line for each earlier batch that the node skipped, and for each silence that it acted under. An origin without `batch_order` ignores them. */
+    /** A line for each earlier batch that the node skipped, and for each silence that it acted under. */
     readonly notes?: readonly string[];
   }
   | { readonly type: "keys"; readonly outcome: Outcome; readonly listing?: KeyListing }

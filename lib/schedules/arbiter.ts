@@ -236,7 +236,7 @@ export class Arbiter {
 
   /**
    * Whether the arbiters are changing, or differ from those that the caller knows. A caller that sends no
-   * roster lacks `arbiter_succession`, and uses the arbiters named in the definition.
+   * roster is older than 0.3.0, and uses the arbiters named in the definition.
    */
   #isChanging(schedule: Schedule, roster: string | undefined): boolean {
     const { rosters, seats } = this.#options;

@@ -36,7 +36,7 @@ export interface LeaseRequest {
   /** The index of the slot, from 0; absent without `maxRepairing`. */
   readonly slot?: number;
   readonly durationMs: number;
-  /** The id of the roster whose votes are counted; absent without `arbiter_succession`. */
+  /** The id of the roster whose votes are counted; absent before 0.3.0. */
   readonly roster?: string;
 }
 

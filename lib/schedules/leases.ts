@@ -371,7 +371,7 @@ export class Leases {
     asked.forEach(async (arbiter) => {
       const answer = await this.#options.calls.call(arbiter, LEASE, request);
       open--;
-      // An arbiter without `arbiter_succession` knows no rosters, so its vote counts only in generation 0.
+      // An arbiter before 0.3.0 knows no rosters, so its vote counts only in generation 0.
       if (answer.ok && (answer.response.changing !== undefined || roster.generation === 0)) {
         addVote(votes, arbiter, answer.response);
       }

@@ -1,6 +1,6 @@
 /**
  * The request of `schedule run` with flags. It is an entry in a separate map under the schedule's name,
- * because a release without `jobs` could not read a control with these fields.
+ * because a release before 0.5.0 could not read a control with these fields.
  * @module
  */
 import { boolean, count, decodeMessage, encodeMessage } from "../base/msgpack_codec.ts";

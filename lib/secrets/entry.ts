@@ -121,7 +121,7 @@ export function isSecretName(name: string): boolean {
 
 /** The commitment to a value: HMAC-SHA-256 with the salt as its key. */
 export function commitTo({ salt, value }: SaltedValue): Uint8Array {
-  // A member without `secret_versions` would treat a binary value as text. The suffix makes it refuse the
+  // A member before 0.7.0 would treat a binary value as text. The suffix makes it refuse the
   // value.
   const suffix = isBinarySecret(value) ? "\0binary" : "";
   return new Uint8Array(createHmac("sha256", salt).update(value + suffix).digest());

@@ -76,7 +76,7 @@ export function narrowAck(ack: ListedScope, status: FleetStatus): OpenProblems {
 
 /**
  * Restores the original severities of an acknowledgement's open problems. A node without the feature
- * `ack_reviews` drops them when it writes `acks.open`.
+ * reviews drops them when it writes `acks.open`.
  */
 export function withSeverities(open: OpenProblems, given: ListedScope): OpenProblems {
   const warnings = given.problems?.filter(isWarning) ?? [];

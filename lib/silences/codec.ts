@@ -33,7 +33,7 @@ export const SILENCE_FIELDS: Fields<Silence> = {
   endsAtMs: TIME,
   author: text({ max: NAME_MAX_BYTES }),
   comment: text({ max: COMMENT_MAX_BYTES }),
-  // A member without `silence_kinds` ignores the rest.
+  // A member before 0.3.0 ignores the rest.
   kind: optional(oneOf(SILENCE_KINDS)),
   hold: optional(oneOf(HOLDS)),
   target: optional(text({ min: 1, max: TARGET_MAX_BYTES })),

@@ -50,7 +50,7 @@ export interface Edited {
   readonly origin: string;
   /** The name of the trusted key that signed it. */
   readonly signer?: string;
-  /** Absent if a client without `entry_authors` made the change. */
+  /** Absent if a client before 0.3.0 made the change. */
   readonly author?: Author;
 }
 

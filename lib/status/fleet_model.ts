@@ -96,7 +96,7 @@ export interface RunState {
   readonly checks: readonly CheckState[];
   /** The number of such checks that did not fit into the summary. */
   readonly omitted?: number;
-  /** If some are omitted, the outcomes of all checks; see `findingsOf`. Absent without `summary_outcomes`. */
+  /** If some are omitted, the outcomes of all checks; see `findingsOf`. */
   readonly outcomes?: Uint8Array;
   /** As in `ScheduleRan`. */
   readonly provisional?: boolean;
@@ -318,15 +318,15 @@ export type TimelineEvent =
 /** Selects events. */
 export interface HistoryQuery {
   readonly sinceMs: number;
-  /** Only events before this time. A member without `timelines` ignores it. */
+  /** Only events before this time. */
   readonly untilMs?: number;
   /** Names or patterns. Default: all members. */
   readonly nodes?: readonly string[];
   /** `CHECK`, `SCHEDULE` or `SCHEDULE/CHECK`. Default: all, and the events of members. */
   readonly check?: string;
-  /** Whether to include `edit_lost`, which a reader without `timelines` cannot decode. */
+  /** Whether to include `edit_lost`. */
   readonly edits?: boolean;
-  /** Whether to include `edited`, which a reader without `timelines` cannot decode. */
+  /** Whether to include `edited`. */
   readonly timeline?: boolean;
 }
 

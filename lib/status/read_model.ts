@@ -90,7 +90,7 @@ export interface BatchState {
   readonly command?: string;
   /** Whether the batch fails on members whose output differs from the majority's output. Default false. */
   readonly isCompared?: boolean;
-  /** Who sent it; absent if its client or its origin lacks `batch_senders`. */
+  /** Who sent it; absent if the batch does not say. */
   readonly sender?: Sender;
   /** Whether members wait for the origin before they start: a sample, or stages. Default false. */
   readonly held?: boolean;
@@ -120,9 +120,9 @@ export interface BatchState {
 
 /** The counts of a listed batch that are needed only to compute its verdict. */
 export interface VerdictCounts {
-  /** Members whose results may still change; absent if there are none, and without `verdict_counts`. */
+  /** Members whose results may still change; absent if there are none. */
   readonly provisional?: number;
-  /** `skipped` by reason; absent if there are none, and without `verdict_counts`. */
+  /** `skipped` by reason; absent if there are none. */
   readonly skippedFor?: Readonly<Partial<Record<SkipReason, number>>>;
 }
 

@@ -66,7 +66,7 @@ const OPERATORS: Readonly<Record<string, (one: number, other: number) => boolean
   "<=": (one, other) => one <= other,
 };
 
-/** The amounts that nodes without `free_spellings` read. */
+/** The amounts that nodes before 0.2.0 read. */
 const PORTABLE: Readonly<Record<Unit, RegExp>> = {
   number: /^\d/,
   percent: /^\d/,
@@ -100,7 +100,7 @@ export function parseQuantity(text: string, units: readonly Unit[]): Quantity {
   };
 }
 
-/** Valid comparisons in the spelling that nodes without `free_spellings` read: `<1h30m` becomes `<90m`. */
+/** Valid comparisons in the spelling that nodes before 0.2.0 read: `<1h30m` becomes `<90m`. */
 export function portableQuantity(text: string, units: readonly Unit[]): string {
   const comparisons = comparisonsOf(text, units);
   const isPortable = ({ operator, amount, unit }: Comparison) =>

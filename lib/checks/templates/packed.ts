@@ -47,7 +47,7 @@ export function packSpreadTemplate(
 }
 
 /**
- * A template with secrets in its variables is wrapped, so that a member without `secret_versions` refuses it.
+ * A template with secrets in its variables is wrapped, so that a member before 0.7.0 refuses it.
  * That member would otherwise write the references literally.
  */
 function encodeTemplate(template: Omit<FileTemplate, "text">): string {

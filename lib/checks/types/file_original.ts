@@ -26,7 +26,6 @@ const WRITTEN_SINCE = "something else has written it since";
 /** The definition of `file_original`. */
 export const FILE_ORIGINAL: CheckType = defineRepairedType({
   name: "file_original",
-  since: "0.9.0",
   isInternal: true,
   summary: "",
   fields: {

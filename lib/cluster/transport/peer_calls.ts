@@ -45,7 +45,7 @@ export interface PeerCalls {
     request: Request,
     timeoutMs?: number,
   ): Promise<CallResult<Response>>;
-  /** Whether a member has the feature `calls`, by the protocol that it publishes. Other memberlist nodes do not. */
+  /** Whether a member answers calls, by the protocol that it publishes. Other memberlist nodes do not. */
   supports(name: string): boolean;
   /** Whether this node or that member lacks CPU time, so that a timeout says little about the network. */
   isSlow(name: string): boolean;

@@ -2,7 +2,7 @@
  * The client's final pass over the fields of a check, after they were validated:
  * - It refuses patterns that never match and thresholds that never warn.
  * - It warns about values that are probably unintended.
- * - It rewrites spellings that nodes without `free_spellings` would refuse or misread.
+ * - It rewrites spellings that nodes before 0.2.0 would refuse or misread.
  * @module
  */
 import { quote } from "../../base/quote.ts";

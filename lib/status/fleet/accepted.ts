@@ -1,6 +1,6 @@
 /**
  * Applies `gcheck accept` to a member's results. The member reports an accepted failure as a planned skip, so
- * that every reader counts it as a success, even a release without `silence_kinds`. The stored results keep
+ * that every reader counts it as a success. The stored results keep
  * the original failure.
  * @module
  */

@@ -70,7 +70,7 @@ export function groupOutputs(nodes: readonly NodeResults[]): Iterable<OutputGrou
         output === undefined ? [] : [{ check, output, node: printable(progress.node) }]
       )
   );
-  // Members without `output_digests` send no digest. Group their complete output with an equal output of a
+  // Members before 0.2.0 send no digest. Group their complete output with an equal output of a
   // successful command.
   const digests = new Map<string, string | undefined>();
   for (const { output: { text, droppedBytes, digest, status, binary } } of outputs) {
