@@ -570,7 +570,9 @@ class AlertAudit {
     const candidates = this.#members.flatMap((
       [, line],
     ) => [...line.spans(isOver), ...line.spans(isRemoved)])
-      .map(({ fromMs }) => this.#windows.deadline(Math.max(fromMs + waitMs, last.atMs), 0));
+      .map(({ fromMs }) =>
+        this.#windows.deadline(Math.max(fromMs + waitMs, this.#firesUntil(last)), 0)
+      );
     for (const closedMs of candidates.sort((a, b) => a - b)) {
       const isGone = this.#members.every(([node, line]) =>
         !this.#mayKnow(node, line, told, closedMs) ||
@@ -612,8 +614,16 @@ class AlertAudit {
         // What was told of an earlier incident does not matter to a new one that joins.
         const needsNoMessage = (isKnown || mayJoin) && mayKnowLevel || mayJoin && !wasOpen;
         if (needsNoMessage && told[0] === (before[0] ?? told[0])) continue;
-        const isUrgent = told.length === 0 || level > told.at(-1)!.level;
-        const dueMs = isUrgent ? openedMs : this.#updateDeadline(openedMs, told.at(-1)!.atMs);
+        const last = told.at(-1);
+        const isUrgent = last === undefined || level > last.level;
+        const stillFires = !isUrgent && this.#wasPostedLate(last) &&
+          fromMs <= this.#windows.deadline(this.#firesUntil(last), 0);
+        if (stillFires) continue;
+        let dueMs = isUrgent ? openedMs : this.#updateDeadline(openedMs, last.atMs);
+        // If it ends before its update, it is told in the past tense. Like any change, the end waits first.
+        if (!isUrgent && span.untilMs < dueMs) {
+          dueMs = Math.max(dueMs, this.#windows.deadline(span.untilMs, waitMs));
+        }
         const isKeptBack = this.#allows("kept back") && line.during(fromMs, dueMs)
           .some((each) => each.is === "undecided" || isDeliberate(each));
         const isTold = this.#messages.some((each) =>
@@ -628,6 +638,17 @@ class AlertAudit {
         ];
       }
     }
+  }
+
+  /** Whether Alertmanager got an incident whose end had already lasted for `notify-wait`. */
+  #wasPostedLate({ atMs }: Message): boolean {
+    return this.#course.receiver.isAlertmanager === true &&
+      this.#members.every(([, line]) => line.during(atMs - this.#story.waitMs, atMs).every(isOver));
+  }
+
+  /** The earliest end after a message. An incident that was posted late fires for a minute. */
+  #firesUntil(message: Message): number {
+    return this.#wasPostedLate(message) ? this.#countedFrom(message.atMs, LATE_MS) : message.atMs;
   }
 
   /** An update keeps its distance. That is one interval while a member's failure has not lasted yet. */
