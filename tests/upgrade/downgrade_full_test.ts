@@ -30,6 +30,11 @@ const UNSAMPLED = {
   "aside/": "it lists the ids of clusters, whose state consists of the other kinds",
 };
 
+/** The fields of the views that this version derives differently, and how. */
+const CORRECTED = {
+  ended_at: "an aborted deployment ends when its members have rolled back",
+};
+
 /** What an operator sees of the state. */
 const VIEWS = [
   "schedule list",
@@ -101,6 +106,7 @@ async function startOn(simulator, sample: StateSample, read = new Set<string>())
   member.machine.boots++;
   member.machine.folders.put("/srv/shop/a", "one");
   watchDisk(member.disk, (kind, access) => access === "read" && read.add(kind));
+  const startedAt = new Date(member.host.clock.wallMs()).toISOString();
   const refusal = await member.start().catch((error) => error);
   if (refusal) return refusal;
   const results = [];
@@ -114,7 +120,15 @@ async function startOn(simulator, sample: StateSample, read = new Set<string>())
   await member.gcheck("schedule run shop");
   // A member judges a deployment once the lease of its client has lapsed.
   await world.pass(30_000);
-  return results.map(({ stdout, stderr }) => stdout ? JSON.parse(stdout) : fail(stderr));
+  return results.map(({ stdout, stderr }) => stdout ? parseView(stdout, startedAt) : fail(stderr));
+}
+
+/** Parses a view, without the events that the daemon has added since its start. */
+function parseView(json: string, startedAt: string) {
+  return JSON.parse(json, (key, value) => {
+    if (key === "events") return value.filter(({ at }) => at < startedAt);
+    return key in CORRECTED ? undefined : value;
+  });
 }
 
 /** Returns a list that gets the message of each new error of a class, even if the error is then ignored. */
