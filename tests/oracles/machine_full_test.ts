@@ -194,3 +194,22 @@ containerTest("user and group agree with getent in each order of sources", async
     ],
   ]);
 });
+
+containerTest(
+  "no account is created while its directory service is unavailable",
+  async (container) => {
+    // The C library reports a source without its module as unavailable, as it does one without its server.
+    await container.sh("printf '%s: files ldap\\n' passwd group >/etc/nsswitch.conf");
+    await assertRows(container, [[{ type: "user", name: "anna", absent: true }, "pass"]]);
+
+    await container.sh("touch /etc/nslcd.conf");
+    const unavailable = /^error: .*directory service ldap is unavailable/;
+    await assertRows(container, [
+      [{ type: "user", name: "root", groups: "root" }, "pass"],
+      [{ type: "user", name: "anna", absent: true }, unavailable],
+      [{ type: "user", name: "anna", repair: true }, unavailable],
+      [{ type: "group", name: "anna", repair: true }, unavailable],
+    ]);
+    await container.sh("! grep ^anna: /etc/passwd /etc/group");
+  },
+);

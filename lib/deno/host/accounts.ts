@@ -13,6 +13,7 @@ import {
 import { errorText, HostError } from "../../base/errors.ts";
 import type { Accounts, HostCall } from "../../runtime/host.ts";
 import { Batcher } from "./batcher.ts";
+import { findUnavailableSource } from "./directory_outage.ts";
 import { runHelper } from "./helper.ts";
 
 /** Maximum output of one call of `getent`. */
@@ -70,6 +71,7 @@ class AccountFinder<T extends Account> {
   readonly #local: () => Promise<ReadonlyMap<Key, T>>;
   readonly #sources: () => Promise<readonly string[]>;
   readonly #getent: Batcher<Key, Answer<T>>;
+  readonly #outage: Batcher<Key, string | undefined>;
 
   constructor(database: Database<T>, mayAsk: () => boolean) {
     const { name, parse } = database;
@@ -78,6 +80,13 @@ class AccountFinder<T extends Account> {
     this.#local = cachedFile(`/etc/${name}`, (text) => byKey(parse(text)));
     this.#sources = cachedFile("/etc/nsswitch.conf", (text) => sourcesOf(name, text));
     this.#getent = new Batcher({ answer: (keys) => getent(database, keys), most: KEYS_MAX });
+    this.#outage = new Batcher({
+      answer: async (keys) => {
+        const source = await findUnavailableSource(name, await this.#sources());
+        return keys.map(() => source);
+      },
+      most: KEYS_MAX,
+    });
   }
 
   async find(key: Key, call: HostCall | undefined): Promise<T | undefined> {
@@ -89,12 +98,26 @@ class AccountFinder<T extends Account> {
     // getent would treat such a name as an option or an id.
     if (typeof key === "string" && /^-|^\s*\+?\d+$/.test(key)) return local;
     const answer = this.#mayAsk() ? await this.#getent.ask(key, call) : "no getent";
-    if (answer !== "no getent") return answer;
     const directory = sources.find((source) => !LOCAL_SOURCE.test(source));
+    // An id without a name is shown as a number, but a repair would create a missing name.
+    if (answer === undefined && directory !== undefined && typeof key === "string") {
+      await this.#requireDirectory(key, call);
+    }
+    if (answer !== "no getent") return answer;
     if (local !== undefined || directory === undefined) return local;
     throw new HostError(
       `${key} is not in /etc/${this.#name}, and ${directory} cannot be asked without the programs ` +
         "getent and /bin/sh",
+    );
+  }
+
+  /** Rejects with `HostError` if a directory service that may have this account is known to be down. */
+  async #requireDirectory(name: string, call: HostCall | undefined): Promise<void> {
+    const source = await this.#outage.ask(name, call);
+    if (source === undefined) return;
+    throw new HostError(
+      `${name} is not in /etc/${this.#name}, and the directory service ${source} is unavailable: ` +
+        "restore it, or remove it from /etc/nsswitch.conf",
     );
   }
 }

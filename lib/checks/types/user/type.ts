@@ -23,8 +23,8 @@ import { wantedNames } from "../../repairs/wanted.ts";
 export const USER: CheckType = defineCheckType({
   name: "user",
   summary: "Passes if the user exists and has all the given attributes. The account may come " +
-    "from /etc/passwd or from a directory service. If the directory service is down, its " +
-    "users appear not to exist, as they do to `getent`.",
+    "from /etc/passwd or from a directory service. If the user is not found while LDAP is " +
+    "unavailable, the outcome is error.",
   fields: {
     name: required(NAME, "Login name."),
     uid: optional(MATCHER, "Numeric user id."),
