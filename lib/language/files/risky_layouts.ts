@@ -2,12 +2,19 @@
  * Finds roles in which changing a file can take a service down. There are two such layouts:
  * - Several files each restart the service in their own action.
  * - The check of the service depends on a file that restarts it, and is skipped while that file differs.
+ *
+ * It also finds the action of a file that would kill itself by restarting the daemon.
  * @module
  */
 import { quote } from "../../base/quote.ts";
 import { findChangeGroups, findWaiting } from "../../model/change_groups.ts";
 import type { Check } from "../../model/check.ts";
-import { findManagedPath, followingAction } from "../../checks/repairs/traits.ts";
+import {
+  findManagedPath,
+  followingAction,
+  hasSecretCommand,
+  isDetached,
+} from "../../checks/repairs/traits.ts";
 
 const VERB = "(?<verb>(?:try-|force-)?(?:restart|reload)(?:-or-(?:try-)?restart)?)";
 const UNIT = String.raw`["']?(?<unit>\w[\w@.:-]*)`;
@@ -16,6 +23,7 @@ const RESTARTS = [
   new RegExp(String.raw`\bsystemctl${FLAGS}${VERB}${FLAGS}${UNIT}`, "g"),
   new RegExp(String.raw`(?:\b(?:service|invoke-rc\.d)\s+|/init\.d/)${UNIT}["']?\s+${VERB}`, "g"),
 ];
+const DAEMON_UNIT = "gossipcheck";
 const PLAIN_NAME = /^[A-Za-z_][\w.-]*$/;
 /** Maximum number of checks that a warning lists. */
 const NAMED_CHECKS_MAX = 20;
@@ -39,6 +47,18 @@ interface Restart {
  */
 export function findRiskyLayouts(checks: readonly Check[]): LayoutWarning[] {
   const restarts = checks.flatMap(listRestarts);
+  return [...warnOfServices(restarts, checks), ...restarts.flatMap(warnOfOwnRestart)];
+}
+
+/** The action of a file outlasts the daemon, unless it uses a secret. */
+function warnOfOwnRestart({ check, unit, isReload }: Restart): LayoutWarning[] {
+  if (unit !== DAEMON_UNIT || isReload || isDetached(check) || !hasSecretCommand(check)) return [];
+  const message = "restarts the daemon, but is not detached because it uses a secret, so it " +
+    'would be killed and run again: add "detach: true"';
+  return [{ check: check.name, message }];
+}
+
+function warnOfServices(restarts: readonly Restart[], checks: readonly Check[]): LayoutWarning[] {
   return [...Map.groupBy(restarts, ({ unit }) => unit)].flatMap(([unit, same]) => {
     const files = [...new Set(same.map(({ check }) => check))];
     const services = checks.filter(({ type, fields, skip }) =>

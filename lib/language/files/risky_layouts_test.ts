@@ -43,3 +43,11 @@ Deno.test("a followed file that restarts its service itself would defeat validat
   const found = warnings(file("conf", "systemctl restart shop"), runs({ restart_after: "conf" }));
   assertMatch(found, /^conf: .* before "validate" .* remove this action$/);
 });
+
+Deno.test("an action that uses a secret and restarts the daemon must be detached", () => {
+  const action = (verb) => `enroll {{secrets.key}} && systemctl ${verb} gossipcheck.service`;
+  assertMatch(warnings(file("conf", action("restart"))), /^conf: .* add "detach: true"$/);
+  assertEquals(warnings(file("conf", action("restart"), { detach: true })), "");
+  assertEquals(warnings(file("conf", action("reload"))), "");
+  assertEquals(warnings(file("conf", "systemctl restart gossipcheck")), "");
+});
