@@ -5,7 +5,7 @@
  */
 import { OLDEST_PEER } from "../base/features.ts";
 import { formatDuration } from "../base/duration.ts";
-import type { MemberAnswer, MemberExcuse } from "./report.ts";
+import type { MemberAnswer, MemberExcuse, ScheduleProgress } from "./report.ts";
 
 /** A changed member that has not answered for this long fails the deployment. */
 export const LOSS_MS: number = 2 * 60_000;
@@ -28,6 +28,8 @@ export function describeAbsence({ excuse, isUp }: Omit<MemberAnswer, "node">): s
 /** Measures for how long members have been excused, or have not answered. */
 export class AbsenceTimer {
   readonly #starts = new Map<string, { excuse: MemberExcuse | undefined; atMs: number }>();
+  /** By schedule and member: since when it has been the last healthy server. */
+  readonly #aloneSinceMs = new Map<string, number>();
 
   /** Notes the state of a member. Returns for how long it has been absent in this way, if it is. */
   measure(
@@ -39,6 +41,23 @@ export class AbsenceTimer {
     if (start !== undefined && start.excuse === excuse) return nowMs - start.atMs;
     this.#starts.set(node, { excuse, atMs: nowMs });
     return 0;
+  }
+
+  /**
+   * Notes the progress of a member. Returns whether the other servers have been out of service for `LOSS_MS`, so
+   * that it could not be drained. A change and its rollback share that time, because both wait for the same thing.
+   */
+  isLeftAlone(node: string, progress: ScheduleProgress, nowMs: number): boolean {
+    const key = `${progress.schedule}/${node}`;
+    if (!progress.isLastServer) {
+      // A member that only runs its checks has not tried to drain yet.
+      const isUndecided = progress.phase === "running" && !progress.isRepairing;
+      if (!isUndecided) this.#aloneSinceMs.delete(key);
+      return false;
+    }
+    const sinceMs = this.#aloneSinceMs.get(key) ?? nowMs;
+    this.#aloneSinceMs.set(key, sinceMs);
+    return nowMs - sinceMs >= LOSS_MS;
   }
 }
 

@@ -65,6 +65,8 @@ export interface ScheduleProgress {
   readonly phase: "running" | "waiting" | "blocked" | "finished" | "absent";
   /** What it does or waits for, for people. */
   readonly activity?: string | undefined;
+  /** With `waiting`: whether it cannot be drained, because no other server is healthy. */
+  readonly isLastServer?: boolean | undefined;
   /** The number of results that the member has published for the schedule since its start. */
   readonly runs: number;
   /** The number of checks that it has begun to repair for the deployment. */
@@ -155,6 +157,7 @@ const REPORT = record<DeploymentReport>({
     isStaged: boolean,
     phase: oneOf(["running", "waiting", "blocked", "finished", "absent"]),
     activity: optional(TEXT),
+    isLastServer: optional(boolean),
     runs: count(),
     repairs: count(),
     isRepairing: boolean,

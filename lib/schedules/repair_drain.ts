@@ -106,13 +106,13 @@ export class RepairDrain {
    */
   async findRefusal(
     { definition: { guard, target } }: Schedule,
-  ): Promise<Pick<RepairBlock, "isQueued"> | undefined> {
+  ): Promise<Pick<RepairBlock, "isQueued" | "isLastServer"> | undefined> {
     const { health, service, whyNotRun } = this.#host;
     if (guard === undefined) return undefined;
     if ((service.holder ?? this.#holder) !== this.#holder) return { isQueued: true };
     if (whyNotRun(guard.schedule) !== undefined) return {};
     const objection = await service.objection(target, health(guard.schedule));
-    return objection && { isQueued: objection.isTemporary };
+    return objection && { isQueued: objection.isTemporary, isLastServer: !objection.isTemporary };
   }
 
   /** Drains this node, and waits for the `-drain` period. Resolves with a reason if no action may start. */
@@ -176,7 +176,8 @@ export class RepairDrain {
     if (notRun !== undefined) return refuse(notRun);
     const objection = await service.takeOut(target, health(guard.schedule));
     if (objection !== undefined) {
-      return refuse(objection.reason, objection.isTemporary || objection.awaitsMaintenance);
+      const { reason, isTemporary, awaitsMaintenance } = objection;
+      return { ...refuse(reason, isTemporary || awaitsMaintenance), isLastServer: !isTemporary };
     }
     this.#guard = guard;
     // The member was drained before a reboot, so the load balancer has already had time to notice.

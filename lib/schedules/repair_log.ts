@@ -37,6 +37,8 @@ export interface RepairBlock {
   readonly reason: string;
   /** Whether the repair only waits for its turn behind other changes that are not overdue. */
   readonly isQueued?: boolean;
+  /** As in `HeldRepair`. */
+  readonly isLastServer?: boolean;
 }
 
 /** An action that has started. `check` is as in the definition, without the node's variables filled in. */

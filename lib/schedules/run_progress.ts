@@ -24,19 +24,23 @@ export class UndecidedChecks {
   }
 }
 
-/** Why the repair of a check has not started. If no field is set, its artifact could not be fetched. */
-export interface Wait {
+/** What blocks the repair of a check, if anything does. The fields are as in `HeldRepair`. */
+interface Blocker {
   readonly held?: HeldRepair["why"] | undefined;
+  readonly isLastServer?: boolean | undefined;
+}
+
+/** Why the repair of a check has not started. If no field is set, its artifact could not be fetched. */
+export interface Wait extends Blocker {
   /** As in `RepairBlock`. */
   readonly isQueued?: boolean | undefined;
 }
 
 /** The newest result of a check. */
-interface LatestResult {
+interface LatestResult extends Blocker {
   readonly result: CheckResult;
   /** `pending` and `repeated` are as in `ScheduleRan`. */
   state: "new" | "pending" | "repeated";
-  readonly held?: HeldRepair["why"] | undefined;
   /** Set if the repair is still to come. `queue` means that it only waits for its turn. */
   readonly awaits?: "queue" | "other" | undefined;
   /** Whether the check has run without its action. */
@@ -141,8 +145,14 @@ export class RunProgress {
   }
 
   /** Sets a provisional result for a check that is not decided yet. */
-  markPending(result: CheckResult, held?: HeldRepair["why"]): void {
-    this.#latest.set(result.check, { result, state: "pending", held, awaits: "other" });
+  markPending(result: CheckResult, { held, isLastServer }: Blocker = {}): void {
+    this.#latest.set(result.check, {
+      result,
+      state: "pending",
+      held,
+      isLastServer,
+      awaits: "other",
+    });
   }
 
   /** Lets the run be published without the final result of a check. */
@@ -159,7 +169,7 @@ export class RunProgress {
     if (!this.#open.isSubsetOf(waiting)) return false;
     // Keep showing a block while the arbiters are asked again.
     for (const name of this.#open) {
-      this.markPending(waiting.get(name)!, this.#latest.get(name)?.held);
+      this.markPending(waiting.get(name)!, this.#latest.get(name));
     }
     return true;
   }
@@ -202,10 +212,12 @@ export class RunProgress {
     // A run without actions learns nothing about a repair, so keep the earlier state. In a stage, such a run
     // comes before the first repair.
     const other = isOwn ? wait && "other" : before ? before.awaits : "other";
+    const { held, isLastServer }: Blocker = before ?? wait ?? {};
     this.#latest.set(check, {
       result: action ? { ...result, action } : result,
       state,
-      held: before ? before.held : wait?.held,
+      held,
+      isLastServer,
       awaits: isQueued ? "queue" : other,
       isLookOnly: !isOwn,
       resumedAtMs,
@@ -234,7 +246,9 @@ export class RunProgress {
     const { checks, job } = this.schedule.definition;
     const all = checks.map((check) => this.#latest.get(check.name)!);
     const results = all.map(({ result }) => result);
-    const held = all.flatMap(({ result, held }) => held ? { check: result.check, why: held } : []);
+    const held = all.flatMap(({ result, held, isLastServer }) =>
+      held ? { check: result.check, why: held, ...isLastServer && { isLastServer } } : []
+    );
     const namesInState = (wanted: LatestResult["state"]) =>
       new Set(all.filter(({ state }) => state === wanted).map(({ result }) => result.check));
     const [pending, repeated] = [namesInState("pending"), namesInState("repeated")];

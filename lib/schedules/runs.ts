@@ -161,7 +161,9 @@ export class Runs {
   }
 
   /** Resolves with a refusal if this node could not drain itself for a repair now. */
-  findDrainRefusal(schedule: Schedule): Promise<Pick<RepairBlock, "isQueued"> | undefined> {
+  findDrainRefusal(
+    schedule: Schedule,
+  ): Promise<Pick<RepairBlock, "isQueued" | "isLastServer"> | undefined> {
     return this.#drain.findRefusal(schedule);
   }
 

@@ -234,6 +234,8 @@ export interface HeldRepair {
    * change.
    */
   readonly why: HoldReason | "booting" | "postponed";
+  /** Whether the member cannot be drained, because no other server is healthy or is about to be. */
+  readonly isLastServer?: boolean | undefined;
 }
 
 /** A run of a schedule on this node has results. If its repairs are slow, they follow in further events. */

@@ -33,7 +33,11 @@ export class RunMemory {
 
 /** The state of the run of a schedule's current version. */
 export type RunPhase =
-  | { readonly phase: "running" | "waiting"; readonly activity?: string | undefined }
+  | {
+    readonly phase: "running" | "waiting";
+    readonly activity?: string | undefined;
+    readonly isLastServer?: boolean | undefined;
+  }
   | { readonly phase: "finished"; readonly ran: ScheduleRan };
 
 /** The recent runs of one member. */
@@ -104,13 +108,20 @@ export class RecentRuns {
     }
     if (ran?.version.hash !== version.hash) return { phase: "running" };
     const held = ran.held.find(({ why }) => isWaiting(why) || why === "booting");
-    if (held !== undefined) return { phase: "waiting", activity: describeHold(ran, held) };
+    if (held !== undefined) {
+      return {
+        phase: "waiting",
+        activity: describeHold(ran, held),
+        isLastServer: held.isLastServer,
+      };
+    }
     return ran.provisional || ran.awaitsRepair ? { phase: "running" } : { phase: "finished", ran };
   }
 }
 
-function describeHold({ results }: ScheduleRan, { check }: HeldRepair): string {
+function describeHold({ results }: ScheduleRan, { check, isLastServer }: HeldRepair): string {
   const end = results.find((each) => each.check === check)?.action?.end;
   const why = end?.type === "refused" ? `: ${withoutHeldPrefix(end.reason)}` : "";
-  return `the repair of check ${check} is queued${why}`;
+  if (!isLastServer) return `the repair of check ${check} is queued${why}`;
+  return `it is the last server in service${why}; bring another one back, or remove -drain from the schedule`;
 }

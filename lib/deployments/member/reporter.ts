@@ -10,6 +10,7 @@ import {
 } from "../../checks/repairs/restarts.ts";
 import { findWaiting } from "../../model/change_groups.ts";
 import type { Check } from "../../model/check.ts";
+import { type Guard, HEALTHY_TIMEOUT_MS } from "../../model/guard.ts";
 import type { StagedChanges } from "../undo/staged_changes.ts";
 import type { Schedule } from "../../schedules/catalog.ts";
 import { countsLines, type RepairEvent, type ScheduleRan } from "../../status/schedule_model.ts";
@@ -28,7 +29,7 @@ import { findLostPorts } from "./listeners.ts";
 import { InspectionRounds } from "./rounds.ts";
 import { explainRepair } from "../cause.ts";
 
-type Outcome = Pick<ScheduleProgress, "phase" | "activity" | "failures">;
+type Outcome = Pick<ScheduleProgress, "phase" | "activity" | "isLastServer" | "failures">;
 
 /** The part of this member in one deployment. */
 export class Reporter {
@@ -248,15 +249,11 @@ export class Reporter {
     return [{ schedule: name, check, reason: `${summary}: ${failure}`, summary }];
   }
 
-  /**
-   * Says why a drained member has not finished. A check has `-healthy-timeout` to pass, unless it passed
-   * before and depends on a service: that service has had its time to start.
-   */
+  /** Says why a drained member has not finished. */
   #describeDrain({ name, definition }: Schedule, open: readonly NewFailure[]): string | undefined {
     const { checks, guard } = definition;
     if (guard === undefined || !isUnderWay(this.#host.schedules.findDrain(name))) return undefined;
-    const served = findWaiting(checks, checks.filter(wantsRunningService).map((it) => it.name));
-    if (open.some(({ check, isNew, isFlaky }) => served.has(check) && !isNew && !isFlaky)) return;
+    if (open.some((failure) => hasHadItsTime(failure, checks, guard))) return undefined;
     const [failure] = open;
     const why = failure
       ? `while check ${failure.check} fails: ${failure.reason}`
@@ -265,4 +262,19 @@ export class Reporter {
       formatDuration(guard.timeoutMs)
     } (-healthy-timeout) ${why}`;
   }
+}
+
+/** Whether a failing check of a drained member counts at once. Otherwise it has `-healthy-timeout` to pass. */
+function hasHadItsTime(
+  { check, isNew, isFlaky }: NewFailure,
+  checks: readonly Check[],
+  guard: Guard,
+): boolean {
+  if (isFlaky) return false;
+  // The check's own `retry` says how long it needs, unless the user has said that with `-healthy-timeout`.
+  const attempts = checks.find(({ name }) => name === check)?.retry?.attempts ?? 1;
+  if (attempts > 1 && guard.timeoutMs === HEALTHY_TIMEOUT_MS) return true;
+  // A service has had its time to start.
+  const services = checks.filter(wantsRunningService).map(({ name }) => name);
+  return !isNew && findWaiting(checks, services).has(check);
 }

@@ -8,7 +8,8 @@ export const ALLOWANCES = {
   "struck during its change":
     "A good deploy fails, and names only members that had a fault after their own stage began. The change may " +
     "have caused that fault.",
-  "last server": "A good deploy fails rather than drain the only web server that is up.",
+  "last server":
+    "A good deploy fails after two minutes rather than drain the only web server that is up.",
   "locked out": "A new password is rolled back, because it breaks a member that cannot be changed.",
   "left out": "A command exits with 3, and a member had a fault or has joined meanwhile.",
   "overtaken by apply":
@@ -26,7 +27,7 @@ export const ALLOWANCES = {
   "another canary":
     "A bad version reaches one more member, because a maintenance has taken its canary.",
   "queued repair":
-    "A command that has named a queued repair, a drain or a colleague is then silent for minutes.",
+    "A command that has named a queued repair, a drain or a colleague is then silent for up to 440 s.",
 } as const;
 
 /** The name of an allowance. */

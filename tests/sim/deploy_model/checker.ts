@@ -30,6 +30,8 @@ const RETURN_MS = 30_000;
 const INTERRUPTED = 130;
 /** The longest silence after a line that says what the command waits for: two minutes for a member, and a poll. */
 const EXPLAINED_MS = 140_000;
+/** The longest silence behind another change: `-healthy-timeout`, and the timeouts of one run. */
+const QUEUED_MS = 5 * 60_000 + EXPLAINED_MS;
 /** From the start of a bad release to the line that reports it: its crash, an inspection and the confirmation. */
 const DETECTION_MS = 45_000;
 
@@ -165,7 +167,9 @@ function excuseFailure(trace: Trace, command: Command): Allowance | undefined {
       return [];
     }
     if (nodes.every((node) => isHit(trace, node))) return ["struck during its change"];
-    if (isLast && text.includes("is queued")) return ["last server"];
+    if (isLast && text.includes("not drained within 2m: it is the last server")) {
+      return ["last server"];
+    }
     const isLockedOut = nodes.every((node) => frozen.includes(node)) && text.includes("answers");
     return [isLockedOut ? "locked out" : undefined];
   });
@@ -241,8 +245,9 @@ function* checkWaits({ line, startMs, output, end }: Command): Generator<Violati
     if (silentMs <= (says(/waiting|watching|first|Continue\?/) ? EXPLAINED_MS : SILENT_MS)) {
       continue;
     }
-    const allowance = says(/is queued|stays drained|first|waiting for the deploy/) &&
-      "queued repair";
+    const isQueued = says(/is queued|stays drained|first|waiting for the deploy/);
+    const isBounded = silentMs <= QUEUED_MS && !says(/last server/);
+    const allowance = isQueued && isBounded && "queued repair";
     const detail = `${Math.round(silentMs / 1_000)} s after: ${lines.at(-1)!.text}`;
     yield { assertion: 5, rule: "waits in silence", detail, allowance };
   }
