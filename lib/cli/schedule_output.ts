@@ -34,6 +34,7 @@ import { proseText } from "../status/text/wrap.ts";
 import { plural } from "../status/text/counts.ts";
 import { plannedText, timeText } from "../status/text/times.ts";
 import { paint, type Style, table, type TextOptions } from "../status/text/table.ts";
+import { DOWN } from "../status/view/labels.ts";
 import type { CommandContext } from "./commands/context.ts";
 import { type Output, printOutput } from "./output.ts";
 import { makeTimetable } from "../schedules/timing.ts";
@@ -330,6 +331,11 @@ function summaryText(
     : receiptsText(`${summary}; stored so far`, receipts, options);
 }
 
+const NOT_RECEIVED_ON_TERMINAL = {
+  ...NOT_RECEIVED,
+  unreached: `${DOWN}; it gets the change when it returns`,
+};
+
 /** Says how many members have received a replicated change, and why the others have not. */
 export function receiptsText(
   change: string,
@@ -340,7 +346,8 @@ export function receiptsText(
   const lacking = Map.groupBy(
     receipts.filter(({ state }) => state !== "held"),
     ({ state, reason }) => {
-      const why = NOT_RECEIVED[state as keyof typeof NOT_RECEIVED];
+      const why =
+        (terminal ? NOT_RECEIVED_ON_TERMINAL : NOT_RECEIVED)[state as keyof typeof NOT_RECEIVED];
       if (reason === undefined) return why;
       return state === "too_old" ? `too old: ${reason}; upgrade it` : `${why}: ${reason}`;
     },

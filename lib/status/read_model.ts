@@ -9,7 +9,7 @@
  * - The verdict and the exit code do not depend on the output format, except for `nagios`. A terminal may
  *   show another label, such as `PLAN`.
  * - Text from members and users passes through `printable` or the format's own escaping before it is printed.
- * - Scripts read piped text, so friendlier words (`member`, `blocked`, `unreachable`) are used only on a
+ * - Scripts read piped text, so friendlier words (`member`, `blocked`, `down`) are used only on a
  *   terminal.
  * @module
  */

@@ -8,6 +8,7 @@ import type { Author } from "../model/sender.ts";
 import type { Target } from "../model/target.ts";
 import { describeNames } from "./name_list.ts";
 import { timeText } from "./text/times.ts";
+import { DOWN } from "./view/labels.ts";
 
 /** How long a member keeps a value after it has dropped out of the target. */
 export const OUTSIDE_MS: number = 24 * 3_600_000;
@@ -92,7 +93,9 @@ export function formatRepeatCommand(secret: SecretInfo): string {
 export function describeSecretMember(
   { state, version, reason, untilMs }: SecretMember,
   secret: SecretInfo,
+  terminal = false,
 ): string | undefined {
+  const unreached = terminal ? DOWN : "unreached";
   const uses = version === undefined ? "" : `; still has version ${version}`;
   switch (state) {
     case "held":
@@ -114,7 +117,7 @@ export function describeSecretMember(
       return "a newer change replaces it";
     case "unreached":
     case "left":
-      return `${state === "left" ? "stopped" : state}; when it returns, it ` +
+      return `${state === "left" ? "stopped" : unreached}; when it returns, it ` +
         (secret.target ? "gets the value from the other members" : "deletes its value");
     case "too_old":
       return TOO_OLD;
@@ -125,8 +128,12 @@ export function describeSecretMember(
 export function describeSecretMembers(
   secret: SecretInfo,
   formatNames: (names: readonly string[]) => string,
+  { terminal }: { readonly terminal?: boolean | undefined } = {},
 ): string[] {
-  const groups = Map.groupBy(secret.members, (member) => describeSecretMember(member, secret));
+  const groups = Map.groupBy(
+    secret.members,
+    (member) => describeSecretMember(member, secret, terminal),
+  );
   return [...groups].flatMap(([text, members]) =>
     text === undefined ? [] : `${formatNames(members.map(({ node }) => node))}: ${text}`
   );

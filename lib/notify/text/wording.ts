@@ -5,12 +5,12 @@
 import { printable } from "../../base/printable.ts";
 import { withCauseFirst } from "../../status/cause.ts";
 import {
-  counted,
   describeProblems,
   type HeadlineSubject,
   nameOrCount,
   type Problems,
 } from "../../status/fleet/headline.ts";
+import { counted } from "../../status/text/counts.ts";
 import { ageText } from "../../status/text/times.ts";
 import { foldNames, sortNames } from "../../status/name_list.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
@@ -151,7 +151,9 @@ export function describeAlerts(alerts: readonly AlertNews[]): string {
     warnings: warning &&
       { count: warning.reduce((sum, { count }) => sum + count, 0), on: nameMembers(warning) },
   };
-  return printable(describeProblems(problems).map(({ text }) => text).join("; "));
+  // Rules of receivers may match these words.
+  const parts = describeProblems(problems, ["has failed", "have failed"]);
+  return printable(parts.map(({ text }) => text).join("; "));
 }
 
 function describeRecovery(news: AlertNews): string {

@@ -21,6 +21,7 @@ import {
   type Repair,
   type RunState,
 } from "../fleet_model.ts";
+import { labelMemberState } from "../view/labels.ts";
 import { describeJobs, dueCount } from "./due.ts";
 import { foldNames } from "../name_list.ts";
 import type { AnsweredNode } from "../node_results.ts";
@@ -48,7 +49,7 @@ export interface NoteTimes {
   readonly future: (timeMs: number) => string;
   /** The note of a silence: its id, what it does, when and why. */
   readonly silence: (silence: SilenceInfo) => string;
-  /** Set if the caller shows the members that have failed, so that they need no note. */
+  /** Set by the screen, which has its own line and label for the members that are down. */
   readonly omitsFailed?: true;
 }
 
@@ -321,6 +322,8 @@ function notesOf({ members, schedules, silences = [] }: FleetStatus, time: NoteT
       return { group, line: `${text} (${group.length}): ${names}` };
     });
   };
+  const label = (member: MemberStatus) =>
+    time.omitsFailed ? labelMemberState(member.standing) : standingText(member);
   const gaps = lines((member) =>
     member.why !== undefined && isWatched(member) &&
       !(time.omitsFailed && member.standing === "failed")
@@ -350,7 +353,7 @@ function notesOf({ members, schedules, silences = [] }: FleetStatus, time: NoteT
     lines((member) =>
       schedules.length === 0 || isWatched(member)
         ? []
-        : [member.standing === "ok" ? "no schedule" : `no schedule, ${standingText(member)}`]
+        : [member.standing === "ok" ? "no schedule" : `no schedule, ${label(member)}`]
     ),
   ].flat().map(({ line }) => line);
   // Accepted failures are already shown in the table.

@@ -5,6 +5,8 @@
  */
 import { isWatched } from "../fleet_model.ts";
 import type { MemberStatusRecord, StatusRecord } from "../records/fleet_records.ts";
+import { counted } from "../text/counts.ts";
+import { DOWN } from "../view/labels.ts";
 
 /** Up to this many members are named, if their names have at most `NAMED_MAX_LENGTH` characters together. */
 export const NAMED_MEMBERS_MAX = 3;
@@ -86,10 +88,13 @@ export function statusHeadline(
  * The parts of the headline for some problems, worst first. If there are worse problems, warnings are counted
  * without naming their members.
  */
-export function describeProblems({ failures, warnings, ...down }: Problems): Headline[] {
+export function describeProblems(
+  { failures, warnings, ...down }: Problems,
+  isDown: Predicate = [`is ${DOWN}`, `are ${DOWN}`],
+): Headline[] {
   const worse = [
     ...failures ? sayOf(failures.tone, failures.checks, failOn(failures.on)) : [],
-    ...sayOf("down", down.failed, ["has failed", "have failed"]),
+    ...sayOf("down", down.failed, isDown),
     ...sayOf("down", down.left, ["has left", "have left"]),
     ...sayOf("down", down.drained, ["stays drained", "stay drained"]),
   ];
@@ -182,9 +187,4 @@ function sayOfSchedules(
   const { length: count } = names;
   const text = count <= NAMED_MEMBERS_MAX ? names.join(", ") : counted(count, "schedule");
   return sayOf(tone, { text, count }, predicate);
-}
-
-/** `1 member`, `5,000 members`. `Intl.NumberFormat` takes longer to create than most commands take. */
-export function counted(count: number, noun: string): string {
-  return `${String(count).replace(/\B(?=(\d{3})+$)/g, ",")} ${noun}${count === 1 ? "" : "s"}`;
 }

@@ -5,6 +5,7 @@
 import { bytesText } from "../../base/byte_size.ts";
 import { printable } from "../../base/printable.ts";
 import type { FetchStatus } from "../../model/fetch.ts";
+import { labelMemberState } from "../view/labels.ts";
 import type { Integer } from "./json_types.ts";
 import { compareNames, foldNames } from "../name_list.ts";
 import type { BatchState } from "../read_model.ts";
@@ -127,8 +128,9 @@ export function fetchText(fetch: FetchRecord, state: BatchState, options: TextOp
     0,
   );
   const bytes = nodes.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
+  const label = options.terminal ? labelMemberState : headOf;
   const counts = FAILURES.flatMap((status) =>
-    countIfAny(byStatus.get(status)?.length ?? 0, status === "error" ? "failed" : headOf(status))
+    countIfAny(byStatus.get(status)?.length ?? 0, status === "error" ? "failed" : label(status))
   );
   const total = `${plural(written, "file")} (${bytesText(bytes)})`;
   const lines = [
@@ -136,7 +138,7 @@ export function fetchText(fetch: FetchRecord, state: BatchState, options: TextOp
     ...FAILURES.flatMap((status) =>
       Array.from(
         Map.groupBy(byStatus.get(status) ?? [], ({ reason = "" }) => reason),
-        ([reason, same]) => `${listNames(headOf(status), same)}: ${printable(reason)}`,
+        ([reason, same]) => `${listNames(label(status), same)}: ${printable(reason)}`,
       )
     ),
     ...(stale.length > 0

@@ -335,7 +335,8 @@ function silenceEditRecord({ fromMs, untilMs, ...words }: SilenceEdit): SilenceE
   return { ...words, starts_at, ends_at };
 }
 
-function eventRecord(event: TimelineEvent): HistoryEventRecord {
+/** An event of the history as JSON. */
+export function eventRecord(event: TimelineEvent): HistoryEventRecord {
   const head = { at: isoTime(event.atMs), node: event.node, event: event.type };
   if (event.type === "edit_lost") {
     return { ...head, schedule: event.schedule, reason: event.reason };

@@ -15,6 +15,7 @@ import type { NodeResults } from "../node_results.ts";
 import type { RolloutStanding, SkipReason } from "../../model/progress.ts";
 import type { Target } from "../../model/target.ts";
 import { foldNames, sortNames } from "../name_list.ts";
+import { DOWN } from "../view/labels.ts";
 import { plural, unreachedWord } from "./counts.ts";
 import { ageText, isoSeconds } from "./times.ts";
 
@@ -48,12 +49,18 @@ export function missingHead(progress: NodeResults, noun = "node"): string | unde
       if (progress.waitsFor) return `not answered, waiting for ${printable(progress.waitsFor)}`;
       return progress.awayMs ? "not answered, running a detached action" : "not answered, running";
     case "unreached":
-      return `${unreachedWord(noun)}, ${memberStateName(progress.memberState)}`;
+      return unreachedHead(memberStateName(progress.memberState), noun);
     case "skipped":
       return SKIPPED[progress.reason];
     default:
       return progress satisfies never;
   }
+}
+
+function unreachedHead(state: string, noun: string): string {
+  if (noun !== "member") return `unreached, ${state}`;
+  if (state === "failed") return DOWN;
+  return `${DOWN}, ${state === "alive" ? "or does not answer" : state}`;
 }
 
 /** The names of the members without a report, a line for each state. */
@@ -207,7 +214,7 @@ export function stateText(
     if (ended === targeted) {
       if (unreached === 0) return "finished";
       if (isShort) return "incomplete";
-      return terminal ? `incomplete, ${unreached} unreachable` : `finished, ${unreached} unreached`;
+      return terminal ? `incomplete, ${unreached} ${DOWN}` : `finished, ${unreached} unreached`;
     }
   }
   if (expired) return "expired";

@@ -81,7 +81,7 @@ Deno.test("the state of a batch is its cancellation, or its stage, or its end, o
     assertEquals(text(held), "finished, 2 unreached");
     assertEquals(text({ ...held, rollout: ROLLOUT }), "finished, 2 unreached");
     const batch = { ...held, rollout: ROLLOUT, cancelled: false };
-    assertEquals(stateText(batch, { nowMs, terminal: true }), "incomplete, 2 unreachable");
+    assertEquals(stateText(batch, { nowMs, terminal: true }), "incomplete, 2 down");
     assertEquals(stateText(batch, { nowMs, terminal: true, isShort: true }), "incomplete");
   }
   assertEquals(text({ expiresAtMs: nowMs, counts: lost }), "expired");

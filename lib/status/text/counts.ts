@@ -2,10 +2,16 @@
  * Numbers with their nouns, for summary lines.
  * @module
  */
+import { DOWN } from "../view/labels.ts";
 
 /** `1 node`, `2 nodes`. */
 export function plural(count: number, noun: string): string {
   return count === 1 ? `1 ${noun}` : `${count} ${noun}s`;
+}
+
+/** `plural` for prose: `5,000 members`. `Intl.NumberFormat` takes longer to create than most commands take. */
+export function counted(count: number, noun: string): string {
+  return plural(count, noun).replace(/^\d+/, (digits) => digits.replace(/\B(?=(\d{3})+$)/g, ","));
 }
 
 /** `["2 failed"]`, or no entry if the count is 0. */
@@ -20,5 +26,5 @@ export function memberNoun({ terminal }: { readonly terminal?: boolean | undefin
 
 /** The word for a member that is down, given the `memberNoun`. A pipe says `unreached`, as JSON does. */
 export function unreachedWord(noun: string): string {
-  return noun === "member" ? "unreachable" : "unreached";
+  return noun === "member" ? DOWN : "unreached";
 }

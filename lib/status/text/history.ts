@@ -7,10 +7,13 @@ import { type CheckResult, isSuccess } from "../../model/check.ts";
 import { printable } from "../../base/printable.ts";
 import { reasonText } from "../findings.ts";
 import { authorText, editLabel, findSilenceEdit } from "../author.ts";
+import { eventRecord } from "../records/fleet_records.ts";
 import { listedVerdict } from "../verdict.ts";
 import { batchSubject, describeReach, editText, findInterruption } from "../timeline.ts";
 import type { TimelineEvent } from "../fleet_model.ts";
 import { describeNames, foldNames } from "../name_list.ts";
+import { foldRows, groupEvents } from "../view/event_rows.ts";
+import { labelCheckEvent, labelMemberEvent } from "../view/labels.ts";
 import { blockOf, describeEnd, linesOf } from "./action_output.ts";
 import { ID_START_LENGTH } from "./batches.ts";
 import { type BlockRow, isForScreen, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
@@ -37,10 +40,6 @@ const COLUMNS: readonly Column[] = [
 ];
 
 const SCREEN_HEADS = ["AGE", "MEMBER", "CHECK", "EVENT", "REASON", "ACTION"];
-/**
- * If more checks of a schedule change in one run, a terminal shows them as one row. The web UI does the same.
- */
-const UNFOLDED_MAX = 8;
 
 export interface HistoryTextOptions extends TextOptions {
   /** The present Unix time. */
@@ -87,17 +86,14 @@ function historyOnScreen(
 ): string {
   const folded = foldRollouts(events);
   const rows = rowsOf(folded.events, { whole: true, terminal: true }, folded.startsMs);
-  const keyOf = ({ first, nodes, cells }: Row) =>
-    "result" in first && first.type !== "repair" && !options.isNamed &&
-    JSON.stringify([timeText(first.atMs), nodes, first.schedule, cells[1]]);
-  const runs = Map.groupBy(rows, keyOf);
-  const blocks = rows.flatMap((row) => {
-    const key = keyOf(row);
-    const same = runs.get(key)!;
-    if (key === false || same.length <= UNFOLDED_MAX) return [blockRow(row, options)];
-    return same[0] === row ? [blockRow(row, options, same.length)] : [];
-  });
+  const groups = options.isNamed ? rows.map((row) => [row]) : foldRows(rows, describeFold);
+  const blocks = groups.map((same) => blockRow(same[0]!, options, same.length));
   return tableOrBlocks(SCREEN_HEADS, blocks, options);
+}
+
+function describeFold({ first, nodes, cells }: Row): { event: string; shown: unknown } {
+  const schedule = "result" in first && first.schedule;
+  return { event: first.type, shown: [timeText(first.atMs), nodes, schedule, cells[1]] };
 }
 
 /** A row on a terminal. If `count` is above 1, the row represents the same event for that many checks. */
@@ -159,36 +155,26 @@ function blockRow({ first, nodes, cells }: Row, options: HistoryTextOptions, cou
   };
 }
 
-/**
- * Groups events into rows. An event joins an earlier row only if it has the same time or belongs to the same
- * roll-out, and if its member's events stay in order.
- */
+/** Equal events share a row if they have the same time, or belong to the same roll-out. */
 function rowsOf(
   events: readonly TimelineEvent[],
   layout: CellLayout,
   startsMs?: FoldedRollouts["startsMs"],
 ): Row[] {
-  const rows: Row[] = [];
-  const latest = new Map<string, number>();
-  const lastOfNode = new Map<string, number>();
-  for (const event of events) {
-    const cells = cellsOf(event, layout);
-    const time = startsMs?.get(event) ?? timeText(event.atMs);
-    const key = JSON.stringify([time, cells, layout.whole && outputOf(event)]);
-    let index = latest.get(key) ?? -1;
+  const painted = events.map((event) => ({ event, cells: cellsOf(event, layout) }));
+  const groups = groupEvents(painted, ({ event, cells }) => ({
+    node: event.node,
+    shown: [startsMs?.get(event) ?? timeText(event.atMs), cells, layout.whole && outputOf(event)],
     // In a roll-out, the members repair independent checks in any order.
-    const lane = startsMs?.has(event) ? `${event.node} ${cells[0]!.text}` : event.node;
-    const isOpen = index > (lastOfNode.get(lane) ?? -1);
-    if (!isOpen) index = rows.push({ first: event, nodes: [], cells }) - 1;
-    rows[index]!.nodes.push(
-      printable(event.type === "batch" ? describeReach(event.batch) : event.node),
-    );
-    latest.set(key, index);
-    for (const each of [lane, event.node]) {
-      lastOfNode.set(each, Math.max(index, lastOfNode.get(each) ?? -1));
-    }
-  }
-  return rows;
+    lane: startsMs?.has(event) ? cells[0]!.text : undefined,
+  }));
+  return groups.map((same) => ({
+    first: same[0].event,
+    cells: same[0].cells,
+    nodes: same.map(({ event }) =>
+      printable(event.type === "batch" ? describeReach(event.batch) : event.node)
+    ),
+  }));
 }
 
 function cellsOf(event: TimelineEvent, { terminal, ...whole }: CellLayout): Cell[] {
@@ -197,7 +183,10 @@ function cellsOf(event: TimelineEvent, { terminal, ...whole }: CellLayout): Cell
     const seen = seenBy.includes(node) ? "" : `seen by ${foldNames(seenBy).join(", ")}`;
     return [
       { text: "" },
-      { text: `member ${change}`, style: change === "failed" ? "red" : "plain" },
+      {
+        text: terminal ? labelMemberEvent(change) : `member ${change}`,
+        style: change === "failed" ? "red" : "plain",
+      },
       { text: printableCell(seen, whole) },
     ];
   }
@@ -228,16 +217,11 @@ function cellsOf(event: TimelineEvent, { terminal, ...whole }: CellLayout): Cell
     ];
   }
   const { type, schedule, result } = event;
-  const deployed = event.isRolledBack ? "rolled back" : "deployed";
+  const label = terminal ? labelCheckEvent(eventRecord(event)) : labelForPipe(event);
   const style = type === "flapping" ? "yellow" : isSuccess(result.outcome) ? "green" : "red";
   return [
     { text: printableCell(`${schedule}/${result.check}`, whole) },
-    {
-      text: event.deployment && result.outcome.status === "repaired"
-        ? deployed
-        : eventText(type, result, terminal),
-      style,
-    },
+    { text: label ?? result.outcome.status, style },
     { text: printableCell(reasonText(result), whole) },
     { text: printableCell(actionText(result, terminal), whole) },
   ];
@@ -278,15 +262,15 @@ function byText(who: Parameters<typeof authorText>[0]): string {
   return who.author?.user || who.author?.token ? `by ${authorText(who)}` : authorText(who);
 }
 
-function eventText(
-  type: TimelineEvent["type"],
-  result: CheckResult,
-  terminal = false,
+/** Scripts read these words, so they do not follow `labelCheckEvent`. */
+function labelForPipe(
+  { type, result, deployment, isRolledBack }: Extract<TimelineEvent, { result: unknown }>,
 ): string {
   const { outcome, action } = result;
+  if (deployment && outcome.status === "repaired") return isRolledBack ? "rolled back" : "deployed";
   if (isRestore(result)) return "restored";
   if (type === "flapping") return "flapping";
-  if (type === "held") return terminal ? "repair blocked" : "repair held";
+  if (type === "held") return "repair held";
   if (type !== "repair" || isSuccess(outcome)) return outcome.status;
   return action?.end.type === "exited" && action.end.code === 0 ? "repair ran" : "repair failed";
 }

@@ -8,6 +8,7 @@ import { printable } from "../../base/printable.ts";
 import { unreachableText } from "../../model/unreachable.ts";
 import { describeNames, sortNames } from "../name_list.ts";
 import type { MemberInfo } from "../read_model.ts";
+import { labelMemberState } from "../view/labels.ts";
 import { printableCell } from "./cell_text.ts";
 import { countIfAny, plural } from "./counts.ts";
 import { type Cell, type Style, table, type TextOptions } from "./table.ts";
@@ -19,10 +20,11 @@ const UNKNOWN_VERSION_HINT =
 export function membersText(members: readonly MemberInfo[], options: TextOptions): string {
   const whole = { whole: options.terminal !== true || options.verbose === true };
   const saysYesToAll = !whole.whole && members.every((each) => gossipcheckCell(each) === "yes");
+  const label = (state: string) => options.terminal ? labelMemberState(state) : state;
   const rows = members.map((member): Cell[] => [
     { text: printableCell(member.name, whole) },
     { text: printableCell(formatAddress(member.address)) },
-    stateCell(member),
+    stateCell(member, label(member.state)),
     { text: saysYesToAll ? "" : gossipcheckCell(member) },
     versionCell(member),
     { text: printableCell(tagsText(member.tags), whole) },
@@ -34,7 +36,7 @@ export function membersText(members: readonly MemberInfo[], options: TextOptions
   ]);
   const byState = Map.groupBy(members, ({ state }) => state);
   const states = (["alive", "suspect", "failed", "left"] as const)
-    .flatMap((state) => countIfAny(byState.get(state)?.length ?? 0, state));
+    .flatMap((state) => countIfAny(byState.get(state)?.length ?? 0, label(state)));
   const foreign = members.filter((member) => gossipcheckCell(member) === "no").length;
   const unsupported = members.filter((member) => member.unsupported !== undefined).length;
   const conflicts = members.filter(({ conflict }) => conflict !== undefined).length;
@@ -96,13 +98,16 @@ function versionCell(member: MemberInfo): Cell {
   return isTooOld(member) ? { text: `${text}, too old`, style: "yellow" } : { text };
 }
 
-function stateCell({ state, degraded, indirect, unreachable, conflict }: MemberInfo): Cell {
+function stateCell(
+  { state, degraded, indirect, unreachable, conflict }: MemberInfo,
+  label: string,
+): Cell {
   if (conflict !== undefined) {
     const other = formatAddress(conflict);
-    return { text: `${state}, name conflict with ${other}`, style: "red" };
+    return { text: `${label}, name conflict with ${other}`, style: "red" };
   }
-  if (unreachable) return { text: `${state}, unreachable`, style: "red" };
-  if (indirect) return { text: `${state}, only through others`, style: "yellow" };
+  if (unreachable) return { text: `${label}, unreachable`, style: "red" };
+  if (indirect) return { text: `${label}, only through others`, style: "yellow" };
   const styles: Readonly<Record<MemberInfo["state"], Style>> = {
     alive: "green",
     suspect: "yellow",
@@ -110,8 +115,8 @@ function stateCell({ state, degraded, indirect, unreachable, conflict }: MemberI
     left: "dim",
   };
   return degraded === undefined
-    ? { text: state, style: styles[state] }
-    : { text: `${state}, ${degraded} only`, style: "yellow" };
+    ? { text: label, style: styles[state] }
+    : { text: `${label}, ${degraded} only`, style: "yellow" };
 }
 
 function tagsText(tags: Readonly<Record<string, string>>): string {

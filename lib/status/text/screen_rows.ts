@@ -7,6 +7,7 @@ import type { CheckResult } from "../../model/check.ts";
 import { findCode, withoutColors } from "../../model/reason_patterns.ts";
 import { describeCopy, describeRollback, shortReason, withPlainShellName } from "../cause.ts";
 import { describeNames } from "../name_list.ts";
+import { DOWN } from "../view/labels.ts";
 import { describeEnd } from "./action_output.ts";
 import { type BlockRow, labelledText, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
 import { shownActionLine } from "../../model/action_line.ts";
@@ -49,7 +50,7 @@ export function membersOnScreen(names: readonly string[]): string {
 
 /** The red line of the members that have failed, given as text. Empty without any. */
 export function downLine(members: string, options: ScreenOptions): string {
-  return members && labelledText({ text: "down", style: "red" }, members, options);
+  return members && labelledText({ text: DOWN, style: "red" }, members, options);
 }
 
 /** The cause of a result, and where it comes from. Both are printable, and may be empty. */

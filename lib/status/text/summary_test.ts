@@ -35,7 +35,7 @@ Deno.test("a dry run is a plan, unless something else is wrong", () => {
   const missing = "1 of 2 members answered, 1 member would change";
   assertEquals(line([PLANNED], { state: "pending" }), `3 INCOMPLETE ${missing}, 1 not answered`);
   const down = { state: "unreached", memberState: "dead" };
-  assertEquals(line([PLANNED], down), `3 FAIL ${missing}, 1 unreachable`);
+  assertEquals(line([PLANNED], down), `3 FAIL ${missing}, 1 down`);
 });
 
 Deno.test("a copy says whether it has changed a file, and another command is not read so", () => {

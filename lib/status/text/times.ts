@@ -14,18 +14,23 @@ export function timeText(timeMs: number): string {
 
 const AGE_UNITS = [["d", 86_400], ["h", 3_600], ["m", 60], ["s", 1]] as const;
 
-/**
- * Formats a duration in its largest unit, and from one hour on also in the next unit: `40s`, `12m`, `2h5m`.
- */
-export function ageText(durationMs: number): string {
-  const seconds = Math.max(0, Math.floor(durationMs / 1_000));
+/** A duration in its largest unit, and from one hour on also in the next unit. */
+export function splitDuration(wholeSeconds: number): { count: number; unit: string }[] {
+  const seconds = Math.max(0, wholeSeconds);
   const index = AGE_UNITS.findIndex(([, length]) => seconds >= length);
   const [unit, length] = AGE_UNITS.at(index)!;
-  const whole = `${Math.floor(seconds / length)}${unit}`;
-  if (length < 3_600) return whole;
+  const whole = { count: Math.floor(seconds / length), unit };
+  if (length < 3_600) return [whole];
   const [nextUnit, nextLength] = AGE_UNITS[index + 1]!;
-  const rest = Math.floor(seconds % length / nextLength);
-  return rest === 0 ? whole : `${whole}${rest}${nextUnit}`;
+  const count = Math.floor(seconds % length / nextLength);
+  return count === 0 ? [whole] : [whole, { count, unit: nextUnit }];
+}
+
+/** A duration for a terminal: `40s`, `12m`, `2h5m`. */
+export function ageText(durationMs: number): string {
+  return splitDuration(Math.floor(durationMs / 1_000)).map(({ count, unit }) => count + unit).join(
+    "",
+  );
 }
 
 /** A Unix time in ISO 8601, UTC; in milliseconds if a daemon's clock is beyond the range of `Date`. */

@@ -14,6 +14,7 @@ import type { DifferenceRecord } from "../../../status/records/schedule_records.
 import { countIfAny, plural } from "../../../status/text/counts.ts";
 import { paint, type Style, type TextOptions } from "../../../status/text/table.ts";
 import { proseText } from "../../../status/text/wrap.ts";
+import { DOWN } from "../../../status/view/labels.ts";
 import { differenceText } from "../../schedule_output.ts";
 import { secretChangeRecord } from "../secrets/secret_output.ts";
 import { listPurgedByOthers, listUnmanaged } from "./dropped_subjects.ts";
@@ -221,7 +222,9 @@ function scheduleText(
     ...listPurgedByOthers(preview).map(({ subject, check }) =>
       `another schedule will purge ${subject} (check ${check})`
     ),
-    ...unreached.length > 0 ? [`unreachable: ${names(unreached)}`] : [],
+    ...unreached.length > 0
+      ? [`${options.terminal ? DOWN : "unreachable"}: ${names(unreached)}`]
+      : [],
     ...silenced.length > 0 ? [`silenced: ${names(silenced)}`] : [],
     ...state ? [describeState(schedule, state)] : [],
     ...change !== "unchanged" && draft?.timing.type === "cron"

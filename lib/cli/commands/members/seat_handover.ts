@@ -6,6 +6,7 @@
 import { pause } from "../../../runtime/on_abort.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import type { ScheduleInfo } from "../../../status/schedule_model.ts";
+import { pollUntil } from "../../poll.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 
@@ -18,15 +19,19 @@ export async function handOverSeats(
   context: CommandContext,
   self: MemberInfo,
 ): Promise<readonly ScheduleInfo[]> {
-  const { clock, interrupted, timers } = context;
-  const untilMs = clock.nowMs() + HANDOVER_MS;
   const hasSeat = ({ arbitersNamed, brakes }: ScheduleInfo) =>
     !arbitersNamed && brakes.arbiters.includes(self.name);
-  let schedules = await apiOf(context).schedules();
-  while (schedules.some(hasSeat) && clock.nowMs() < untilMs && !interrupted.aborted) {
-    schedules = await apiOf(context).schedules();
-    // Pause even after the last answer, since this member may still have to announce the new voters.
-    await pause(POLL_MS, timers, interrupted);
-  }
+  const before = await apiOf(context).schedules();
+  if (!before.some(hasSeat)) return before;
+  const { interrupted, timers } = context;
+  const schedules = await pollUntil(context, {
+    // The member is already forgotten, so an interrupt only ends the wait.
+    read: async () => interrupted.aborted ? before : await apiOf(context).schedules(),
+    isDone: (schedules) => interrupted.aborted || !schedules.some(hasSeat),
+    timeoutMs: HANDOVER_MS,
+    intervalMs: POLL_MS,
+  });
+  // This member may still have to announce the new voters.
+  await pause(POLL_MS, timers, interrupted);
   return schedules;
 }

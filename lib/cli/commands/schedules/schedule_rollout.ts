@@ -18,6 +18,7 @@ import { findingsOf } from "../../../status/outcomes.ts";
 import { isUp } from "../../../status/read_model.ts";
 import { isStagedVersion } from "../../../status/schedule_model.ts";
 import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
+import { pollUntil } from "../../poll.ts";
 import { printDifference, printLine, type ScheduleChange } from "../../schedule_output.ts";
 import type { Signer } from "../../signed_submission.ts";
 import { warn } from "../../safety_checks.ts";
@@ -105,21 +106,23 @@ async function awaitPresentVersion(
   { version, receipts = [] }: ScheduleChange,
   members: readonly string[],
 ): Promise<void> {
-  const { clock, timers, interrupted, settings } = context;
   // A cron schedule runs a new version only at its next time.
   if (next.present!.timing.type !== "every") return;
   const holders = new Set(receipts.filter(({ state }) => state === "held").map(({ node }) => node))
     .intersection(new Set(members));
-  for (const deadlineMs = clock.nowMs() + settings.timeoutMs; clock.nowMs() < deadlineMs;) {
-    const status = await apiOf(context).status();
-    const info = status.schedules.find((each) => each.name === name);
-    if (info?.version.counter !== version) return;
-    const isAwaited = (member: MemberStatus) =>
-      holders.has(member.name) && isUp(member) && member.schedules.includes(name) &&
-      listAwaited(member, [info]).length > 0;
-    if (!status.members.some(isAwaited)) return;
-    await pause(pollMs(status), timers, interrupted);
-  }
+  await pollUntil(context, {
+    read: () => apiOf(context).status(),
+    isDone: (status) => {
+      const info = status.schedules.find((each) => each.name === name);
+      if (info?.version.counter !== version) return true;
+      const isAwaited = (member: MemberStatus) =>
+        holders.has(member.name) && isUp(member) && member.schedules.includes(name) &&
+        listAwaited(member, [info]).length > 0;
+      return !status.members.some(isAwaited);
+    },
+    timeoutMs: context.settings.timeoutMs,
+    intervalMs: pollMs,
+  });
 }
 
 /** The versions for one stage of a change. */

@@ -53,6 +53,7 @@ export function secretsOutput(secrets: readonly SecretInfo[]): Output {
       ...describeSecretMembers(
         secret,
         (names) => `${secret.name} on ${formatNames(names, options)}`,
+        options,
       ),
     ]);
     return table(["NAME", "VERSION", "TARGET", "HELD", "BY"], { ...options, rows }) +
@@ -80,6 +81,7 @@ export function secretChangeText(shown: ShownChange, options: TextOptions): stri
   const details = describeSecretMembers(
     { ...secret, members: members.filter(isShown) },
     (names) => formatNames(names, options),
+    options,
   );
   if (losing.length > 0) {
     details.push(

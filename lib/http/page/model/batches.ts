@@ -2,6 +2,7 @@
  * The state of a batch and of its members, and its outputs grouped with their differences.
  * @module
  */
+import { DOWN } from "../../../status/view/labels.ts";
 import { structuredPatch } from "../../../std/diff.ts";
 import type {
   BatchRecord,
@@ -155,7 +156,7 @@ export function nodeState(node: NodeRecord, command?: string): Labelled {
   const phase = waits_for === undefined ? describePhase(node) : `waiting for ${waits_for}`;
   if (running || phase) return { tone: "busy", label: phase ?? "running" };
   if (state === "unanswered") return { tone: "unknown", label: "waiting" };
-  if (state === "unreached") return { tone: "down", label: "unreachable" };
+  if (state === "unreached") return { tone: "down", label: DOWN };
   if (state === "refused") return { tone: "error", label: "refused" };
   if (state === "skipped") {
     const why = skip_reason?.replace("rollout", "roll-out").replaceAll("_", " ");

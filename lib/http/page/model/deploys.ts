@@ -7,6 +7,7 @@ import type {
   MemberStatusRecord,
 } from "../../../status/records/fleet_records.ts";
 import type { ScheduleRecord } from "../../../status/records/schedule_records.ts";
+import { labelMemberState } from "../../../status/view/labels.ts";
 import type { Labelled } from "./batches.ts";
 import { scheduleTone } from "./cells.ts";
 import { TONES } from "./tones.ts";
@@ -44,7 +45,7 @@ export function listDeployed(
 /** A member's progress with the new version. Results of earlier versions are ignored. */
 function judgeMember(member: MemberStatusRecord, schedule: ScheduleRecord): Labelled {
   const { name, version } = schedule;
-  if (member.stale) return { tone: "down", label: "unreachable" };
+  if (member.stale) return { tone: "down", label: labelMemberState(member.standing) };
   if (member.repairing.some((each) => each.schedule === name)) {
     return { tone: "busy", label: "changing" };
   }

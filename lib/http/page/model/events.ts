@@ -8,11 +8,14 @@ import type {
   MemberStatusRecord,
 } from "../../../status/records/fleet_records.ts";
 import type { SilenceEdit } from "../../../model/silence_edit.ts";
+import { foldRows, groupEvents } from "../../../status/view/event_rows.ts";
+import {
+  type CheckEventLabel,
+  labelCheckEvent,
+  labelMemberEvent,
+} from "../../../status/view/labels.ts";
 import { outcomeTone, succeeded, type Tone, TONES } from "./tones.ts";
 import { counted } from "./words.ts";
-
-/** If more checks of a schedule change within one second, they are collapsed into one row. */
-const UNFOLDED_MAX = 8;
 
 /** Whether an operator caused an event: a change of a schedule or a silence, or a batch. */
 export function isChange({ event }: HistoryEventRecord): boolean {
@@ -30,12 +33,12 @@ export function readSilence({ silence }: HistoryEventRecord): SilenceEdit | unde
 export function eventLabel(
   record: HistoryEventRecord,
 ): { readonly tone: Tone; readonly label: string } {
-  const { event, change, action } = record;
+  const { event, change } = record;
   if (event === "member") {
     const isBack = change === "started" || change === "returned";
     return {
       tone: isBack ? "pass" : "down",
-      label: `member ${change === "failed" ? "down" : change}`,
+      label: labelMemberEvent(change!),
     };
   }
   if (event === "edit") {
@@ -50,14 +53,15 @@ export function eventLabel(
     return { tone: hasFailed ? "fail" : "edit", label: `${change}${hasFailed ? " failed" : ""}` };
   }
   if (event === "edit_lost") return { tone: "warning", label: "edit lost" };
-  if (event === "flapping") return { tone: "warning", label: "flapping" };
-  if (event === "held") return { tone: "paused", label: "repair blocked" };
-  if (record.undone && event === "repair") return { tone: "fail", label: "rolled back" };
-  const tone = outcomeTone(record);
-  if (record.rolled_back && tone === "repaired") return { tone: "warning", label: "rolled back" };
-  if (record.deployment && tone === "repaired") return { tone, label: "deployed" };
-  if (event === "change" || succeeded(record)) return { tone, label: TONES[tone] };
-  return { tone: "fail", label: action?.code === 0 ? "repair did not help" : "repair failed" };
+  const label = labelCheckEvent(record);
+  const tone = checkEventTone(record, label);
+  return { tone, label: label ?? TONES[tone] };
+}
+
+function checkEventTone(record: HistoryEventRecord, label: CheckEventLabel | undefined): Tone {
+  if (label === undefined || label === "deployed") return outcomeTone(record);
+  if (label === "repair blocked") return "paused";
+  return label === "flapping" || succeeded(record) ? "warning" : "fail";
 }
 
 /** One row of the history: equal events of several members in one second. */
@@ -68,41 +72,20 @@ export interface EventRow {
 
 /** The rows of events, the newest first. An event joins a row only if its member's events stay in order. */
 export function eventRows(events: readonly HistoryEventRecord[]): EventRow[] {
-  const rows: EventRow[] = [];
-  const [rowOfKey, rowOfNode] = [new Map<string, number>(), new Map<string, number>()];
-  for (const event of events) {
+  const groups = groupEvents(events, (event) => {
     const { node, at, schedule, check, reason, action, name, batch } = event;
-    const second = Math.floor(Date.parse(at) / 1_000);
-    const key = JSON.stringify([
-      second,
-      eventLabel(event),
-      schedule,
-      check,
-      reason,
-      action?.output,
-      name ?? batch,
-    ]);
-    let index = rowOfKey.get(key) ?? -1;
-    const isOpen = index > (rowOfNode.get(node) ?? -1);
-    if (!isOpen) index = rows.push({ first: event, nodes: [] }) - 1;
-    rows[index]!.nodes.push(node);
-    rowOfKey.set(key, index);
-    rowOfNode.set(node, index);
-  }
-  return rows.reverse();
+    const what = [eventLabel(event), schedule, check, reason, action?.output, name ?? batch];
+    return { node, shown: [at.slice(0, 19), what] };
+  });
+  return groups.map((same) => ({ first: same[0], nodes: same.map(({ node }) => node) })).reverse();
 }
 
 /** The rows in groups. The changes of many checks of a schedule in one second are one group. */
 export function foldedRows(rows: readonly EventRow[]): EventRow[][] {
-  const keyOf = ({ first }: EventRow) =>
-    ["change", "flapping", "held"].includes(first.event) &&
-    [first.at.slice(0, 19), first.schedule, eventLabel(first).label].join();
-  const groups = Map.groupBy(rows, keyOf);
-  return rows.flatMap((row) => {
-    const key = keyOf(row);
-    const same = groups.get(key)!;
-    return !key || same.length <= UNFOLDED_MAX ? [[row]] : same[0] === row ? [same] : [];
-  });
+  return foldRows(rows, ({ first }) => ({
+    event: first.event,
+    shown: [first.at.slice(0, 19), first.schedule, eventLabel(first).label],
+  }));
 }
 
 /** A time in which a check did not succeed or a member was absent; a repair has no length. */

@@ -128,11 +128,11 @@ Deno.test("the page's headline is good only if the exit status of the status is 
       "audit waits for its first run",
     ],
     [statusOf([{ ...HEALTHY, ...waitingFor("base") }]), "unknown", "base waits for its next run"],
-    [statusOf([HEALTHY, { ...MEMBER_SAMPLE, ...FAILED }]), "down", "n1 has failed"],
+    [statusOf([HEALTHY, { ...MEMBER_SAMPLE, ...FAILED }]), "down", "n1 is down"],
     [
       statusOf([MEMBER_SAMPLE, { ...HEALTHY, ...FAILED }]),
       "fail",
-      "n1 has failed; 1 check fails on n0",
+      "n1 is down; 1 check fails on n0",
     ],
     [
       statusOf([{ ...HEALTHY, ...LATE }]),

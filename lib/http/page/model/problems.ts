@@ -2,6 +2,7 @@
  * What is wrong in the fleet: failing checks by cause, and members without current results.
  * @module
  */
+import { andMore } from "../../../base/lists.ts";
 import { withoutMeasurements } from "../../../status/display_patterns.ts";
 import { isWatched } from "../../../status/fleet_model.ts";
 import type {
@@ -100,9 +101,8 @@ export function describeMember(member: MemberStatusRecord): string {
     .sort((a, b) => compareTones(outcomeTone(a), outcomeTone(b)));
   if (worst?.check === undefined) return label;
   const others = rest.filter((result) => outcomeTone(result) === outcomeTone(worst));
-  return `${label}: ${worst.schedule}/${worst.check}${
-    others.length > 0 ? ` and ${numberText(others.length)} more` : ""
-  }`;
+  const more = andMore(others.length, { formatCount: numberText });
+  return [`${label}: ${worst.schedule}/${worst.check}`, ...more].join(" ");
 }
 
 /** Whether a failure needs attention. A skipped check does not, because its cause is another failure. */

@@ -5,6 +5,7 @@
 import { isWatched } from "../../../status/fleet_model.ts";
 import type { MemberStatusRecord } from "../../../status/records/fleet_records.ts";
 import type { OutcomeRecord } from "../../../status/records/json_types.ts";
+import { labelMemberState, succeeded } from "../../../status/view/labels.ts";
 
 /** The tones with their labels, the worst first. */
 export const TONES = {
@@ -55,11 +56,7 @@ export function outcomeTone({ status, accepted, tolerated, due }: ToneInput): To
     .find((known) => known === status) ?? "unknown";
 }
 
-/** Whether an outcome is a success. */
-export function succeeded({ status, planned, accepted }: ToneInput): boolean {
-  return status === "pass" || status === "repaired" ||
-    (status === "skipped" && !!(planned || accepted));
-}
+export { succeeded };
 
 /** The tone of a member. It is `pass` only if the member's status is `ok` and a schedule targets it. */
 export function memberTone(member: MemberStatusRecord): Tone {
@@ -76,10 +73,9 @@ export function memberTone(member: MemberStatusRecord): Tone {
 export function memberLabel(member: MemberStatusRecord): string {
   const tone = memberTone(member);
   if (tone === "skipped") return "no schedule";
-  if (member.standing === "failed") return "down";
   return member.standing === "ok" || member.standing === "failing"
     ? TONES[tone]
-    : member.standing.replace("_", " ");
+    : labelMemberState(member.standing);
 }
 
 /** Whether a repair of a check runs on a member. */

@@ -2,6 +2,7 @@
  * Numbers, times and actions as text, and the order of names and groups.
  * @module
  */
+import { listSome } from "../../../base/lists.ts";
 import { failureLine, lastLine } from "../../../model/action_line.ts";
 import { withoutHeldPrefix } from "../../../model/reason_patterns.ts";
 import { formatDuration } from "../../../base/duration.ts";
@@ -21,9 +22,9 @@ import type {
 import type { ScheduleRecord } from "../../../status/records/schedule_records.ts";
 import type { SilenceRecord } from "../../../status/silence_model.ts";
 import { findFileReport, findReasonPath } from "../../../status/display_patterns.ts";
+import { splitDuration } from "../../../status/text/times.ts";
 
 const NUMBER_FORMAT = new Intl.NumberFormat("en", { maximumFractionDigits: 3 });
-const UNITS = [["d", 86_400], ["h", 3_600], ["min", 60], ["s", 1]] as const;
 
 /** The blocks of Unicode with scripts that run from right to left. */
 const RIGHT_TO_LEFT =
@@ -69,20 +70,15 @@ export function percentText(share: number): string {
   return `${Math.floor(share * 1e4 + 1e-7) / 100} %`;
 }
 
-export { counted } from "../../../status/fleet/headline.ts";
+export { counted } from "../../../status/text/counts.ts";
 
 /**
  * Formats a duration in its largest unit, and from one hour on also in the next unit: `40 s`, `2 h 5 min`.
  */
 export function spanText(durationMs: number): string {
-  const seconds = Math.max(0, Math.round(durationMs / 1_000));
-  const index = UNITS.findIndex(([, length]) => seconds >= length);
-  const [unit, length] = UNITS.at(index)!;
-  const whole = `${Math.floor(seconds / length)} ${unit}`;
-  if (length < 3_600) return whole;
-  const [nextUnit, nextLength] = UNITS[index + 1]!;
-  const rest = Math.floor(seconds % length / nextLength);
-  return rest === 0 ? whole : `${whole} ${rest} ${nextUnit}`;
+  return splitDuration(Math.round(durationMs / 1_000)).map(({ count, unit }) =>
+    `${count} ${unit === "m" ? "min" : unit}`
+  ).join(" ");
 }
 
 /** A time in the local zone: `14:02:11`, with its date if that is not today. */
@@ -205,6 +201,5 @@ export function scopeText({ nodes, target, schedule, check }: SilenceRecord): st
 
 /** Up to five names, and the number of the others. */
 export function listText(names: readonly string[]): string {
-  const rest = names.length - 5;
-  return names.slice(0, 5).join(", ") + (rest > 0 ? ` and ${numberText(rest)} more` : "");
+  return listSome(names, 5, { formatCount: numberText });
 }

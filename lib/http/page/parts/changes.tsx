@@ -88,7 +88,7 @@ export function Changes(
             {[
               replaced.error && `The diffs could not be loaded: ${replaced.error.message}.`,
               lacking.length > 0 &&
-              `The diffs of unreachable members are missing: ${listText(lacking)}.`,
+              `The diffs of members that are down are missing: ${listText(lacking)}.`,
               too_old.length > 0 &&
               `These members run a version that records no diffs: ${listText(too_old)}.`,
               more && "Diffs are shown only for the newest files.",

@@ -125,7 +125,7 @@ export function Gaps(
   return (
     <>
       {unanswered.length > 0 && (
-        <Caution>The events of unreachable members are missing: {listText(unanswered)}.</Caution>
+        <Caution>The events of members that are down are missing: {listText(unanswered)}.</Caution>
       )}
       {history.more && (
         <Caution>

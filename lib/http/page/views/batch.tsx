@@ -8,6 +8,7 @@ import type {
   ReportRecord,
   RolloutRecord,
 } from "../../../status/records/json_types.ts";
+import { DOWN } from "../../../status/view/labels.ts";
 import { Fragment, h, useMemo, useState, type VNode } from "../../../std/preact.ts";
 import { useResource } from "../data/resource.ts";
 import {
@@ -48,7 +49,7 @@ const LABELS = {
   repaired: "changed",
   busy: "running",
   unknown: "waiting",
-  down: "unreachable",
+  down: DOWN,
   error: "error or refused",
 };
 

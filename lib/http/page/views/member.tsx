@@ -11,7 +11,8 @@ import type {
 import type { MemberRecord } from "../../../status/records/json_types.ts";
 import { receiverProblems } from "../../../status/receiver_model.ts";
 import { coversMember, type SilenceRecord } from "../../../status/silence_model.ts";
-import type { VNode } from "../../../std/preact.ts";
+import { Fragment, h, type VNode } from "../../../std/preact.ts";
+import { labelMemberState } from "../../../status/view/labels.ts";
 import type { MemberDetailRecord } from "../../api/types.ts";
 import { describeError } from "../data/request.ts";
 import { useResource } from "../data/resource.ts";
@@ -275,7 +276,7 @@ function Facts({ member }: { member: MemberRecord }): VNode {
         of={{
           Tags: tags.length > 0 && <span class="chips">{tags}</span>,
           Address: member.address,
-          Membership: member.state === "failed" ? "down" : member.state,
+          Membership: labelMemberState(member.state),
           Version: member.too_old ? `${member.version}, too old` : member.version,
           Uptime: host?.uptime_s !== undefined && spanText(1_000 * host.uptime_s),
           Updates: host && describeUpdates(host),
