@@ -4,7 +4,6 @@
 schedules:
   base:
     file: checks/base.yaml
-    vars: values.yaml
     every: 5m
   # Changes one web server at a time, and first drains that server from the load balancer.
   web:

@@ -36,7 +36,7 @@ export async function bootCompany(webNames: readonly string[], shared: readonly 
   await laptop.sh(`touch /pager /chat /answers
     systemd-run --quiet ${Deno.execPath()} run -A --no-config ${PROJECT}tests/month/office.ts`);
   await lb.sh(`cp -r ${PROJECT}examples/fleet /fleet; cd /fleet
-    sed -Ei 's,https://(pager|chat).example.com/hook,http://laptop:9000/\\1,' values.yaml`);
+    sed -Ei 's,https://(pager|chat).example.com/hook,http://laptop:9000/\\1,' files/alerts.yaml`);
   await writeShopPem(lb, "/fleet/shop.pem");
 
   const gcheck = (words) => lb.sh(`cd /fleet; gcheck ${words}`);

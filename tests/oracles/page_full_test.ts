@@ -345,7 +345,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     await cell("data", ODD_NODE, "last known: passing").waitFor();
     for (
       const [route, text] of [
-        ["", " has failed"],
+        ["", " is down"],
         ["members", "down or left"],
         ["schedules", "every 2s"],
         ["history", "member down"],
@@ -354,7 +354,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
       await open(route, text);
       await audit(page);
     }
-    await open("", " has failed");
+    await open("", " is down");
     await page.locator(".columns .card").first().getByRole("heading", { name: ODD_NODE }).waitFor();
     await open(`members/${encodeURIComponent(ODD_NODE)}`, "Facts");
     await press(page, "Acknowledge");

@@ -3,7 +3,7 @@ import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { containerTest, succeeds } from "../support/hosts/container_checks.ts";
 import { serve } from "../support/hosts/service_hosts.ts";
 import { eventually } from "../support/process.ts";
-import { commandOf, PROJECT } from "../support/programs.ts";
+import { commandOf } from "../support/programs.ts";
 import { BECOME_RED_HAT } from "./red_hat.ts";
 import { assertSetsUp, ROLES, run, SECRETS, startMember } from "./role_runs.ts";
 import { rolesRoot } from "./roles_root.ts";
@@ -59,11 +59,12 @@ for (const [manager, preparation] of Object.entries(MANAGERS)) {
     );
     assertEquals(await get("shop"), "page of shop");
 
-    const recipes = Deno.readTextFileSync(`${PROJECT}docs/guide/recipes.md`);
-    const [purge] = /^nginx site list:\n[^`]+/m.exec(recipes)!;
-    const include = JSON.stringify({ file: `${ROLES}/nginx.yaml`, with: blog });
+    const include = JSON.stringify([
+      { file: `${ROLES}/nginx.yaml`, with: blog },
+      `${ROLES}/nginx_purge.yaml`,
+    ]);
     const args = ["check", "-file=-", "-format=yaml", "-timeout=170s"];
-    const removal = await host.run(commandOf("gcheck", args), `include: ${include}\n${purge}`);
+    const removal = await host.run(commandOf("gcheck", args), `include: ${include}`);
     assertEquals(removal.code, 0, removal.stdout + removal.stderr);
     await eventually(async () => assertEquals(await succeeds(host, request("shop")), false));
     assertEquals(await get("blog"), "page of blog");

@@ -44,7 +44,7 @@ testLastRelease(`the examples of %s are upgraded silently${because}`, async (rel
   );
   await serve(lb, "/www");
   await lb.sh(`cp -r ${release.directory}/examples /examples; cd /examples/fleet
-    sed -Ei 's,https://(pager|chat).example.com/hook,${WEBHOOK},' values.yaml
+    sed -Ei 's,https://(pager|chat).example.com/hook,${WEBHOOK},' values.yaml files/alerts.yaml
     sed -Ei 's/every: .*/every: 10s/; s/drain: .*/drain: 1s/' fleet.yaml
     printf 'a password' >database.txt
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=blog -keyout blog.key \\

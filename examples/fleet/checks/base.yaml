@@ -4,7 +4,7 @@ disks: { type: disk, all: true, free: ">5%", inodes_free: ">5%", warn: { free: "
 alerts:
   type: file_equals
   path: /etc/gossipcheck/config.d/alerts.yaml
-  template: ../files/alerts.yaml
+  source: ../files/alerts.yaml
   mode: "0600"
   secret: true
   repair: true
