@@ -106,7 +106,7 @@ export interface DeploymentReport {
  * Why a member cannot be judged, through no fault of a deployment.
  * - `upkeep`: a job or a batch has drained it, or is patching or rebooting it.
  * - `gone`: it is forgotten, or is ephemeral and has left.
- * - `unsupported`: it lacks the feature `deployments`.
+ * - `unsupported`: it is older than `OLDEST_PEER`.
  */
 export type MemberExcuse = "upkeep" | "maintenance" | "gone" | "unsupported";
 

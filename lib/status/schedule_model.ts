@@ -39,7 +39,7 @@ export interface ScheduleInfo extends ScheduleSettings, UnmatchedAlerts {
   readonly writer: string;
   /** The name of the trusted key that signed it. */
   readonly signer?: string;
-  /** Absent if a client without `entry_authors` has written it. */
+  /** Absent if a client before 0.3.0 has written it. */
   readonly author?: Author;
   /** Who last paused, resumed or ran it. */
   readonly controlAuthor?: Author;

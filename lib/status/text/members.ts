@@ -95,7 +95,7 @@ function hasUnknownVersion({ runsGossipcheck, version }: MemberInfo): boolean {
 function versionCell(member: MemberInfo): Cell {
   if (hasUnknownVersion(member)) return { text: "unknown", style: "dim" };
   const text = printableCell(member.version ?? "");
-  return isTooOld(member) ? { text: `${text}, too old`, style: "yellow" } : { text };
+  return isTooOld(member) ? { text, style: "yellow" } : { text };
 }
 
 function stateCell(
