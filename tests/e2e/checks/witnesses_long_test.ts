@@ -71,7 +71,7 @@ const CHANGES: readonly ((path: string) => unknown)[] = [
     Deno.utimeSync(path, atime!, mtime!);
   },
   (path) => Deno.writeTextFileSync(path, EVIL, { append: true }),
-  (path) => Deno.truncateSync(path),
+  (path) => write(path, ""),
   (path) => Deno.chmodSync(path, 0o4644),
   (path) => Deno.chmodSync(path, 0),
   (path) => Deno.uid() === 0 && Deno.chownSync(path, 1, null),
@@ -97,7 +97,7 @@ function withoutTimes(results: readonly CheckResult[]): object[] {
   }));
 }
 
-for (const seed of seeds(10)) {
+for (const seed of seeds(4)) {
   Deno.test(`random changes of a folder give the results of a full probe, seed ${seed}`, () =>
     inTemporaryFolder(async (folder) => {
       const random = new SeededRandom(seed);

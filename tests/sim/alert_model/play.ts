@@ -2,6 +2,7 @@
  * Plays a story on the shipped daemons in the simulator, and records its trace.
  * @module
  */
+import { HostError } from "../../../lib/base/errors.ts";
 import type { DaemonOptions } from "../../../lib/daemon/settings.ts";
 import { parseReceivers } from "../../../lib/notify/receiver_settings.ts";
 import type { ScheduleRan } from "../../../lib/status/schedule_model.ts";
@@ -262,6 +263,10 @@ class Player implements Disposable {
         !machine.broken.has(name) ? "p" : this.#mild.has(`${node} ${name}`) ? "w" : "f";
       addMeasured(machine, { letterOf, nowMs: () => this.#world.nowMs });
     }
+    const { status } = machine.survey;
+    // A real survey gives up on a slow file system, and leaves the check to its probe.
+    machine.survey.status = (file, call) =>
+      this.#slowMs.get(node) ? Promise.reject(new HostError("timed out")) : status(file, call);
     const fileStatus = machine.fileStatus.bind(machine);
     machine.fileStatus = async (path, call) => {
       const name = path.split("/").at(-1)!;
