@@ -93,7 +93,7 @@ export interface CommonSettings extends Pick<ClientFlagSettings, CommonField> {
   readonly target: Target;
 }
 
-/** All that the parser can fill. The code of a command sees only its part, `CommandSettings`. */
+/** All that the parser can fill. The code of a command sees only its part, `SettingsFor`. */
 export interface ClientSettings
   extends CommonSettings, Omit<ClientFlagSettings, CombinedField | CommonField> {
   /** For a command that `describesSchedule`: `-max-failures`, if it was given. */
@@ -126,7 +126,7 @@ export type SettingsWith<Field extends keyof ClientSettings> =
   & Partial<Pick<ClientSettings, Field>>;
 
 /** The settings of a command. With several names, a setting that only some of them have is optional. */
-export type CommandSettings<Name extends CommandName> =
+export type SettingsFor<Name extends CommandName> =
   & { readonly command: Name }
   & SettingsWith<CommandField<Name>>
   & (Name extends unknown ? Pick<ClientSettings, CommandField<Name>> : never);

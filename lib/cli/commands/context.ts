@@ -14,12 +14,7 @@ import type { BatchReport } from "../../status/batch_report.ts";
 import type { ArrivedResults } from "../../status/report_format.ts";
 import type { TextOptions } from "../../status/text/table.ts";
 import type { AgentConnection } from "../../trust/ssh_agent.ts";
-import type {
-  ClientSettings,
-  CommandSettings,
-  CommonSettings,
-  SettingsWith,
-} from "../client_flags.ts";
+import type { ClientSettings, CommonSettings, SettingsFor, SettingsWith } from "../client_flags.ts";
 import type { CommandName } from "../definitions/groups.ts";
 import type { ServerAddress } from "../flag_values.ts";
 import type { SourceFiles } from "../source_files.ts";
@@ -85,7 +80,7 @@ export interface ClusterCollector {
 }
 
 /** The context of a command's own code, such as `ContextOf<"run">`. It has only that command's flags. */
-export type ContextOf<Name extends CommandName> = CommandContext<CommandSettings<Name>>;
+export type ContextOf<Name extends CommandName> = CommandContext<SettingsFor<Name>>;
 
 /** The context of shared code that reads some flags if the command has them: `ContextWith<"dryRun">`. */
 export type ContextWith<Field extends keyof ClientSettings> = CommandContext<SettingsWith<Field>>;

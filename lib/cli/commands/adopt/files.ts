@@ -7,7 +7,7 @@ import { UsageError } from "../../../base/errors.ts";
 import { isWithin } from "../../../base/paths.ts";
 import { quote } from "../../../base/quote.ts";
 import type { WrittenCheck } from "../../../language/files/extend.ts";
-import type { CommandSettings } from "../../client_flags.ts";
+import type { SettingsFor } from "../../client_flags.ts";
 import type { Adoption, SavedCopy } from "./adoption.ts";
 import { adoptContent, type AdoptedContent } from "./content.ts";
 import type { AskedMember } from "./member.ts";
@@ -86,7 +86,7 @@ function indexByPath(checks: readonly WrittenCheck[]): Map<string, string> {
  * matches no file, since a typo would put a password among the files for git.
  */
 function readChoices(
-  { secretPaths = [], plainPaths = [] }: CommandSettings<"add">,
+  { secretPaths = [], plainPaths = [] }: SettingsFor<"add">,
   entries: readonly AdoptedPath[],
 ): (path: string) => Secrecy | undefined {
   const choices = [
@@ -137,7 +137,7 @@ function adoptLink(
 
 function describeFolder(
   { path, details: { names, obstacle } }: AdoptedPath,
-  { addsRecursively }: CommandSettings<"add">,
+  { addsRecursively }: SettingsFor<"add">,
   managed: ReadonlyMap<string, string>,
 ): string {
   const taken = "took the mode and owner of the folder";

@@ -15,7 +15,7 @@ import { seeLater } from "./find_batch.ts";
 import { planChecks } from "./send_batch.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import { sendAhead } from "../send_ahead.ts";
-import type { CommandSettings } from "../../client_flags.ts";
+import type { SettingsFor } from "../../client_flags.ts";
 
 const RECONNECT_MS = 2_000;
 
@@ -25,7 +25,7 @@ export async function planReboot(context: ContextOf<"reboot">): Promise<PlannedC
 }
 
 /** The check that reboots a member. */
-export function rebootCheck(settings: CommandSettings<"reboot" | "patch">): Check {
+export function rebootCheck(settings: SettingsFor<"reboot" | "patch">): Check {
   const { bootTimeoutMs, forces, ifRequired, rebootCommand } = settings;
   const required = { type: "reboot_required", fields: { required: true } };
   return {

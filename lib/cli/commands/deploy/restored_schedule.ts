@@ -10,7 +10,7 @@ import { findWaiting } from "../../../model/change_groups.ts";
 import type { Target } from "../../../model/target.ts";
 import type { Definition } from "../../../schedules/definition.ts";
 import { diffDefinitions } from "../../../schedules/difference.ts";
-import type { CommandSettings } from "../../client_flags.ts";
+import type { SettingsFor } from "../../client_flags.ts";
 import { rolloutOptions } from "../../flag_values.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
@@ -82,9 +82,9 @@ function findKeptTarget(
 
 /** The flags that are given, or else those of the last deployment that is taken back and has changed the checks. */
 function chooseStages(
-  { rollout, watchMs }: CommandSettings<"rollback">,
+  { rollout, watchMs }: SettingsFor<"rollback">,
   { schedule, version, later }: RollbackGoal,
-): Pick<CommandSettings<"rollback">, "rollout" | "watchMs"> {
+): Pick<SettingsFor<"rollback">, "rollout" | "watchMs"> {
   const steps = later.flatMap(({ deployment }) =>
     deployment && findStep(deployment, schedule) || []
   );
