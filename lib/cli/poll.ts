@@ -13,7 +13,7 @@ export interface PollContext {
 }
 
 /** What to read, and for how long. */
-export interface Poll<T> {
+export interface PollOptions<T> {
   /**
    * Must reject once the command is interrupted, as each request to the daemon does. It may call `noteProgress`,
    * which starts the timeout again.
@@ -33,7 +33,7 @@ export interface Poll<T> {
  */
 export async function pollUntil<T>(
   { clock, timers, interrupted }: PollContext,
-  { read, isDone, timeoutMs, intervalMs, explain }: Poll<T>,
+  { read, isDone, timeoutMs, intervalMs, explain }: PollOptions<T>,
 ): Promise<T> {
   let deadlineMs = clock.nowMs() + timeoutMs;
   const noteProgress = () => {

@@ -3,7 +3,6 @@
  * because programs read them.
  * @module
  */
-import type { HistoryEventRecord } from "../records/fleet_records.ts";
 
 /** A member that is switched off or cut off. JSON calls it `failed`, or `unreached` in a report. */
 export const DOWN = "down";
@@ -29,8 +28,20 @@ export type CheckEventLabel =
   | "repair did not help"
   | "repair failed";
 
+/** The fields of an event's JSON that decide its label. */
+interface CheckEvent {
+  readonly event: string;
+  readonly status?: string | undefined;
+  readonly planned?: unknown;
+  readonly accepted?: unknown;
+  readonly undone?: boolean | undefined;
+  readonly deployment?: string | undefined;
+  readonly rolled_back?: boolean | undefined;
+  readonly action?: { readonly code?: number | undefined } | undefined;
+}
+
 /** The label of an event of a check. Undefined if the event is only a new outcome. */
-export function labelCheckEvent(record: HistoryEventRecord): CheckEventLabel | undefined {
+export function labelCheckEvent(record: CheckEvent): CheckEventLabel | undefined {
   const { event, status, undone, action } = record;
   if (event === "flapping") return "flapping";
   if (event === "held") return "repair blocked";
@@ -47,7 +58,7 @@ export function labelCheckEvent(record: HistoryEventRecord): CheckEventLabel | u
 
 /** Whether an outcome is a success. */
 export function succeeded(
-  { status, planned, accepted }: Pick<HistoryEventRecord, "status" | "planned" | "accepted">,
+  { status, planned, accepted }: Pick<CheckEvent, "status" | "planned" | "accepted">,
 ): boolean {
   return status === "pass" || status === "repaired" ||
     (status === "skipped" && !!(planned || accepted));

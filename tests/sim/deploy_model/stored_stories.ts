@@ -6,6 +6,12 @@ import type { Story } from "./story.ts";
 
 /** By what each one shows. */
 export const STORED_STORIES: Record<string, Story> = {
+  "the wait for the last server is bounded": {
+    seed: 1,
+    size: 2,
+    drains: true,
+    rounds: [{ edits: ["release"], disturbances: [{ kind: "kill", at: "before" }] }],
+  },
   "a member that returns starts no release during its migration": {
     seed: 139,
     size: 3,
