@@ -75,8 +75,8 @@ export function narrowAck(ack: ListedScope, status: FleetStatus): OpenProblems {
 }
 
 /**
- * Restores the original severities of an acknowledgement's open problems. A node without the feature
- * reviews drops them when it writes `acks.open`.
+ * Restores the original severities of an acknowledgement's open problems. An entry of `acks.open` that was
+ * stored before 0.4.0 lacks them.
  */
 export function withSeverities(open: OpenProblems, given: ListedScope): OpenProblems {
   const warnings = given.problems?.filter(isWarning) ?? [];

@@ -2,6 +2,7 @@
  * Names of nodes in the output of `gcheck`, and the same names given back to it.
  * @module
  */
+import { VERSION } from "../../../lib/base/version.ts";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { encodeReport } from "../../../lib/model/report.ts";
 import type { Reply, Request } from "../../../lib/api/protocol.ts";
@@ -22,7 +23,7 @@ function daemonOf(names: readonly string[], output = ""): FakeDaemon {
     state: "alive",
     tags: {},
     runsGossipcheck: true,
-    version: "0.2.0",
+    version: VERSION,
     self: false,
   }));
   const action = {

@@ -365,25 +365,23 @@ Deno.test("a role that is too low for one cluster sends nothing to any", async (
   });
   const [viewing, checking] = [await create("view"), await create("check")];
   eu[0].break("motd");
-  for (const wrap of [undefined, older]) {
-    for (const tokens of [viewing, checking]) {
-      for (const line of ["check c.json", "check c.json -batch-size 1", "apply fleet.json"]) {
-        const { status, stderr } = await gcheck(line, { ...fleet(repaired("motd")), tokens, wrap });
-        assertMatch(
-          stderr,
-          /^gcheck: us: refused: token "t\w+" has the role .*nothing was sent\n$/,
-        );
-        assertEquals(status, 2);
-      }
+  for (const tokens of [viewing, checking]) {
+    for (const line of ["check c.json", "check c.json -batch-size 1", "apply fleet.json"]) {
+      const { status, stderr } = await gcheck(line, { ...fleet(repaired("motd")), tokens });
+      assertMatch(
+        stderr,
+        /^gcheck: us: refused: token "t\w+" has the role .*nothing was sent\n$/,
+      );
+      assertEquals(status, 2);
     }
-    const options = { ...fleet(check("disk")), wrap };
-    assertMatch(
-      (await gcheck("check c.json", { ...options, tokens: checking })).stdout,
-      /2 clusters, 4 nodes answered/,
-    );
-    const dry = await gcheck("apply fleet.json -dry-run", { ...options, tokens: viewing });
-    assertEquals(dry.status, 0);
   }
+  const options = fleet(check("disk"));
+  assertMatch(
+    (await gcheck("check c.json", { ...options, tokens: checking })).stdout,
+    /2 clusters, 4 nodes answered/,
+  );
+  const dry = await gcheck("apply fleet.json -dry-run", { ...options, tokens: viewing });
+  assertEquals(dry.status, 0);
   assertEquals([world.repairs, (await eu[0].status()).schedules], [[], []]);
 });
 
