@@ -65,6 +65,7 @@ export const DEPLOYMENT_SAMPLES: {
         isStaged: false,
         phase: "running",
         activity: "it repairs check conf",
+        isLastServer: true,
         runs: 2,
         repairs: 1,
         isRepairing: true,
