@@ -14,6 +14,8 @@
  */
 import { HostError } from "../../base/errors.ts";
 import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
+import type { Check } from "../../model/check.ts";
+import type { Host, HostCall } from "../../runtime/host.ts";
 import type { Clock } from "../../runtime/runtime.ts";
 import type { CheckType, FieldValues, ProbeContext, ProbeOutcome } from "../check_type.ts";
 import { digestFields } from "../fields/digest.ts";
@@ -29,6 +31,8 @@ interface Witness {
   readonly type: string;
   readonly inputs: readonly ProbeInput[];
   readonly outcome: ProbeOutcome;
+  /** Whether the outcome has only its status. */
+  readonly isPlain: boolean;
   /** Whether it was used since the last eviction. */
   isUsed: boolean;
 }
@@ -53,6 +57,23 @@ export class Witnesses {
     return { ...type, probe: (fields, context) => this.#probe(type, fields, context, needsSeen) };
   }
 
+  /** Whether a filled-in check has a witness whose outcome has no reason and no data. */
+  hasPlainPass({ type, fields }: Check): boolean {
+    const witness = this.#all.get(digestFields(fields));
+    return witness?.type === type && witness.isPlain;
+  }
+
+  /** Verifies the witness of such a check, and drops it if it differs. */
+  async confirm(check: Check, host: Host, call: HostCall): Promise<boolean> {
+    if (!this.hasPlainPass(check)) return false;
+    const key = digestFields(check.fields);
+    const witness = this.#all.get(key)!;
+    witness.isUsed = true;
+    const isUnchanged = await verify(witness, host, call);
+    if (!isUnchanged) this.#all.delete(key);
+    return isUnchanged;
+  }
+
   async #probe(
     type: CheckType,
     fields: FieldValues,
@@ -64,7 +85,9 @@ export class Witnesses {
     this.#evictUnused();
     const key = digestFields(fields);
     const witness = this.#all.get(key);
-    if (witness?.type === type.name && await verify(witness, context) && !needsSeen?.()) {
+    if (
+      witness?.type === type.name && await verify(witness, context.host, context) && !needsSeen?.()
+    ) {
       witness.isUsed = true;
       return witness.outcome;
     }
@@ -75,7 +98,8 @@ export class Witnesses {
     const outcome = await type.probe(fields, { ...context, host, wholeHost: host });
     const inputs = recording.finish();
     if (outcome.status === "pass" && inputs !== undefined && this.#all.size < WITNESSES_MAX) {
-      this.#all.set(key, { type: type.name, inputs, outcome, isUsed: true });
+      const isPlain = Object.values(outcome).filter((it) => it !== undefined).length === 1;
+      this.#all.set(key, { type: type.name, inputs, outcome, isPlain, isUsed: true });
     }
     return outcome;
   }
@@ -102,9 +126,9 @@ function allowsWitness(context: ProbeContext): boolean {
 }
 
 /** Whether the host gives all answers of a witness again. */
-async function verify({ inputs }: Witness, context: ProbeContext): Promise<boolean> {
+async function verify({ inputs }: Witness, host: Host, call: HostCall): Promise<boolean> {
   try {
-    const answers = await Promise.all(inputs.map((it) => readAgain(it, context.host, context)));
+    const answers = await Promise.all(inputs.map((it) => readAgain(it, host, call)));
     return inputs.every(({ answer }, index) => answer === answers[index]);
   } catch (error) {
     if (error instanceof HostError) return false;
