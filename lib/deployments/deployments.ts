@@ -33,7 +33,7 @@ import { findOrigin } from "./origins.ts";
 import { listEnds, listHistory } from "./history.ts";
 import type { DeploymentRecord } from "../status/records/deployment_records.ts";
 import { findExcuse, UpkeepAnnouncer } from "./member/excuses.ts";
-import { RollbackWitness } from "./member/rollback_witness.ts";
+import { RollbackRecorder } from "./member/rollback_recorder.ts";
 import { withRollbackMarks } from "./marked_repairs.ts";
 import type { FleetView } from "../status/fleet_model.ts";
 
@@ -219,7 +219,7 @@ export class Deployments {
       ask: (nodes, query) => this.ask(nodes, query),
     });
     guard.update();
-    void new RollbackWitness(deployment, this.#host, (nodes, query) => this.ask(nodes, query))
+    void new RollbackRecorder(deployment, this.#host, (nodes, query) => this.ask(nodes, query))
       .watch();
     if (this.#host.store.isOpen(id)) this.#guards.set(id, guard);
     else this.#guards.delete(id);

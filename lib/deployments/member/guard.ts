@@ -24,7 +24,7 @@ const RECOVERY_MS = 30_000;
 /** The most members of a stage that are asked. */
 const ASKED_MAX = 8;
 /** This many members act on the loss of a changed member. */
-const WITNESSES = 3;
+const WATCHERS = 3;
 
 /** What a guard needs beside its node. */
 export interface GuardParts {
@@ -89,10 +89,10 @@ export class UnattendedGuard {
     const own = await this.#inspect(deployment, changed, round);
     const asked = own ? await this.#gather(deployment, changed, { own, round }) : [];
     const isLoss = ({ lost, excuse }: Participant) => lost !== undefined && excuse === undefined;
-    const isWitness = absent.some(isLoss) && await this.#isWitness();
+    const isWatcher = absent.some(isLoss) && await this.#isWatcher();
     const members = [
       ...asked.filter(({ node }) => !absent.some((each) => each.node === node)),
-      ...absent.filter((each) => isWitness || !isLoss(each)),
+      ...absent.filter((each) => isWatcher || !isLoss(each)),
     ];
     const decision = next(deployment, {
       ...{ members, step, round, ends: "abandoned", transition: NO_TRANSITION },
@@ -154,13 +154,13 @@ export class UnattendedGuard {
   }
 
   /** Whether this member may act on a loss. Without a majority, it may be the one that is cut off. */
-  async #isWitness(): Promise<boolean> {
+  async #isWatcher(): Promise<boolean> {
     const { members } = this.#host;
     const up = members.scheduling().map(({ name }) => name).sort();
     const all = members.all().filter(({ name }) => members.member(name)?.state !== "left");
-    const witnesses = up.slice(0, WITNESSES);
-    if (2 * up.length <= all.length || !witnesses.includes(members.self)) return false;
-    const answers = await this.#parts.ask(witnesses, { id: this.#id, isChanged: false });
+    const watchers = up.slice(0, WATCHERS);
+    if (2 * up.length <= all.length || !watchers.includes(members.self)) return false;
+    const answers = await this.#parts.ask(watchers, { id: this.#id, isChanged: false });
     return !answers.some(({ report }) => report?.isLive);
   }
 

@@ -129,7 +129,9 @@ class Operator {
 
   async #rollBack(): Promise<void> {
     const named = this.random.pick(this.#stack);
-    const isNamed = named.id !== undefined && named !== this.#top && this.random.chance(0.7);
+    const isNamed = named.id !== undefined &&
+      (named.release !== this.#top.release || named.nodes !== this.#top.nodes) &&
+      this.random.chance(0.7);
     const refusal = this.#refusal ?? (this.#stack.length === 1 ? "no earlier version" : undefined);
     if (!isNamed && refusal !== undefined) {
       assertStringIncludes(await this.#run("rollback app", 2), refusal);

@@ -21,7 +21,7 @@ const RECOVERY_MS = 60_000;
 const PATIENCE_MS = 30 * 60_000;
 
 /** The watch over one state of a deployment. A renewal of its lease, or another abort, ends the watch. */
-export class RollbackWitness {
+export class RollbackRecorder {
   readonly #deployment: Deployment;
   readonly #host: DeploymentHost;
   readonly #ask: GuardParts["ask"];
