@@ -82,8 +82,8 @@ export class Confinement {
     const resolve = (path: string, call: HostCall = {}, follow = true) =>
       this.#admit(path, { allowed, call, follow });
     const guarded =
-      <C extends HostCall, T>(look: (path: string, call?: C) => Promise<T>) =>
-      async (path: string, call?: C) => await look.call(host, await resolve(path, call), call);
+      <C extends HostCall, T>(method: (path: string, call?: C) => Promise<T>) =>
+      async (path: string, call?: C) => await method.call(host, await resolve(path, call), call);
     return {
       accounts: host.accounts,
       services: host.services,

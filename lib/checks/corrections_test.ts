@@ -4,7 +4,7 @@ import { Prober } from "./probe.ts";
 
 Deno.test("a failure that is newer than its schedule is a warning without an action", async () => {
   const time = new VirtualTime();
-  const prober = new Prober({ host: { pace: (look) => look() }, clock: time, timers: time });
+  const prober = new Prober({ host: { pace: (probe) => probe() }, clock: time, timers: time });
   const find = (check, correctedIn) =>
     prober.outcome({
       check: { name: "a", type: "a", fields: {}, ...check },

@@ -18,14 +18,14 @@ export function runLimitMs(checks: readonly Check[]): number {
 
 function limitOf(check: Check): number {
   const { timeoutMs = CHECK_TIMEOUT_MS, retry, onlyIf, action, recheckMs = 0 } = check;
-  const lookMs = (retry?.attempts ?? 1) * (timeoutMs + (retry?.delayMs ?? 0));
+  const probeMs = (retry?.attempts ?? 1) * (timeoutMs + (retry?.delayMs ?? 0));
   const conditionMs = onlyIf?.type === "check" ? timeoutMs : 0;
   // A repair that had to wait runs its check again before its action, and the last recheck may time out.
-  const repairMs = lookMs + check.actionTimeoutMs + recheckMs + timeoutMs;
+  const repairMs = probeMs + check.actionTimeoutMs + recheckMs + timeoutMs;
   // The download of an artifact has no timeout while it makes progress, so assume a slow rate.
   const pullMs = listContents([check]).reduce(
     (sum, { size }) => sum + size / SLOWEST_BYTES_PER_MS,
     0,
   );
-  return Math.ceil(pullMs) + conditionMs + lookMs + (action === undefined ? 0 : repairMs);
+  return Math.ceil(pullMs) + conditionMs + probeMs + (action === undefined ? 0 : repairMs);
 }

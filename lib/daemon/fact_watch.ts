@@ -35,7 +35,7 @@ export class FactWatch {
     this.#options = options;
     this.#timers = new TimerSet(options.timers);
     this.#timers.after(START_PATIENCE_MS, this.#known.resolve);
-    void this.#look();
+    void this.#poll();
   }
 
   /** What is known now. */
@@ -58,11 +58,11 @@ export class FactWatch {
     this.#timers.close();
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const found = await this.#find();
     this.#known.resolve();
     if (this.#timers.closed) return;
-    this.#timers.after(found === undefined ? RETRY_MS : INTERVAL_MS, () => void this.#look());
+    this.#timers.after(found === undefined ? RETRY_MS : INTERVAL_MS, () => void this.#poll());
     if (found === undefined || isEqual(found, this.#facts)) return;
     this.#facts = found;
     this.#changed?.(found);

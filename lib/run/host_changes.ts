@@ -161,7 +161,7 @@ export class HostChanges {
         if (clock.nowMs() >= untilMs) {
           return `not started: it has waited ${formatDuration(HOST_WAIT_MAX_MS)} for ${obstacle}`;
         }
-        if (!stopping.aborted) await this.#nextLook(stopping);
+        if (!stopping.aborted) await this.#awaitNextPoll(stopping);
         if (stopping.aborted) {
           return `not started: ${abortReason(stopping)}; it was waiting for ${obstacle}`;
         }
@@ -195,7 +195,7 @@ export class HostChanges {
     }
   }
 
-  async #nextLook(stopping: AbortSignal): Promise<void> {
+  async #awaitNextPoll(stopping: AbortSignal): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const cancel = this.#options.timers.after(POLL_MS, resolve);
     const forget = onAbort(stopping, resolve);

@@ -40,11 +40,16 @@ export async function makePlan(
   }
   let plan: RepairPlan | undefined;
   const unwantedPackages = () => listUnwantedPackages(task, probe);
-  const look: CheckType["probe"] = async (fields, context) => {
+  const probeAndPlan: CheckType["probe"] = async (fields, context) => {
     try {
       const before = projection ?? PRESENT;
-      const looked = await repair.look(fields, { ...context, seen, hasNewLists, unwantedPackages });
-      plan = reduceToRevocation(repair.plan(fields, looked), before);
+      const probed = await repair.probe(fields, {
+        ...context,
+        seen,
+        hasNewLists,
+        unwantedPackages,
+      });
+      plan = reduceToRevocation(repair.plan(fields, probed), before);
       const after = await projectPlan(plan, context, { before, isDryRun: !!projection });
       if (projection) task.projection = after;
       if (plan.operations.length > 0 || owed.has(check)) return { status: "pass" };
@@ -63,7 +68,7 @@ export async function makePlan(
   };
   const { status, reason } = await prober.outcome({
     ...probe,
-    type: { ...probe.type, probe: look },
+    type: { ...probe.type, probe: probeAndPlan },
   });
   if (status === "pass") return { plan: plan! };
   if (status === "skipped") {

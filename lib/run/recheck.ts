@@ -22,7 +22,7 @@ export interface RecheckOptions {
   /** What the check found right after the action; `undefined` if it was cancelled before that. */
   readonly found: Outcome | undefined;
   /** Runs the check once; `undefined` if it was cancelled before it was decided. */
-  readonly look: () => Promise<Outcome | undefined>;
+  readonly probe: () => Promise<Outcome | undefined>;
   /** If it aborts, the check runs at most once more, and the result quotes the abort reason. */
   readonly stopping: AbortSignal;
 }
@@ -33,7 +33,7 @@ export interface RecheckOptions {
  * last failure. If the batch is cancelled or the node stops first, the reason says so.
  */
 export async function recheck(options: RecheckOptions): Promise<Outcome> {
-  const { clock, timers, sinceMs, periodMs, look, stopping } = options;
+  const { clock, timers, sinceMs, periodMs, probe, stopping } = options;
   let found = options.found;
   let pauseMs = RECHECK_FIRST_PAUSE_MS;
   while (found !== undefined && !isSettled(found)) {
@@ -41,7 +41,7 @@ export async function recheck(options: RecheckOptions): Promise<Outcome> {
     if (leftMs <= 0 || stopping.aborted) break;
     await pause(Math.min(pauseMs, leftMs), timers, stopping);
     pauseMs = Math.min(2 * pauseMs, RECHECK_PAUSE_MAX_MS);
-    const next = await look();
+    const next = await probe();
     if (next === undefined) break;
     found = next;
   }

@@ -69,18 +69,18 @@ Deno.test("a check that passes right after its action is repaired, with the reas
   assertEquals(b.time.pending, 0);
 });
 
-Deno.test("the pauses double up to a maximum, and the last look is at the end of the period", async () => {
+Deno.test("the pauses double up to a maximum, and the last probe is at the end of the period", async () => {
   const b = bench();
-  const looks: number[] = [];
+  const probes: number[] = [];
   b.host.fileStatus = () => {
-    looks.push(b.time.nowMs());
+    probes.push(b.time.nowMs());
     return Promise.resolve(undefined);
   };
   const running = await b.act({ recheckMs: 22_000 });
   await b.time.pass(30_000);
   const result = await running.result();
   const pauses = [0, 100, 300, 700, 1_500, 3_100, 6_300, 11_300, 16_300, 21_300, 22_000];
-  assertEquals(looks, [0, ...pauses]);
+  assertEquals(probes, [0, ...pauses]);
   assertEquals(Math.max(...pauses.slice(1).map((at, index) => at - (pauses[index] ?? 0))), 5_000);
   assertEquals(RECHECK_PAUSE_MAX_MS, 5_000);
   assertEquals(result?.outcome, {
@@ -110,7 +110,7 @@ Deno.test("a repair that takes effect later is seen, and what a repair changed i
   assertEquals(result?.outcome, { status: "fail", reason });
 });
 
-Deno.test("if the last look cannot decide, the outcome is error; an error before that is looked at again", async () => {
+Deno.test("if the last probe cannot decide, the outcome is error; an error before that is probed again", async () => {
   for (const [mendedAtMs, expected] of [[400, "repaired"], [undefined, "error"]] as const) {
     const b = bench();
     const contains = { type: "file_contains", fields: { path: "/a", check: "x" } };
@@ -130,7 +130,7 @@ Deno.test("if the last look cannot decide, the outcome is error; an error before
   }
 });
 
-Deno.test("a look that hangs times out, and the period ends with it", async () => {
+Deno.test("a probe that hangs times out, and the period ends with it", async () => {
   const b = bench();
   const running = b.run([check("a")]);
   await settle();
@@ -198,7 +198,7 @@ Deno.test("a failure that is not checked again keeps its private span", async ()
   assertMatch(reason!, /content is \(hidden\), .*; not checked again/);
 });
 
-Deno.test("a cancellation ends the wait at once, also during a look", async () => {
+Deno.test("a cancellation ends the wait at once, also during a probe", async () => {
   const cases: [boolean, string][] = [
     [false, `still failing after the action, and the batch was cancelled: ${GONE}`],
     [true, `${GONE}; not checked again after the action: the batch was cancelled`],

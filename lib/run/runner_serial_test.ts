@@ -157,7 +157,7 @@ Deno.test("a refused or failed start gives up its place, and nothing is left in 
 
 Deno.test("without actions, serial changes nothing", async () => {
   const { run } = bench();
-  const results = await run([apt("a"), apt("b")], { mode: "look" });
+  const results = await run([apt("a"), apt("b")], { mode: "probe" });
   assertEquals(results.map(({ outcome, action }) => [outcome.status, action]), [
     ["fail", undefined],
     ["fail", undefined],

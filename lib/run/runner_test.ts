@@ -122,7 +122,7 @@ Deno.test("a check that waits for a hung file system leaves its slot to others",
 Deno.test("with actions off, a failed check is only reported", async () => {
   const { host, run } = bench();
   const results = await run([check("bad", { action: "mend" }), check("worse")], {
-    mode: "look",
+    mode: "probe",
   });
   assertEquals(summary(results), ["bad fail", "worse fail"]);
   assertEquals(host.shells, []);

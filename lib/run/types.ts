@@ -228,11 +228,11 @@ export interface StartingRepair {
 export interface Run extends RunContext {
   readonly checks: readonly Check[];
   /**
-   * - `look` ignores actions.
+   * - `probe` ignores actions.
    * - `dry_run` puts into each result the action that would run, or why this node refuses it.
    * - `repair` runs the actions of the checks that fail.
    */
-  readonly mode: "look" | "dry_run" | "repair";
+  readonly mode: "probe" | "dry_run" | "repair";
   /** The results of an earlier session. Their checks do not run again. */
   readonly decided?: readonly CheckResult[];
   /** Whether an operator has accepted the failure of a check, so that its dependents run anyway. */

@@ -20,7 +20,7 @@ export async function probeSchedule(
   const sent = { release, target: definition.target, member: asTarget() };
   return await runner.run({
     ...run,
-    mode: "look",
+    mode: "probe",
     isReadOnly: true,
     usesWitnesses: true,
     checks: fill(checks.map((check) => withSentRelease(check, sent))),

@@ -44,7 +44,7 @@ interface LatestResult extends Blocker {
   /** Set if the repair is still to come. `queue` means that it only waits for its turn. */
   readonly awaits?: "queue" | "other" | undefined;
   /** Whether the check has run without its action. */
-  readonly isLookOnly?: boolean;
+  readonly isProbeOnly?: boolean;
   /** The end of the last repair that the check has waited for, as a Unix time; 0 without one. */
   readonly resumedAtMs?: number;
 }
@@ -55,7 +55,7 @@ export interface RunProgressOptions {
   /** Whether a failure is only pending, because the machine still boots. */
   readonly isBooting: boolean;
   /** Whether the run starts no actions. */
-  readonly looksOnly: boolean;
+  readonly probesOnly: boolean;
   /**
    * The versions of the schedule's secrets. A run with different versions is treated like a new schedule
    * version.
@@ -110,7 +110,7 @@ export class RunProgress {
   /** Claims the checks that belong to no other run. */
   constructor(
     schedule: Schedule,
-    { atMs, isBooting, looksOnly, secrets, undecided, previous }: RunProgressOptions,
+    { atMs, isBooting, probesOnly, secrets, undecided, previous }: RunProgressOptions,
   ) {
     this.schedule = schedule;
     this.atMs = atMs;
@@ -125,9 +125,9 @@ export class RunProgress {
     for (const result of blocked.values()) this.markPending(result);
     const taken = findTaken(schedule.definition.checks, undecided.names);
     this.checks = schedule.definition.checks.filter(({ name }) => !blocked.has(name))
-      .map((check) => looksOnly || taken.has(check.name) ? withoutAction(check) : check);
+      .map((check) => probesOnly || taken.has(check.name) ? withoutAction(check) : check);
     this.#open = new Set(this.checks.map(({ name }) => name));
-    this.#own = looksOnly ? new Set() : this.#open.difference(taken);
+    this.#own = probesOnly ? new Set() : this.#open.difference(taken);
     for (const name of this.#own) undecided.names.add(name);
   }
 
@@ -219,7 +219,7 @@ export class RunProgress {
       held,
       isLastServer,
       awaits: isQueued ? "queue" : other,
-      isLookOnly: !isOwn,
+      isProbeOnly: !isOwn,
       resumedAtMs,
     });
     return state;
@@ -256,8 +256,8 @@ export class RunProgress {
     const queued = unrepaired.filter(({ awaits }) => awaits === "queue");
     for (const each of all) if (each.state === "new") each.state = "repeated";
     const due = job && findDue(checks, results, (check) => {
-      const { held, isLookOnly } = this.#latest.get(check)!;
-      return pending.has(check) || (held === undefined ? !!isLookOnly : isWaiting(held));
+      const { held, isProbeOnly } = this.#latest.get(check)!;
+      return pending.has(check) || (held === undefined ? !!isProbeOnly : isWaiting(held));
     });
     const resumed = all.flatMap(({ result, resumedAtMs = 0 }) =>
       resumedAtMs > this.atMs ? [[result.check, resumedAtMs] as const] : []

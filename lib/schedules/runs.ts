@@ -44,7 +44,7 @@ export interface RunsListener {
   /** Called after results were published. `held` lists the blocked repairs of decided checks. */
   published(schedule: Schedule, held: readonly HeldRepair[]): void;
   /** Called when another run is due, because the reason for which checks were left undecided has ended. */
-  undecided(looksOnly?: boolean): void;
+  undecided(probesOnly?: boolean): void;
 }
 
 /** How a run differs from the usual one. */
@@ -52,7 +52,7 @@ export interface RunOptions {
   /** A share in a lease that the caller has already acquired for the run. */
   readonly lease?: LeaseUser;
   /** Whether the run starts no actions. A repair that is waiting for a lease keeps waiting. */
-  readonly looksOnly?: boolean;
+  readonly probesOnly?: boolean;
   /** Whether an operator has asked for the run. It then probes every check. */
   readonly isAsked?: boolean;
 }
@@ -76,14 +76,14 @@ export class Runs {
   #lastSecrets: RunSecrets | undefined;
   readonly #secretWait: SecretWait;
   /** Present if a run is due when the boot has finished. */
-  #afterBoot: { looksOnly: boolean } | undefined;
+  #afterBoot: { probesOnly: boolean } | undefined;
 
   /** Starts the recovery of the repairs that an earlier session left unfinished. */
   constructor(name: string, host: RunsHost, listener: RunsListener) {
     this.#name = name;
     this.#host = host;
     this.#listener = listener;
-    this.#secretWait = new SecretWait(host, (looksOnly) => listener.undecided(looksOnly));
+    this.#secretWait = new SecretWait(host, (probesOnly) => listener.undecided(probesOnly));
     const interrupted = host.repairs.interrupted.filter(({ schedule }) => schedule === name);
     for (const { check, found } of interrupted) this.#undecided.acting.set(check.name, found);
     const rebooted = interrupted.find(({ check, hasRebooted }) => hasRebooted && check.recheckMs);
@@ -153,10 +153,10 @@ export class Runs {
    */
   start(
     schedule: Schedule,
-    { lease = this.leaseUser(schedule), looksOnly = false, isAsked = false }: RunOptions = {},
+    { lease = this.leaseUser(schedule), probesOnly = false, isAsked = false }: RunOptions = {},
   ): Promise<ScheduleRan | undefined> {
     return new Promise((resolve) =>
-      this.#track(this.#run(schedule, { lease, looksOnly, isAsked }, resolve))
+      this.#track(this.#run(schedule, { lease, probesOnly, isAsked }, resolve))
     );
   }
 
@@ -185,14 +185,14 @@ export class Runs {
     onPublished: (ran?: ScheduleRan) => void,
   ): Promise<void> {
     const { boot, catalog, clock, repairs, signal, timers } = this.#host;
-    const { looksOnly } = options;
+    const { probesOnly } = options;
     const gate = this.#host.deployments()?.findGate(this.#name);
     if (gate) await gate;
     const isBooting = await boot.isBooting();
     const [atMs, startMs] = [Math.floor(clock.wallMs()), clock.nowMs()];
-    const secrets = this.#lastSecrets = new RunSecrets(this.#host, schedule, looksOnly);
+    const secrets = this.#lastSecrets = new RunSecrets(this.#host, schedule, probesOnly);
     const shared = { secrets: secrets.key, undecided: this.#undecided, previous: this.#last };
-    const run = this.#last = new RunProgress(schedule, { atMs, isBooting, looksOnly, ...shared });
+    const run = this.#last = new RunProgress(schedule, { atMs, isBooting, probesOnly, ...shared });
     const publication = new Publication(run, timers, () => {
       if (run === this.#last) run.durationMs = Math.round(clock.nowMs() - startMs);
       onPublished(this.#publish());
@@ -202,7 +202,7 @@ export class Runs {
     publication.finish();
     const last = this.#last!;
     if (run.leavesChecks(last) || last.isEarly && rerunsAfterRepair(last.schedule)) {
-      this.#listener.undecided(looksOnly);
+      this.#listener.undecided(probesOnly);
     }
     this.#drain.review();
   }
@@ -210,7 +210,9 @@ export class Runs {
   /** Connects the pipeline of a run with its state. */
   #prepare(
     run: RunProgress,
-    { lease, looksOnly, isAsked, secrets }: Required<RunOptions> & { readonly secrets: RunSecrets },
+    { lease, probesOnly, isAsked, secrets }: Required<RunOptions> & {
+      readonly secrets: RunSecrets;
+    },
     publication: Publication,
   ): ScheduledRun {
     const onRepair = (found: CheckResult) => {
@@ -241,16 +243,16 @@ export class Runs {
           this.#last!.isEarly = true;
         }
         const state = run.record(result, wait);
-        if (state === "pending") this.#runAfterBoot(looksOnly);
+        if (state === "pending") this.#runAfterBoot(probesOnly);
         if (state !== "acting") publication.resultChanged();
       },
     });
   }
 
-  #runAfterBoot(looksOnly: boolean): void {
-    if (this.#afterBoot) return void (this.#afterBoot.looksOnly &&= looksOnly);
-    const due = this.#afterBoot = { looksOnly };
-    void this.#host.boot.finished.then(() => this.#listener.undecided(due.looksOnly));
+  #runAfterBoot(probesOnly: boolean): void {
+    if (this.#afterBoot) return void (this.#afterBoot.probesOnly &&= probesOnly);
+    const due = this.#afterBoot = { probesOnly };
+    void this.#host.boot.finished.then(() => this.#listener.undecided(due.probesOnly));
   }
 
   /** Publishes the newest results. If the last run is still probing, late results are published with it. */

@@ -31,7 +31,7 @@ export interface SecretWaitHost {
 
 /** The secrets of one run. */
 export class RunSecrets {
-  readonly looksOnly: boolean;
+  readonly probesOnly: boolean;
   readonly #host: SecretWaitHost;
   readonly #schedule: Schedule;
   readonly #user: SecretUser;
@@ -40,8 +40,8 @@ export class RunSecrets {
   readonly #held = new Set<string>();
 
   /** To be created before the run reads its secrets. */
-  constructor(host: SecretWaitHost, schedule: Schedule, looksOnly: boolean) {
-    this.looksOnly = looksOnly;
+  constructor(host: SecretWaitHost, schedule: Schedule, probesOnly: boolean) {
+    this.probesOnly = probesOnly;
     const { name, entry, definition } = schedule;
     this.#host = host;
     this.#schedule = schedule;
@@ -134,12 +134,12 @@ export class RunSecrets {
 /** The wait of one schedule, through all its runs. */
 export class SecretWait {
   readonly #host: SecretWaitHost;
-  readonly #onDue: (looksOnly: boolean) => void;
-  #wait: { readonly sinceMs: number; looksOnly: boolean } | undefined;
+  readonly #onDue: (probesOnly: boolean) => void;
+  #wait: { readonly sinceMs: number; probesOnly: boolean } | undefined;
   #cancel = () => {};
 
   /** `onDue` asks for a run. */
-  constructor(host: SecretWaitHost, onDue: (looksOnly: boolean) => void) {
+  constructor(host: SecretWaitHost, onDue: (probesOnly: boolean) => void) {
     this.#host = host;
     this.#onDue = onDue;
   }
@@ -152,16 +152,16 @@ export class SecretWait {
 
   /** Call this for each published run, with its checks that wait for a secret. */
   update(secrets: RunSecrets, waiting: ReadonlySet<string>): void {
-    const { looksOnly } = secrets;
+    const { probesOnly } = secrets;
     this.#cancel();
     if (waiting.size === 0) return this.#wait = undefined;
-    const wait = this.#wait ??= { sinceMs: this.#host.clock.nowMs(), looksOnly };
-    wait.looksOnly &&= looksOnly;
+    const wait = this.#wait ??= { sinceMs: this.#host.clock.nowMs(), probesOnly };
+    wait.probesOnly &&= probesOnly;
     const wasOverdue = this.isOverdue;
     const poll = () => {
       this.#cancel = this.#host.timers.after(POLL_MS, () => {
         if (secrets.isWaiting && this.isOverdue === wasOverdue) poll();
-        else this.#onDue(wait.looksOnly);
+        else this.#onDue(wait.probesOnly);
       });
     };
     poll();

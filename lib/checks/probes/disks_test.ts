@@ -24,17 +24,17 @@ Deno.test("disk with all judges each real file system once, and names each full 
       return Promise.resolve({ mountPoint, totalBytes: 100, freeBytes, availableBytes: freeBytes });
     },
   };
-  const look = async (more) => {
+  const probe = async (more) => {
     const fields = { all: true, free: ">10%", warn: { free: ">20%" }, ...more };
     const { status, reason = "" } = await DISK.probe(fields, { host });
     return [status, ...reason.split("; ").map((each) => each.split(":")[0])];
   };
-  assertEquals(await look(), ["fail", "/boot", "/my data", "/tank"]);
+  assertEquals(await probe(), ["fail", "/boot", "/my data", "/tank"]);
   // To leave out a bound folder does not leave out its disk.
-  assertEquals(await look({ except: ["/ftp"] }), ["fail", "/boot", "/my data", "/tank"]);
+  assertEquals(await probe({ except: ["/ftp"] }), ["fail", "/boot", "/my data", "/tank"]);
   const full = ["/boot/", "/my data", "/srv", "/ftp"];
-  assertEquals(await look({ except: full }), ["warning", "/tank"]);
-  assertEquals(await look({ except: [...full, "/tank"] }), ["pass", ""]);
+  assertEquals(await probe({ except: full }), ["warning", "/tank"]);
+  assertEquals(await probe({ except: [...full, "/tank"] }), ["pass", ""]);
 });
 
 /** The outcome of `all` on a host whose disks are full, with the disks that it names. */

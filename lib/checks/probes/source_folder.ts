@@ -61,7 +61,7 @@ export type SeenFolder =
   };
 
 /** Compares a directory with its artifact. Rejects with `HostError`. */
-export async function lookAtFolder(
+export async function probeFolder(
   fields: SourcedFolder,
   context: ProbeContext,
 ): Promise<SeenFolder> {

@@ -14,7 +14,7 @@ import { INPUT } from "../probes/command_input.ts";
 import { OutputCapture } from "../probes/output_capture.ts";
 import { PRESENT, projectPlan } from "./projection.ts";
 import { type RepairPlan, RepairRefusal } from "./repair.ts";
-import { listChanges, lookAtFile, type ManagedFile, planFile } from "./whole_file.ts";
+import { listChanges, type ManagedFile, planFile, probeFile } from "./whole_file.ts";
 
 const FIELDS = ["command", "script", "stdin", "output"];
 
@@ -53,7 +53,7 @@ export const COPY_TRAITS: Pick<CheckType, "changesHost" | "probe" | "repair"> = 
       return { path, extent: "file", nameInside: name };
     },
     // The probe has already made and verified the plan.
-    look: (_fields, { seen }) => Promise.resolve(seen),
+    probe: (_fields, { seen }) => Promise.resolve(seen),
     plan: (_fields, plan) => plan as RepairPlan,
   },
 };
@@ -79,7 +79,7 @@ async function compare(fields: FieldValues, context: ProbeContext): Promise<Prob
   const isInside = isDirectory || given.path.endsWith("/");
   const path = isInside ? `${given.path.replace(/\/$/, "")}/${name}` : given.path;
   const wanted = { ...given, path };
-  const seen = await lookAtFile(wanted, INPUT.read(fields.stdin!), context);
+  const seen = await probeFile(wanted, INPUT.read(fields.stdin!), context);
   const plan = { operations: planFile(wanted, seen) };
   const passed = (text: string) =>
     endCopy(fields, { status: 0, text: context.redactor?.output(text) ?? text });

@@ -17,7 +17,7 @@ import type { RepairPlan, RepairTraits } from "./repair.ts";
 /** A check type with its repair. */
 export interface RepairedDefinition<F, Seen> extends Omit<TypeDefinition<F>, "probe" | "repair"> {
   /** Reads the host, and changes nothing. Rejects with `HostError`. */
-  look(fields: ReadFields<F>, context: ProbeContext): Promise<Seen>;
+  probe(fields: ReadFields<F>, context: ProbeContext): Promise<Seen>;
   /** Decides the outcome from that state, without I/O. */
   judge(fields: ReadFields<F>, seen: Seen): ProbeOutcome;
   /** As in `RepairType`. */
@@ -27,18 +27,18 @@ export interface RepairedDefinition<F, Seen> extends Omit<TypeDefinition<F>, "pr
 
 /** Defines such a type. */
 export function defineRepairedType<F extends Readonly<Record<string, FieldDefinition>>, Seen>(
-  { look, judge, plan, repair, ...definition }: RepairedDefinition<F, Seen>,
+  { probe, judge, plan, repair, ...definition }: RepairedDefinition<F, Seen>,
 ): CheckType {
   return defineCheckType<F>({
     ...definition,
     async probe(fields, context) {
-      const seen = await look(fields, context);
+      const seen = await probe(fields, context);
       context.keepSeen?.(seen);
       return judge(fields, seen);
     },
     repair: {
       ...repair,
-      look: (_fields, { seen }) => Promise.resolve(seen),
+      probe: (_fields, { seen }) => Promise.resolve(seen),
       plan: (fields, seen) => plan(readFields(definition.fields, fields), seen as Seen),
     },
   });

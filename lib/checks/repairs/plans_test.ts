@@ -168,13 +168,13 @@ Deno.test("a confined check learns nothing of the files that these fields would 
     isConfined: true,
     signal: new AbortController().signal,
   };
-  const looks = [
+  const probes = [
     () => findLogin({ name: "root", locked: true }, context),
     () => readBootLines(context),
     () => checkType("mount")!.probe({ path: "/open/a", repair: true }, context),
     () => findOtherOwner("/open", { owner: "0" }, context),
   ];
-  for (const look of looks) {
-    assertMatch((await assertRejects(look, HostError)).message, /outside the paths|role admin/);
+  for (const probe of probes) {
+    assertMatch((await assertRejects(probe, HostError)).message, /outside the paths|role admin/);
   }
 });

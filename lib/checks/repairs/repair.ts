@@ -4,7 +4,7 @@
  * `lib/run/acting.ts` runs them like any action.
  *
  * Invariants:
- * - `look` changes nothing, and `plan` does no I/O. A dry run and a real run use the same two functions.
+ * - `probe` changes nothing, and `plan` does no I/O. A dry run and a real run use the same two functions.
  * - If the plan shows that a repair would do harm, `RepairRefusal` is raised before any operation runs. Only
  *   steps that revoke access still run (`revokeFirst`). The package manager's resolver and a file's
  *   `validate` command can refuse later, while their operation runs.
@@ -219,8 +219,10 @@ export interface RepairType<Seen = unknown> extends RepairTraits {
    * Reads what the plan needs, and changes nothing. The fields are valid, and the check has just failed.
    * Rejects with `RepairRefusal`, or with `HostError` if the host cannot be read or is not supported.
    */
-  look(fields: FieldValues, context: PlanContext): Promise<Seen>;
-  /** The operations that lead from what was seen to what is wanted. It is pure, and raises as `look` does. */
+  probe(fields: FieldValues, context: PlanContext): Promise<Seen>;
+  /**
+   * The operations that lead from what was seen to what is wanted. It is pure, and raises as `probe` does.
+   */
   plan(fields: FieldValues, seen: Seen): RepairPlan;
 }
 

@@ -57,7 +57,7 @@ export interface SeenFile {
  * Compares a file with its desired state. `present` is the content from an earlier comparison, which is
  * reused if the file is unchanged. Rejects with `HostError`.
  */
-export async function lookAtFile(
+export async function probeFile(
   wanted: ManagedFile & Pick<SeenFile, "present">,
   input: Input,
   context: ProbeContext,

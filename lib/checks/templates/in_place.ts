@@ -8,7 +8,7 @@ import type { Host } from "../../runtime/host.ts";
 import type { Timers } from "../../runtime/runtime.ts";
 import { PATH } from "../fields/kinds.ts";
 import { INPUT } from "../probes/command_input.ts";
-import { lookAtFile } from "../repairs/whole_file.ts";
+import { probeFile } from "../repairs/whole_file.ts";
 
 /** Whether two renderings of a check want the same content, also in their `only_if`. */
 export function hasSameRendering(a: Check, b: Check): boolean {
@@ -32,7 +32,7 @@ export async function isInPlace(
   const cancel = timers.after(check.timeoutMs ?? CHECK_TIMEOUT_MS, () => late.abort());
   try {
     const file = { path: PATH.read(fields.path!) };
-    const seen = await lookAtFile(file, INPUT.read(fields.content!), { host, signal });
+    const seen = await probeFile(file, INPUT.read(fields.content!), { host, signal });
     return seen.difference === undefined;
   } catch {
     // The file may have this content. The check reads it again, and reports what is wrong.

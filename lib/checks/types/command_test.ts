@@ -52,17 +52,17 @@ Deno.test("command compares up to 1 MiB of each output, and may write more", asy
 });
 
 Deno.test("command compares the number that it prints, and nothing else", async () => {
-  const look = (command: string, more = {}) =>
+  const probe = (command: string, more = {}) =>
     probeHere({ type: "command", command, value: "<60", warn: { value: "<10" }, ...more });
-  assertEquals(await look("echo ' -1.5'"), { status: "pass" });
-  assertObjectMatch(await look("echo 10"), { status: "warning" });
-  assertObjectMatch(await look("echo 6e1"), { reason: '"echo 6e1": value is 60, expected <60' });
-  assertObjectMatch(await look("echo -3", { value: ">-2" }), { status: "fail" });
-  assertObjectMatch(await look("exit 2"), { status: "fail" });
+  assertEquals(await probe("echo ' -1.5'"), { status: "pass" });
+  assertObjectMatch(await probe("echo 10"), { status: "warning" });
+  assertObjectMatch(await probe("echo 6e1"), { reason: '"echo 6e1": value is 60, expected <60' });
+  assertObjectMatch(await probe("echo -3", { value: ">-2" }), { status: "fail" });
+  assertObjectMatch(await probe("exit 2"), { status: "fail" });
   for (const command of ["true", "echo 5 s", "echo 0x1", "echo NaN", "echo 1; echo 2"]) {
-    await assertRejects(() => look(command), Error, "to stdout; expected one number");
+    await assertRejects(() => probe(command), Error, "to stdout; expected one number");
   }
-  assertEquals(await look("echo 11", { secret: true }), {
+  assertEquals(await probe("echo 11", { secret: true }), {
     status: "warning",
     reason: "the command: value is not as expected",
   });

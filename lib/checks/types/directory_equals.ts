@@ -20,7 +20,7 @@ import { ACCOUNT, DIRECTORY_MODE, SOURCE_FILE_MODE } from "../fields/file_kinds.
 import { countSteps, DONE, listPaths } from "../probes/folder_text.ts";
 import {
   CONTENT,
-  lookAtFolder,
+  probeFolder,
   type SeenFolder,
   withoutLastSlash,
 } from "../probes/source_folder.ts";
@@ -102,7 +102,7 @@ export const DIRECTORY_EQUALS: CheckType = defineRepairedType({
   example: { path: "/srv/site", source: "site", exclude: "/uploads", delete: true },
   source: "folder",
   privateFields: () => ["content"],
-  look: lookAtFolder,
+  probe: probeFolder,
   judge({ path }, seen) {
     if ("obstacle" in seen) return { status: "fail", reason: seen.obstacle };
     if (seen.found.lines.length === 0) return { status: "pass" };

@@ -20,7 +20,7 @@ import { outcomeOf } from "../matching/observed.ts";
 import { INPUT, sha256Of } from "../probes/command_input.ts";
 import { defineRepairedType } from "../repairs/define.ts";
 import { managedAt } from "../repairs/wanted.ts";
-import { describeAttributes, lookAtFile, planFile, type SeenFile } from "../repairs/whole_file.ts";
+import { describeAttributes, planFile, probeFile, type SeenFile } from "../repairs/whole_file.ts";
 import { SOURCE } from "../fields/url_source.ts";
 import { VALIDATE_COMMAND } from "../repairs/validation.ts";
 
@@ -92,10 +92,10 @@ export const FILE_EQUALS: CheckType = defineRepairedType({
     return isPacked ? [{ field: "source", message }] : [];
   },
   privateFields: () => ["content"],
-  async look({ content, ...wanted }, context) {
+  async probe({ content, ...wanted }, context) {
     if (content === undefined) throw new HostError("gcheck has not read the source of this check");
     const present = wanted.repair ? (context.seen as SeenFile | undefined)?.present : undefined;
-    return await lookAtFile({ ...wanted, present }, content, context);
+    return await probeFile({ ...wanted, present }, content, context);
   },
   judge(wanted, { file, difference, other }) {
     const { path } = wanted;

@@ -37,7 +37,7 @@ export const FILE_ORIGINAL: CheckType = defineRepairedType({
   },
   example: {},
   readsFiles: () => true,
-  async look({ path, schedule, version, secret }, context): Promise<Finding> {
+  async probe({ path, schedule, version, secret }, context): Promise<Finding> {
     if (context.findPathHistory === undefined) throw new HostError("a restore needs a daemon");
     const { takeovers, listManagers } = context.findPathHistory(schedule);
     const takeover = chooseTakeover(takeovers, Number(version));

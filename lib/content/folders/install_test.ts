@@ -131,23 +131,23 @@ Deno.test("a member reads a file again only if it differed, is recent or has cha
   }
   disk.entries.get("/site/c")!.changedMs = 9_000;
   /** The files that were read, and those that differ. */
-  const look = () => {
+  const probe = () => {
     const { compare } = prepare(disk);
     let found;
     const read = watchReads(disk, () => found = compare({ cache, worthLength: 0, nowMs: 10_000 }));
     return [read, found.entries.map(({ entry }) => entry.path).join("")];
   };
-  assertEquals([look(), look()], [["abc", "bd"], ["bc", "bd"]]);
+  assertEquals([probe(), probe()], [["abc", "bd"], ["bc", "bd"]]);
   disk.put("/site/b", "new");
   disk.put("/site/d", "new");
-  assertEquals([look(), look()], [["bcd", ""], ["c", ""]]);
+  assertEquals([probe(), probe()], [["bcd", ""], ["c", ""]]);
   disk.put("/source/d", "two");
-  assertEquals(look(), ["c", "d"]);
+  assertEquals(probe(), ["c", "d"]);
   // The same size, and the same time of modification.
   disk.put("/site/a", "bad");
-  assertEquals(look(), ["ac", "ad"]);
+  assertEquals(probe(), ["ac", "ad"]);
   Object.assign(disk.entries.get("/site/b")!, { identity: "0:7", bytes: new Uint8Array(3) });
-  assertEquals(look()[1], "abd");
+  assertEquals(probe()[1], "abd");
 });
 
 Deno.test("the client reads only what has changed, and names the same content", () => {
@@ -335,13 +335,18 @@ Deno.test("a directory is skipped once it was equal and settled, and old seals a
   const put = (path: string) =>
     ["source", "site"].forEach((top) => disk.put(`/${top}/${path}`, "x"));
   ["1/a", "1/b", "2/c"].forEach(put);
-  const look = (nowMs = 1e9, more = {}) => {
+  const probe = (nowMs = 1e9, more = {}) => {
     const { compare } = prepare(disk, more);
     return watchReads(disk, () => compare({ cache, survey: disk.survey, nowMs }));
   };
-  assertEquals([look(100), look(1e9, { exclude: ["a"] }), look(), look()], ["abc", "bc", "ab", ""]);
+  assertEquals([probe(100), probe(1e9, { exclude: ["a"] }), probe(), probe()], [
+    "abc",
+    "bc",
+    "ab",
+    "",
+  ]);
   put("1/a");
-  assertEquals([look(), look()], ["ab", ""]);
+  assertEquals([probe(), probe()], ["ab", ""]);
   assertEquals(cache.read("seals /site").split("\n").length, 3);
 });
 

@@ -188,8 +188,8 @@ export class DenoDetachedActions implements DetachedActions {
     const recordMs = this.#started.delete(id) ? RECORD_MS : EARLIER_RECORD_MS;
     let ranMs: number | undefined;
     for (let poll = 0;; poll++) {
-      const looked = await this.#look(folder, options);
-      if (looked !== undefined) return looked;
+      const result = await this.#findResult(folder, options);
+      if (result !== undefined) return result;
       if (options.leave.aborted) return undefined;
       const process = await recordedProcess(folder);
       // The running time before this call is known only to within a second. From now on it is measured
@@ -203,7 +203,7 @@ export class DenoDetachedActions implements DetachedActions {
       } else {
         const isInspected = end === "timed_out" || poll % POLLS_PER_INSPECTION === 0;
         if (end !== "aborted" && isInspected && !await runs(process)) {
-          return await this.#look(folder, options) ??
+          return await this.#findResult(folder, options) ??
             { ...await resultOf(folder, { process, options }), end: { type: "interrupted" } };
         }
         if (end !== undefined) {
@@ -240,7 +240,7 @@ export class DenoDetachedActions implements DetachedActions {
   }
 
   /** The result of an action, if it is recorded. */
-  async #look(folder: string, options: DetachedWait): Promise<DetachedResult | undefined> {
+  async #findResult(folder: string, options: DetachedWait): Promise<DetachedResult | undefined> {
     const status = await readRecord(join(folder, "status"));
     if (status === undefined) return undefined;
     const [, code] = /^exit (\d{1,3})\n$/.exec(status.text) ?? [];

@@ -5,7 +5,7 @@
 import { findChangeGroups } from "../../model/change_groups.ts";
 import { type CheckResult, isSettled } from "../../model/check.ts";
 import { INTERRUPTED } from "../acting.ts";
-import { lookOnly } from "../deciding.ts";
+import { probeOnly } from "../deciding.ts";
 import type { Task } from "../task.ts";
 import { CRASH } from "./changes.ts";
 import { makeEditReview } from "./edit_review.ts";
@@ -34,7 +34,7 @@ export async function decideInterrupted(
     const cause = `the change stays, since a file was edited meanwhile: ${CRASH}`;
     return { ...withCause(found, cause), action };
   }
-  if (isSettled(await lookOnly(task)) && !findUnfinished(task)) {
+  if (isSettled(await probeOnly(task)) && !findUnfinished(task)) {
     return { ...asRepaired(found), action };
   }
   return { ...withCause(found, `the change was undone: ${CRASH}`), action, isUndone: true };

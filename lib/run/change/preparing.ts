@@ -39,7 +39,7 @@ export async function planAgain(task: Task): Promise<Prepared> {
   using slot = task.claims.slot;
   await slot.take(task.stopping);
   const probe = makeProbe(task, slot);
-  const found = await lookAfterStart(task, probe);
+  const found = await probeAfterStart(task, probe);
   if (!hasFailed(found)) return { result: found };
   const blocked = await task.claims.awaitHost(found);
   if (blocked !== undefined) return { result: endBlocked(task, found, blocked) };
@@ -47,16 +47,16 @@ export async function planAgain(task: Task): Promise<Prepared> {
   return prepared.plan?.needsNewLists ? await planWithNewLists(task, probe, found) : prepared;
 }
 
-/** Plans a repair and fetches its artifacts. With `looksAgain`, the check runs again first. */
+/** Plans a repair and fetches its artifacts. With `probesAgain`, the check runs again first. */
 export async function prepare(
   task: Task,
   probe: Probe,
   first: FailedResult,
-  looksAgain: boolean,
+  probesAgain: boolean,
 ): Promise<Prepared> {
   const { claims, stopping } = task;
   const stopped = () => ({ result: endAction(task, first, refusedAction(claims.notStarted())) });
-  const found = looksAgain ? await lookAfterStart(task, probe) : first;
+  const found = probesAgain ? await probeAfterStart(task, probe) : first;
   if (found.outcome.status === "skipped") return stopped();
   if (!hasFailed(found)) return { result: found };
   const objection = task.isStarting
@@ -127,12 +127,12 @@ export async function planWithNewLists(
 }
 
 /** Runs a check. While the check finds its service still starting, repeats it until the check's timeout. */
-async function lookAfterStart(task: Task, probe: Probe): Promise<CheckResult> {
+async function probeAfterStart(task: Task, probe: Probe): Promise<CheckResult> {
   const { clock, timers, prober } = task.pipeline;
   const untilMs = clock.nowMs() + (task.check.timeoutMs ?? CHECK_TIMEOUT_MS);
   for (;;) {
     task.isStarting = false;
-    const found = await prober.look({ ...probe, options: { ...probe.options, seen: task.seen } });
+    const found = await prober.probe({ ...probe, options: { ...probe.options, seen: task.seen } });
     if (!task.isStarting || !hasFailed(found) || clock.nowMs() >= untilMs) return found;
     probe.slot.release();
     await pause(START_POLL_MS, timers, task.stopping);

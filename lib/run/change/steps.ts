@@ -18,7 +18,7 @@ import { embedReason } from "../../model/private_span.ts";
 import { abortReason, pause } from "../../runtime/on_abort.ts";
 import { auditStart, makeCall } from "../acting.ts";
 import type { Audience } from "../confidential.ts";
-import { lookUntilRepaired } from "../judging.ts";
+import { probeUntilRepaired } from "../judging.ts";
 import { hashSubject } from "../owed.ts";
 import { type FailedResult, hashFingerprint, makeProbe, type Task } from "../task.ts";
 import type { ChangeFault } from "../types.ts";
@@ -431,7 +431,7 @@ export class ChangeSteps {
     using slot = checkSlots.slot(task.run.schedule);
     await slot.take(task.stopping);
     const { found } = this.#changed.get(check.name)!;
-    const { outcome } = await lookUntilRepaired(task, makeProbe(task, slot), found);
+    const { outcome } = await probeUntilRepaired(task, makeProbe(task, slot), found);
     if (!isSettled(outcome)) throw new StepError(`${quote(check.name)} is ${embedReason(outcome)}`);
   }
 

@@ -9,7 +9,7 @@ import { type Check, isAtMostWarning, isSettled, type Outcome } from "../../mode
 import { embedReason } from "../../model/private_span.ts";
 import { pause } from "../../runtime/on_abort.ts";
 import { isChangingCommand } from "../../checks/effects.ts";
-import { lookOnly } from "../deciding.ts";
+import { probeOnly } from "../deciding.ts";
 import type { Task } from "../task.ts";
 
 /** The delay between two attempts. */
@@ -189,7 +189,7 @@ export class Verification {
 
   /** Runs the checks. Resolves with the reasons of those that are worse than a warning, by check name. */
   async #listFailing(): Promise<Map<string, string | undefined>> {
-    const outcomes = await Promise.all(this.#names.map((name) => this.#look(name)));
+    const outcomes = await Promise.all(this.#names.map((name) => this.#probe(name)));
     return new Map(this.#names.flatMap((name, index) => {
       const outcome = outcomes[index];
       const isMinor = this.#byName.get(name)!.severity === "warning";
@@ -200,18 +200,18 @@ export class Verification {
   }
 
   /** Runs a check once. Resolves with `undefined` if it must not run because a dependency has failed. */
-  #look(name: string): Promise<Outcome | undefined> {
-    const look = async (check: Check | undefined): Promise<Outcome | undefined> => {
+  #probe(name: string): Promise<Outcome | undefined> {
+    const probe = async (check: Check | undefined): Promise<Outcome | undefined> => {
       if (check === undefined) return undefined;
       if (check.skip || isChangingCommand(check)) return { status: "pass" };
       for (const on of check.dependsOn?.filter((on) => !this.#group.members.has(on)) ?? []) {
-        const outcome = await this.#look(on);
+        const outcome = await this.#probe(on);
         if (outcome === undefined || !isSettled(outcome)) return undefined;
         if (outcome.status === "skipped") return outcome;
       }
-      return await lookOnly(await this.#run.taskOf(name));
+      return await probeOnly(await this.#run.taskOf(name));
     };
-    const outcome = this.#outcomes.get(name) ?? look(this.#byName.get(name));
+    const outcome = this.#outcomes.get(name) ?? probe(this.#byName.get(name));
     this.#outcomes.set(name, outcome);
     return outcome;
   }

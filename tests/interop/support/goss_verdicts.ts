@@ -64,9 +64,9 @@ export async function judgeHere(resources: readonly GossResource[]): Promise<rea
     timers: new DenoTimers(),
     maxParallel: 16,
   });
-  const results = [...await runner.run({ checks: checks.filter(hasTime), mode: "look" })];
+  const results = [...await runner.run({ checks: checks.filter(hasTime), mode: "probe" })];
   for (const check of checks.filter((each) => !hasTime(each))) {
-    results.push(...await runner.run({ checks: [check], mode: "look" }));
+    results.push(...await runner.run({ checks: [check], mode: "probe" }));
   }
   for (const { check, outcome } of results) {
     const reason = "reason" in outcome ? outcome.reason : "";

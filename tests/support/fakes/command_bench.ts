@@ -98,7 +98,7 @@ export class CommandBench {
             : this.#answer(source, signal),
       },
       runner: {
-        run: (checks, options) => this.#look(checks, options),
+        run: (checks, options) => this.#probe(checks, options),
         describe: (thing) => {
           const { time: clock, host } = this;
           return presentCheck(thing, new Prober({ host, clock, timers: clock }));
@@ -164,7 +164,7 @@ export class CommandBench {
   }
 
   /** The last check is the first one that is decided. */
-  async #look(
+  async #probe(
     checks: readonly Check[],
     options: { signal: AbortSignal; onResult: (result: CheckResult) => void },
   ): Promise<CheckResult[]> {

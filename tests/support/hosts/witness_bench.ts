@@ -27,7 +27,7 @@ export class WitnessBench extends DenoHost {
   /** Runs checks, by default with witnesses. */
   run(checks: readonly Check[], more: Partial<Run> = {}): Promise<readonly CheckResult[]> {
     this.probed.clear();
-    return this.#runner.run({ checks, mode: "look", usesWitnesses: true, ...more });
+    return this.#runner.run({ checks, mode: "probe", usesWitnesses: true, ...more });
   }
 
   override fileStatus(path: string, call?: FileStatusCall): ReturnType<Host["fileStatus"]> {

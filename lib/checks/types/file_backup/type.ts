@@ -21,7 +21,7 @@ import {
 import { ACCOUNT } from "../../fields/file_kinds.ts";
 import { BOOLEAN, choice, type Kind, listOf, PATH, TEXT } from "../../fields/kinds.ts";
 import { smallFile } from "../../probes/small_file.ts";
-import { CONTENT, lookAtFolder } from "../../probes/source_folder.ts";
+import { CONTENT, probeFolder } from "../../probes/source_folder.ts";
 import { findUnmanagedFiles, PURGE_PATTERNS } from "../../probes/unmanaged_files.ts";
 import { defineRepairedType } from "../../repairs/define.ts";
 import type { Operation } from "../../repairs/repair.ts";
@@ -69,7 +69,7 @@ export const FILE_BACKUP: CheckType = defineRepairedType({
   example: {},
   readsFiles: () => true,
   privateFields: () => ["content"],
-  look: listOperations,
+  probe: listOperations,
   judge: ({ path = "the backup", state }, operations) =>
     operations.length === 0
       ? { status: "pass" }
@@ -161,7 +161,7 @@ async function listBelow(
     return files.map(({ name }) => ({ path: `${path}/${name}`, ifMissing: true }));
   }
   if (content === undefined) return [];
-  const seen = await lookAtFolder({ ...fields, repair: false }, context);
+  const seen = await probeFolder({ ...fields, repair: false }, context);
   if ("obstacle" in seen) throw new HostError(seen.obstacle);
   const { lines, counts: { add, change, remove } } = seen.found;
   if (lines.length < add + change + remove) {

@@ -93,7 +93,7 @@ export const FILE_EXISTS_REPAIR: RepairType<SeenPath> = {
     "home" in fields
       ? undefined
       : managedAt(fields, { extent: fields.absent ? "absence" : "attributes" }),
-  async look(fields, context) {
+  async probe(fields, context) {
     const { host } = context;
     const judged = context.seen as FoundPath;
     const path = judged.path.replace(/(?<=.)\/+$/, "");

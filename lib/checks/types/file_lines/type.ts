@@ -111,7 +111,7 @@ export const FILE_LINES: CheckType = defineRepairedType({
     lines: [{ line: "PermitRootLogin no", replaces: "^#?PermitRootLogin\\s" }],
   },
   privateFields: () => ["lines"],
-  async look({ path, lines: rules, ...wanted }, context): Promise<SeenLines> {
+  async probe({ path, lines: rules, ...wanted }, context): Promise<SeenLines> {
     const file = await context.host.fileStatus(path, { ...context, follow: false });
     const isFile = file?.type === "file";
     const content = isFile ? await smallFile(path, context, FILE_MAX_MIB) : new Uint8Array();

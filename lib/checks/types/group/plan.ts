@@ -53,7 +53,7 @@ export const GROUP_REPAIR: RepairType<SeenGroup> = {
   ],
   subject: ({ name }) => `group ${quote(String(name))}`,
   manages: () => undefined,
-  async look({ name, members }, context) {
+  async probe({ name, members }, context) {
     const { accounts } = context.host;
     const group = context.seen as Group | undefined;
     if (group !== undefined) await requireLocal("group", String(name), context);

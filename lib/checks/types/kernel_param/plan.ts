@@ -60,7 +60,7 @@ export const KERNEL_PARAM_REPAIR: RepairType<SeenParameter> = {
       : [{ field: "repair", message: "needs a value" }],
   subject: ({ name }) => `kernel parameter ${parameterPath(String(name)).replaceAll("/", ".")}`,
   manages: () => undefined,
-  look: (_fields, { seen }) => Promise.resolve(seen as SeenParameter),
+  probe: (_fields, { seen }) => Promise.resolve(seen as SeenParameter),
   plan(fields, { now, lines }) {
     const [path, value] = [parameterPath(String(fields.name)), withSpaces(String(fields.value))];
     const name = swapSeparators(path);

@@ -106,7 +106,7 @@ export const MOUNT_REPAIR: RepairType<MountState | SeenSwap> = {
   ],
   subject: (fields) => isSwap(fields) ? nameSwap(fields) : `mount ${fields.path}`,
   manages: () => undefined,
-  async look(fields, context) {
+  async probe(fields, context) {
     if (isSwap(fields)) return context.seen as SeenSwap;
     const wanted = readWanted(fields);
     const seen = context.seen as SeenMount;

@@ -75,7 +75,7 @@ export function readWanted(fields: FieldValues): WantedMount {
 }
 
 /** Reads the state of a mount point. Rejects with `HostError`. */
-export async function lookAtMount(wanted: WantedMount, context: ProbeContext): Promise<SeenMount> {
+export async function probeMount(wanted: WantedMount, context: ProbeContext): Promise<SeenMount> {
   const fstab = await readFstab(context);
   const mounts = parseMounts(await kernelText("/proc/self/mountinfo", context));
   const holding = mountHolding(mounts, wanted.path);

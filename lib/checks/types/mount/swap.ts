@@ -43,7 +43,7 @@ export function nameSwap({ source }: FieldValues): string {
 }
 
 /** Reads /etc/fstab only for a check with `repair`. Rejects with `HostError`. */
-export async function lookAtSwap(fields: FieldValues, context: ProbeContext): Promise<SeenSwap> {
+export async function probeSwap(fields: FieldValues, context: ProbeContext): Promise<SeenSwap> {
   const source = wantedText(fields.source);
   const fstab = fields.repair === true ? await readFstab(context) : undefined;
   const lines = listLines(fstab ?? "").filter(({ filesystem }) => filesystem === "swap");

@@ -17,8 +17,8 @@ import { kernelText } from "../../probes/kernel_text.ts";
 import { BOOLEAN, type Kind, LIST_MATCHER, MATCHER, PATH } from "../../fields/kinds.ts";
 import { judge, percentOf } from "../../matching/observed.ts";
 import { MOUNT_REPAIR } from "./plan.ts";
-import { describeLinkedMount, judgeMount, lookAtMount, readWanted } from "./state.ts";
-import { isSwap, judgeSwap, lookAtSwap } from "./swap.ts";
+import { describeLinkedMount, judgeMount, probeMount, readWanted } from "./state.ts";
+import { isSwap, judgeSwap, probeSwap } from "./swap.ts";
 
 /** Paths of disk devices. Users may write one in place of a mount point, because `umount` accepts that. */
 const DEVICE = /^\/dev\/(?:(?:[shv]|xv)d[a-z]|nvme\d|mmcblk\d|md\d|loop\d|dm-\d|mapper\/|disk\/)/;
@@ -117,12 +117,12 @@ export const MOUNT: CheckType = defineCheckType({
   example: { path: "/tmp", filesystem: "tmpfs", options: ["nosuid", "nodev"] },
   async probe({ path, absent, ...fields }, context, given) {
     if (isSwap(given)) {
-      const seen = await lookAtSwap(given, context);
+      const seen = await probeSwap(given, context);
       context.keepSeen?.(seen);
       return judgeSwap(given, seen);
     }
     if (fields.repair) {
-      const seen = await lookAtMount(readWanted(given), context);
+      const seen = await probeMount(readWanted(given), context);
       context.keepSeen?.(seen);
       return judgeMount(readWanted(given), seen);
     }

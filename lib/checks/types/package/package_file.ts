@@ -8,7 +8,7 @@ import type { FieldProblem, FieldValues, PackageIdentity, ProbeContext } from ".
 import { PACKAGE_SCRIPT } from "../../packages/script.ts";
 import { INPUT } from "../../probes/command_input.ts";
 import type { Operation } from "../../repairs/repair.ts";
-import { lookAtFile, planFile, type SeenFile } from "../../repairs/whole_file.ts";
+import { planFile, probeFile, type SeenFile } from "../../repairs/whole_file.ts";
 
 /** Where package files are staged. The user `_apt` must be able to read it. */
 const FOLDER = "/var/cache/gossipcheck";
@@ -65,7 +65,7 @@ export async function stagePackage(
 ): Promise<StagedPackage> {
   if (content === undefined) throw new HostError("gcheck has not read the source of this check");
   const path = `${FOLDER}/${name}.${tool === "apt" ? "deb" : "rpm"}`;
-  return { path, seen: await lookAtFile({ path }, INPUT.read(content), context) };
+  return { path, seen: await probeFile({ path }, INPUT.read(content), context) };
 }
 
 /** Writes the file, and installs it in a transaction of its own. `options` are those of `PACKAGE_SCRIPT`. */

@@ -104,7 +104,7 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
   manages: () => undefined,
   isExact: ({ version, absent }) => absent !== true && isExactVersion(version),
   owes: ({ content: _, ...fields }) => OWES_AFTER_CHANGE(fields),
-  async look(fields, context) {
+  async probe(fields, context) {
     const version = fields.version === undefined ? undefined : VERSION.read(fields.version);
     const [tool, { manager, packages, leftovers }] = await Promise.all([
       packageManager(context),

@@ -43,7 +43,7 @@ export const RESTART_REPAIR: RepairType<StaleServices> = {
   subject: () => "services",
   manages: () => undefined,
   owes: false,
-  look: (_fields, { seen }) => Promise.resolve(seen as StaleServices),
+  probe: (_fields, { seen }) => Promise.resolve(seen as StaleServices),
   plan(_fields, seen) {
     const stale = seen.filter((each) => !each.needsReboot);
     const systemd = stale.filter(({ unit }) => unit === SYSTEMD_UNIT);

@@ -102,7 +102,7 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
     allowsRestarts: fields.allow_restarts === true,
   }),
   // Reuses the status that the check has read, and adds the unit's relations, which only a repair needs.
-  async look(fields, context) {
+  async probe(fields, context) {
     const name = String(fields.name);
     const { manager, isBooted } = await serviceManager(context);
     if (manager !== "systemd") {

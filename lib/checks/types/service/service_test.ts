@@ -23,7 +23,7 @@ const ago = (seconds) =>
   new Date(NOW_MS - 1_000 * seconds).toISOString().replace(/(.*)T(.*)\..*/, "Sat $1 $2 UTC");
 
 /** The reason or `pass`. `journal` has a message's id, its age in seconds, and further fields. */
-async function look(fields, unit, { journal = [], later = unit, memory = undefined } = {}) {
+async function probe(fields, unit, { journal = [], later = unit, memory = undefined } = {}) {
   const host = new FakeHost();
   host.services.clock.wallMs = () => NOW_MS;
   const shown = (properties) =>
@@ -51,7 +51,7 @@ async function look(fields, unit, { journal = [], later = unit, memory = undefin
 Deno.test("service: only restarts in quick succession are a crash loop", async () => {
   const loop = "running is false (crash loop, 9 restarts), expected true";
   const after = (ages, fields = {}, restarts = 9) =>
-    look(fields, { NRestarts: restarts, ActiveEnterTimestamp: ago(ages.at(-1)) }, {
+    probe(fields, { NRestarts: restarts, ActiveEnterTimestamp: ago(ages.at(-1)) }, {
       journal: ages.map((age) => [RESTART, age]),
     });
   assertEquals(await after([6, 2]), loop);
@@ -65,26 +65,26 @@ Deno.test("service: only restarts in quick succession are a crash loop", async (
 
 Deno.test("service: without a journal, a young unit is watched", async () => {
   const unit = { NRestarts: 9, Uptime: 100, ActiveEnterTimestampMonotonic: 98_000_000 };
-  assertEquals(await look({}, unit), "pass");
+  assertEquals(await probe({}, unit), "pass");
   assertEquals(
-    await look({}, unit, { later: { NRestarts: 10 } }),
+    await probe({}, unit, { later: { NRestarts: 10 } }),
     "running is false (crash loop, 9 restarts), expected true",
   );
 });
 
 Deno.test("service: a worker that exits by design runs in its pause, unless it has failed", async () => {
   const pause = { ActiveState: "activating", SubState: "auto-restart" };
-  assertEquals(await look({ allow_restarts: true }, pause), "pass");
+  assertEquals(await probe({ allow_restarts: true }, pause), "pass");
   assertEquals(
-    await look({ allow_restarts: true }, { ...pause, Result: "exit-code" }),
+    await probe({ allow_restarts: true }, { ...pause, Result: "exit-code" }),
     "running is false (activating), expected true",
   );
 });
 
 Deno.test("service: uptime", async () => {
   const unit = { ActiveEnterTimestamp: ago(45) };
-  assertEquals(await look({ uptime: ">30s" }, unit), "pass");
-  assertEquals(await look({ uptime: ">1m" }, unit), "uptime is 45s, expected >1m");
+  assertEquals(await probe({ uptime: ">30s" }, unit), "pass");
+  assertEquals(await probe({ uptime: ">1m" }, unit), "uptime is 45s, expected >1m");
 });
 
 Deno.test("service: succeeded goes by the last run that has ended, in any boot", async () => {
@@ -97,18 +97,18 @@ Deno.test("service: succeeded goes by the last run that has ended, in any boot",
   });
   const failed = (how) =>
     `succeeded is false (its last run ended with ${how} 1m ago), expected <1h`;
-  assertEquals(await look(fields, never), "succeeded is false (no run is recorded), expected <1h");
-  assertEquals(await look(fields, ended(7_200)), "succeeded is 2h ago, expected <1h");
-  assertEquals(await look(fields, ended(60, { Result: "timeout" })), failed("timeout"));
-  assertEquals(await look(fields, ended(60, { ExecMainStatus: 1 })), failed("exit-code"));
-  assertEquals(await look(fields, never, { journal: [[FAILURE, 99], [SUCCESS, 60]] }), "pass");
+  assertEquals(await probe(fields, never), "succeeded is false (no run is recorded), expected <1h");
+  assertEquals(await probe(fields, ended(7_200)), "succeeded is 2h ago, expected <1h");
+  assertEquals(await probe(fields, ended(60, { Result: "timeout" })), failed("timeout"));
+  assertEquals(await probe(fields, ended(60, { ExecMainStatus: 1 })), failed("exit-code"));
+  assertEquals(await probe(fields, never, { journal: [[FAILURE, 99], [SUCCESS, 60]] }), "pass");
   assertEquals(
-    await look(fields, never, { journal: [[SUCCESS, 99], [FAILURE, 60]] }),
+    await probe(fields, never, { journal: [[SUCCESS, 99], [FAILURE, 60]] }),
     failed("failed"),
   );
   const memory = new CheckMemories(new MemoryRecords().open("m")).forCheck(undefined, "a");
-  assertEquals(await look(fields, ended(60), { memory }), "pass");
-  assertEquals(await look(fields, never, { memory }), "pass");
+  assertEquals(await probe(fields, ended(60), { memory }), "pass");
+  assertEquals(await probe(fields, never, { memory }), "pass");
 });
 
 Deno.test("service: a run that did not end by itself has not succeeded", async () => {
@@ -118,7 +118,7 @@ Deno.test("service: a run that did not end by itself has not succeeded", async (
       [SUCCESS, 900, { INVOCATION_ID: "a" }],
       ...ids.map((id) => [id, 60, { INVOCATION_ID: "b", _BOOT_ID }]),
     ];
-    const reason = await look({ name, succeeded: "<1h" }, { ...idle, ...unit }, {
+    const reason = await probe({ name, succeeded: "<1h" }, { ...idle, ...unit }, {
       journal,
       memory,
     });

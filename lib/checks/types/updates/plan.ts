@@ -22,7 +22,7 @@ export const UPDATE_REPAIR: RepairType<void> = {
   subject: () => "updates",
   manages: () => undefined,
   owes: false,
-  look: () => Promise.resolve(),
+  probe: () => Promise.resolve(),
   plan(fields) {
     const kind = "pending" in fields ? "all" : "security";
     const script = { name: "patch", text: PACKAGE_SCRIPT };

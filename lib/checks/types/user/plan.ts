@@ -157,7 +157,7 @@ export const USER_REPAIR: RepairType<SeenUser> = {
   ],
   subject: ({ name }) => `user ${quote(String(name))}`,
   manages: () => undefined,
-  look: lookAtUser,
+  probe: probeUser,
   plan(fields, seen) {
     const { user } = seen;
     if (fields.absent === true) {
@@ -195,18 +195,18 @@ function readLogin(fields: FieldValues): WantedLogin {
   return { ...fields, name: String(fields.name) };
 }
 
-async function lookAtUser(fields: FieldValues, context: ProbeContext): Promise<SeenUser> {
+async function probeUser(fields: FieldValues, context: ProbeContext): Promise<SeenUser> {
   const name = String(fields.name);
   const state = context.seen as UserState;
   const { user } = state;
   if (user !== undefined) await requireLocal("user", name, context);
   const common = { ...state, ownIds: await ownIds("Uid", context) };
   if (fields.absent === true) {
-    const busy = user && await lookAtProcesses(user, context);
+    const busy = user && await probeProcesses(user, context);
     return { ...common, ...busy, home: "", groups: [], knownGroups: [] };
   }
   const home = wantedText(fields.home) ?? user?.home ?? await defaultHome(name, context);
-  const groups = await lookAtGroups(fields, state.memberships ?? [], context);
+  const groups = await probeGroups(fields, state.memberships ?? [], context);
   let { obstacle } = groups;
   const isMissing = ("home" in fields || "create_home" in fields) && fields.create_home !== false &&
     await lacksHome(home, context);
@@ -262,7 +262,7 @@ async function lacksShell(shell: string, context: ProbeContext): Promise<boolean
   }
 }
 
-async function lookAtProcesses({ name, id }: User, context: ProbeContext) {
+async function probeProcesses({ name, id }: User, context: ProbeContext) {
   const { processes } = await context.host.processes(context);
   const passwd = await readAccountFile("/etc/passwd", {
     ...context,
@@ -275,7 +275,7 @@ async function lookAtProcesses({ name, id }: User, context: ProbeContext) {
   };
 }
 
-async function lookAtGroups(
+async function probeGroups(
   fields: FieldValues,
   memberships: readonly string[],
   context: ProbeContext,

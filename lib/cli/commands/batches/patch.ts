@@ -16,7 +16,7 @@ import type { PlannedChange } from "../planned_change.ts";
 import { planForHosts, rebootCheck } from "./reboot.ts";
 
 /** The timeout of the `updates` check, which calls the package manager several times. */
-const LOOK_TIMEOUT_MS = 120_000;
+const PROBE_TIMEOUT_MS = 120_000;
 
 /**
  * The condition of the reboot with `-restart`. If no reboot is needed, the check passes instead of being
@@ -44,7 +44,7 @@ export async function planPatch(context: ContextOf<"patch">): Promise<PlannedCha
     fields: { [onlySecurity ? "security" : "pending"]: 0, repair: true, ...options, ...preview },
     action: NO_COMMAND,
     detach: true,
-    timeoutMs: LOOK_TIMEOUT_MS,
+    timeoutMs: PROBE_TIMEOUT_MS,
     actionTimeoutMs: killAfterMs,
     recheckMs: RECHECK_DEFAULT_MS,
   };
