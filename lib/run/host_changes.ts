@@ -43,7 +43,9 @@ export interface HostChange {
 /** Prepares a change. Resolves with the reason if it must not start. */
 export type BeforeAction<Why> = () => Promise<Why | undefined> | undefined;
 
-/** One change's claim on the lock. `wait` and `take` resolve with a reason if the change must not start. */
+/**
+ * One change's request for the lock. `wait` and `take` resolve with a reason if the change must not start.
+ */
 export interface HostTurn extends Disposable {
   /** Whether it has had to wait: the host may have changed meanwhile. */
   readonly hasWaited: boolean;
@@ -81,7 +83,7 @@ export class HostChanges {
     this.#upkeepListeners.push(listener);
   }
 
-  /** Creates the claim for a change that has not started. */
+  /** Creates the lock request for a change that has not started. */
   turn(change: HostChange): HostTurn {
     const isReboot = rebootOptions(change.check) !== undefined;
     let hasWaited = false;

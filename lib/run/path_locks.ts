@@ -4,7 +4,7 @@
  *
  * A check of a batch first waits for earlier batches, so the change that was sent later wins. Every check
  * then waits for the checks that are writing the path. Neither wait can form a cycle: the first is only for
- * earlier runs, and a check that is writing needs no further claim.
+ * earlier runs, and a check that is writing needs no further lock.
  *
  * The last batch that has set the content of each path is stored, so that a slow roll-out does not overwrite
  * a later batch, even after a restart.
@@ -24,22 +24,22 @@ import type { RunContext } from "./types.ts";
 /** Maximum number of paths whose last batch is remembered. The oldest are evicted. */
 const FINISHED_MAX = 10_000;
 
-/** A `FinishedClaim` as it is stored. The key of the record has its path. */
-const STORED_CLAIM = row<{ id: string; rank: number; extent: ManagedPath["extent"] }>({
+/** A `FinishedRequest` as it is stored. The key of the record has its path. */
+const STORED_REQUEST = row<{ id: string; rank: number; extent: ManagedPath["extent"] }>({
   id: text({ max: 255 }),
   rank: count(),
   extent: oneOf(["file", "folder"]),
 });
 
-/** One check's claim on its path, from the start of its run until the check is decided. */
-export interface PathClaim extends Disposable {
+/** One check's lock on its path, from the start of its run until the check is decided. */
+export interface PathLock extends Disposable {
   /** Updates the path after the values of secrets are filled in. `redacted` has their placeholders. */
   moveTo(managed: ManagedPath, redacted: ManagedPath | undefined): void;
   /** Waits for earlier batches that manage the path. Resolves with false if `signal` aborts first. */
   awaitEarlier(signal: AbortSignal): Promise<boolean>;
   /**
-   * Waits for overlapping claims that were acquired earlier. Resolves with false if `signal` aborts first.
-   * Claims with the same `owner` do not wait for each other, and must all be acquired in one turn of the
+   * Waits for overlapping locks that were acquired earlier. Resolves with false if `signal` aborts first.
+   * Requests with the same `owner` do not wait for each other, and must all be acquired in one turn of the
    * event loop.
    */
   acquire(signal: AbortSignal, owner?: object): Promise<boolean>;
@@ -59,20 +59,20 @@ export interface PathLocksOptions {
   readonly pathOrder?: Records;
 }
 
-interface ClaimedPath {
+interface RequestedPath {
   managed: ManagedPath;
   realPath?: Promise<string> | undefined;
 }
 
-/** The claim of a batch whose content was already in place, or was written. */
-interface FinishedClaim extends ClaimedPath {
+/** The lock request of a batch whose content was already in place, or was written. */
+interface FinishedRequest extends RequestedPath {
   readonly id: string;
   readonly rank: number;
   /** Whether an earlier session has stored it. */
   readonly isRestored: boolean;
 }
 
-interface Claim extends ClaimedPath {
+interface LockRequest extends RequestedPath {
   /** The path without the values of secrets, which must not be stored. */
   redacted: ManagedPath;
   readonly sentAtLocalMs: number | undefined;
@@ -81,19 +81,19 @@ interface Claim extends ClaimedPath {
   readonly rank: number | undefined;
   readonly ended: PromiseWithResolvers<void>;
   /** The changes that have ended since the check ran, and may affect its path. */
-  missed: Claim[];
+  missed: LockRequest[];
   owner?: object;
 }
 
-/** The claims of one node. */
+/** The lock requests of one node. */
 export class PathLocks {
   readonly #options: PathLocksOptions;
   /** In the order of their runs. */
-  readonly #claims = new Set<Claim>();
-  /** The claims that write or wait to write, in order. */
-  readonly #queue = new Set<Claim>();
+  readonly #requests = new Set<LockRequest>();
+  /** The lock requests that write or wait to write, in order. */
+  readonly #queue = new Set<LockRequest>();
   /** By the result of `makeKey`. */
-  readonly #finished = new BoundedMap<string, FinishedClaim>({ max: FINISHED_MAX });
+  readonly #finished = new BoundedMap<string, FinishedRequest>({ max: FINISHED_MAX });
   readonly #startedAtMs: number;
 
   /** Raises `StoreError`. */
@@ -101,17 +101,17 @@ export class PathLocks {
     this.#options = options;
     this.#startedAtMs = options.clock.nowMs();
     const stored = (options.pathOrder?.list() ?? []).flatMap(([key, bytes]) => {
-      const claim = tryDecode(STORED_CLAIM, bytes);
-      return claim ? { key, ...claim } : [];
+      const request = tryDecode(STORED_REQUEST, bytes);
+      return request ? { key, ...request } : [];
     });
     for (const { key, id, rank, extent } of stored.sort((a, b) => a.rank - b.rank)) {
       this.#remember(key, { managed: { ...parseKey(key), extent }, id, rank, isRestored: true });
     }
   }
 
-  /** Registers a claim. Call this at the start of a run. */
-  claim(managed: ManagedPath, { id, rank, sentAtLocalMs }: RunContext): PathClaim {
-    const claim: Claim = {
+  /** Registers a lock request. Call this at the start of a run. */
+  request(managed: ManagedPath, { id, rank, sentAtLocalMs }: RunContext): PathLock {
+    const request: LockRequest = {
       managed,
       redacted: managed,
       id,
@@ -122,114 +122,118 @@ export class PathLocks {
     };
     const earlier = rank === undefined
       ? []
-      : [...this.#claims].filter((other) => other.rank !== undefined && other.id !== id);
+      : [...this.#requests].filter((other) => other.rank !== undefined && other.id !== id);
     let isStale = false;
-    this.#claims.add(claim);
+    this.#requests.add(request);
     return {
-      moveTo(managed, redacted = claim.redacted) {
-        claim.redacted = redacted;
-        if (managed.path !== claim.managed.path) {
-          Object.assign(claim, { managed, realPath: undefined });
+      moveTo(managed, redacted = request.redacted) {
+        request.redacted = redacted;
+        if (managed.path !== request.managed.path) {
+          Object.assign(request, { managed, realPath: undefined });
         }
       },
       awaitEarlier: async (signal) => {
-        const isFree = await this.#awaitEnd(claim, earlier.splice(0), signal);
-        claim.missed = [];
+        const isFree = await this.#awaitEnd(request, earlier.splice(0), signal);
+        request.missed = [];
         return isFree;
       },
-      acquire: async (signal, owner = claim) => {
+      acquire: async (signal, owner = request) => {
         const writing = [...this.#queue].filter((other) => other.owner !== owner);
-        claim.owner = owner;
-        this.#queue.add(claim);
-        if (!await this.#awaitEnd(claim, writing, signal)) return false;
-        for (const other of claim.missed) isStale ||= await this.#overlap(claim, other);
+        request.owner = owner;
+        this.#queue.add(request);
+        if (!await this.#awaitEnd(request, writing, signal)) return false;
+        for (const other of request.missed) isStale ||= await this.#overlap(request, other);
         return true;
       },
       get isStale() {
         return isStale;
       },
-      findLater: () => this.#findLater(claim),
-      succeeded: () => this.#finish(claim),
-      [Symbol.dispose]: () => this.#end(claim),
+      findLater: () => this.#findLater(request),
+      succeeded: () => this.#finish(request),
+      [Symbol.dispose]: () => this.#end(request),
     };
   }
 
-  #end(claim: Claim): void {
-    this.#claims.delete(claim);
-    claim.missed = [];
-    for (const other of this.#queue.delete(claim) ? this.#claims : []) {
-      if (mayOverlap(claim.managed, other.managed)) other.missed.push(claim);
+  #end(request: LockRequest): void {
+    this.#requests.delete(request);
+    request.missed = [];
+    for (const other of this.#queue.delete(request) ? this.#requests : []) {
+      if (mayOverlap(request.managed, other.managed)) other.missed.push(request);
     }
-    claim.ended.resolve();
+    request.ended.resolve();
   }
 
-  #finish(claim: Claim): void {
-    const { managed, realPath, id, rank } = claim;
+  #finish(request: LockRequest): void {
+    const { managed, realPath, id, rank } = request;
     if (id === undefined || rank === undefined || !isContent(managed)) return;
-    const key = makeKey(claim.redacted);
+    const key = makeKey(request.redacted);
     const last = this.#finished.get(key);
-    if (last && this.#isLater(last, claim)) return;
+    if (last && this.#isLater(last, request)) return;
     this.#remember(key, { managed, realPath, id, rank, isRestored: false });
-    const bytes = encodeMessage(STORED_CLAIM, { id, rank, extent: managed.extent });
+    const bytes = encodeMessage(STORED_REQUEST, { id, rank, extent: managed.extent });
     // The record reaches the disk together with the report of its batch.
     void this.#options.pathOrder?.put(key, bytes, { lazy: true });
   }
 
-  #remember(key: string, claim: FinishedClaim): void {
-    const evicted = this.#finished.setAndEvict(key, claim);
+  #remember(key: string, request: FinishedRequest): void {
+    const evicted = this.#finished.setAndEvict(key, request);
     if (evicted) void this.#options.pathOrder?.put(evicted[0], undefined, { lazy: true });
   }
 
   /**
-   * Whether the batch of `finished` was sent after that of a claim. No batch of an earlier session is later
+   * Whether the batch of `finished` was sent after that of a request. No batch of an earlier session is later
    * than one sent during this session, so a rank from a wrong clock cannot block a path permanently.
    */
   #isLater(
-    finished: FinishedClaim,
-    { rank = Infinity, sentAtLocalMs = -Infinity }: Claim,
+    finished: FinishedRequest,
+    { rank = Infinity, sentAtLocalMs = -Infinity }: LockRequest,
   ): boolean {
     return finished.rank > rank && (!finished.isRestored || sentAtLocalMs < this.#startedAtMs);
   }
 
-  async #findLater(claim: Claim): Promise<string | undefined> {
-    const { managed, redacted, rank } = claim;
+  async #findLater(request: LockRequest): Promise<string | undefined> {
+    const { managed, redacted, rank } = request;
     if (rank === undefined || !isContent(managed)) return undefined;
     // A restored path that contains a secret can be found only by its key.
     const last = this.#finished.get(makeKey(redacted));
-    if (last?.isRestored && this.#isLater(last, claim)) return last.id;
+    if (last?.isRestored && this.#isLater(last, request)) return last.id;
     const later = this.#finished.values()
-      .filter((other) => this.#isLater(other, claim) && mayOverlap(managed, other.managed));
+      .filter((other) => this.#isLater(other, request) && mayOverlap(managed, other.managed));
     for (const other of later.toArray().reverse()) {
-      if (await this.#resolve(claim) === await this.#resolve(other)) return other.id;
+      if (await this.#resolve(request) === await this.#resolve(other)) return other.id;
     }
     return undefined;
   }
 
-  async #awaitEnd(claim: Claim, all: readonly Claim[], signal: AbortSignal): Promise<boolean> {
-    const others = all.filter((other) => mayOverlap(claim.managed, other.managed));
+  async #awaitEnd(
+    request: LockRequest,
+    all: readonly LockRequest[],
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const others = all.filter((other) => mayOverlap(request.managed, other.managed));
     if (others.length === 0 || signal.aborted) return !signal.aborted;
     const aborted = Promise.withResolvers<void>();
     const forget = onAbort(signal, aborted.resolve);
     const free = Promise.all(others.map(async (other) => {
-      if (await this.#overlap(claim, other)) await other.ended.promise;
+      if (await this.#overlap(request, other)) await other.ended.promise;
     }));
     await Promise.race([free, aborted.promise]);
     forget();
     return !signal.aborted;
   }
 
-  async #overlap(one: Claim, other: Claim): Promise<boolean> {
+  async #overlap(one: LockRequest, other: LockRequest): Promise<boolean> {
     const [a, b] = await Promise.all([this.#resolve(one), this.#resolve(other)]);
     return a === b || one.managed.extent === "folder" && isWithin(b, a) ||
       other.managed.extent === "folder" && isWithin(a, b);
   }
 
   /**
-   * Resolves the links in a claim's path. If the file system does not respond, the path is used as written.
+   * Resolves the links in a request's path. If the file system does not respond, the path is used as written.
    */
-  #resolve(claim: ClaimedPath): Promise<string> {
+  #resolve(request: RequestedPath): Promise<string> {
     const { host, timers } = this.#options;
-    const { path, nameInside } = claim.managed;
+    const { path, nameInside } = request.managed;
     const names = splitPath(path);
     const join = (top: string, rest: readonly string[]) =>
       [top.replace(/\/$/, ""), ...rest].join("/") || "/";
@@ -247,7 +251,7 @@ export class PathLocks {
       const found = find();
       return await within(found, CHECK_TIMEOUT_MS, timers) ? found : join("", names);
     };
-    return claim.realPath ??= findInTime();
+    return request.realPath ??= findInTime();
   }
 }
 
@@ -260,7 +264,7 @@ function mayOverlap(a: ManagedPath, b: ManagedPath): boolean {
   return listLastNames(a).some((name) => names.includes(name));
 }
 
-/** Each claim is compared with all others, so these are computed once. */
+/** Each request is compared with all others, so these are computed once. */
 const LAST_NAMES = new WeakMap<ManagedPath, readonly string[]>();
 
 function listLastNames(managed: ManagedPath): readonly string[] {

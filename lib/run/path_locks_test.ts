@@ -17,7 +17,7 @@ function setUp(pathOrder?: Records) {
     timers: { after: () => () => {} },
   });
   return (rank: number | undefined, path: string, more = {}, run = {}) =>
-    locks.claim({ path, extent: "file", ...more }, { id: `b${rank}`, rank, ...run });
+    locks.request({ path, extent: "file", ...more }, { id: `b${rank}`, rank, ...run });
 }
 
 async function hasResolved(promise: Promise<unknown>): Promise<boolean> {
@@ -37,9 +37,9 @@ Deno.test("a batch waits for the earlier ones that keep its path, however they n
     [undefined, "/srv/a", {}, false],
   ];
   for (const [rank, path, more, waits] of rows) {
-    const claim = setUp();
-    const first = claim(1, "/srv/a");
-    const turn = claim(rank, path, more).awaitEarlier(signal);
+    const request = setUp();
+    const first = request(1, "/srv/a");
+    const turn = request(rank, path, more).awaitEarlier(signal);
     assertEquals(await hasResolved(turn), !waits, path);
     first[Symbol.dispose]();
     assertEquals(await turn, true);
@@ -47,15 +47,15 @@ Deno.test("a batch waits for the earlier ones that keep its path, however they n
 });
 
 Deno.test("a roll-out that reaches a member late does not overwrite a later change", async () => {
-  const claim = setUp();
-  const later = claim(5, "/alias/a");
+  const request = setUp();
+  const later = request(5, "/alias/a");
   later.succeeded();
   later[Symbol.dispose]();
   const others = [
-    claim(4, "/srv/a"),
-    claim(6, "/srv/a"),
-    claim(undefined, "/srv/a"),
-    claim(4, "/a"),
+    request(4, "/srv/a"),
+    request(6, "/srv/a"),
+    request(undefined, "/srv/a"),
+    request(4, "/a"),
   ];
   assertEquals(
     await Promise.all(others.map((each) => each.findLater())),
@@ -67,10 +67,10 @@ Deno.test("the latest batch of a path is known after a restart, however the path
   const records = memoryRecords()("order");
   const before = setUp(records);
   for (const rank of [2, 5, 3]) before(rank, "/srv", { nameInside: "a" }).succeeded();
-  const claim = setUp(records);
-  assertEquals(await claim(4, "/alias/a").findLater(), "b5");
-  assertEquals(await claim(6, "/alias/a").findLater(), undefined);
-  assertEquals(await claim(4, "/srv", { nameInside: "b" }).findLater(), undefined);
+  const request = setUp(records);
+  assertEquals(await request(4, "/alias/a").findLater(), "b5");
+  assertEquals(await request(6, "/alias/a").findLater(), undefined);
+  assertEquals(await request(4, "/srv", { nameInside: "b" }).findLater(), undefined);
 });
 
 Deno.test("a stored rank from a wrong clock does not block a batch that is sent after the restart", async () => {
@@ -84,14 +84,14 @@ Deno.test("a stored rank from a wrong clock does not block a batch that is sent 
 
 Deno.test("a path with a secret keeps its order, and the secret is not stored", async () => {
   const records = memoryRecords()("order");
-  const claimAfterRestart = (rank: number) => {
+  const requestAfterRestart = (rank: number) => {
     const path = "/srv/{{secrets.a}}";
-    const claim = setUp(records)(rank, path);
-    claim.moveTo({ path: "/srv/hunter2", extent: "file" }, { path, extent: "file" });
-    return claim;
+    const request = setUp(records)(rank, path);
+    request.moveTo({ path: "/srv/hunter2", extent: "file" }, { path, extent: "file" });
+    return request;
   };
-  claimAfterRestart(5).succeeded();
-  assertEquals(await claimAfterRestart(4).findLater(), "b5");
+  requestAfterRestart(5).succeeded();
+  assertEquals(await requestAfterRestart(4).findLater(), "b5");
   const [[key, bytes]] = records.list();
   assertEquals((key + new TextDecoder().decode(bytes)).includes("hunter2"), false);
 });
@@ -100,12 +100,12 @@ Deno.test("the oldest path is evicted from the store, also after a restart", asy
   const records = memoryRecords()("order");
   const before = setUp(records);
   for (let rank = 2; rank <= 10_001; rank++) {
-    using claim = before(rank, `/srv/${rank}`);
-    claim.succeeded();
+    using request = before(rank, `/srv/${rank}`);
+    request.succeeded();
   }
-  const claim = setUp(records);
-  claim(10_002, "/srv/new").succeeded();
+  const request = setUp(records);
+  request(10_002, "/srv/new").succeeded();
   assertEquals(records.list().length, 10_000);
-  assertEquals(await claim(1, "/srv/2").findLater(), undefined);
-  assertEquals(await claim(1, "/srv/3").findLater(), "b3");
+  assertEquals(await request(1, "/srv/2").findLater(), undefined);
+  assertEquals(await request(1, "/srv/3").findLater(), "b3");
 });

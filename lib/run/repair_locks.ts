@@ -8,57 +8,57 @@ import { findRepair, followingAction } from "../checks/repairs/traits.ts";
 import type { Check } from "../model/check.ts";
 import { type KeyedEntry, KeyedQueues } from "./keyed_queues.ts";
 
-/** One check's claim on its repair, from before the first probe until the check is decided. */
-export interface RepairClaim extends Disposable {
-  /** Whether the same repair has ended since the claim was made: the check must run again. */
+/** One check's lock on its repair, from before the first probe until the check is decided. */
+export interface RepairLock extends Disposable {
+  /** Whether the same repair has ended since the request was made: the check must run again. */
   readonly isStale: boolean;
   /** Waits until the same repair is not running. Resolves with false if `signal` aborts first. */
   acquire(signal: AbortSignal): Promise<boolean>;
 }
 
-interface Claim {
+interface LockRequest {
   readonly run: object;
   readonly check: Check;
   isStale: boolean;
 }
 
-/** The claims of one node. */
+/** The lock requests of one node. */
 export class RepairLocks {
-  readonly #byCommand = new Map<string, Set<Claim>>();
+  readonly #byCommand = new Map<string, Set<LockRequest>>();
   readonly #queues = new KeyedQueues(selectReady);
 
-  /** Claims the repair of a check. `run` identifies its run. */
-  claim(check: Check, run: object): RepairClaim {
+  /** Requests the lock for the repair of a check. `run` identifies its run. */
+  request(check: Check, run: object): RepairLock {
     const key = followingAction(check) ?? findRepair(check)?.subject(check.fields) ??
       check.action ?? "";
-    const claims = this.#byCommand.get(key) ?? new Set();
-    this.#byCommand.set(key, claims);
-    const claim: Claim = { run, check, isStale: false };
+    const requests = this.#byCommand.get(key) ?? new Set();
+    this.#byCommand.set(key, requests);
+    const request: LockRequest = { run, check, isStale: false };
     let entry: KeyedEntry | undefined;
-    claims.add(claim);
+    requests.add(request);
     return {
       get isStale() {
-        return claim.isStale;
+        return request.isStale;
       },
-      acquire: (signal) => (entry ??= this.#queues.enter(key, claim)).wait(signal),
+      acquire: (signal) => (entry ??= this.#queues.enter(key, request)).wait(signal),
       [Symbol.dispose]: () => {
-        if (!claims.delete(claim)) return;
-        if (claims.size === 0) this.#byCommand.delete(key);
-        for (const other of entry ? claims : []) other.isStale ||= isSame(claim, other);
+        if (!requests.delete(request)) return;
+        if (requests.size === 0) this.#byCommand.delete(key);
+        for (const other of entry ? requests : []) other.isStale ||= isSame(request, other);
         entry?.leave();
       },
     };
   }
 }
 
-/** Yields each claim in the queue that is not behind a claim for the same repair. */
-function* selectReady(queue: Iterable<Claim>): Generator<Claim> {
+/** Yields each request in the queue that is not behind a request for the same repair. */
+function* selectReady(queue: Iterable<LockRequest>): Generator<LockRequest> {
   let firstRun: object | undefined;
   const subjects = new Set<string>();
-  for (const claim of queue) {
-    if (claim.run !== (firstRun ??= claim.run)) return;
-    if (!subjects.has(subjectOf(claim.check))) yield claim;
-    subjects.add(subjectOf(claim.check));
+  for (const request of queue) {
+    if (request.run !== (firstRun ??= request.run)) return;
+    if (!subjects.has(subjectOf(request.check))) yield request;
+    subjects.add(subjectOf(request.check));
   }
 }
 
@@ -71,7 +71,7 @@ function subjectOf(check: Check): string {
   return subject;
 }
 
-/** Whether two claims with equal commands are for the same repair. */
-function isSame(a: Claim, b: Claim): boolean {
+/** Whether two requests with equal commands are for the same repair. */
+function isSame(a: LockRequest, b: LockRequest): boolean {
   return a.run !== b.run || subjectOf(a.check) === subjectOf(b.check);
 }

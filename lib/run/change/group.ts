@@ -272,17 +272,17 @@ class GroupChange {
   ): Promise<void> {
     const first = differing[0]!;
     const parts = this.#parts;
-    const { pipeline: { clock }, run, claims } = first;
+    const { pipeline: { clock }, run, locks } = first;
     const checks = [...parts, ...planned.map(({ task }) => task)].map(({ check }) => check);
     const timeoutMs = Math.max(...checks.map(({ actionTimeoutMs }) => actionTimeoutMs));
     const recheckMs = Math.max(0, ...planned.map(({ task }) => task.check.recheckMs ?? 0));
     const whole = asWholeChange(first.check, { timeoutMs, recheckMs });
     const found = this.#found(first);
-    const others = parts.filter((task) => task !== first).map((task) => task.claims);
-    const refusal = await claims.takeTogether(others, found);
+    const others = parts.filter((task) => task !== first).map((task) => task.locks);
+    const refusal = await locks.takeTogether(others, found);
     if (refusal !== undefined) return this.#refuse(differing, refusal);
-    if (claims.hasWaited && await this.#isRepaired(differing)) return;
-    const held = await claims.begin(() => run.beforeAction?.(whole));
+    if (locks.hasWaited && await this.#isRepaired(differing)) return;
+    const held = await locks.begin(() => run.beforeAction?.(whole));
     if (held === undefined) await run.brakes?.refresh(subject);
     // While this member was waiting, the same change may have failed on another member, or an earlier change
     // may have failed here.

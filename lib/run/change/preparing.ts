@@ -29,19 +29,19 @@ export type Prepared =
 
 /** Plans the repair of one check of a group and fetches its artifacts, before the change takes its locks. */
 export async function planAhead(task: Task, found: FailedResult): Promise<Prepared> {
-  using slot = task.claims.slot;
+  using slot = task.locks.slot;
   await slot.take(task.stopping);
   return await prepare(task, makeProbe(task, slot), found, false);
 }
 
 /** Runs one check of a group again and plans its repair, when the change has reached that check. */
 export async function planAgain(task: Task): Promise<Prepared> {
-  using slot = task.claims.slot;
+  using slot = task.locks.slot;
   await slot.take(task.stopping);
   const probe = makeProbe(task, slot);
   const found = await probeAfterStart(task, probe);
   if (!hasFailed(found)) return { result: found };
-  const blocked = await task.claims.awaitHost(found);
+  const blocked = await task.locks.awaitHost(found);
   if (blocked !== undefined) return { result: endBlocked(task, found, blocked) };
   const prepared = await prepare(task, probe, found, false);
   return prepared.plan?.needsNewLists ? await planWithNewLists(task, probe, found) : prepared;
@@ -54,14 +54,14 @@ export async function prepare(
   first: FailedResult,
   probesAgain: boolean,
 ): Promise<Prepared> {
-  const { claims, stopping } = task;
-  const stopped = () => ({ result: endAction(task, first, refusedAction(claims.notStarted())) });
+  const { locks, stopping } = task;
+  const stopped = () => ({ result: endAction(task, first, refusedAction(locks.notStarted())) });
   const found = probesAgain ? await probeAfterStart(task, probe) : first;
   if (found.outcome.status === "skipped") return stopped();
   if (!hasFailed(found)) return { result: found };
   const objection = task.isStarting
     ? "not started: the service is still starting"
-    : await claims.findObjection();
+    : await locks.findObjection();
   if (objection !== undefined) return { result: endBlocked(task, found, objection) };
   const prepared = await planRepair(task, probe, { found });
   if (prepared.result) return prepared;
@@ -95,7 +95,7 @@ async function fetchContents(
   task: Task,
   plan: RepairPlan | undefined,
 ): Promise<string | undefined> {
-  const { pipeline, claims: { slot }, stopping } = task;
+  const { pipeline, locks: { slot }, stopping } = task;
   const pulls = plan?.operations.flatMap(({ pulls }) => pulls ?? []) ?? [];
   if (pulls.length > 0) slot.release();
   try {

@@ -31,16 +31,16 @@ export async function changeAlone(
   task: Task,
   first: FailedResult,
 ): Promise<CheckResult | undefined> {
-  const { pipeline: { clock, host }, run, check, claims, stopping } = task;
-  const refusal = await claims.take(first);
+  const { pipeline: { clock, host }, run, check, locks, stopping } = task;
+  const refusal = await locks.take(first);
   if (refusal !== undefined) return endAction(task, first, refusedAction(refusal));
-  const probe = makeProbe(task, claims.slot);
+  const probe = makeProbe(task, locks.slot);
   const plannedAtMs = clock.nowMs();
-  let prepared = await prepare(task, probe, first, claims.hasWaited || !!task.isStarting);
+  let prepared = await prepare(task, probe, first, locks.hasWaited || !!task.isStarting);
   if (prepared.result) return prepared.result;
 
   const beforeAction = () => run.beforeAction?.(check);
-  let held = await claims.begin(beforeAction);
+  let held = await locks.begin(beforeAction);
   const { plan, found: planned } = prepared;
   const isOld = clock.nowMs() - plannedAtMs > PLAN_MAX_AGE_MS &&
     plan?.operations.some((each) => !isProgram(each));
@@ -55,14 +55,14 @@ export async function changeAlone(
   if (held !== undefined) return endBlocked(task, prepared.found, held);
 
   // The probe may have released the slot while a file system was not responding.
-  await claims.slot.take(stopping);
+  await locks.slot.take(stopping);
   const change = await beginAlone(task);
   const action = await act(task, probe, prepared);
   if (action !== undefined) await endAlone(task, change, action);
   task.share?.[Symbol.dispose]();
-  claims.endAction();
+  locks.endAction();
   if (rebootOptions(check) && !await goesDownWithin(host, check.actionTimeoutMs)) {
-    claims.releaseHost();
+    locks.releaseHost();
   }
   return action && await judge(task, probe, endAction(task, prepared.found, action));
 }

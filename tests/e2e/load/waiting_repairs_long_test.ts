@@ -7,9 +7,9 @@ Deno.test("each of 2000 equal repairs that wait takes less than 4 KiB", () => {
   const locks = new RepairLocks();
   const check = { name: "a", type: "file_exists", fields: { path: "/a" }, action: "mend" };
   const { signal } = new AbortController();
-  const claims = Array.from({ length: 2_000 }, () => locks.claim(check, {}));
+  const requests = Array.from({ length: 2_000 }, () => locks.request(check, {}));
   const before = memoryInUseBytes();
-  for (const claim of claims) void claim.acquire(signal);
-  assertLess((memoryInUseBytes() - before) / claims.length, 4_096);
-  for (const claim of claims) claim[Symbol.dispose]();
+  for (const request of requests) void request.acquire(signal);
+  assertLess((memoryInUseBytes() - before) / requests.length, 4_096);
+  for (const request of requests) request[Symbol.dispose]();
 });

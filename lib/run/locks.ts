@@ -1,5 +1,5 @@
 /**
- * The locks (claims) that a repair needs. To prevent deadlocks, every repair takes them in this order:
+ * The locks that a repair needs. To prevent deadlocks, every repair takes them in this order:
  *
  * 1. its turn among the actions with the same `serial`;
  * 2. the host, which a reboot needs exclusively, and the package manager's lock (`host_changes.ts`);
@@ -25,9 +25,9 @@ import {
   type HostTurn,
 } from "./host_changes.ts";
 import { type KeyedEntry, KeyedQueues } from "./keyed_queues.ts";
-import { type PathClaim, PathLocks, type PathLocksOptions } from "./path_locks.ts";
+import { type PathLock, PathLocks, type PathLocksOptions } from "./path_locks.ts";
 import { rebootOptions } from "./reboots.ts";
-import { type RepairClaim, RepairLocks } from "./repair_locks.ts";
+import { type RepairLock, RepairLocks } from "./repair_locks.ts";
 import type { RunContext } from "./types.ts";
 
 /** The queue of the changes of services. */
@@ -51,7 +51,7 @@ export class NodeLocks {
 }
 
 /** The check that needs the locks, and its run. */
-export interface Claimant {
+export interface LockOwner {
   readonly run: RunContext;
   readonly check: Check;
   /** Aborts its waits. */
@@ -64,22 +64,22 @@ export interface Claimant {
  * The locks of one check. The object is created at the start of the run and joins its queues then, so that
  * runs are served in the order of their start.
  */
-export class TaskClaims implements Disposable {
+export class TaskLocks implements Disposable {
   /** The slot for the action, which is also used for probes once the locks are taken. */
   readonly slot: Slot;
   readonly #locks: NodeLocks;
   readonly #run: RunContext;
   readonly #stopping: AbortSignal;
   readonly #serialEntry: KeyedEntry | undefined;
-  readonly #path: PathClaim | undefined;
+  readonly #path: PathLock | undefined;
   #check: Check;
-  #repair: RepairClaim | undefined;
+  #repair: RepairLock | undefined;
   #turn: HostTurn | undefined;
   readonly #inQueues: KeyedEntry[] = [];
   #hasWaited = false;
   #wasQueued = false;
 
-  constructor(locks: NodeLocks, { run, check, stopping, mayChange }: Claimant) {
+  constructor(locks: NodeLocks, { run, check, stopping, mayChange }: LockOwner) {
     this.#locks = locks;
     this.#run = run;
     this.#check = check;
@@ -88,7 +88,7 @@ export class TaskClaims implements Disposable {
     const serial = mayChange && check.action !== undefined ? check.serial : undefined;
     this.#serialEntry = serial === undefined ? undefined : locks.serial.enter(serial);
     const managed = mayChange && !check.skip ? findManagedPath(check) : undefined;
-    this.#path = managed && locks.paths.claim(managed, run);
+    this.#path = managed && locks.paths.request(managed, run);
   }
 
   /** After `take`: whether the host may have changed since the check ran. */
@@ -116,7 +116,7 @@ export class TaskClaims implements Disposable {
 
   /** Starts to watch for another run of the same repair. Call this just before the check runs. */
   watch(): void {
-    this.#repair ??= this.#locks.repairs.claim(this.#check, this.#run);
+    this.#repair ??= this.#locks.repairs.request(this.#check, this.#run);
   }
 
   /**
@@ -149,7 +149,7 @@ export class TaskClaims implements Disposable {
 
   /** Like `take`, for all checks of a service's change. The locks are held until this check is decided. */
   async takeTogether(
-    others: readonly TaskClaims[],
+    others: readonly TaskLocks[],
     found: CheckResult,
   ): Promise<string | undefined> {
     const [all, stopping] = [[this, ...others], this.#stopping];
@@ -210,8 +210,8 @@ export class TaskClaims implements Disposable {
   }
 
   /**
-   * Creates a claim on the host alone, for work that needs no other locks. `found` is absent if the check has
-   * not run yet.
+   * Requests the lock of the host alone, for work that needs no other locks. `found` is absent if the check
+   * has not run yet.
    */
   newTurn(found?: CheckResult): HostTurn {
     return this.#locks.host.turn(this.#change(found));
