@@ -188,7 +188,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     parts: {
       timing: "Timing",
       target: "Target",
-      brakes: "Brakes",
+      brakes: "RepairLimits",
       alertWhen: "Amount",
       failWhen: "Amount",
       version: "Version",
@@ -202,7 +202,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     },
   },
   Timing: { open: "type everyMs cron zone" },
-  Brakes: {
+  RepairLimits: {
     open: "maxRepairs repairWindowMs maxFailures arbiters",
     parts: { maxRepairing: "Amount" },
   },

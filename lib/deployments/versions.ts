@@ -41,12 +41,13 @@ const STORED = row<StoredVersion>({
  * version has its old key. `removals` is that of the schedule's entry: a removal ends all its versions.
  */
 export function makeVersionKey(name: string, removals: number, definition: Definition): string {
-  const { mark: _mark, secrets: _secrets, choice: _choice, brakes, ...written } = definition;
-  const arbiters = hasNamedArbiters(definition) ? brakes.arbiters : [];
+  const { mark: _mark, secrets: _secrets, choice: _choice, brakes: limits, ...written } =
+    definition;
+  const arbiters = hasNamedArbiters(definition) ? limits.arbiters : [];
   const encoded = encodeDefinition({
     ...written,
     restoration: undefined,
-    brakes: { ...brakes, arbiters },
+    brakes: { ...limits, arbiters },
   });
   return `${name}/${removals}/${createHash("sha256").update(encoded).digest("hex").slice(0, 32)}`;
 }

@@ -25,7 +25,7 @@ export type Timing =
   | { readonly type: "cron"; readonly cron: string; readonly zone: string };
 
 /** The limits on the repairs of a schedule. */
-export interface Brakes {
+export interface RepairLimits {
   /** Members that may repair at once. Default: all. */
   readonly maxRepairing?: Amount;
   /** Repairs of one check on one member within `repairWindowMs`. */
@@ -80,19 +80,19 @@ export function exactRow<T extends object>(fields: Fields<T>): Codec<T> {
 }
 
 /** The encoding of the repair limits of a schedule. */
-export const BRAKES: Codec<Brakes> = checked(
-  exactRow<Brakes>({
+export const REPAIR_LIMITS: Codec<RepairLimits> = checked(
+  exactRow<RepairLimits>({
     maxRepairing: optional(AMOUNT),
     maxRepairs: between(1, SCHEDULE_COUNT_MAX),
     repairWindowMs: between(EVERY_MIN_MS, EVERY_MAX_MS),
     maxFailures: optional(between(1, SCHEDULE_COUNT_MAX)),
     arbiters: list(MEMBER, ARBITERS_MAX),
   }),
-  (brakes, at) => {
-    const { arbiters } = brakes;
+  (limits, at) => {
+    const { arbiters } = limits;
     const isValid = new Set(arbiters).size === arbiters.length &&
-      needsArbiters(brakes) === arbiters.length > 0;
-    if (isValid) return brakes;
+      needsArbiters(limits) === arbiters.length > 0;
+    if (isValid) return limits;
     throw malformed(
       `${at}.arbiters`,
       "different names, given if and only if a repair limit needs them",
@@ -110,7 +110,9 @@ export const TIMING: Codec<Timing> = taggedRow<Timing, "type">("type", {
 });
 
 /** Whether members must ask arbiters before they repair. */
-export function needsArbiters({ maxRepairing, maxFailures }: Omit<Brakes, "arbiters">): boolean {
+export function needsArbiters(
+  { maxRepairing, maxFailures }: Omit<RepairLimits, "arbiters">,
+): boolean {
   return maxRepairing !== undefined || maxFailures !== undefined;
 }
 

@@ -10,13 +10,20 @@ import { boolean, type Codec, type Fields, optional } from "../base/msgpack_code
 import { AMOUNT, type Amount } from "./amount.ts";
 import { GUARD, type Guard } from "./guard.ts";
 import { TARGET, type Target } from "./target.ts";
-import { between, BRAKES, type Brakes, TIMING, type Timing } from "./schedule_codec.ts";
+import {
+  between,
+  REPAIR_LIMITS,
+  type RepairLimits,
+  TIMING,
+  type Timing,
+} from "./schedule_codec.ts";
 
 /** What an operator sets of a schedule, besides its checks. */
 export interface ScheduleSettings {
   readonly timing: Timing;
   readonly target: Target;
-  readonly brakes: Brakes;
+  /** The name of this property is a key on the wire and on disk. */
+  readonly brakes: RepairLimits;
   /** Consecutive failing runs before a check alerts. */
   readonly alertAfter: number;
   /** Members on which a check must fail before it alerts. Default: one. */
@@ -83,21 +90,21 @@ const SETTINGS: { readonly [K in Key]-?: Setting<ScheduleSettings[K]> } = {
   },
   brakes: {
     at: 2,
-    codec: BRAKES,
+    codec: REPAIR_LIMITS,
     isStaged: false,
-    flags: (brakes) => ({
-      "max-repairing": brakes.maxRepairing && amountValue(brakes.maxRepairing),
-      "max-repairs": brakes.maxRepairs,
-      "repair-window": formatDuration(brakes.repairWindowMs),
-      "max-failures": brakes.maxFailures,
-      arbiters: brakes.arbiters.join(",") || undefined,
+    flags: (limits) => ({
+      "max-repairing": limits.maxRepairing && amountValue(limits.maxRepairing),
+      "max-repairs": limits.maxRepairs,
+      "repair-window": formatDuration(limits.repairWindowMs),
+      "max-failures": limits.maxFailures,
+      arbiters: limits.arbiters.join(",") || undefined,
     }),
-    record: (brakes) => ({
-      max_repairing: brakes.maxRepairing && amountText(brakes.maxRepairing),
-      max_repairs: brakes.maxRepairs,
-      repair_window_ms: brakes.repairWindowMs,
-      max_failures: brakes.maxFailures,
-      arbiters: brakes.arbiters,
+    record: (limits) => ({
+      max_repairing: limits.maxRepairing && amountText(limits.maxRepairing),
+      max_repairs: limits.maxRepairs,
+      repair_window_ms: limits.repairWindowMs,
+      max_failures: limits.maxFailures,
+      arbiters: limits.arbiters,
     }),
   },
   guard: {

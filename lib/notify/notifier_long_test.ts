@@ -139,7 +139,7 @@ Deno.test("-alert-when waits for so many members", async () => {
   assertMatch((await world.after(MINUTE)).join(), /^\[CRITICAL] base\/c0 fails on n\d, n\d, n\d: /);
 });
 
-Deno.test("repairs, brakes, and failed and overdue members share one message", async () => {
+Deno.test("repairs, their limits, and failed and overdue members share one message", async () => {
   using world = await DaemonWorld.of(5);
   const [n0, n1, n2, n3, n4] = world.daemons;
   await n0.addSchedule("base", "-every 10s -max-repairs 1", {

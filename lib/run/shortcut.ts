@@ -49,7 +49,7 @@ export class Shortcut implements Disposable {
     if (!isUnchanged || this.#stopping.aborted) return undefined;
     const durationMs = Math.round(clock.nowMs() - startMs);
     const result = resultOf(check, { outcome: { status: "pass" }, durationMs });
-    this.#run.brakes?.noteFingerprint(check.name, () => digestFields(check.fields));
+    this.#run.limits?.noteFingerprint(check.name, () => digestFields(check.fields));
     this.#run.journal?.keep(result);
     this.#run.onResult?.(result);
     return result;

@@ -161,7 +161,7 @@ export interface ChangeSuccess {
 }
 
 /** The hooks by which a schedule limits and blocks the changes of services. The promises never reject. */
-export interface ChangeBrakes {
+export interface ChangeLimits {
   /** To be called for each check of the run before it starts, with a hash of its filled-in form. */
   noteFingerprint(check: string, hash: () => string): void;
   /**
@@ -241,7 +241,7 @@ export interface Run extends RunContext {
   onRepair?(found: CheckResult): void;
   /** Called if a repair does not start because its artifact cannot be fetched. */
   onUnfetched?(check: Check): void;
-  readonly brakes?: ChangeBrakes;
+  readonly limits?: ChangeLimits;
   /**
    * Called just before each repair. Resolves with the id under which its old files are retained, if they are.
    * If it rejects, the repair does not start.

@@ -42,7 +42,7 @@ import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_
 import type { Replication } from "../cluster/replication/replication.ts";
 import { TOKEN } from "../model/schedule_codec.ts";
 import type { Runner } from "../run/runner.ts";
-import type { ChangeBlock, ChangeBrakes, ChangeSubject, ChangeSuccess } from "../run/types.ts";
+import type { ChangeBlock, ChangeLimits, ChangeSubject, ChangeSuccess } from "../run/types.ts";
 import { within } from "../runtime/on_abort.ts";
 import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
@@ -152,7 +152,7 @@ export interface BlockedChangesOptions {
   readonly timers: Timers;
 }
 
-/** The blocked changes that one node knows. `ChangeBrakes` documents the methods. */
+/** The blocked changes that one node knows. `ChangeLimits` documents the methods. */
 export class BlockedChanges {
   readonly #options: BlockedChangesOptions;
   readonly #map: ReplicatedMap;
@@ -274,7 +274,7 @@ export class BlockedChanges {
   async failing(
     schedule: Schedule,
     change: ChangeSubject,
-    { cause, check }: Parameters<ChangeBrakes["failing"]>[1],
+    { cause, check }: Parameters<ChangeLimits["failing"]>[1],
   ): Promise<void> {
     const key = makeKey(schedule, change);
     // Keep the entry of an earlier attempt: it has a verdict, and must survive if this host is at fault.
@@ -299,7 +299,7 @@ export class BlockedChanges {
   async failed(
     schedule: Schedule,
     change: ChangeSubject,
-    { cause, fault }: Parameters<ChangeBrakes["failed"]>[1],
+    { cause, fault }: Parameters<ChangeLimits["failed"]>[1],
   ): Promise<void> {
     const key = makeKey(schedule, change);
     if (fault.of === "host") {

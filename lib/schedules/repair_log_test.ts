@@ -26,8 +26,8 @@ function member(schedule = SCHEDULE) {
         node.log.recordEnd("base", result);
       }
     },
-    /** The brake after this many minutes more. */
-    brake(minutes = 0, now = schedule) {
+    /** The repair limit after this many minutes more. */
+    limit(minutes = 0, now = schedule) {
       node.nowMs += minutes * MINUTE;
       return node.log.findBlock(now, "motd")?.why;
     },
@@ -40,13 +40,13 @@ Deno.test("the back-off doubles with each repair that did not help, up to an hou
   for (const [failures, minutes] of [[1, 1.5], [2, 3.5], [3, 7.5], [9, 60]]) {
     const node = member(scheduleWith({ brakes: { maxRepairs: 100 } }));
     node.repair(...Array(failures).fill(FAILED));
-    assertEquals([node.brake(minutes - 0.25), node.brake(0.25)], ["back_off", undefined]);
+    assertEquals([node.limit(minutes - 0.25), node.limit(0.25)], ["back_off", undefined]);
   }
 });
 
-Deno.test("brakes count the repairs that ran, and a success ends only the back-off", () => {
+Deno.test("repair limits count the repairs that ran, and a success ends only the back-off", () => {
   for (
-    const [results, brake] of [
+    const [results, limit] of [
       [[], undefined],
       [[FAILED], "back_off"],
       [[FAILED, REPAIRED], undefined],
@@ -57,15 +57,15 @@ Deno.test("brakes count the repairs that ran, and a success ends only the back-o
   ) {
     const node = member();
     node.repair(...results);
-    assertEquals(node.brake(), brake, JSON.stringify(results));
-    assertEquals(node.brake(60), undefined);
+    assertEquals(node.limit(), limit, JSON.stringify(results));
+    assertEquals(node.limit(60), undefined);
   }
 });
 
-Deno.test("resume and a changed check end both brakes, another change only the back-off", () => {
+Deno.test("resume and a changed check end both limits, another change only the back-off", () => {
   const checks = [checkNamed("motd", { action: "fix better" })];
   for (
-    const [change, brakes] of [
+    const [change, limits] of [
       [{}, ["back_off", "max_repairs"]],
       [{ hash: "v2" }, [undefined, "max_repairs"]],
       [{ hash: "v2", checks }, [undefined, undefined]],
@@ -75,20 +75,20 @@ Deno.test("resume and a changed check end both brakes, another change only the b
     const got = [[FAILED], [FAILED, FAILED, FAILED]].map((results) => {
       const node = member();
       node.repair(...results);
-      return node.brake(0, scheduleWith(change));
+      return node.limit(0, scheduleWith(change));
     });
-    assertEquals(got, brakes, JSON.stringify(change));
+    assertEquals(got, limits, JSON.stringify(change));
   }
 });
 
-Deno.test("the time in which the daemon is down releases no brake", () => {
+Deno.test("the time in which the daemon is down releases no repair limit", () => {
   const node = member();
   node.repair(REPAIRED, REPAIRED, REPAIRED);
-  node.brake(40);
+  node.limit(40);
   node.log.update("base", SCHEDULE, []);
   node.nowMs += 1_000 * MINUTE;
   node.restart();
-  assertEquals([node.brake(19), node.brake(1)], ["max_repairs", undefined]);
+  assertEquals([node.limit(19), node.limit(1)], ["max_repairs", undefined]);
 });
 
 Deno.test("the next session finds a started repair, and whether the machine has rebooted", () => {
@@ -97,10 +97,10 @@ Deno.test("the next session finds a started repair, and whether the machine has 
   const rebooted = (boot) => node.restart(boot).interrupted.map(({ hasRebooted }) => hasRebooted);
   assertEquals([rebooted("b1"), rebooted("b2")], [[false], [true]]);
   node.log.recordEnd("base", FAILED);
-  assertEquals([rebooted("b2"), node.brake()], [[], "back_off"]);
+  assertEquals([rebooted("b2"), node.limit()], [[], "back_off"]);
 });
 
-Deno.test("repairs for a warning brake only those for a warning", () => {
+Deno.test("repairs for a warning limit only those for a warning", () => {
   const node = member();
   const WARNED = { ...FAILED, outcome: { status: "warning", reason: "large" } };
   const holds = () =>
@@ -112,7 +112,7 @@ Deno.test("repairs for a warning brake only those for a warning", () => {
   node.restart();
   assertEquals(holds(), ["max_repairs", undefined]);
   node.repair(FAILED);
-  assertEquals([node.brake(1), node.brake(0.5)], ["back_off", undefined]);
+  assertEquals([node.limit(1), node.limit(0.5)], ["back_off", undefined]);
   node.repair(REFUSED, REPAIRED, REPAIRED);
   assertEquals(holds(), ["max_repairs", "max_repairs"]);
 });

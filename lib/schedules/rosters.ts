@@ -173,9 +173,9 @@ export class Rosters {
     })));
   }
 
-  #lineageId({ entry, definition: { brakes, choice } }: Schedule): string {
+  #lineageId({ entry, definition: { brakes: limits, choice } }: Schedule): string {
     const lineage = this.#lineages.get(entry) ?? createHash("sha256")
-      .update(JSON.stringify([entry.removals, choice?.since ?? 0, brakes.arbiters]))
+      .update(JSON.stringify([entry.removals, choice?.since ?? 0, limits.arbiters]))
       .digest("hex").slice(0, 16);
     this.#lineages.set(entry, lineage);
     return lineage;

@@ -105,8 +105,8 @@ const VERSIONS: Codec<DefinitionVersions> = {
   },
 };
 
-function withoutArbiters({ choice: _, brakes, ...definition }: Definition): Definition {
-  const { maxRepairs, repairWindowMs } = brakes;
+function withoutArbiters({ choice: _, brakes: limits, ...definition }: Definition): Definition {
+  const { maxRepairs, repairWindowMs } = limits;
   return { ...definition, brakes: { maxRepairs, repairWindowMs, arbiters: [] } };
 }
 
@@ -119,9 +119,9 @@ export function sharedDefinition({ present, stage }: DefinitionVersions): Defini
   if (present.brakes.arbiters.length > 0 || !stage?.definition.brakes.arbiters.length) {
     return present;
   }
-  const { brakes, choice } = stage.definition;
+  const { brakes: limits, choice } = stage.definition;
   const { maxRepairs, repairWindowMs } = present.brakes;
-  return { ...present, brakes: { ...brakes, maxRepairs, repairWindowMs }, choice };
+  return { ...present, brakes: { ...limits, maxRepairs, repairWindowMs }, choice };
 }
 
 /**

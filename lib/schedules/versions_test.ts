@@ -16,7 +16,7 @@ const stage = { definition: NEW, nodes: ["canary"] };
 const defined = (versions) =>
   Object.fromEntries(Object.entries(versions).filter(([, value]) => value !== undefined));
 
-Deno.test("a stage runs the new checks under the brakes that hold for all members", () => {
+Deno.test("a stage runs the new checks under the repair limits that hold for all members", () => {
   // The check, -alert-after, -max-repairs and -max-failures.
   for (
     const [versions, member, expected] of [

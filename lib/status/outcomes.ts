@@ -41,14 +41,14 @@ const [WARNING, ERROR] = [2, 4];
  * The reasons for a blocked repair that raise an alert, indexed by their codes. Other reasons are not
  * encoded.
  */
-const BRAKES: readonly (HoldReason | undefined)[] = [undefined, "max_repairs", "no_lease"];
-const [LASTING, FLAPPING, BRAKE_SHIFT] = [0b1000, 0b1_0000, 5];
+const REPAIR_LIMITS: readonly (HoldReason | undefined)[] = [undefined, "max_repairs", "no_lease"];
+const [LASTING, FLAPPING, LIMIT_SHIFT] = [0b1000, 0b1_0000, 5];
 const REPEAT = 128;
 /**
  * Only clients get this code. It reuses the bits for a blocked repair, which an accepted failure never has,
  * so older clients read it as `ACCEPTED`.
  */
-const TOLERATED = ACCEPTED | 3 << BRAKE_SHIFT;
+const TOLERATED = ACCEPTED | 3 << LIMIT_SHIFT;
 const TOLERATED_OUTCOME = excusedOutcome("tolerated", `below -fail-when (${reason})`);
 
 /** A check that flaps, or whose outcome is not `pass`. */
@@ -167,7 +167,7 @@ export function findingsOf(run: RunState, info: ScheduleInfo | undefined): Findi
       flapping,
       isCriticalLasting: (critical & 1) !== 0,
       isCriticalFlapping: (critical & 2) !== 0,
-      held: BRAKES[code >> BRAKE_SHIFT],
+      held: REPAIR_LIMITS[code >> LIMIT_SHIFT],
     });
   });
   return { findings, isComplete: true };
@@ -307,8 +307,8 @@ function codeOf({ outcome, isLasting, flapping, held }: Finding): number {
   const status = outcome.status === "skipped" && outcome.planned
     ? isAccepted(outcome) ? ACCEPTED : PLANNED
     : OUTCOMES.findIndex(({ status }) => status === outcome.status);
-  const brake = Math.max(0, BRAKES.indexOf(held));
-  return status | (isLasting ? LASTING : 0) | (flapping ? FLAPPING : 0) | brake << BRAKE_SHIFT;
+  const limit = Math.max(0, REPAIR_LIMITS.indexOf(held));
+  return status | (isLasting ? LASTING : 0) | (flapping ? FLAPPING : 0) | limit << LIMIT_SHIFT;
 }
 
 /** Decodes one code for each check. Decoding stops soon after `expected` codes, which bounds the work. */

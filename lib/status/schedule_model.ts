@@ -3,14 +3,14 @@
  * @module
  */
 import { type CheckResult, isAtMostWarning, type Severity } from "../model/check.ts";
-import type { Brakes, Timing } from "../model/schedule_codec.ts";
+import type { RepairLimits, Timing } from "../model/schedule_codec.ts";
 import type { ScheduleSettings } from "../model/schedule_settings.ts";
 import type { Same } from "../model/same.ts";
 import type { Author } from "../model/sender.ts";
 import type { TargetedMember } from "../model/target.ts";
 import { embedReason } from "../model/private_span.ts";
 
-export type { Brakes, Timing };
+export type { RepairLimits, Timing };
 
 /** One check of a schedule, in short. */
 export interface ScheduledCheck {
@@ -164,8 +164,8 @@ export function countsLines(check: { readonly type: string } | undefined): boole
 }
 
 /** Whether a schedule's voters have no quorum, so that no member can get a lease. */
-export function lacksMajority({ brakes, missingArbiters = [] }: ScheduleInfo): boolean {
-  return missingArbiters.length > 0 && 2 * missingArbiters.length >= brakes.arbiters.length;
+export function lacksMajority({ brakes: limits, missingArbiters = [] }: ScheduleInfo): boolean {
+  return missingArbiters.length > 0 && 2 * missingArbiters.length >= limits.arbiters.length;
 }
 
 const CHECKS_BY_NAME = new WeakMap<object, ReadonlyMap<string, ScheduledCheck>>();

@@ -13,7 +13,7 @@ import { DaemonWorld, mostAtOnce, repaired, type WorldDaemon } from "./simulator
 const WINDOW_MS = 120_000;
 const MAX_REPAIRS = 2;
 const YEAR_MS = 365 * 24 * 3_600_000;
-const WITH_BRAKES = "-every 1m -max-repairing 1";
+const WITH_LIMITS = "-every 1m -max-repairing 1";
 
 /** Runs one seed, and counts its repairs. */
 export async function scheduleChaos(seed: number): Promise<{ repairs: number }> {
@@ -21,7 +21,7 @@ export async function scheduleChaos(seed: number): Promise<{ repairs: number }> 
   const { daemons, random, network } = world;
   const slots = 1 + random.below(2);
   const maxFailures = 1 + random.below(2);
-  // `resume` and `remove` release the other brakes, so these are tested without both.
+  // `resume` and `remove` release the other limits, so these are tested without both.
   const kind = random.pick(["operated", "good", "bad"]);
   const arbiters = daemons.slice(0, daemons.length > 5 ? 5 : 3).map(({ name }) => name);
   const add = () =>
@@ -101,10 +101,10 @@ export async function scheduleChaos(seed: number): Promise<{ repairs: number }> 
   return { repairs: repairs.length };
 }
 
-/** The calls of a node in a minute, with their responses, while a schedule with brakes passes. */
+/** The calls of a node in a minute, with their responses, while a schedule with repair limits passes. */
 export async function trafficAtRest(size: number): Promise<{ calls: number; bytes: number }> {
   using world = await DaemonWorld.of(size);
-  await world.daemons[0]!.addSchedule("base", WITH_BRAKES);
+  await world.daemons[0]!.addSchedule("base", WITH_LIMITS);
   await world.pass(20_000);
   assert(world.daemons.every(({ runs }) => runs.length > 0));
   const sent = { calls: 0, bytes: 0 };
@@ -126,7 +126,7 @@ export async function trafficAtRest(size: number): Promise<{ calls: number; byte
 /** Heap and stored bytes of three nodes after each day of a run a minute and a repair an hour. */
 async function* days(count: number): AsyncGenerator<{ heapBytes: number; storedBytes: number }> {
   using world = await DaemonWorld.of(3);
-  await world.daemons[0]!.addSchedule("base", WITH_BRAKES);
+  await world.daemons[0]!.addSchedule("base", WITH_LIMITS);
   for (let hour = 1; hour <= 24 * count; hour++) {
     for (const daemon of world.daemons) daemon.break("motd");
     await world.pass(3_600_000);

@@ -1,5 +1,5 @@
 /**
- * Two nodes of a release and two of this version share schedules, status, brakes, silences,
+ * Two nodes of a release and two of this version share schedules, status, repair limits, silences,
  * tokens and receivers. Of their three collectors, at least one is of each version.
  */
 import { assert, assertEquals } from "@std/assert";

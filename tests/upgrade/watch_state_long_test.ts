@@ -1,6 +1,6 @@
 /**
- * Schedules, brakes, history, silences, tokens, tags and what receivers were told outlast an upgrade of
- * all nodes at once.
+ * Schedules, repair limits, history, silences, tokens, tags and what receivers were told outlast an upgrade
+ * of all nodes at once.
  */
 import { assertEquals } from "@std/assert";
 import { eventually } from "../support/process.ts";
@@ -74,7 +74,7 @@ testState("what %s stored of schedules and alerts opens whole", {
     switches.mend("lasts", "b");
     await inbox.told("ops", { ...meanwhile, "check lasts": ended });
   });
-  await test.step("no repair passes its brake, or runs for a paused or removed schedule", () => {
+  await test.step("no repair passes its limit, or runs for a paused or removed schedule", () => {
     assertEquals(["braked", "idle"].map((name) => fleet.runs(name)), [["b"], []]);
   });
 });

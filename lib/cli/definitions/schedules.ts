@@ -360,8 +360,8 @@ export function checkScheduleFlags(given: Pick<ReadonlySet<string>, "has">): voi
   }
   checkNeededFlag(given, "healthy", "drain");
   checkNeededFlag(given, "healthy-timeout", "drain");
-  const hasBrake = ["max-repairing", "max-failures", "drain"].some((flag) => given.has(flag));
-  if (given.has("arbiters") && !hasBrake) {
+  const hasRepairLimit = ["max-repairing", "max-failures", "drain"].some((flag) => given.has(flag));
+  if (given.has("arbiters") && !hasRepairLimit) {
     throw new UsageError("flag -arbiters needs -max-repairing or -max-failures");
   }
 }

@@ -50,7 +50,7 @@ const CRON_SPREAD_MS = 30_000;
 const SPREAD_MAX_MS = 5 * 60_000;
 
 /** The reasons for a blocked repair that raise an alert, with the alert's text for a schedule. */
-const BRAKES: Readonly<Partial<Record<HoldReason, (schedule: ScheduleInfo) => string>>> = {
+const LIMIT_REASONS: Readonly<Partial<Record<HoldReason, (schedule: ScheduleInfo) => string>>> = {
   max_repairs: ({ name }) =>
     "it was already repaired as often as -max-repairs allows; " +
     `"gcheck schedule resume ${name}" allows more`,
@@ -214,7 +214,7 @@ class AlertFinder {
     const { name: schedule, timing, alertAfter } = info;
     const subject = { schedule, check: check.name };
     const [lasting, early] = [[] as Incident[], [] as Incident[]];
-    const [braked, queued] = [[] as Incident[], [] as Incident[]];
+    const [limited, queued] = [[] as Incident[], [] as Incident[]];
     const graded: ScheduledCheck = judged.critical.staysOpen
       ? check
       : { ...check, severity: "warning" };
@@ -232,12 +232,12 @@ class AlertFinder {
       const { outcome, isLasting, held } = judged.found[index]!.finding;
       const isDue = isLasting && (outcome.status !== "skipped" || outcome.planned);
       (isDue ? lasting : early).push(incident);
-      const reason = held && BRAKES[held]?.(info);
+      const reason = held && LIMIT_REASONS[held]?.(info);
       if (reason === undefined) continue;
       const hasTurn = held === "no_lease" && this.#context.repairing.includes(schedule);
-      const brake = { ...incident, reason, isFlapping: undefined, sinceMs: undefined };
-      (isDue && !hasTurn ? braked : queued).push({
-        ...brake,
+      const blocked = { ...incident, reason, isFlapping: undefined, sinceMs: undefined };
+      (isDue && !hasTurn ? limited : queued).push({
+        ...blocked,
         news: undefined,
         hasLines: undefined,
       });
@@ -248,7 +248,7 @@ class AlertFinder {
       spreadMs: Math.min(timing.type === "every" ? timing.everyMs : CRON_SPREAD_MS, SPREAD_MAX_MS),
       isInstant: alertAfter === 1,
     };
-    const alerts = [this.#group({ kind: "brake", ...subject }, braked, queued), failure];
+    const alerts = [this.#group({ kind: "brake", ...subject }, limited, queued), failure];
     if (!judged.warning.mayBegin(failure.incidents.length)) return alerts.map(suppressAll);
     const critical = failure.incidents.filter(({ severity }) => severity === "critical");
     return judged.critical.mayBegin(critical.length) ? alerts : alerts.map(suppressCritical);

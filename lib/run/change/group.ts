@@ -67,7 +67,7 @@ export class GroupChanges {
     task.findAwaited = () => this.#changes.values().map((it) => it.findAwaited(task)).find(Boolean);
     const own = this.#changes.find(({ group }) => group.members.has(name));
     const result = await own?.findResult(name) ?? await decide(task, this.#run);
-    if (this.#changes.some((it) => it.isUnendedFor(task))) task.run.brakes?.noteTentative(name);
+    if (this.#changes.some((it) => it.isUnendedFor(task))) task.run.limits?.noteTentative(name);
     return result;
   }
 }
@@ -106,8 +106,8 @@ class GroupChange {
    */
   findAwaited({ check: { name }, run }: Task): string | undefined {
     const isEarly = this.group.services.has(name)
-      ? run.brakes?.hasPassed(name) === false
-      : this.#dependents.includes(name) && run.brakes?.isNew(name);
+      ? run.limits?.hasPassed(name) === false
+      : this.#dependents.includes(name) && run.limits?.isNew(name);
     if (!isEarly) return undefined;
     return this.#listDiffering(this.#files).find(({ check }) => !run.isAccepted?.(check.name))
       ?.check.name;
@@ -125,7 +125,7 @@ class GroupChange {
     const ordered = dependencyOrder(checks).order.map((index) => checks[index]!.name);
     this.#members = await Promise.all(ordered.filter((name) => members.has(name)).map(taskOf));
     const files = this.#files = this.#members.filter(({ check }) => !services.has(check.name));
-    const { run: { brakes }, pipeline: { owed } } = this.#members[0]!;
+    const { run: { limits }, pipeline: { owed } } = this.#members[0]!;
     await this.#resumeRollbacks();
     await Promise.all(files.map(async (task) => {
       this.#results.set(task.check.name, withUnfinished(task, await this.#examine(task)));
@@ -133,13 +133,13 @@ class GroupChange {
     this.#parts = files.filter((task) => {
       const { outcome } = this.#found(task);
       if (outcome.status === "skipped" && isSettled(outcome)) return false;
-      const silence = brakes?.findSilence(task.check.name);
+      const silence = limits?.findSilence(task.check.name);
       if (silence !== undefined && !isSettled(outcome)) this.#refuse([task], silence);
       return silence === undefined;
     });
     const differing = this.#listDiffering(this.#parts);
     const subject = await this.#describe(differing);
-    const late = brakes?.review(subject);
+    const late = limits?.review(subject);
     if (differing.length > 0) await this.#repair(differing, subject);
     else if (late !== undefined) this.#showLateFailure(late);
     // If the files of a service are not known to be valid, only a change or its rollback may start it. So the
@@ -164,12 +164,12 @@ class GroupChange {
   }
 
   async #repair(differing: readonly Task[], subject: ChangeSubject): Promise<void> {
-    const { brakes } = differing[0]!.run;
-    const block = brakes?.findBlock(subject);
+    const { limits } = differing[0]!.run;
+    const block = limits?.findBlock(subject);
     const isRetry = block?.retry !== undefined &&
       await isRetryDue(block.retry, this.#members, this.#newVerification());
     if (block && !isRetry) return this.#block(differing, block);
-    brakes?.attempting(subject, block);
+    limits?.attempting(subject, block);
     const undecided = this.#findUndecided(differing);
     if (undecided) return this.#skipFor(undecided, differing);
     const services = await this.#findServices(differing);
@@ -230,7 +230,7 @@ class GroupChange {
       if (found.outcome.status === "skipped" && isSettled(found.outcome)) continue;
       if (!isSettled(found.outcome) && !hasFailed(found)) return task;
       if (chooseVerb({ verbs }, names)) {
-        refusals.push(task.run.brakes?.findSilence(task.check.name));
+        refusals.push(task.run.limits?.findSilence(task.check.name));
       }
       refusals.push(findObstacle(task));
       try {
@@ -283,11 +283,11 @@ class GroupChange {
     if (refusal !== undefined) return this.#refuse(differing, refusal);
     if (locks.hasWaited && await this.#isRepaired(differing)) return;
     const held = await locks.begin(() => run.beforeAction?.(whole));
-    if (held === undefined) await run.brakes?.refresh(subject);
+    if (held === undefined) await run.limits?.refresh(subject);
     // While this member was waiting, the same change may have failed on another member, or an earlier change
     // may have failed here.
     const isStopped = () => {
-      const block = run.brakes?.findBlock(subject);
+      const block = run.limits?.findBlock(subject);
       if (!block || retried && block.retry) {
         return this.#waitForRollback(differing, planned, subject);
       }
@@ -314,11 +314,11 @@ class GroupChange {
       hasWorked,
       onRollback: (failure) => {
         const cause = describeFailure({ ...failure, state: "rolled_back" }, subject.differing);
-        return run.brakes?.failing(subject, { cause, check: subject.service });
+        return run.limits?.failing(subject, { cause, check: subject.service });
       },
     }).run();
     this.#hasFailedFirst = !hasWorked && result.failure !== undefined;
-    if (!first.stopping.aborted) await this.#informBrakes(subject, result, retried);
+    if (!first.stopping.aborted) await this.#informLimits(subject, result, retried);
     const before = new Map(differing.map((task) => [task.check.name, this.#found(task)]));
     const durationMs = Math.round(clock.nowMs() - startMs);
     for (const each of describeEnd(result, { before, durationMs })) {
@@ -342,30 +342,30 @@ class GroupChange {
 
   /** Whether there is a working state to roll back to. A service that runs, or whose socket listens, has one. */
   #hasWorked(services: readonly ChangedService[], { differing }: ChangeSubject): boolean {
-    const { run: { brakes }, pipeline: { owed } } = this.#members[0]!;
+    const { run: { limits }, pipeline: { owed } } = this.#members[0]!;
     const affected = services.filter((each) => chooseVerb(each, differing));
     const serves = (each: ChangedService) => isWorking(each, each) || each.sockets.length > 0;
     if (affected.length === 0 || affected.some(serves)) return true;
     return this.#listUnended().length > 0 ||
       !this.#parts.some(({ check }) => owed.findRestart(check, ["unstarted"])) &&
-        affected.some(({ task }) => brakes?.hasPassed(task.check.name));
+        affected.some(({ task }) => limits?.hasPassed(task.check.name));
   }
 
-  async #informBrakes(
+  async #informLimits(
     subject: ChangeSubject,
     { failure, affected }: ChangeResult,
     retried: ChangeBlock | undefined,
   ): Promise<void> {
-    const { brakes } = this.#members[0]!.run;
+    const { limits } = this.#members[0]!.run;
     if (failure === undefined) {
       const stable = affected.filter(wasStable).map(({ unit }) => unit);
       const name = nameChange(subject.differing);
-      return await brakes?.succeeded(subject, { name, stable, isRetry: retried !== undefined });
+      return await limits?.succeeded(subject, { name, stable, isRetry: retried !== undefined });
     }
     // The block lasts longer than the problems of the rollback, so its cause does not mention them.
     const state = failure.state === "broken" ? "rolled_back" : failure.state;
     const cause = describeFailure({ ...failure, state }, subject.differing);
-    await brakes?.failed(subject, { cause, fault: failure.fault });
+    await limits?.failed(subject, { cause, fault: failure.fault });
   }
 
   /**
@@ -381,17 +381,17 @@ class GroupChange {
     services: readonly ChangedService[],
     subject: ChangeSubject,
   ): boolean {
-    const { pipeline: { changes }, run: { brakes } } = differing[0]!;
+    const { pipeline: { changes }, run: { limits } } = differing[0]!;
     const own = this.#listUnended();
     const rollback = changes.listUnended().find((change) => {
       const { state, digest = subject.digest() } = change.record;
       if (state === "open" || change.isStuck) return false;
-      if (own.includes(change)) return brakes !== undefined && digest === subject.digest();
+      if (own.includes(change)) return limits !== undefined && digest === subject.digest();
       const units = listUnits(change.record);
       return state === "restoring" && services.some(({ unit }) => units.includes(unit));
     });
     if (rollback === undefined) return false;
-    brakes?.noteBlocked(differing.map(({ check }) => check.name));
+    limits?.noteBlocked(differing.map(({ check }) => check.name));
     const reason = "it waits for the rollback of an earlier change of its service";
     for (const task of differing) {
       const found = this.#found(task);
@@ -415,17 +415,17 @@ class GroupChange {
    * batch a check counts as new if it uses a secret that a changed file uses too.
    */
   #listExpected(differing: readonly Task[], services: readonly ChangedService[]): string[] {
-    const { brakes, isAccepted } = differing[0]!.run;
+    const { limits, isAccepted } = differing[0]!.run;
     const { members } = this.group;
-    const hasRun = brakes
-      ? this.group.services.keys().some((name) => brakes.hasPassed(name))
+    const hasRun = limits
+      ? this.group.services.keys().some((name) => limits.hasPassed(name))
       : services.some(({ state }) => state === "running");
-    if (!hasRun || this.#listLeftOut().some((name) => brakes?.isNew(name))) return [];
+    if (!hasRun || this.#listLeftOut().some((name) => limits?.isNew(name))) return [];
     const listSecrets = (check: Check) =>
       listReferencedNames(check.source?.check ?? check, "secrets");
     const written = differing.flatMap(({ check }) => listSecrets(check));
     const isNew = (check: Check) =>
-      brakes?.isNew(check.name) ?? listSecrets(check).some((name) => written.includes(name));
+      limits?.isNew(check.name) ?? listSecrets(check).some((name) => written.includes(name));
     return this.#run.checks.filter((check) => {
       const { name, action, dependsOn = [] } = check;
       return this.#dependents.includes(name) && isNew(check) && action === undefined &&
@@ -471,7 +471,7 @@ class GroupChange {
    * describes that rollback instead of the block.
    */
   #block(differing: readonly Task[], { cause, reason, isLate }: ChangeBlock): void {
-    differing[0]!.run.brakes?.noteBlocked(differing.map(({ check }) => check.name));
+    differing[0]!.run.limits?.noteBlocked(differing.map(({ check }) => check.name));
     const rollback = this.#listUnended().find(({ record }) => record.state !== "open");
     for (const task of differing) {
       this.#results.set(task.check.name, {

@@ -26,7 +26,7 @@ export async function isRetryDue(
   if (!failing.includes(check)) return ifPasses;
   if (run.isAccepted?.(check) || stopping.aborted) return false;
   // A service that is down first gets its own repair.
-  const isDown = (name: string) => failing.includes(name) && !run.brakes?.hasFailedRepair(name);
+  const isDown = (name: string) => failing.includes(name) && !run.limits?.hasFailedRepair(name);
   if (services.some(isDown)) return false;
   // A single failure may be transient.
   await pause(SETTLE_MS, timers, stopping);

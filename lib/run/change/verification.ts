@@ -61,7 +61,7 @@ export class Verification {
     this.#task = task;
     this.#byName = new Map(run.checks.map((check) => [check.name, check]));
     const dependents = findWaiting(run.checks, group.members, { inGroups: false });
-    const ignored = [...dependents.keys()].filter((name) => task.run.brakes?.isIgnored(name));
+    const ignored = [...dependents.keys()].filter((name) => task.run.limits?.isIgnored(name));
     const skipped = findWaiting(run.checks, ignored, { inGroups: false });
     for (const name of [...ignored, ...skipped.keys()]) dependents.delete(name);
     this.#names = [...group.services.keys(), ...dependents.keys()];
@@ -176,10 +176,10 @@ export class Verification {
    * must not take it out of the baseline.
    */
   async #confirmFailing(): Promise<Map<string, string | undefined>> {
-    const { run: { brakes, isAccepted }, pipeline: { timers }, stopping } = this.#task;
+    const { run: { limits, isAccepted }, pipeline: { timers }, stopping } = this.#task;
     const failing = await this.#listFailing();
     const isUnexpected = ([name, reason]: [string, string | undefined]) =>
-      reason !== undefined && brakes?.hasPassed(name) && !brakes.isNew(name) && !isAccepted?.(name);
+      reason !== undefined && limits?.hasPassed(name) && !limits.isNew(name) && !isAccepted?.(name);
     const isDown = this.#group.services.keys().every((name) => failing.has(name));
     if (isDown || !failing.entries().some(isUnexpected)) return failing;
     await pause(RETRY_MS, timers, stopping);

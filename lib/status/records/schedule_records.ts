@@ -259,9 +259,9 @@ function stateOf(schedule: ScheduleInfo): ScheduleRecord["state"] {
  * a truncated message never shows the command alone. During a partition, new voters on one side would grant
  * leases in addition to the old voters.
  */
-export function blockedText({ name, brakes, missingArbiters = [] }: ScheduleInfo): string {
+export function blockedText({ name, brakes: limits, missingArbiters = [] }: ScheduleInfo): string {
   return `repairs of ${name} are blocked: no quorum, because ` +
-    `${missingArbiters.length} of ${brakes.arbiters.length} voters are down or have lost their state ` +
+    `${missingArbiters.length} of ${limits.arbiters.length} voters are down or have lost their state ` +
     `(${missingArbiters.join(", ")}); start them or fix the network; only if they are lost for ` +
     `good, and never during a partition, repeat "gcheck schedule add ${name}" with -arbiters auto`;
 }

@@ -1,5 +1,5 @@
 /**
- * Schedules with repairs, each of which meets another brake.
+ * Schedules with repairs, each of which meets another limit.
  * @module
  */
 import { statSync } from "node:fs";

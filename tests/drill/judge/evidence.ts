@@ -23,7 +23,7 @@ export interface Failure extends Episode {
   readonly critical: boolean;
   /** When a run first found it over; `Infinity` while none has. Default: `untilMs`. */
   passedMs?: number;
-  /** Its repair helps and no brake holds it, so it must be over at the next calm. */
+  /** Its repair helps and no repair limit holds it, so it must be over at the next calm. */
   readonly repairable?: boolean;
   /** With `-alert-after 1`: a member that fails this soon after a message joins the alert unnamed. */
   readonly joinsWithinMs?: number | undefined;
@@ -139,7 +139,7 @@ export interface ReceiverRule {
   readonly repeatMs?: number;
 }
 
-/** The brakes of a schedule. */
+/** The repair limits of a schedule. */
 export interface RepairBound {
   readonly schedule: string;
   readonly maxRepairing?: number;

@@ -75,7 +75,7 @@ interface CheckState {
   /** The start of the first run of its present failure. */
   readonly sinceMs: number;
   readonly series: Record<1 | 2, Series>;
-  /** Whether its repair has run since it reached a brake, or may run after its back-off. */
+  /** Whether its repair has run since it reached a repair limit, or may run after its back-off. */
   isRepaired: boolean;
   /** Of the check with `same`. */
   readonly content: Content;

@@ -204,7 +204,7 @@ Deno.test("a member that is shut down alerts before it is forgotten", async () =
   assertMatch((await world.after(1.5 * MINUTE)).join(), /n1 has left/);
 });
 
-Deno.test("a member that waits for its turn to repair is no brake", async () => {
+Deno.test("a member that waits for its turn to repair raises no alert", async () => {
   const flags = "-max-repairing 1 -alert-after 1";
   using world = await watched(3, { flags, file: repaired("disk", { action_timeout: "1m" }) });
   for (const daemon of world.daemons) {

@@ -139,7 +139,7 @@ for (const end of ["kill", "shutDown"]) {
   });
 }
 
-Deno.test("a tolerated failure whose repair has reached its brake pages nobody", async () => {
+Deno.test("a tolerated failure whose repair has reached its limit pages nobody", async () => {
   using world = await backups("100%", check("backup", { action: "false" }));
   await world.pass(20 * MINUTE);
   const kinds = world.web.notifications.flatMap(({ alerts }) => alerts).map(({ kind }) => kind);

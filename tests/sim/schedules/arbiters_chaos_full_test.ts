@@ -92,7 +92,7 @@ export async function arbiterChaos(seed) {
   return { replaced, state: await stateOf() };
 }
 
-Deno.test("the brakes hold while the arbiters change amid faults", async () => {
+Deno.test("the repair limits hold while the arbiters change amid faults", async () => {
   let replaced = 0;
   // Not a share of the seeds: some replace no arbiter.
   for (const seed of [1, 2, 3]) replaced += (await arbiterChaos(seed)).replaced;

@@ -179,7 +179,7 @@ Deno.test("nothing waits for a nightly job before its first run, or says that it
   assertStringIncludes(await onScreen(n0, "schedule run job"), "its back-off still applies");
 });
 
-Deno.test("a terminal names the brake that -retry leaves, and a maintenance that is planned", async () => {
+Deno.test("a terminal names the repair limit that -retry leaves, and a maintenance that is planned", async () => {
   using world = await DaemonWorld.of(1);
   const [n0] = world.daemons;
   n0.break("a");

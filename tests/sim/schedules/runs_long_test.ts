@@ -106,7 +106,7 @@ Deno.test("overlapping runs keep -max-repairing, and no repair overlaps itself",
   }
 });
 
-Deno.test("a repair that could not start counts for no brake, and shows why", async () => {
+Deno.test("a repair that could not start counts for no repair limit, and shows why", async () => {
   using world = await DaemonWorld.of(1);
   const [node] = world.daemons;
   await node.addSchedule("base", "-every 10s -max-repairs 1");

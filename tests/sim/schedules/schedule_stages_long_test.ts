@@ -1,4 +1,4 @@
-/** A schedule's new version in stages, where it meets repairs and their brakes. */
+/** A schedule's new version in stages, where it meets repairs and their limits. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { check, DaemonWorld, repaired } from "../simulator/daemons.ts";
 

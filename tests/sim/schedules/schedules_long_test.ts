@@ -3,7 +3,7 @@ import { assert, assertAlmostEquals } from "@std/assert";
 import { seeds } from "../../support/seeds.ts";
 import { scheduleChaos, trafficAtRest } from "../schedule_chaos.ts";
 
-Deno.test("under faults all nodes agree on the schedules, and repairs keep their brakes", async (t) => {
+Deno.test("under faults all nodes agree on the schedules, and repairs keep their limits", async (t) => {
   let repairs = 0;
   for (const seed of seeds(10)) {
     await t.step(`seed ${seed}`, async () => void (repairs += (await scheduleChaos(seed)).repairs));

@@ -8,14 +8,14 @@ import { makeTimetable } from "../../../lib/schedules/timing.ts";
 import { checkNamed } from "./batches.ts";
 
 /** A definition that repairs the check `motd` each minute, with these changes. */
-export function definitionWith({ brakes = {}, ...changes } = {}): Definition {
+export function definitionWith({ brakes: limits = {}, ...changes } = {}): Definition {
   return {
     timing: { type: "every", everyMs: 60_000 },
     target: {},
     alertAfter: 2,
     checks: [checkNamed("motd", { action: "fix" })],
     ...changes,
-    brakes: { maxRepairs: 3, repairWindowMs: 3_600_000, arbiters: [], ...brakes },
+    brakes: { maxRepairs: 3, repairWindowMs: 3_600_000, arbiters: [], ...limits },
   };
 }
 

@@ -142,7 +142,7 @@ function listGivenFlags(settings: RoleSettings): string[] {
 function completeSettings(given: RoleSettings, existing: Definition | undefined): RoleSettings {
   const hasTiming = given.everyMs !== undefined || given.cron !== undefined;
   if (existing === undefined) return hasTiming ? given : { ...given, everyMs: ROLE_EVERY_MS };
-  const { timing, brakes, guard, alertAfter, job } = existing;
+  const { timing, brakes: limits, guard, alertAfter, job } = existing;
   const hasOwnAlertAfter = existing.isAlertAfterGiven ||
     alertAfter !== defaultAlertAfter(timing, job);
   const kept = {
@@ -150,10 +150,10 @@ function completeSettings(given: RoleSettings, existing: Definition | undefined)
       ? !hasTiming && { everyMs: timing.everyMs }
       : given.everyMs === undefined && { cron: timing.cron, timeZone: timing.zone },
     isJob: job,
-    maxRepairing: brakes.maxRepairing,
-    maxRepairs: brakes.maxRepairs,
-    repairWindowMs: brakes.repairWindowMs,
-    haltAfter: brakes.maxFailures,
+    maxRepairing: limits.maxRepairing,
+    maxRepairs: limits.maxRepairs,
+    repairWindowMs: limits.repairWindowMs,
+    haltAfter: limits.maxFailures,
     drainMs: guard?.drainMs,
     healthy: guard?.schedule,
     healthyTimeoutMs: guard?.timeoutMs,

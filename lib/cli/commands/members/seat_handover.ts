@@ -19,8 +19,8 @@ export async function handOverSeats(
   context: CommandContext,
   self: MemberInfo,
 ): Promise<readonly ScheduleInfo[]> {
-  const hasSeat = ({ arbitersNamed, brakes }: ScheduleInfo) =>
-    !arbitersNamed && brakes.arbiters.includes(self.name);
+  const hasSeat = ({ arbitersNamed, brakes: limits }: ScheduleInfo) =>
+    !arbitersNamed && limits.arbiters.includes(self.name);
   const before = await apiOf(context).schedules();
   if (!before.some(hasSeat)) return before;
   const { interrupted, timers } = context;

@@ -135,7 +135,7 @@ function settingsOf(
   const { drainMs, healthy: schedule = name, healthyTimeoutMs: timeoutMs = HEALTHY_TIMEOUT_MS } =
     given;
   const guard = drainMs === undefined ? undefined : { schedule, timeoutMs, drainMs };
-  const brakes = {
+  const limits = {
     maxRepairing: maxRepairing ?? (guard && { type: "count", count: 1 } as const),
     maxRepairs,
     repairWindowMs,
@@ -146,7 +146,7 @@ function settingsOf(
   return {
     timing,
     target,
-    brakes,
+    brakes: limits,
     alertAfter,
     alertWhen,
     guard,

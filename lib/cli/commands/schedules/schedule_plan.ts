@@ -228,12 +228,12 @@ export function planOf(
   const { arbiters, ...choice } = needsArbiters(draft.brakes)
     ? arbitersOf(context, { name, version, members, before, info })
     : { arbiters: [] };
-  const brakes = { ...draft.brakes, arbiters };
+  const limits = { ...draft.brakes, arbiters };
   // A token from which values are hidden cannot write, so redact the draft in the same way to compare it.
   const checks = current.hidden ? draft.checks.map(checkForViewers) : draft.checks;
   const mark = restores ? restores.mark : markFor(draft.target, members);
   const definition = decodeDefinition(
-    encodeDefinition({ ...draft, ...choice, brakes, checks, mark }),
+    encodeDefinition({ ...draft, ...choice, brakes: limits, checks, mark }),
   );
   // If the voters are being replaced, the diff shows the current voters, not the initial ones.
   const isKept = arbiters.join() === before?.brakes.arbiters.join();

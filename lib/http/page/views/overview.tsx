@@ -210,7 +210,7 @@ function Schedule(
       </div>
       <ScheduleNotice schedule={schedule} />
       {waiting > 0 && (
-        <div class="item brake">
+        <div class="item repair-limit">
           <Mark tone="unknown" />
           <p class="lines">Waiting for a run on {counted(waiting, "member")}.</p>
           <RunNow name={name} members={tones.length} />

@@ -89,7 +89,7 @@ export function ScheduleState(
 /** Says why a schedule does not run, repair or alert; otherwise nothing. */
 export function ScheduleNotice({ schedule }: { schedule: ScheduleRecord }): VNode | null {
   const { name, state, missing_arbiters = [], halted_by = [], unmatched } = schedule;
-  const brake = {
+  const limit = {
     active: "",
     paused: "Paused: its checks do not run, and their results may be old.",
     blocked: `Repairs are blocked, because there is no quorum. Missing voters: ${
@@ -100,7 +100,7 @@ export function ScheduleNotice({ schedule }: { schedule: ScheduleRecord }): VNod
     }.`,
   }[state];
   const text = [
-    brake,
+    limit,
     unmatched && "No receiver matches this schedule, so its problems alert nobody.",
     schedule.unmatched_checks &&
     `No receiver matches these checks: ${listText(schedule.unmatched_checks)}.`,
@@ -109,7 +109,7 @@ export function ScheduleNotice({ schedule }: { schedule: ScheduleRecord }): VNod
   ].filter(Boolean).join(" ");
   if (text === "") return null;
   return (
-    <div class="item brake">
+    <div class="item repair-limit">
       <Mark tone="warning" />
       <p class="lines">{text}</p>
       {(state === "paused" || state === "halted") && <Resume name={name} />}
