@@ -8,7 +8,7 @@ import type { FleetStatus, History, MemberStatus } from "../status/fleet_model.t
 import { type MemberInfo, memberStateName } from "../status/read_model.ts";
 import type { ReplyOf } from "./protocol.ts";
 import type { GatheredFiles } from "../fleet/replaced_files.ts";
-import { PIECE_BYTES } from "../model/content.ts";
+import { CHUNK_BYTES } from "../model/content.ts";
 
 /** Members in one reply to `members`: with the longest names and tags it takes about a megabyte. */
 const MEMBERS_PER_REPLY = 1_000;
@@ -65,8 +65,8 @@ export function replacedFilePages({ files, ...rest }: GatheredFiles): ReplyOf<"r
 
 /** The encoded file list of an artifact, split into parts. */
 export function listPages(list: Uint8Array): ReplyOf<"list_part">[] {
-  return Array.from({ length: Math.ceil(list.length / PIECE_BYTES) }, (_, part) => (
-    { type: "list_part", data: list.subarray(part * PIECE_BYTES, (part + 1) * PIECE_BYTES) }
+  return Array.from({ length: Math.ceil(list.length / CHUNK_BYTES) }, (_, part) => (
+    { type: "list_part", data: list.subarray(part * CHUNK_BYTES, (part + 1) * CHUNK_BYTES) }
   ));
 }
 

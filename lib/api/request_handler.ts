@@ -146,18 +146,18 @@ export class RequestHandler implements ClientService {
       this.#options.inputs.put(request, request.part);
       return { type: "done" };
     },
-    offer_pieces: ({ pieces }) =>
+    offer_pieces: ({ pieces: chunks }) =>
       withContents(this.#options.contents, async (contents) => (
         {
           type: "lacking_pieces",
-          places: await contents.offer(pieces),
+          places: await contents.offer(chunks),
           takesMore: true,
           cacheBytes: contents.store.maxBytes,
         } as const
       )),
-    put_piece: ({ piece, more = [] }) =>
+    put_piece: ({ piece: chunk, more = [] }) =>
       withContents(this.#options.contents, async (contents) => {
-        for (const each of [piece, ...more]) await contents.upload(each);
+        for (const each of [chunk, ...more]) await contents.upload(each);
         return { type: "done" } as const;
       }),
     pulls: ({ root }) => ({

@@ -56,7 +56,7 @@ import {
   SILENCE_INFO,
   TOKEN_INFO,
 } from "./message_parts.ts";
-import { MEMBER_PULL, PIECE_BYTES, PIECE_RECORD } from "../model/content.ts";
+import { CHUNK_BYTES, CHUNK_RECORD, MEMBER_PULL } from "../model/content.ts";
 import { REPLACED_FILE } from "../model/replaced_file_codec.ts";
 import { SALTED_VALUE, SIGNED_COMPARISON } from "../secrets/entry.ts";
 import { DEPLOYMENT_RECORD } from "../deployments/history_codec.ts";
@@ -169,7 +169,7 @@ export const REQUESTS = {
     role: "admin",
     fields: {
       /** Each chunk is an array of its SHA-256 and its size. */
-      pieces: list(PIECE_RECORD, OFFERED_MAX),
+      pieces: list(CHUNK_RECORD, OFFERED_MAX),
     },
     last: "lacking_pieces",
   }),
@@ -177,9 +177,9 @@ export const REQUESTS = {
   put_piece: request({
     role: "admin",
     fields: {
-      piece: bytes({ max: PIECE_BYTES }),
+      piece: bytes({ max: CHUNK_BYTES }),
       /** Further chunks, if the reply `lacking_pieces` had `takesMore`. */
-      more: optional(list(bytes({ max: PIECE_BYTES }), OFFERED_MAX)),
+      more: optional(list(bytes({ max: CHUNK_BYTES }), OFFERED_MAX)),
     },
     last: "done",
   }),
@@ -570,7 +570,7 @@ export const REPLIES = {
     more: boolean,
   },
   /** One part of the file list of an artifact. */
-  list_part: { data: bytes({ max: PIECE_BYTES }) },
+  list_part: { data: bytes({ max: CHUNK_BYTES }) },
   /** Which other members have a copy of an artifact, so that it survives the loss of this daemon. */
   content_copies: {
     /** The other live members that are supposed to store a copy. */

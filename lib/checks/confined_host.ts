@@ -13,7 +13,7 @@ import type { FileStatus, FileStatusCall, Host, HostCall, ProcessList } from "..
 import type { Clock } from "../runtime/runtime.ts";
 import { RESOLV_CONF } from "./probes/dns_lookup.ts";
 import { ProcessRoles } from "./probes/process_roles.ts";
-import { PIECE_DIRECTORY } from "../runtime/folders.ts";
+import { CHUNK_DIRECTORY } from "../runtime/folders.ts";
 
 /** As in Linux. */
 const LINKS_MAX = 40;
@@ -201,7 +201,7 @@ export class Confinement {
         throw new RangeError(`the daemon's directories have over ${OWN_FILES_MAX} files`);
       }
       // Skip the artifact cache: it has many files, and only the daemon can link to them.
-      if (file.type !== "directory" || path.endsWith(`/${PIECE_DIRECTORY}`)) return;
+      if (file.type !== "directory" || path.endsWith(`/${CHUNK_DIRECTORY}`)) return;
       await Promise.all(
         (await host.list(path) ?? []).map((name) => visit(`${path}/${name}`).catch(unlessDenied)),
       );

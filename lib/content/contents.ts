@@ -1,16 +1,16 @@
 /**
  * Stores, pulls and serves the contents of one node. A _content_ is what the manual calls an artifact: a
- * large file or a folder. It is split into _pieces_ (chunks), which are named by their digests. The _store_
- * is the node's cache of pieces.
+ * large file or a folder. It is split into _chunks_, which are named by their digests. The _store_
+ * is the node's cache of chunks.
  *
- * The batch of a roll-out lasts for weeks, so its pieces are dropped earlier, when the roll-out ends. The
+ * The batch of a roll-out lasts for weeks, so its chunks are dropped earlier, when the roll-out ends. The
  * node still knows the content, and pulls and relays it again if the roll-out is resumed.
  *
  * Invariants:
- * - A node stores and serves only pieces of contents that an accepted batch or schedule refers to. For a
- *   limited time, it also keeps a content that it has just used, and the pieces that its own client has
+ * - A node stores and serves only chunks of contents that an accepted batch or schedule refers to. For a
+ *   limited time, it also keeps a content that it has just used, and the chunks that its own client has
  *   uploaded.
- * - A piece is verified against its digest before it is stored.
+ * - A chunk is verified against its digest before it is stored.
  * - Up to three members, the _holders_, each store a complete replica of a schedule's content.
  * - A full store evicts the least recently used content. It never evicts a content for which this node is a
  *   holder, or that was used within `IN_USE_MS`.
@@ -23,32 +23,32 @@ import { rendezvous } from "../base/rendezvous.ts";
 import type { BulkService } from "../cluster/streams/bulk_streams.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import {
+  CHUNK_BYTES,
+  type ChunkRecord,
+  CHUNKS_MAX,
   type ContentName,
   type ContentRoot,
   decodeIndex,
   decodeRoot,
-  digestOfPiece,
+  digestOfChunk,
   LIST_MAX_BYTES,
   type MemberPull,
-  PIECE_BYTES,
-  type PieceRecord,
-  PIECES_MAX,
 } from "../model/content.ts";
 import { onAbort, within } from "../runtime/on_abort.ts";
 import type { Runtime } from "../runtime/runtime.ts";
-import { ASKED_MAX, HOLDS_ALL, HOLDS_PIECE, PULL_PIECES, TELL_PROGRESS } from "./methods.ts";
-import { PiecePuller } from "./piece_puller.ts";
-import { servePieces } from "./piece_server.ts";
-import { PieceStore, type PieceStoreOptions } from "./piece_store.ts";
+import { ASKED_MAX, HOLDS_ALL, HOLDS_CHUNK, PULL_CHUNKS, TELL_PROGRESS } from "./methods.ts";
+import { ChunkPuller } from "./chunk_puller.ts";
+import { serveChunks } from "./chunk_server.ts";
+import { ChunkStore, type ChunkStoreOptions } from "./chunk_store.ts";
 import { listSources } from "./source_choice.ts";
 
 /** Number of members that store a complete replica of a schedule's content. */
 const HOLDERS = 3;
 /** A content is kept for this time after its last use, even if nothing refers to it. */
 const IN_USE_MS = 10 * 60_000;
-/** After uploading its last piece, the client has this time to send the batch or schedule. */
+/** After uploading its last chunk, the client has this time to send the batch or schedule. */
 const UPLOAD_MS = 15 * 60_000;
-/** How often a node drops unneeded pieces, and pulls the contents for which it is a holder. */
+/** How often a node drops unneeded chunks, and pulls the contents for which it is a holder. */
 const TIDY_MS = 60_000;
 /** How long a request for an unknown content waits. A member may ask just before the batch arrives here. */
 const NAMING_MS = 2_000;
@@ -66,9 +66,9 @@ export interface ContentNaming {
   readonly targets: (member: string) => boolean;
   /** Whether it is a schedule. */
   readonly isLasting: boolean;
-  /** Whether it is an earlier version. Members keep its pieces while they have room, and pull none. */
+  /** Whether it is an earlier version. Members keep its chunks while they have room, and pull none. */
   readonly isSpare?: boolean;
-  /** For a roll-out: whether it has ended, so that this node can drop the pieces. Never rejects. */
+  /** For a roll-out: whether it has ended, so that this node can drop the chunks. Never rejects. */
   readonly hasEnded?: (() => Promise<boolean>) | undefined;
 }
 
@@ -76,12 +76,12 @@ export interface ContentNaming {
 export interface ContentIndex {
   readonly type: ContentRoot["type"];
   /** The parts of the list, in order. */
-  readonly parts: readonly PieceRecord[];
-  /** The size of each piece, including the pieces of the root and the index. */
+  readonly parts: readonly ChunkRecord[];
+  /** The size of each chunk, including the chunks of the root and the index. */
   readonly sizes: ReadonlyMap<string, number>;
 }
 
-export interface ContentsOptions extends Runtime, Omit<PieceStoreOptions, "evict"> {
+export interface ContentsOptions extends Runtime, Omit<ChunkStoreOptions, "evict"> {
   readonly self: string;
   readonly calls: PeerCalls;
   readonly bulk: BulkService;
@@ -102,10 +102,10 @@ interface KnownContent {
   usedMs: number;
   /** When its roll-outs were last asked whether they have ended. */
   askedMs?: number;
-  readonly puller: PiecePuller;
+  readonly puller: ChunkPuller;
   /**
    * Cached while the content is referred to, since evicting another content may drop a shared root or index
-   * piece.
+   * chunk.
    */
   index?: ContentIndex | undefined;
   loading?: Promise<ContentIndex> | undefined;
@@ -118,7 +118,7 @@ interface KnownContent {
 export class Contents {
   readonly #options: ContentsOptions;
   readonly #known = new Map<string, KnownContent>();
-  /** The pieces that clients have uploaded or offered, each with the time when they did. */
+  /** The chunks that clients have uploaded or offered, each with the time when they did. */
   readonly #uploaded = new Map<string, number>();
   #uploadMs = -Infinity;
   readonly #pulls = new BoundedMap<string, Map<string, MemberPull>>({ max: 16 });
@@ -126,23 +126,23 @@ export class Contents {
   #named = Promise.withResolvers<void>();
   #cancelTidy: (() => void) | undefined;
 
-  readonly store: PieceStore;
+  readonly store: ChunkStore;
 
   constructor(options: ContentsOptions) {
     const { calls, bulk, timers } = options;
     this.#options = options;
-    const store = this.store = new PieceStore({ ...options, evict: (bytes) => this.#evict(bytes) });
-    bulk.serve(PULL_PIECES, async ({ list, relays }) => {
+    const store = this.store = new ChunkStore({ ...options, evict: (bytes) => this.#evict(bytes) });
+    bulk.serve(PULL_CHUNKS, async ({ list, relays }) => {
       await within(this.#untilKnown(list), NAMING_MS, timers);
       const known = this.#known.get(list);
       if (known === undefined) return undefined;
       const obtain = (digest: string) => this.#obtain(known, digest, relays);
       const read = (digest: string, buffer: Uint8Array) => store.read(digest, buffer);
-      return (channel) => servePieces(channel, { obtain, read }, timers);
+      return (channel) => serveChunks(channel, { obtain, read }, timers);
     });
-    calls.serve(HOLDS_PIECE, async ({ list, piece }) => {
+    calls.serve(HOLDS_CHUNK, async ({ list, piece: chunk }) => {
       const known = this.#known.get(list);
-      return known !== undefined && await this.#obtain(known, piece, false);
+      return known !== undefined && await this.#obtain(known, chunk, false);
     });
     calls.serve(HOLDS_ALL, async (list) => {
       const known = this.#known.get(list);
@@ -181,24 +181,24 @@ export class Contents {
   }
 
   /**
-   * Handles a client's offer. Returns the indexes of the pieces that this node lacks, and makes room for
-   * them. The offered pieces that it already has are protected from being dropped.
+   * Handles a client's offer. Returns the indexes of the chunks that this node lacks, and makes room for
+   * them. The offered chunks that it already has are protected from being dropped.
    */
-  async offer(pieces: readonly PieceRecord[]): Promise<number[]> {
+  async offer(chunks: readonly ChunkRecord[]): Promise<number[]> {
     await this.store.opened;
-    this.#keepUploaded(pieces.map(({ digest }) => digest));
-    const lacking = new Set(await this.#findLacking(pieces.map(({ digest }) => digest)));
-    const places = [...pieces.keys()].filter((index) => lacking.has(pieces[index]!.digest));
-    await this.store.makeRoom(places.reduce((sum, index) => sum + pieces[index]!.size, 0));
+    this.#keepUploaded(chunks.map(({ digest }) => digest));
+    const lacking = new Set(await this.#findLacking(chunks.map(({ digest }) => digest)));
+    const places = [...chunks.keys()].filter((index) => lacking.has(chunks[index]!.digest));
+    await this.store.makeRoom(places.reduce((sum, index) => sum + chunks[index]!.size, 0));
     return places;
   }
 
-  /** For a client: stores a piece. */
-  async upload(piece: Uint8Array): Promise<void> {
-    const digest = digestOfPiece(piece);
+  /** For a client: stores a chunk. */
+  async upload(chunk: Uint8Array): Promise<void> {
+    const digest = digestOfChunk(chunk);
     await this.store.opened;
     this.#keepUploaded([digest]);
-    await this.store.put(digest, piece);
+    await this.store.put(digest, chunk);
   }
 
   /** For a client: the progress that members have reported for their pulls. */
@@ -218,9 +218,9 @@ export class Contents {
     const answers = await Promise.all(holders.map(async (name) => {
       const answer = await calls.call(name, HOLDS_ALL, list);
       if (answer.ok || answer.failure !== "unsupported") return answer;
-      // A holder pulls the pieces in order, so it is complete if it has the last piece.
-      const piece = [...(await this.index({ list }, signal)).sizes.keys()].at(-1)!;
-      return await calls.call(name, HOLDS_PIECE, { list, piece });
+      // A holder pulls the chunks in order, so it is complete if it has the last chunk.
+      const chunk = [...(await this.index({ list }, signal)).sizes.keys()].at(-1)!;
+      return await calls.call(name, HOLDS_CHUNK, { list, piece: chunk });
     }));
     const complete = holders.filter((_, index) => answers[index]!.ok && answers[index]!.response);
     return { holders, complete, isHere: await this.#isComplete(this.#use(list)) };
@@ -249,7 +249,7 @@ export class Contents {
     return list;
   }
 
-  /** Pulls pieces of a content into the store. With `tells`, the progress is reported to the origin. */
+  /** Pulls chunks of a content into the store. With `tells`, the progress is reported to the origin. */
   async pull(
     content: Pick<ContentName, "list">,
     digests: readonly string[],
@@ -288,14 +288,14 @@ export class Contents {
 
   #add(list: string): KnownContent {
     const { self, clock } = this.#options;
-    const puller = new PiecePuller({
+    const puller = new ChunkPuller({
       ...this.#options,
       list,
       closing: this.#closing.signal,
       sources: () => listSources(self, this.#describeSpread(known)),
-      store: (digest, piece) => {
+      store: (digest, chunk) => {
         known.usedMs = clock.nowMs();
-        return this.store.put(digest, piece);
+        return this.store.put(digest, chunk);
       },
     });
     const known: KnownContent = { list, namings: [], isNamed: true, usedMs: clock.nowMs(), puller };
@@ -373,7 +373,7 @@ export class Contents {
     }
   }
 
-  /** Returns whether a piece of a content is in the store. With `relays`, a missing piece is pulled first. */
+  /** Returns whether a chunk of a content is in the store. With `relays`, a missing chunk is pulled first. */
   async #obtain(known: KnownContent, digest: string, relays: boolean): Promise<boolean> {
     await this.store.opened;
     known.usedMs = this.#options.clock.nowMs();
@@ -394,16 +394,16 @@ export class Contents {
       .finally(() => known.loading = undefined);
   }
 
-  /** Lists the pieces of a content, as far as that is possible without asking another member. */
+  /** Lists the chunks of a content, as far as that is possible without asking another member. */
   async #listStored(known: KnownContent): Promise<Pick<ReadonlySet<string>, "has" | "keys">> {
     const seen = new Set<string>();
     const read = async (digest: string) => {
-      const piece = await this.store.read(digest);
-      if (piece === undefined) {
+      const chunk = await this.store.read(digest);
+      if (chunk === undefined) {
         throw new HostError("a chunk of the artifact's index is not in the cache");
       }
       seen.add(digest);
-      return piece;
+      return chunk;
     };
     known.index ??= await readIndex(known.list, read).catch(() => undefined);
     return known.index?.sizes ?? seen;
@@ -413,18 +413,18 @@ export class Contents {
     await this.store.opened;
     const stored = await this.store.read(digest, buffer);
     if (stored === undefined) await known.puller.pull(digest);
-    const piece = stored ?? await this.store.read(digest, buffer);
-    if (piece === undefined) {
+    const chunk = stored ?? await this.store.read(digest, buffer);
+    if (chunk === undefined) {
       throw new HostError("a chunk of the artifact is no longer in the cache");
     }
-    return piece;
+    return chunk;
   }
 
   async #findLacking(digests: readonly string[]): Promise<string[]> {
     let buffer: Uint8Array | undefined;
     const lacking: string[] = [];
     for (const digest of digests) {
-      const isHeld = await this.store.verify(digest, () => buffer ??= new Uint8Array(PIECE_BYTES));
+      const isHeld = await this.store.verify(digest, () => buffer ??= new Uint8Array(CHUNK_BYTES));
       if (!isHeld) lacking.push(digest);
     }
     return lacking;
@@ -468,7 +468,7 @@ export class Contents {
     const hasEnded = async (known: KnownContent) => {
       const { namings, usedMs, askedMs = -Infinity } = known;
       if (nowMs - usedMs < IN_USE_MS || !namings.every((each) => each.hasEnded)) return false;
-      // If the root is gone, the other pieces have been dropped too.
+      // If the root is gone, the other chunks have been dropped too.
       if (!this.store.has(known.list)) return true;
       if (nowMs - askedMs < IN_USE_MS) return false;
       known.askedMs = nowMs;
@@ -491,14 +491,14 @@ export class Contents {
     }
   }
 
-  /** Drops every piece that belongs neither to one of these contents nor to an upload. Never rejects. */
+  /** Drops every chunk that belongs neither to one of these contents nor to an upload. Never rejects. */
   async #dropAllBut(kept: readonly KnownContent[]): Promise<void> {
     const { clock } = this.#options;
     const [startMs, unneeded] = [clock.nowMs(), new Set(this.store.digests())];
     const keep = async (known: KnownContent) => {
       for (const digest of (await this.#listStored(known)).keys()) {
         unneeded.delete(digest);
-        // An upload after the last use may be for another content that shares the piece, so it stays
+        // An upload after the last use may be for another content that shares the chunk, so it stays
         // protected.
         const isTaken = known.index !== undefined && this.#uploaded.get(digest)! <= known.usedMs;
         if (isTaken) this.#uploaded.delete(digest);
@@ -519,15 +519,15 @@ async function readIndex(
   read: (digest: string) => Promise<Uint8Array>,
 ): Promise<ContentIndex> {
   try {
-    const rootPiece = await read(list);
-    const root = decodeRoot(rootPiece);
-    const sizes = new Map([[list, rootPiece.length]]);
-    const records: PieceRecord[] = [];
+    const rootChunk = await read(list);
+    const root = decodeRoot(rootChunk);
+    const sizes = new Map([[list, rootChunk.length]]);
+    const records: ChunkRecord[] = [];
     for (const digest of root.index) {
-      const piece = await read(digest);
-      sizes.set(digest, piece.length);
-      for (const record of decodeIndex(piece)) records.push(record);
-      if (records.length > PIECES_MAX) throw new HostError("the artifact has too many chunks");
+      const chunk = await read(digest);
+      sizes.set(digest, chunk.length);
+      for (const record of decodeIndex(chunk)) records.push(record);
+      if (records.length > CHUNKS_MAX) throw new HostError("the artifact has too many chunks");
     }
     for (const { digest, size } of records) sizes.set(digest, size);
     const parts = records.slice(0, root.parts);

@@ -1,52 +1,52 @@
 /**
- * The stream and the calls by which members get pieces from each other.
+ * The stream and the calls by which members get chunks from each other.
  * @module
  */
 import { boolean, count, row } from "../base/msgpack_codec.ts";
 import { type BulkMethod, defineBulkMethod } from "../cluster/streams/bulk_streams.ts";
 import type { Method } from "../cluster/transport/peer_calls.ts";
-import { PIECE_DIGEST } from "../model/content.ts";
+import { CHUNK_DIGEST } from "../model/content.ts";
 
-/** Opens a stream for the pieces of one content. */
-export interface PieceStreamRequest {
+/** Opens a stream for the chunks of one content. */
+export interface ChunkStreamRequest {
   readonly list: string;
-  /** Whether the member should act as a relay: pull the pieces that it lacks, and pass them on. */
+  /** Whether the member should act as a relay: pull the chunks that it lacks, and pass them on. */
   readonly relays: boolean;
 }
 
-/** The caller sends the digests of pieces, each in a frame. Each gets an answer, in the same order. */
-export const PULL_PIECES: BulkMethod<PieceStreamRequest> = defineBulkMethod(
+/** The caller sends the digests of chunks, each in a frame. Each gets an answer, in the same order. */
+export const PULL_CHUNKS: BulkMethod<ChunkStreamRequest> = defineBulkMethod(
   "content.pull",
-  row<PieceStreamRequest>({ list: PIECE_DIGEST, relays: boolean }),
+  row<ChunkStreamRequest>({ list: CHUNK_DIGEST, relays: boolean }),
 );
 
 /** The kinds of frames on that stream. */
-export const PIECE_FRAME = {
-  /** A digest, or the piece that it names. */
-  piece: 1,
-  /** A keep-alive, not an answer: the relay is still waiting for the piece. */
+export const CHUNK_FRAME = {
+  /** A digest, or the chunk that it names. */
+  chunk: 1,
+  /** A keep-alive, not an answer: the relay is still waiting for the chunk. */
   waiting: 2,
-  /** The member lacks the piece. */
+  /** The member lacks the chunk. */
   lacking: 3,
-  /** The relay has asked all members, and none has the piece. */
+  /** The relay has asked all members, and none has the chunk. */
   lost: 4,
-  /** The relay cannot get or store pieces now. */
+  /** The relay cannot get or store chunks now. */
   unable: 5,
 } as const;
 
 /** Maximum number of outstanding requests on one stream. */
 export const ASKED_MAX = 32;
 
-/** A piece of a content. */
-export interface PieceOfContent {
+/** A chunk of a content. */
+export interface ChunkOfContent {
   readonly list: string;
   readonly piece: string;
 }
 
-/** Asks whether a member holds a piece. */
-export const HOLDS_PIECE: Method<PieceOfContent, boolean> = {
+/** Asks whether a member holds a chunk. */
+export const HOLDS_CHUNK: Method<ChunkOfContent, boolean> = {
   name: "content.holds",
-  request: row<PieceOfContent>({ list: PIECE_DIGEST, piece: PIECE_DIGEST }),
+  request: row<ChunkOfContent>({ list: CHUNK_DIGEST, piece: CHUNK_DIGEST }),
   response: boolean,
 };
 
@@ -56,7 +56,7 @@ export const HOLDS_PIECE: Method<PieceOfContent, boolean> = {
  */
 export const HOLDS_ALL: Method<string, boolean> = {
   name: "content.holds_all",
-  request: PIECE_DIGEST,
+  request: CHUNK_DIGEST,
   response: boolean,
 };
 
@@ -70,6 +70,6 @@ export interface PullProgress {
 /** Reports progress to the origin of a content, which uses it only for display. */
 export const TELL_PROGRESS: Method<PullProgress, boolean> = {
   name: "content.progress",
-  request: row<PullProgress>({ list: PIECE_DIGEST, bytes: count(), neededBytes: count() }),
+  request: row<PullProgress>({ list: CHUNK_DIGEST, bytes: count(), neededBytes: count() }),
   response: boolean,
 };

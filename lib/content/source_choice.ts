@@ -2,7 +2,7 @@
  * Chooses the members from which a member pulls a content. It needs no tracker, and does no I/O.
  *
  * The members that need a content form a tree, ordered by rendezvous hashing. A member asks its parent. The
- * parent pulls missing pieces from its own parent, and forwards each piece immediately. Only the root of the
+ * parent pulls missing chunks from its own parent, and forwards each chunk immediately. Only the root of the
  * tree asks the origin. If a parent fails or is slow, the member asks the next ancestor.
  *
  * A member asks only members that come earlier in the order to relay. Requests therefore cannot form a cycle,
@@ -10,7 +10,7 @@
  * @module
  */
 import { rendezvous } from "../base/rendezvous.ts";
-import { PIECE_BYTES } from "../model/content.ts";
+import { CHUNK_BYTES } from "../model/content.ts";
 
 /** Maximum length of a chain. In a longer one, too many members could each delay all the others. */
 const CHAIN_MAX = 32;
@@ -30,24 +30,24 @@ export interface Spread {
 }
 
 /** A member to ask. */
-export interface PieceSource {
+export interface ChunkSource {
   readonly name: string;
-  /** Whether it is asked to pull the pieces that it lacks. */
+  /** Whether it is asked to pull the chunks that it lacks. */
   readonly relays: boolean;
 }
 
 /**
  * Lists the members that `self` asks, in order. It chooses the faster of two shapes:
- * - A chain takes the time of one copy, plus the time of one piece for each member.
+ * - A chain takes the time of one copy, plus the time of one chunk for each member.
  * - A binary tree takes the time of two copies.
  */
 export function listSources(
   self: string,
   { list, sizeBytes, members, holders }: Spread,
-): PieceSource[] {
+): ChunkSource[] {
   const [origin] = holders;
   const order = rendezvous(list, new Set([...members, self]).difference(new Set([origin])));
-  const width = order.length <= Math.min(CHAIN_MAX, sizeBytes / PIECE_BYTES) ? 1 : 2;
+  const width = order.length <= Math.min(CHAIN_MAX, sizeBytes / CHUNK_BYTES) ? 1 : 2;
   const above: string[] = [];
   for (let at = order.indexOf(self); (at = Math.floor(at / width) - 1) >= 0;) {
     above.push(order[at]!);
@@ -70,7 +70,7 @@ export class SourceChoice {
   #isSettled = false;
 
   /** The sources to ask now, in order. */
-  rank(sources: readonly PieceSource[], nowMs: number): PieceSource[] {
+  rank(sources: readonly ChunkSource[], nowMs: number): ChunkSource[] {
     return sources.filter(({ name }) => !this.hasFailed(name, nowMs))
       .sort((a, b) => Number(this.#slow.has(a.name)) - Number(this.#slow.has(b.name)));
   }
@@ -80,7 +80,7 @@ export class SourceChoice {
     return nowMs < (this.#failed.get(name) ?? 0);
   }
 
-  /** Notes that a source has refused, broken off or sent a wrong piece. It is asked last from now on. */
+  /** Notes that a source has refused, broken off or sent a wrong chunk. It is asked last from now on. */
   failed(name: string, nowMs: number): void {
     this.#failed.set(name, nowMs + FAILED_MS);
     this.#slow.add(name);

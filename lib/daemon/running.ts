@@ -89,7 +89,7 @@ export function createRunner(core: Core, stores: Stores): Running {
     contents: spreading?.access,
     writer: {
       command: runtime.writerCommand ?? [],
-      store: runtime.pieceFiles?.({ name })?.directory,
+      store: runtime.chunkFiles?.({ name })?.directory,
       records: runtime.stateFile({ name, file: WRITES_DIRECTORY }),
       fingerprints: runtime.stateFile({ name, file: FINGERPRINT_DIRECTORY }),
     },

@@ -14,7 +14,7 @@ import type { HttpEngine, HttpEngineOptions } from "../runtime/http_engine.ts";
 import type { PageFiles } from "../runtime/page.ts";
 import { needsProcesses as needsProcessesFor } from "../trust/node_policy.ts";
 import type { TrustRuntime } from "../trust/trust.ts";
-import type { FolderThread, PieceFiles, ReadSmallFiles } from "../runtime/folders.ts";
+import type { ChunkFiles, FolderThread, ReadSmallFiles } from "../runtime/folders.ts";
 import type { SecretStore } from "../runtime/secret_store.ts";
 
 /** The settings of one daemon, without those that `lib/startup` turns into its runtime. */
@@ -35,7 +35,7 @@ export interface DaemonRuntime extends NodeRuntime, TrustRuntime, StateRuntime {
   /** The detached actions of the node `name`; undefined without a state directory. */
   readonly detachedActions: (options: { name: string }) => DetachedActions | undefined;
   /** The chunk cache of the node `name`; undefined without a state directory. */
-  readonly pieceFiles?: (options: { name: string }) => PieceFiles | undefined;
+  readonly chunkFiles?: (options: { name: string }) => ChunkFiles | undefined;
   readonly folderThread?: FolderThread;
   readonly readSmallFiles?: ReadSmallFiles;
   /** The command that starts the writer. */

@@ -26,8 +26,8 @@ Deno.test("the short way reads what MessagePack reads, or nothing", () => {
         const changed = bytes.with(at, byte);
         const read = readPackedEntry(changed);
         if (read === undefined) continue;
-        const [type, path, mode, size, [digest], [piece, offset]] = decode(changed);
-        const pack = { piece: piece.toHex(), offset };
+        const [type, path, mode, size, [digest], [chunk, offset]] = decode(changed);
+        const pack = { piece: chunk.toHex(), offset };
         assertEquals(read, { type, path, mode, size, digests: [digest.toHex()], pack });
       }
     }
@@ -35,11 +35,11 @@ Deno.test("the short way reads what MessagePack reads, or nothing", () => {
 });
 
 Deno.test("the short way writes what MessagePack writes, so a folder keeps its digest", () => {
-  const [digest, piece] = [FILE.digests[0], FILE.pack.piece].map((hex) => Uint8Array.fromHex(hex));
+  const [digest, chunk] = [FILE.digests[0], FILE.pack.piece].map((hex) => Uint8Array.fromHex(hex));
   for (const path of ["café", ...[1, 31, 32, 255, 256].map((length) => "p".repeat(length))]) {
     for (const size of [1, 127, 128, 255, 256, 65_535, 65_536, 262_143]) {
       const entry = { ...FILE, path, size, pack: { ...FILE.pack, offset: size - 1 } };
-      const row = ["file", path, FILE.mode, size, [digest], [piece, size - 1]];
+      const row = ["file", path, FILE.mode, size, [digest], [chunk, size - 1]];
       assertEquals(encodeListEntries([entry]).subarray(4), new Encoder().encode(row));
     }
   }

@@ -38,8 +38,8 @@ import { untilAnswered } from "../deno/host/until_answered.ts";
 import { join, resolve } from "@std/path";
 import { DenoFolderThread } from "../deno/host/folder_thread.ts";
 import { readSmallFilesBy } from "../deno/storage/small_files.ts";
-import { openPieceFiles } from "../deno/storage/piece_files.ts";
-import { PIECE_DIRECTORY } from "../runtime/folders.ts";
+import { openChunkFiles } from "../deno/storage/chunk_files.ts";
+import { CHUNK_DIRECTORY } from "../runtime/folders.ts";
 import { READ_FILES, SERVE_WRITES, WRITE_FILES } from "../base/called_program.ts";
 import { ownCommand } from "../deno/startup/own_program.ts";
 import { openSecretStore } from "../deno/storage/secret_store.ts";
@@ -122,10 +122,10 @@ export function createRuntime(
       const directory = join(nodeDirectory({ root, name }), "detached");
       return new DenoDetachedActions({ directory, environment });
     },
-    pieceFiles: ({ name }) =>
+    chunkFiles: ({ name }) =>
       root === undefined
         ? undefined
-        : openPieceFiles(join(nodeDirectory({ root, name }), PIECE_DIRECTORY)),
+        : openChunkFiles(join(nodeDirectory({ root, name }), CHUNK_DIRECTORY)),
     folderThread: new DenoFolderThread(),
     writerCommand: ownCommand(WRITE_FILES),
     endActions: endActionsSync,

@@ -4,7 +4,7 @@
  * @module
  */
 import { HostError } from "../base/errors.ts";
-import { digestOfPiece, joinDigests, type ListEntry, PIECE_BYTES } from "../model/content.ts";
+import { CHUNK_BYTES, digestOfChunk, joinDigests, type ListEntry } from "../model/content.ts";
 import type { OpenEntry } from "../runtime/folders.ts";
 import { readChunks } from "./staging.ts";
 
@@ -13,7 +13,7 @@ export const NOTHING = "nothing";
 
 /** Reads a regular file, and returns its digest in the form of `joinDigests`. Raises `HostError`. */
 export function readDigest(file: OpenEntry): string {
-  return joinDigests(Array.from(readChunks(file), digestOfPiece));
+  return joinDigests(Array.from(readChunks(file), digestOfChunk));
 }
 
 /** The type and the content that an operation gives a path. */
@@ -45,6 +45,6 @@ export function describeContent(entry: OpenEntry | undefined): string {
 export function describeOld(entry: OpenEntry | undefined): string {
   if (entry?.status.type !== "file") return describeContent(entry);
   const { mode, sizeBytes, modifiedMs = 0 } = entry.status;
-  const content = sizeBytes > PIECE_BYTES ? "file" : describeContent(entry);
+  const content = sizeBytes > CHUNK_BYTES ? "file" : describeContent(entry);
   return `${content} ${mode} ${sizeBytes} ${Math.floor(modifiedMs)}`;
 }

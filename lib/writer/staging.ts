@@ -5,7 +5,7 @@
  */
 import { useOnce } from "../base/disposal.ts";
 import { HostError } from "../base/errors.ts";
-import { joinEntryPath, PIECE_BYTES } from "../model/content.ts";
+import { CHUNK_BYTES, joinEntryPath } from "../model/content.ts";
 import type { OpenEntry, Ownership } from "../runtime/folders.ts";
 import { copyExtended, LABEL } from "./extended_attributes.ts";
 import { STAGED_PREFIX } from "./operations.ts";
@@ -83,7 +83,7 @@ export function adopt(entry: OpenEntry, { owner, old, label }: Omit<EntryToStage
 
 /** Reads a regular file. Each chunk is valid until the next. Raises `HostError`. */
 export function* readChunks(file: OpenEntry): Generator<Uint8Array> {
-  const buffer = new Uint8Array(PIECE_BYTES);
+  const buffer = new Uint8Array(CHUNK_BYTES);
   for (let at = 0, part; (part = file.readAt(at, buffer)).length > 0; at += part.length) yield part;
 }
 

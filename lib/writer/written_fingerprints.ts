@@ -4,7 +4,7 @@
  * its file has been unchanged for `SETTLED_MS`.
  * @module
  */
-import { pickEntries, PIECE_BYTES, splitEntryPath } from "../model/content.ts";
+import { CHUNK_BYTES, pickEntries, splitEntryPath } from "../model/content.ts";
 import { type FileStamp, Fingerprints, SETTLED_MS } from "../model/fingerprints.ts";
 import type { OpenEntry, OpenStatus } from "../runtime/folders.ts";
 import { readDigest } from "./entry_states.ts";
@@ -38,7 +38,7 @@ export async function saveFingerprints(step: FingerprintStep, host: OrderContext
       // its time.
       const isPrivate = status.userId === system.userId && !(status.mode & WRITABLE_BY_OTHERS);
       const isVerified = isPrivate ||
-        entry.size <= PIECE_BYTES && readDigest(file) === entry.digests[0];
+        entry.size <= CHUNK_BYTES && readDigest(file) === entry.digests[0];
       if (isVerified) known.note(known.keyOf(roundTimes(status)), entry.digests.join(""));
     }
   }

@@ -4,7 +4,7 @@
  */
 import { createHash, randomBytes as makeRandom } from "node:crypto";
 import { dirname } from "@std/path";
-import { PIECE_DIRECTORY } from "../../lib/runtime/folders.ts";
+import { CHUNK_DIRECTORY } from "../../lib/runtime/folders.ts";
 
 /** Writes a file, and creates its folders. */
 export function put(path: string, content: string | Uint8Array, mode = 0o644): void {
@@ -44,9 +44,9 @@ export function describeTree(top: string): Map<string, string> {
   return found;
 }
 
-/** The size of the pieces in the directory of a node. */
+/** The size of the chunks in the directory of a node. */
 export function storedBytes(nodeDirectory: string): number {
-  const directory = `${nodeDirectory}/${PIECE_DIRECTORY}`;
+  const directory = `${nodeDirectory}/${CHUNK_DIRECTORY}`;
   try {
     return Array.from(Deno.readDirSync(directory))
       .reduce((sum, { name }) => sum + Deno.statSync(`${directory}/${name}`).size, 0);

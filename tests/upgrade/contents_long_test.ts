@@ -18,7 +18,7 @@ testEachRelease(
       for (let index = 0; index < 600; index++) {
         put(at(`site/${index % 3}/${index % 2 ? "é" : ""}${index}`), randomBytes(index));
       }
-      const listPieces = () => [...describeTree(fleet.statePath(via, "content-pieces")).keys()];
+      const listChunks = () => [...describeTree(fleet.statePath(via, "content-pieces")).keys()];
       const copy = async (programs, name: string) => {
         const args = [PATIENT, "copy", at("site"), at(`{{node.name}}/${name}`)];
         const { code, stdout, stderr } = await fleet.gcheck(via, args, programs);
@@ -28,9 +28,9 @@ testEachRelease(
         }
       };
       await copy(client, "first");
-      const pieces = listPieces();
+      const chunks = listChunks();
       await copy(other, "second");
-      assertEquals(listPieces(), pieces);
+      assertEquals(listChunks(), chunks);
     }
     fleet.assertAllRead();
   },

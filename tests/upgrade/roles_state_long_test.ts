@@ -1,4 +1,4 @@
-/** The store of pieces, templates, jobs and the memories of checks outlast an upgrade of all nodes. */
+/** The store of chunks, templates, jobs and the memories of checks outlast an upgrade of all nodes. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { eventually } from "../support/process.ts";
 import { describeTree, put } from "../support/trees.ts";

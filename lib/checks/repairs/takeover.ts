@@ -3,7 +3,7 @@
  * A _state_ identifies the type and the content of a path, in the format of `describeWanted`.
  * @module
  */
-import { digestOfPiece, PIECE_BYTES } from "../../model/content.ts";
+import { CHUNK_BYTES, digestOfChunk } from "../../model/content.ts";
 import type { FileStatus } from "../../runtime/host.ts";
 import { describeWanted, NOTHING } from "../../writer/entry_states.ts";
 import type { Takeover } from "../path_history.ts";
@@ -23,7 +23,7 @@ export async function readPathState(
   if (status?.type !== "file") return { status, state: status?.type ?? NOTHING };
   const digests: string[] = [];
   for await (const block of readBlocks(context.host, path, context)) {
-    digests.push(digestOfPiece(block));
+    digests.push(digestOfChunk(block));
   }
   return { status, state: describeWanted({ type: "file", digests }) };
 }
@@ -40,8 +40,8 @@ export function findWrittenState(operation: Operation): string | undefined {
   if (!("base64" in content)) return undefined;
   const bytes = Uint8Array.fromBase64(content.base64);
   const digests: string[] = [];
-  for (let start = 0; start < bytes.length; start += PIECE_BYTES) {
-    digests.push(digestOfPiece(bytes.subarray(start, start + PIECE_BYTES)));
+  for (let start = 0; start < bytes.length; start += CHUNK_BYTES) {
+    digests.push(digestOfChunk(bytes.subarray(start, start + CHUNK_BYTES)));
   }
   return describeWanted({ type: "file", digests });
 }

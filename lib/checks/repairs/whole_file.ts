@@ -5,7 +5,7 @@
  */
 import { HostError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
-import { type ContentName, digestOfPiece, joinDigests } from "../../model/content.ts";
+import { type ContentName, digestOfChunk, joinDigests } from "../../model/content.ts";
 import { hasStamp, type StampedBytes, stampOf } from "../../model/file_stamp.ts";
 import type { FileStatus } from "../../runtime/host.ts";
 import { NEW_FILE_MODE } from "../../writer/operations.ts";
@@ -45,7 +45,7 @@ export interface SeenFile {
   /** For a symbolic link: its final target. */
   readonly linkEnd?: string | undefined;
   /** The wanted bytes, or the chunks of a large file. */
-  readonly content: Uint8Array | { readonly name: ContentName; readonly pieces: readonly string[] };
+  readonly content: Uint8Array | { readonly name: ContentName; readonly chunks: readonly string[] };
   /** Absent if the path is a regular file with the wanted content. For a large file, `line` is not known. */
   readonly difference?: { readonly line?: number } | undefined;
   readonly other: OtherAccounts;
@@ -66,7 +66,7 @@ export async function probeFile(
   const content = "list" in input
     ? {
       name: input,
-      pieces: (await requireContents(context).describeFile(input, context.signal)).digests,
+      chunks: (await requireContents(context).describeFile(input, context.signal)).digests,
     }
     : await readInputBytes(input, context);
   const file = await context.host.fileStatus(path, { ...context, follow: false });
@@ -88,7 +88,7 @@ export async function probeFile(
     return { file, content, other, difference: { line }, ...present && { present } };
   }
   const isEqual = file.sizeBytes === content.name.size &&
-    await hasPieces(path, content.pieces, context);
+    await hasChunks(path, content.chunks, context);
   return { file, content, other, difference: isEqual ? undefined : {} };
 }
 
@@ -192,11 +192,11 @@ export function planFile(wanted: ManagedFile, seen: SeenFile): Operation[] {
     ...replacesLink && { replacesLink },
     ...isInTheWay && { lacks: [{ kind: "removal", name: path, refusal }] },
     ...content instanceof Uint8Array ? { content: { base64: content.toBase64() } } : {
-      content: { pieces: content.pieces },
+      content: { pieces: content.chunks },
       pulls: {
         content: content.name,
-        pieces: content.pieces,
-        similar: [{ path, digests: content.pieces }],
+        pieces: content.chunks,
+        similar: [{ path, digests: content.chunks }],
       },
     },
   }];
@@ -210,7 +210,7 @@ function isAsWritten(
 ): boolean {
   const written = listWritten?.().find(({ stamp }) => hasStamp(file, stamp));
   return written !== undefined && written.digest ===
-      (content instanceof Uint8Array ? digestOfPiece(content) : joinDigests(content.pieces));
+      (content instanceof Uint8Array ? digestOfChunk(content) : joinDigests(content.chunks));
 }
 
 /** The number of the first line in which a file differs; `undefined` if it has exactly these bytes. */
@@ -219,23 +219,23 @@ async function firstDifference(
   expected: Uint8Array,
 ): Promise<number | undefined> {
   let [offset, line] = [0, 1];
-  for await (const piece of chunks) {
-    for (let index = 0; index < piece.length; index++) {
-      if (piece[index] !== expected[offset++]) return line;
-      if (piece[index] === LINE_FEED) line++;
+  for await (const chunk of chunks) {
+    for (let index = 0; index < chunk.length; index++) {
+      if (chunk[index] !== expected[offset++]) return line;
+      if (chunk[index] === LINE_FEED) line++;
     }
   }
   return offset === expected.length ? undefined : line;
 }
 
-async function hasPieces(
+async function hasChunks(
   path: string,
   digests: readonly string[],
   context: ProbeContext,
 ): Promise<boolean> {
   let count = 0;
   for await (const block of readBlocks(context.host, path, context)) {
-    if (digestOfPiece(block) !== digests[count++]) return false;
+    if (digestOfChunk(block) !== digests[count++]) return false;
   }
   return count === digests.length;
 }

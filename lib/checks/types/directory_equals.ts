@@ -137,7 +137,7 @@ function planFolder({ path, content, owner, group }: Fields, seen: SeenFolder): 
   const { realPath, found, parts } = seen;
   if (found.obstacle !== undefined) throw new RepairRefusal(found.obstacle);
   if (found.changes === undefined) return { operations: [] };
-  const { pieces, similar, ...changes } = found.changes;
+  const { pieces: chunks, similar, ...changes } = found.changes;
   const replaces = found.lines.filter((line) => line.step !== "add" && !line.path.endsWith("/"))
     .map((line) => joinEntryPath(realPath, line.path));
   return {
@@ -151,7 +151,7 @@ function planFolder({ path, content, owner, group }: Fields, seen: SeenFolder): 
       ...changes,
       set: { owner, group },
       keepsTop: isSystemFolder(realPath),
-      pulls: { content: content!, pieces, similar },
+      pulls: { content: content!, pieces: chunks, similar },
       ...replaces.length > 0 && { replaces },
     }],
     details: listPaths(found),

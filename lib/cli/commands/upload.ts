@@ -1,5 +1,5 @@
 /**
- * Uploads the chunks (`pieces`) of the artifacts that checks refer to, and shows how they spread to
+ * Uploads the chunks of the artifacts that checks refer to, and shows how they spread to
  * members.
  * @module
  */
@@ -10,10 +10,10 @@ import { listSome } from "../../base/lists.ts";
 import type { SourceListing } from "../../content/source_listing.ts";
 import type { Check } from "../../model/check.ts";
 import {
+  CHUNK_BYTES,
+  type ChunkRecord,
   listContents,
   type MemberPull,
-  PIECE_BYTES,
-  type PieceRecord,
 } from "../../model/content.ts";
 import { printable } from "../../base/printable.ts";
 import { pause } from "../../runtime/on_abort.ts";
@@ -73,12 +73,12 @@ function describeExcess(sizeBytes: number, cacheBytes: number): string {
 }
 
 async function upload(context: ContextWith<"quiet">, listing: SourceListing): Promise<void> {
-  const [api, { pieces }, { clock }] = [apiOf(context), listing, context];
-  const lacking: typeof pieces = [];
-  const totalBytes = pieces.reduce((sum, { size }) => sum + size, 0);
+  const [api, { chunks }, { clock }] = [apiOf(context), listing, context];
+  const lacking: typeof chunks = [];
+  const totalBytes = chunks.reduce((sum, { size }) => sum + size, 0);
   let groupBytes = 0;
-  for (let at = 0; at < pieces.length; at += OFFERED_MAX) {
-    const offered = pieces.slice(at, at + OFFERED_MAX);
+  for (let at = 0; at < chunks.length; at += OFFERED_MAX) {
+    const offered = chunks.slice(at, at + OFFERED_MAX);
     const { places, takesMore, cacheBytes = Infinity } = await api.ask({
       type: "offer_pieces",
       pieces: offered,
@@ -87,7 +87,7 @@ async function upload(context: ContextWith<"quiet">, listing: SourceListing): Pr
       throw new UnreachableError(describeExcess(totalBytes, cacheBytes), { reason: "lost" });
     }
     lacking.push(...places.flatMap((place) => offered[place] ?? []));
-    if (takesMore) groupBytes = PIECE_BYTES;
+    if (takesMore) groupBytes = CHUNK_BYTES;
   }
   const [neededBytes, startMs] = [lacking.reduce((sum, { size }) => sum + size, 0), clock.nowMs()];
   let [bytes, hasFailed] = [0, false];
@@ -98,16 +98,16 @@ async function upload(context: ContextWith<"quiet">, listing: SourceListing): Pr
     lines:
       () => [`sending to the daemon: ${amountText(bytes, neededBytes, clock.nowMs() - startMs)}`],
   });
-  const queue = groupPieces(lacking, groupBytes);
+  const queue = groupChunks(lacking, groupBytes);
   const work = async () => {
-    const buffer = new Uint8Array(PIECE_BYTES);
+    const buffer = new Uint8Array(CHUNK_BYTES);
     for (const group of queue) {
       if (hasFailed) return;
       let filled = 0;
-      const [piece, ...more] = group.map(({ digest, size }) =>
+      const [chunk, ...more] = group.map(({ digest, size }) =>
         listing.read(digest, buffer.subarray(filled, filled += size))
       );
-      await api.ask({ type: "put_piece", piece: piece!, ...(more.length > 0 && { more }) });
+      await api.ask({ type: "put_piece", piece: chunk!, ...(more.length > 0 && { more }) });
       bytes += filled;
     }
   };
@@ -119,15 +119,15 @@ async function upload(context: ContextWith<"quiet">, listing: SourceListing): Pr
 }
 
 /** Groups chunks into requests of at most `maxBytes`. Each request has at least one chunk. */
-function* groupPieces(pieces: readonly PieceRecord[], maxBytes: number): Generator<PieceRecord[]> {
-  let [group, bytes] = [[] as PieceRecord[], 0];
-  for (const piece of pieces) {
-    if (group.length > 0 && (bytes + piece.size > maxBytes || group.length === OFFERED_MAX)) {
+function* groupChunks(chunks: readonly ChunkRecord[], maxBytes: number): Generator<ChunkRecord[]> {
+  let [group, bytes] = [[] as ChunkRecord[], 0];
+  for (const chunk of chunks) {
+    if (group.length > 0 && (bytes + chunk.size > maxBytes || group.length === OFFERED_MAX)) {
       yield group;
       [group, bytes] = [[], 0];
     }
-    group.push(piece);
-    bytes += piece.size;
+    group.push(chunk);
+    bytes += chunk.size;
   }
   if (group.length > 0) yield group;
 }

@@ -3,11 +3,11 @@ import { MemoryFolders } from "../../../tests/support/fakes/memory_folders.ts";
 import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import { HostError, WireError } from "../../base/errors.ts";
 import {
+  CHUNK_BYTES,
   decodeList,
-  digestOfPiece,
+  digestOfChunk,
   encodeListEntries,
   type ListEntry,
-  PIECE_BYTES,
 } from "../../model/content.ts";
 import { SourceListing } from "../source_listing.ts";
 import { carryOut } from "../../writer/writer.ts";
@@ -54,11 +54,11 @@ function prepare(disk: MemoryFolders, more = {}, options = {}) {
   const compare = (known = {}) => compareFolder(wanted, { reader: disk, proceed() {}, ...known });
   const find = () => runFolderJob({ wanted, isRepaired: true }, { reader: disk, proceed() {} });
   const store = () => {
-    for (const { digest } of listing.pieces) {
-      disk.put(`/state/store/${digest}`, listing.read(digest, new Uint8Array(PIECE_BYTES)).slice());
+    for (const { digest } of listing.chunks) {
+      disk.put(`/state/store/${digest}`, listing.read(digest, new Uint8Array(CHUNK_BYTES)).slice());
     }
-    disk.put(`/state/store/${digestOfPiece(list)}`, list);
-    return { store: "/state/store", parts: [digestOfPiece(list)] };
+    disk.put(`/state/store/${digestOfChunk(list)}`, list);
+    return { store: "/state/store", parts: [digestOfChunk(list)] };
   };
   const install = async (system = {}) => {
     const [{ changes }, { store: folder, parts }] = [find(), store()];
@@ -157,13 +157,13 @@ Deno.test("the client reads only what has changed, and names the same content", 
     nowMs: 10_000,
   }];
   for (let page = 0; page < 200; page++) disk.put(`/source/${page}`, `${page}`);
-  disk.put("/source/film", new Uint8Array(PIECE_BYTES + 1));
+  disk.put("/source/film", new Uint8Array(CHUNK_BYTES + 1));
   const countReads = () => watchReads(disk, () => prepare(disk, {}, known)).length;
   assertEquals([countReads(), countReads()], [202, 0]);
   disk.put("/source/77", "xx");
   const count = countReads();
   assert(count > 0 && count < 100, `${count}`);
-  assertEquals(prepare(disk, {}, known).listing.pieces, prepare(disk).listing.pieces);
+  assertEquals(prepare(disk, {}, known).listing.chunks, prepare(disk).listing.chunks);
 });
 
 Deno.test("fingerprints never hide a difference, and no path is listed twice", async () => {
@@ -254,13 +254,13 @@ Deno.test("excluded paths and mount points stay, with the folders around them", 
   assertEquals(compare().obstacles.length, 1);
 });
 
-Deno.test("a new page changes few pieces of a large site", () => {
+Deno.test("a new page changes few chunks of a large site", () => {
   const disk = new MemoryFolders();
   for (let page = 0; page < 1_000; page++) disk.put(`/source/${page}`, `${page}`.repeat(300));
-  disk.put("/source/film", new Uint8Array(PIECE_BYTES + 1));
-  const before = new Set(prepare(disk).listing.pieces.map(({ digest }) => digest));
+  disk.put("/source/film", new Uint8Array(CHUNK_BYTES + 1));
+  const before = new Set(prepare(disk).listing.chunks.map(({ digest }) => digest));
   disk.put("/source/500a", "new");
-  assert(prepare(disk).listing.pieces.filter(({ digest }) => !before.has(digest)).length <= 6);
+  assert(prepare(disk).listing.chunks.filter(({ digest }) => !before.has(digest)).length <= 6);
 });
 
 Deno.test("a list cannot name a path outside its folder, or behind a link", () => {
@@ -322,7 +322,7 @@ Deno.test("caches change neither the list nor the differences of random trees wi
       }]);
       const modes = random.pick([{}, {}, {}, { fileMode: "600" }]);
       const { compare, listing } = prepare(disk, more, { ...known, ...modes });
-      assertEquals(listing.pieces, prepare(disk, more, modes).listing.pieces, `${seed}`);
+      assertEquals(listing.chunks, prepare(disk, more, modes).listing.chunks, `${seed}`);
       assertEquals(compare(known), { ...compare(), listed: compare(known).listed }, `${seed}`);
       if (random.chance(0.3)) await prepare(disk, {}, known).install();
       else if (random.chance(0.7)) editAtRandom(disk, random.pick(["/source", "/site"]), random);

@@ -37,7 +37,7 @@ interface ComparingAnswer extends WriterAnswer {
 export interface WriterJobsOptions {
   readonly host: Pick<Host, "runWriter">;
   readonly random: Random;
-  /** The directories of the pieces and of the fingerprints. */
+  /** The directories of the chunks and of the fingerprints. */
   readonly store: string;
   readonly fingerprints: string;
 }

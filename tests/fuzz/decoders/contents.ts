@@ -29,7 +29,7 @@ export const CONTENT_DECODERS: readonly Subject[] = [
     ...common,
     form: "bytes",
     name: "indexes of contents",
-    samples: [encodeIndex(listing.pieces)],
+    samples: [encodeIndex(listing.chunks)],
     decode: decodeIndex,
   }),
   subject({

@@ -13,7 +13,7 @@ async function rollOut(world: DaemonWorld, flags = ""): Promise<string> {
 }
 
 const holders = ({ daemons }: DaemonWorld) =>
-  daemons.filter(({ machine }) => machine.pieces.pieces.size > 0).map(({ name }) => name);
+  daemons.filter(({ machine }) => machine.chunkFiles.chunks.size > 0).map(({ name }) => name);
 const countChanged = ({ daemons }: DaemonWorld) =>
   daemons.filter(({ machine }) => machine.folders.status("/srv/site/page")).length;
 

@@ -7,7 +7,7 @@ Deno.test("1,000 members take at most three times as long as 16", async () => {
   const measure = async (size: number) => {
     const world = new SpreadWorld(size);
     const seconds = Math.max(...await world.pull(await world.publish(191)) as number[]);
-    const copies = world.members[0].sentPieces / 191;
+    const copies = world.members[0].sentChunks / 191;
     print(`${size} members: ${seconds.toFixed(1)} s, the origin has sent ${copies} copies`);
     assert(copies <= 2.5);
     return seconds;

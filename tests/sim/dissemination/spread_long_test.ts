@@ -1,11 +1,11 @@
 /** The spreading of contents in a model of uplinks, with members that fail, lie or are slow. */
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { digestOfPiece, PIECE_BYTES } from "../../../lib/model/content.ts";
+import { CHUNK_BYTES, digestOfChunk } from "../../../lib/model/content.ts";
 import { listSources } from "../../../lib/content/source_choice.ts";
 import { DATA_BYTES, SpreadWorld, UPLINK_BYTES_PER_MS } from "../simulator/spread_world.ts";
 
-const PIECES = 100;
-const ONE_COPY_S = PIECES * PIECE_BYTES / UPLINK_BYTES_PER_MS / 1_000;
+const CHUNKS = 100;
+const ONE_COPY_S = CHUNKS * CHUNK_BYTES / UPLINK_BYTES_PER_MS / 1_000;
 
 /** The members but the origin, from the top of the chain down. */
 function chainOf({ members }: SpreadWorld, { list, size: sizeBytes }) {
@@ -20,20 +20,20 @@ function assertWithin(ends: (number | string)[], seconds: number): void {
 
 Deno.test("all members take little longer than one, and the origin sends one copy", async () => {
   const world = new SpreadWorld(8);
-  assertWithin(await world.pull(await world.publish(PIECES)), 1.2 * ONE_COPY_S);
-  assertEquals(world.members[0].sentPieces, PIECES);
+  assertWithin(await world.pull(await world.publish(CHUNKS)), 1.2 * ONE_COPY_S);
+  assertEquals(world.members[0].sentChunks, CHUNKS);
 });
 
-Deno.test("members go round a relay that dies, loses pieces, lies, is full or is slow", async () => {
+Deno.test("members go round a relay that dies, loses chunks, lies, is full or is slow", async () => {
   const faults = {
-    dies: (relay) => relay.onSend = () => relay.sentPieces === 30 && relay.kill(),
+    dies: (relay) => relay.onSend = () => relay.sentChunks === 30 && relay.kill(),
     loses: (relay) => relay.files.read = () => Promise.resolve(new Uint8Array()),
-    // Its own store would drop a piece of the wrong size, and so never send it.
+    // Its own store would drop a chunk of the wrong size, and so never send it.
     lies: (relay) => {
       const { read } = relay.files;
       relay.files.read = async (name) => {
-        const piece = await read(name);
-        return piece.length === DATA_BYTES ? new Uint8Array(DATA_BYTES) : piece;
+        const chunk = await read(name);
+        return chunk.length === DATA_BYTES ? new Uint8Array(DATA_BYTES) : chunk;
       };
     },
     full: (relay) => relay.freeBytes = 0,
@@ -41,15 +41,15 @@ Deno.test("members go round a relay that dies, loses pieces, lies, is full or is
   };
   for (const [name, befall] of Object.entries(faults)) {
     const world = new SpreadWorld(6);
-    const published = await world.publish(PIECES);
+    const published = await world.publish(CHUNKS);
     const relay = chainOf(world, published.content)[1];
     befall(relay);
     const others = world.members.slice(1).filter((member) => member !== relay);
     assertWithin(await world.pull(published, others), name === "slow" ? 12 : 2 * ONE_COPY_S);
-    for (const [digest, piece] of others.flatMap(({ files }) => [...files.pieces])) {
-      assertEquals(digestOfPiece(piece), digest, name);
+    for (const [digest, chunk] of others.flatMap(({ files }) => [...files.chunks])) {
+      assertEquals(digestOfChunk(chunk), digest, name);
     }
-    if (name === "lies") assert(relay.sentPieces > 0);
+    if (name === "lies") assert(relay.sentChunks > 0);
   }
 });
 
@@ -63,12 +63,12 @@ Deno.test("a member that has just started waits for the others, and holds nothin
   world.time.after(5_000, () => late.hasJoined = true);
   assertWithin(await world.pull(published, [late]), 8);
   await world.pass(5 * 60_000);
-  assertEquals([idle.logged, idle.files.pieces.size], [[], 0]);
+  assertEquals([idle.logged, idle.files.chunks.size], [[], 0]);
   idle.hasJoined = false;
   assertMatch(String(await world.pull(published, [idle])), /apply the file again/);
 });
 
-Deno.test("an upload keeps the pieces that it shares with a roll-out that ends meanwhile", async () => {
+Deno.test("an upload keeps the chunks that it shares with a roll-out that ends meanwhile", async () => {
   const world = new SpreadWorld(1);
   const [{ contents, files }] = world.members;
   const { digests: [shared] } = await world.publish(5);
@@ -76,14 +76,14 @@ Deno.test("an upload keeps the pieces that it shares with a roll-out that ends m
   await world.pass(8 * 60_000);
   assertEquals(await contents.offer([{ digest: shared, size: DATA_BYTES }]), []);
   await world.pass(5 * 60_000);
-  assertEquals([...files.pieces.keys()], [shared]);
+  assertEquals([...files.chunks.keys()], [shared]);
 });
 
 Deno.test("content outlives its origin, until no member has it", async () => {
   const world = new SpreadWorld(5);
   const published = await world.publish(20);
   const [origin] = world.members;
-  origin.onSend = () => origin.sentPieces === 20 && world.time.after(5, () => origin.kill());
+  origin.onSend = () => origin.sentChunks === 20 && world.time.after(5, () => origin.kill());
   assertWithin(await world.pull(published), 1);
   assertWithin(await world.pull(published, [world.add()]), 3);
   for (const member of world.members) member.kill();
@@ -98,7 +98,7 @@ Deno.test("three members hold a schedule's content, and all drop what nothing na
   world.members[0].contents.refresh();
   const holders = () =>
     world.members.slice(1).filter(({ isUp, files }) =>
-      isUp && digests.every((each) => files.pieces.has(each))
+      isUp && digests.every((each) => files.chunks.has(each))
     );
   await world.pass(1_000);
   world.members[0].kill();
@@ -107,7 +107,7 @@ Deno.test("three members hold a schedule's content, and all drop what nothing na
   assert(holders().length >= 3);
   world.namings = [];
   await world.pass(20 * 60_000);
-  assertEquals(world.members.filter(({ isUp, files }) => isUp && files.pieces.size > 0), []);
+  assertEquals(world.members.filter(({ isUp, files }) => isUp && files.chunks.size > 0), []);
 });
 
 Deno.test("a full store drops a content that is not in use, and else says what to do", async () => {

@@ -233,15 +233,19 @@ Deno.test("schedule add returns when its folder would survive the daemon, or war
   using world = await DaemonWorld.of(2);
   const [n0, n1] = world.daemons;
   const add = (input) => n0.gcheck(`${ADD} -nodes n0 -timeout 20s`, { file: SITE, input });
-  const { pieces } = n1.machine.pieces;
-  const write = n1.machine.pieces.write.bind(n1.machine.pieces);
+  const { chunks } = n1.machine.chunkFiles;
+  const write = n1.machine.chunkFiles.write.bind(n1.machine.chunkFiles);
   let delayMs = 3_000;
-  n1.machine.pieces.write = async (...args) => {
+  n1.machine.chunkFiles.write = async (...args) => {
     await new Promise((resolve) => world.network.schedule.after(delayMs, resolve));
     return write(...args);
   };
   const quick = await add({ version: 1 });
-  assertEquals([quick.status, quick.stderr, pieces.size], [0, "", n0.machine.pieces.pieces.size]);
+  assertEquals([quick.status, quick.stderr, chunks.size], [
+    0,
+    "",
+    n0.machine.chunkFiles.chunks.size,
+  ]);
   delayMs = 15_000;
   const slow = await add({ version: 2 });
   assertMatch(slow.stderr, /may have the only copy .* n1 did not get them within -timeout 20s/);

@@ -601,7 +601,7 @@ export class WorldDaemon {
         reopen() {},
         close() {},
       }),
-      pieceFiles: () => machine.pieces,
+      chunkFiles: () => machine.chunkFiles,
       folderThread: {
         run: (job) =>
           Promise.try(() => runFolderJob(job, { reader: machine.folders, proceed() {} })),

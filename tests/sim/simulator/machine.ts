@@ -15,7 +15,7 @@ import { FakeHost } from "../../support/fakes/fake_host.ts";
 import type { Schedule } from "./time.ts";
 import type { WriterOrder } from "../../../lib/writer/operations.ts";
 import { carryOut } from "../../../lib/writer/writer.ts";
-import { MemoryFolders, MemoryPieceFiles } from "../../support/fakes/memory_folders.ts";
+import { MemoryChunkFiles, MemoryFolders } from "../../support/fakes/memory_folders.ts";
 
 const CHECKS_FOLDER = "/checks/";
 /** These paths are those of `folders`. */
@@ -51,9 +51,9 @@ export interface Repair {
 export class WorldMachine extends FakeHost {
   /** The names of the checks that fail. */
   readonly broken = new Set<string>();
-  /** Has `/srv`, and the store of pieces. */
+  /** Has `/srv`, and the store of chunks. */
   readonly folders = new MemoryFolders();
-  readonly pieces = new MemoryPieceFiles(this.folders);
+  readonly chunkFiles = new MemoryChunkFiles(this.folders);
   /** The repairs that were started, in their order. */
   readonly repairs: Repair[] = [];
   /** How long a repair takes, unless its timeout is shorter. */

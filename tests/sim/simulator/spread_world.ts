@@ -1,35 +1,35 @@
 /**
  * Members that spread contents with the shipped classes, on uplinks of a given rate and in virtual time.
- * A piece has a few bytes, and takes the time of a whole one.
+ * A chunk has a few bytes, and takes the time of a whole one.
  * @module
  */
 import { StreamError } from "../../../lib/base/errors.ts";
 import type { BulkChannel, BulkService } from "../../../lib/cluster/streams/bulk_streams.ts";
 import type { PeerCalls } from "../../../lib/cluster/transport/peer_calls.ts";
 import { type ContentNaming, Contents } from "../../../lib/content/contents.ts";
-import { PIECE_FRAME } from "../../../lib/content/methods.ts";
-import { digestOfPiece, encodeIndex, encodeRoot, PIECE_BYTES } from "../../../lib/model/content.ts";
-import { MemoryPieceFiles } from "../../support/fakes/memory_folders.ts";
+import { CHUNK_FRAME } from "../../../lib/content/methods.ts";
+import { CHUNK_BYTES, digestOfChunk, encodeIndex, encodeRoot } from "../../../lib/model/content.ts";
+import { MemoryChunkFiles } from "../../support/fakes/memory_folders.ts";
 import { Schedule } from "./time.ts";
 
 /** 100 Mbit/s. */
 export const UPLINK_BYTES_PER_MS = 12_500;
 const DELAY_MS = 1;
-/** The size of the data of a piece here. */
+/** The size of the data of a chunk here. */
 export const DATA_BYTES = 9;
 
 /** One member. */
 export class SpreadMember {
   readonly handlers = new Map<string, (request: never, from: string) => unknown>();
   readonly channels = new Set<BulkChannel>();
-  readonly files = new MemoryPieceFiles();
+  readonly files = new MemoryChunkFiles();
   readonly logged: string[] = [];
   contents!: Contents;
   isUp = true;
   hasJoined = true;
   bytesPerMs = UPLINK_BYTES_PER_MS;
   freeBytes = Infinity;
-  sentPieces = 0;
+  sentChunks = 0;
   busyUntilMs = 0;
   onSend = () => {};
 
@@ -104,11 +104,11 @@ export class SpreadWorld {
       { length: count },
       (_, index) => new TextEncoder().encode(`${seed}:${index}`.padEnd(DATA_BYTES)),
     );
-    const digests = data.map(digestOfPiece);
+    const digests = data.map(digestOfChunk);
     const index = encodeIndex(digests.map((digest) => ({ digest, size: DATA_BYTES })));
-    const root = encodeRoot({ type: "file", parts: 0, index: [digestOfPiece(index)] });
-    for (const piece of [...data, index, root]) await this.members[0]!.contents.upload(piece);
-    const content = { list: digestOfPiece(root), size: count * PIECE_BYTES };
+    const root = encodeRoot({ type: "file", parts: 0, index: [digestOfChunk(index)] });
+    for (const chunk of [...data, index, root]) await this.members[0]!.contents.upload(chunk);
+    const content = { list: digestOfChunk(root), size: count * CHUNK_BYTES };
     this.namings.push({ content, origin: "n0", targets: () => true, isLasting });
     for (const { contents, isUp } of this.members) if (isUp) contents.refresh();
     return { content, digests };
@@ -142,11 +142,11 @@ export class SpreadWorld {
       const channel: BulkChannel = {
         send: async (kind, data = new Uint8Array()) => {
           const frame = { kind, data: data.slice() };
-          if (side === 1 && kind === PIECE_FRAME.piece && data.length === DATA_BYTES) {
+          if (side === 1 && kind === CHUNK_FRAME.chunk && data.length === DATA_BYTES) {
             member.busyUntilMs = Math.max(member.busyUntilMs, this.time.nowMs) +
-              PIECE_BYTES / member.bytesPerMs;
+              CHUNK_BYTES / member.bytesPerMs;
             await this.#delay(member.busyUntilMs - this.time.nowMs);
-            member.sentPieces++;
+            member.sentChunks++;
             member.onSend();
           }
           if (isClosed) throw new StreamError("closed");

@@ -3,7 +3,7 @@
  * @module
  */
 import { HostError } from "../../../base/errors.ts";
-import { PIECE_BYTES } from "../../../model/content.ts";
+import { CHUNK_BYTES } from "../../../model/content.ts";
 import type { Host, HostCall } from "../../../runtime/host.ts";
 
 /** Yields the blocks of a file, each valid until the next. Rejects with `HostError`. */
@@ -14,7 +14,7 @@ export async function* readBlocks(
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const file = await host.openFile(path, call);
   if (file === undefined) throw new HostError(`${path} was deleted while it was examined`);
-  const buffer = new Uint8Array(PIECE_BYTES);
+  const buffer = new Uint8Array(CHUNK_BYTES);
   try {
     for (let filled = 0;;) {
       const count = await file.read(buffer.subarray(filled));

@@ -2,7 +2,7 @@
  * The entries of a backup: what is saved of each path, and the operations that restore it.
  * @module
  */
-import { digestOfPiece } from "../../../model/content.ts";
+import { digestOfChunk } from "../../../model/content.ts";
 import type { FileStatus } from "../../../runtime/host.ts";
 import type { ProbeContext } from "../../check_type.ts";
 import { readBlocks } from "../../probes/text/file_blocks.ts";
@@ -95,7 +95,7 @@ function removal(path: string, { type }: FileStatus): Operation {
 async function readDigests(path: string, context: ProbeContext): Promise<string> {
   let digests = "";
   for await (const block of readBlocks(context.host, path, context)) {
-    digests += digestOfPiece(block);
+    digests += digestOfChunk(block);
   }
   return digests;
 }

@@ -1,45 +1,45 @@
 /**
- * The size-limited cache of pieces on the disk of one node.
+ * The size-limited cache of chunks on the disk of one node.
  * @module
  */
 import { bytesText } from "../base/byte_size.ts";
 import { HostError } from "../base/errors.ts";
-import { digestOfPiece, PIECE_BYTES } from "../model/content.ts";
-import type { PieceFiles } from "../runtime/folders.ts";
+import { CHUNK_BYTES, digestOfChunk } from "../model/content.ts";
+import type { ChunkFiles } from "../runtime/folders.ts";
 import type { FileSystem } from "../runtime/host.ts";
 import type { Clock } from "../runtime/runtime.ts";
 
-/** A piece is compared with its digest again if it is used after this time. */
+/** A chunk is compared with its digest again if it is used after this time. */
 const VERIFIED_MS = 10 * 60_000;
 /** The store leaves 5% of its file system free, or this many bytes if that is less. */
 const RESERVE_MAX_BYTES = 2 ** 30;
 /** The free space is looked up again after this many bytes, or this time. */
 const [SPACE_STEP_BYTES, SPACE_STEP_MS] = [64 * 2 ** 20, 10_000];
 
-export interface PieceStoreOptions {
-  readonly files: PieceFiles;
+export interface ChunkStoreOptions {
+  readonly files: ChunkFiles;
   readonly clock: Clock;
   readonly maxBytes: number;
   /** The file system of the store; undefined if it is not known. */
   readonly fileSystem: () => Promise<Pick<FileSystem, "totalBytes" | "availableBytes"> | undefined>;
-  /** Evicts pieces that are not currently needed. If possible, it frees at least this many bytes. */
+  /** Evicts chunks that are not currently needed. If possible, it frees at least this many bytes. */
   readonly evict: (bytes: number) => Promise<void>;
 }
 
-/** Stores pieces by their digests. The methods reject with `HostError`. */
-export class PieceStore {
-  readonly #options: PieceStoreOptions;
+/** Stores chunks by their digests. The methods reject with `HostError`. */
+export class ChunkStore {
+  readonly #options: ChunkStoreOptions;
   readonly #held = new Map<string, { readonly size: number; verifiedMs: number }>();
-  /** The write or removal that is in progress for each piece. */
+  /** The write or removal that is in progress for each chunk. */
   readonly #changing = new Map<string, Promise<void>>();
   #bytes = 0;
   #space = { bytes: 0, untilMs: 0 };
   #makingRoom: Promise<unknown> = Promise.resolve();
 
-  /** Resolves when the pieces of earlier sessions are known. Never rejects. */
+  /** Resolves when the chunks of earlier sessions are known. Never rejects. */
   readonly opened: Promise<void>;
 
-  constructor(options: PieceStoreOptions) {
+  constructor(options: ChunkStoreOptions) {
     this.#options = options;
     this.opened = options.files.list().then((sizes) => {
       for (const [digest, size] of sizes) {
@@ -49,23 +49,23 @@ export class PieceStore {
     }, () => {});
   }
 
-  /** The size of all pieces. */
+  /** The size of all chunks. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** The digests of all pieces. */
+  /** The digests of all chunks. */
   digests(): string[] {
     return [...this.#held.keys()];
   }
 
-  /** Whether there is a file for a piece. It may be damaged. */
+  /** Whether there is a file for a chunk. It may be damaged. */
   has(digest: string): boolean {
     return this.#held.has(digest);
   }
 
   /**
-   * Whether a piece is stored and intact. It is read again unless it was verified recently. A damaged piece
+   * Whether a chunk is stored and intact. It is read again unless it was verified recently. A damaged chunk
    * is dropped.
    */
   async verify(digest: string, buffer: () => Uint8Array): Promise<boolean> {
@@ -73,46 +73,46 @@ export class PieceStore {
     return held !== undefined && (this.#isFresh(held) || !!await this.read(digest, buffer()));
   }
 
-  /** Reads a piece into a buffer that has room for it; undefined if it is missing or damaged. */
+  /** Reads a chunk into a buffer that has room for it; undefined if it is missing or damaged. */
   async read(
     digest: string,
     buffer?: Uint8Array,
   ): Promise<Uint8Array | undefined> {
     const held = this.#held.get(digest);
     if (held === undefined) return undefined;
-    const piece = await this.#options.files.read(
+    const chunk = await this.#options.files.read(
       digest,
-      buffer ?? new Uint8Array(Math.min(held.size, PIECE_BYTES) + 1),
+      buffer ?? new Uint8Array(Math.min(held.size, CHUNK_BYTES) + 1),
     );
-    if (piece?.length === held.size && this.#isFresh(held)) return piece;
-    if (piece === undefined || digestOfPiece(piece) !== digest) return void await this.drop(digest);
+    if (chunk?.length === held.size && this.#isFresh(held)) return chunk;
+    if (chunk === undefined || digestOfChunk(chunk) !== digest) return void await this.drop(digest);
     held.verifiedMs = this.#options.clock.nowMs();
-    return piece;
+    return chunk;
   }
 
-  /** Makes the next use of each piece verify it. */
+  /** Makes the next use of each chunk verify it. */
   distrust(): void {
     for (const held of this.#held.values()) held.verifiedMs = -Infinity;
   }
 
-  /** Stores a piece that the caller has verified. */
-  async put(digest: string, piece: Uint8Array): Promise<void> {
+  /** Stores a chunk that the caller has verified. */
+  async put(digest: string, chunk: Uint8Array): Promise<void> {
     const { files, clock } = this.#options;
     if (this.has(digest)) return;
-    await this.makeRoom(piece.length);
-    this.#space.bytes -= piece.length;
+    await this.makeRoom(chunk.length);
+    this.#space.bytes -= chunk.length;
     await this.#change(digest, async () => {
       if (this.has(digest)) return;
-      await files.write(digest, piece).catch(async (error) => {
+      await files.write(digest, chunk).catch(async (error) => {
         await files.remove(digest).catch(() => {});
         throw error;
       });
-      this.#held.set(digest, { size: piece.length, verifiedMs: clock.nowMs() });
-      this.#bytes += piece.length;
+      this.#held.set(digest, { size: chunk.length, verifiedMs: clock.nowMs() });
+      this.#bytes += chunk.length;
     });
   }
 
-  /** Removes a piece. Never rejects. */
+  /** Removes a chunk. Never rejects. */
   drop(digest: string): Promise<void> {
     this.#bytes -= this.#held.get(digest)?.size ?? 0;
     this.#held.delete(digest);

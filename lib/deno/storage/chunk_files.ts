@@ -1,12 +1,12 @@
 /**
- * The files of a node's store of pieces, in its state directory.
+ * The files of a node's store of chunks, in its state directory.
  * @module
  */
-import type { PieceFiles } from "../../runtime/folders.ts";
+import type { ChunkFiles } from "../../runtime/folders.ts";
 import { systemError } from "./folder_reader.ts";
 
-/** The pieces in a directory, which only the daemon's user can read. */
-export function openPieceFiles(directory: string): PieceFiles {
+/** The chunks in a directory, which only the daemon's user can read. */
+export function openChunkFiles(directory: string): ChunkFiles {
   const attempt = <T>(doing: string, work: () => Promise<T>) =>
     work().catch((cause) => Promise.reject(systemError(`cannot ${doing} ${directory}`, cause)));
   const unlessMissing = (error: unknown) => {
